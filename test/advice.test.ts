@@ -37,7 +37,7 @@ describe('the cluster that was named', () => {
   const entry = { name: 'prod', origin: 'here', nodes: ['rabbit@mq1'], layer: emptyLayer, overrides: new Map() };
   const config = { ...emptyConfig, clusters: new Map([['prod', entry]]) };
   const machine = { hostname: 'desk', user: 'ann' };
-  const missing = Object.fromEntries(Object.entries(globalFlags).map(([name, spec]) => [name, spec.missing]));
+  const missing = Object.fromEntries(Object.entries(globalFlags).map(([name, spec]) => [name, spec.default]));
 
   function adviceAfter(typed: Partial<GlobalFlags>): { readonly whole: string; readonly other: string } {
     const flags = { ...missing, ...typed } as GlobalFlags;

@@ -1,37 +1,39 @@
 import { type ProtocolWord, protocolNames } from '../cluster/protocol-words.js';
 import { UsageError } from '../errors.js';
 import { nearest } from '../nearest.js';
-import { option, ours } from './input.js';
+import { ours, parsedOption, withDefault } from './input.js';
 
 type Ports = Readonly<Record<string, number>>;
 
 /** What haproxy and nginx are told alike. */
 export const balancerFlags = {
-  protocols: ours<readonly ProtocolWord[] | undefined>({
-    ...option(
+  protocols: ours(
+    parsedOption(
       `protocols, separated by commas: ${protocolNames.join(', ')}; default all that are spoken but management and prometheus`,
+      (word, name) => word.split(',').map((typed) => protocolOf(typed.trim(), name)),
     ),
-    parse: (word, name) => word.split(',').map((typed) => protocolOf(typed.trim(), name)),
-    missing: undefined,
-  }),
-  'bind-address': ours<string>({
-    ...option('address that the balancer listens on; default 0.0.0.0'),
-    parse: (word, name) => {
-      if (/^[A-Za-z0-9.:_-]+$/.test(word)) return word;
-      throw new UsageError(`--${name} takes an address, not "${word}"`);
-    },
-    missing: '0.0.0.0',
-  }),
-  port: ours<Ports>({
-    ...option('ports of the balancer where they are not those of the nodes: amqp=5673,mqtt=1884'),
-    parse: (word, name) => Object.fromEntries(word.split(',').map((pair) => portOf(pair.trim(), name))),
-    missing: {},
-  }),
-  'max-connections': ours<number | undefined>({
-    ...option('connections that are let through for each protocol (haproxy), or to each node (nginx)'),
-    parse: (word, name) => wholeNumber(word, name),
-    missing: undefined,
-  }),
+  ),
+  'bind-address': ours(
+    withDefault(
+      parsedOption('address that the balancer listens on; default 0.0.0.0', (word, name) => {
+        if (/^[A-Za-z0-9.:_-]+$/.test(word)) return word;
+        throw new UsageError(`--${name} takes an address, not "${word}"`);
+      }),
+      '0.0.0.0',
+    ),
+  ),
+  port: ours(
+    withDefault(
+      parsedOption(
+        'ports of the balancer where they are not those of the nodes: amqp=5673,mqtt=1884',
+        (word, name): Ports => Object.fromEntries(word.split(',').map((pair) => portOf(pair.trim(), name))),
+      ),
+      {},
+    ),
+  ),
+  'max-connections': ours(
+    parsedOption('connections that are let through for each protocol (haproxy), or to each node (nginx)', wholeNumber),
+  ),
 };
 
 /** A whole number from 1 on. Throws UsageError. */

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import type { Tool } from './command.js';
+import type { Tool } from './tools.js';
 import { tools } from './tools.js';
 
 type Process = Pick<NodeJS.Process, 'argv' | 'argv0' | 'versions'>;

@@ -7,7 +7,7 @@ import type { SettingsFlags } from '../cluster/outer-layers.js';
 import { resolveSettings, type Settings } from '../cluster/settings.js';
 import { UsageError } from '../errors.js';
 import { onAbort } from '../on-abort.js';
-import type { AnyDefinition } from './command.js';
+import type { CommandClass } from './base-command.js';
 import { namedNodes, onManyNodes } from './many-nodes.js';
 import type { Outside } from './outside.js';
 import type { Input } from './parse.js';
@@ -15,31 +15,31 @@ import type { Terminal } from './terminal.js';
 
 /** Settings and the cluster they describe; connects to nothing yet. Throws ConfigError, UsageError and DataError. */
 export async function connect(
-  definition: AnyDefinition,
+  command: CommandClass,
   name: string,
   input: Input,
   outside: Outside,
   terminal: Terminal,
+  withoutSettings = false,
 ): Promise<{ readonly settings: Settings; readonly cluster: Cluster }> {
-  const alone = definition.withoutSettings?.(input.flags) === true;
-  const flags: Omit<SettingsFlags, 'nodes'> = alone ? {} : input.flags;
-  const env = alone ? {} : outside.env;
-  const config = alone ? emptyConfig : await readConfig(flags, env);
+  const flags: Omit<SettingsFlags, 'nodes'> = withoutSettings ? {} : input.flags;
+  const env = withoutSettings ? {} : outside.env;
+  const config = withoutSettings ? emptyConfig : await readConfig(flags, env);
   const machine = outside.machine ?? (await thisMachine(flags.longnames ?? env.RABBITMQ_USE_LONGNAME === 'true'));
   const settings = resolveSettings({
-    flags: { ...flags, nodes: namedNodes(definition, input.flags) },
+    flags: { ...flags, nodes: namedNodes(command, input.flags) },
     env,
     config,
     machine,
-    ...(definition.timeout === undefined ? {} : { commandTimeout: definition.timeout }),
+    ...(command.timeout === undefined ? {} : { commandTimeout: command.timeout }),
   });
-  requireNode(definition, name, input, settings);
+  requireNode(command, name, input, settings);
   for (const warning of settings.warnings) terminal.note(warning);
   // Before anything else reads stdin: a command may want the next line for itself.
   const firstLine = flags['password-stdin'] ? terminal.nextLine() : undefined;
   const cluster = openCluster(settings, {
     env: outside.env,
-    signal: definition.stopsInOrder === true ? later(outside.signal, 30_000) : outside.signal,
+    signal: command.stopsInOrder === true ? later(outside.signal, 30_000) : outside.signal,
     warn: (line) => terminal.note(line),
     readFirstLine: async () => (await firstLine) ?? '',
     ...(terminal.interactive ? { askSecret: (prompt: string) => terminal.readSecret(prompt) } : {}),
@@ -50,7 +50,7 @@ export async function connect(
 
 /** The same for another cluster of the config file, or the one of a node: an address or a login that was typed is not for that. */
 export async function connectElsewhere(
-  definition: AnyDefinition,
+  command: CommandClass,
   name: string,
   input: Input,
   outside: Outside,
@@ -62,7 +62,7 @@ export async function connectElsewhere(
     ...{ 'token-file': undefined, cert: undefined, key: undefined },
   };
   const flags = { ...input.flags, url: undefined, ssh: undefined, ...login, ...asked };
-  return (await connect(definition, name, { ...input, flags }, outside, terminal)).cluster;
+  return (await connect(command, name, { ...input, flags }, outside, terminal)).cluster;
 }
 
 /** Aborted so many ms after the other one. A second Ctrl-C ends the process anyway. */
@@ -73,15 +73,15 @@ function later(signal: AbortSignal, ms: number): AbortSignal {
 }
 
 /** Whether a node must be named. What only looks takes the first one. */
-export const wantsNode = ({ about, allNodes, tool, changes }: AnyDefinition): boolean =>
+export const wantsNode = ({ about, allNodes, tool, changes }: CommandClass): boolean =>
   about === 'node' && !(allNodes === true && tool !== undefined && changes !== true);
 
 /**
  * What changes a node must name it, but for the node of this machine or of one named by --ssh: a cluster has more members than a config file lists,
  * and a balancer's address is any of them. What only looks takes the first node, or all with --all-nodes.
  */
-function requireNode(definition: AnyDefinition, name: string, { flags }: Input, settings: Settings): void {
-  if (!wantsNode(definition) || onManyNodes(definition, flags) || settings.nodeGiven) return;
+function requireNode(command: CommandClass, name: string, { flags }: Input, settings: Settings): void {
+  if (!wantsNode(command) || onManyNodes(command, flags) || settings.nodeGiven) return;
   const names = settings.nodes.flatMap((node) => node.name.value ?? []);
   const { host } = settings.nodes[0].ssh;
   const machineNamed = ['flag --ssh', 'environment RABBITCTL_SSH'].includes(host.origin);

@@ -1,16 +1,25 @@
 import type { Cluster, Node, NodeVersion } from '../cluster/cluster.js';
 import type { Settings } from '../cluster/settings.js';
 import type { Passed } from '../format/result.js';
+import type { CommandClass } from './base-command.js';
+import { connectElsewhere } from './connect.js';
 import type { FullScreen, FullScreenEvents } from './full-screen.js';
 import type { GlobalFlags } from './global-flags.js';
+import { lackingCommand } from './lacking-command.js';
+import { onManyNodes } from './many-nodes.js';
+import type { OutputPlan } from './output-plan.js';
+import type { Outside } from './outside.js';
+import { ownToolOf } from './own-tool.js';
+import type { Input } from './parse.js';
+import { screenOf, type Terminal } from './terminal.js';
 
-/** What a command's `run` is given: everything it may touch. Nothing else reaches the outside. */
+/** `this.context` of a command: everything it may touch. Nothing else reaches the outside. */
 export interface Context<Args, Flags> {
   readonly args: Args;
   readonly flags: Flags & GlobalFlags;
   readonly settings: Settings;
   readonly cluster: Cluster;
-  /** The node that the command is about; only where the declaration says `about: 'node'`. */
+  /** The node that the command is about; only for commands with `about = 'node'`. */
   readonly node: Node;
   readonly signal: AbortSignal;
   /** The names of all commands. */
@@ -71,4 +80,85 @@ export interface OwnToolOptions {
   readonly command?: string;
   /** Other words after the command's name than those that were typed. */
   readonly forward?: readonly string[];
+}
+
+/** One call of a command, after `init`. */
+export interface Invocation {
+  readonly command: CommandClass;
+  readonly name: string;
+  readonly input: Input;
+  readonly outside: Outside;
+  readonly terminal: Terminal;
+  readonly cluster: Cluster;
+  readonly settings: Settings;
+  readonly plan: OutputPlan;
+}
+
+/** State that the contexts of one invocation share. */
+export interface SharedState {
+  /** True if the banner printed anything. */
+  bannerSeen: boolean;
+  /** The secret from stdin or the prompt. The node tool needs it, too, if it answers instead of HTTP. */
+  secret?: string;
+  /** Many nodes need the secret, and the user is asked once. */
+  secretRead?: Promise<string>;
+}
+
+/** `node` is the node that the command is about, `asked` the node whose tool answers. */
+export function createContext(
+  invocation: Invocation,
+  shared: SharedState,
+  node: Node | undefined,
+  asked = node,
+): Context<object, object> {
+  const { cluster, settings, terminal, outside, input, command, name, plan } = invocation;
+  return {
+    args: input.args,
+    flags: input.flags,
+    settings,
+    cluster,
+    get node(): Node {
+      if (node === undefined) throw new Error(`${name} is not declared to be about a node`);
+      return node;
+    },
+    signal: outside.signal,
+    commands: outside.commands ?? [],
+    face: plan.face,
+    interactive: terminal.interactive,
+    // Lines of many nodes are no terminal of any one.
+    onTerminal: terminal.interactive && outside.stdout.isTTY === true && !onManyNodes(command, input.flags),
+    screen: screenOf(outside),
+    fullScreen: (events) => terminal.fullScreen(events),
+    env: outside.env,
+    colour: !outside.env.NO_COLOR && outside.env.TERM !== 'dumb' && input.flags.color,
+    version: () => (node ?? cluster).version(),
+    otherCluster: (asked) => connectElsewhere(command, name, input, outside, terminal, asked),
+    ownTool: (options = {}): Passed => ({
+      kind: 'passed',
+      start: async (sink) => {
+        const target = options.node ?? asked ?? (await cluster.target());
+        const tool = ownToolOf(command, name, input, settings, target, {
+          signal: outside.signal,
+          secret: shared.secret,
+          quiet: shared.bannerSeen,
+          ...options,
+        });
+        const code = await tool.start(sink);
+        const lack = code === 64 ? await lackingCommand(name, target) : undefined;
+        if (lack !== undefined) terminal.note(lack);
+        return code;
+      },
+    }),
+    get announced(): boolean {
+      return shared.bannerSeen;
+    },
+    note: (line) => terminal.note(line),
+    confirm: async (question) => input.flags.yes || terminal.confirm(question),
+    stdin: () => terminal.data(input.flags['password-stdin'] === true, onManyNodes(command, input.flags)),
+    readSecret: async (prompt, noneCode) => {
+      shared.secretRead ??= terminal.readSecret(prompt, noneCode).then((typed) => typed.trim());
+      shared.secret = await shared.secretRead;
+      return shared.secret;
+    },
+  };
 }

@@ -7,22 +7,20 @@ import {
   wrongThreshold,
 } from '../cluster/health-thresholds.js';
 import { UsageError } from '../errors.js';
-import { type Flag, option, ours } from './input.js';
+import { type OptionFlag, ours, parsedOption } from './input.js';
 
-type Options = { readonly [Name in ThresholdName]: Flag<Given | undefined> };
+type Options = { readonly [Name in ThresholdName]: OptionFlag<Given | undefined> };
 
 /** One option for each threshold: `--memory 80`, `--memory 80,95`, `--memory off`. */
 export const thresholdFlags = Object.fromEntries(
   thresholdNames.map((name) => [name, ours(threshold(name))]),
 ) as unknown as Options;
 
-function threshold(name: ThresholdName): Flag<Given | undefined> {
+function threshold(name: ThresholdName): OptionFlag<Given | undefined> {
   const { says, usual, worse } = thresholds[name];
-  return {
-    ...option(
-      `${says}: a warning ${worse === 'more' ? 'above' : 'below'} so many, and critical with a second value; off; default ${usual.join(',')}`,
-    ),
-    parse: (word) => {
+  return parsedOption(
+    `${says}: a warning ${worse === 'more' ? 'above' : 'below'} so many, and critical with a second value; off; default ${usual.join(',')}`,
+    (word) => {
       const given = readThreshold(word);
       if (given === undefined) {
         throw new UsageError(`--${name} takes a number, two with a comma between them, or off, not "${word}"`);
@@ -31,6 +29,5 @@ function threshold(name: ThresholdName): Flag<Given | undefined> {
       if (wrong !== undefined) throw new UsageError(wrong);
       return given;
     },
-    missing: undefined,
-  };
+  );
 }

@@ -1,90 +1,115 @@
-import { nameAsCalled, programName } from './called-as.js';
-import type { AnyDefinition } from './command.js';
-import { examplesOf } from './example.js';
+import { type Command, CommandHelp, type Config, Help } from '@oclif/core';
+import type { CommandClass } from './base-command.js';
+import { programName } from './called-as.js';
 import { globalFlags } from './global-flags.js';
-import { guideOf } from './guides.js';
+import { guidePlace } from './guide-place.js';
+import { type HelpPage, helpPage, optionLine } from './help-page.js';
 import type { Flag } from './input.js';
-import { needsOf } from './needs.js';
 import { sections } from './sections.js';
-import { argumentsOf, ownFlags } from './specs.js';
-import type { TableOfCommands } from './table-of-commands.js';
-import { shownName, usageLine } from './usage.js';
-import { twoColumns } from './wrapped.js';
+import type { CommandSummary, TableOfCommands } from './table-of-commands.js';
 
-const width = 80;
+/** oclif's help, with commands grouped by section. Each method returns plain text that fits the stream's width. */
+export class RabbitHelp extends Help {
+  protected override CommandHelpClass = RabbitCommandHelp;
+  readonly #onTerminal: boolean;
 
-/** Every command with its summary, by section: plain text, ends with a newline. A line each, unless it must fit into `columns`. */
-export function overview(table: TableOfCommands, columns?: number): string {
-  const program = programName();
-  const summaries = table.names.flatMap((name) => table.describe(name) ?? []);
-  const longest = Math.max(...summaries.map(({ name }) => name.length));
-  const blocks = Object.entries(sections).flatMap(([section, title]) => {
-    const rows = summaries.filter((summary) => summary.section === section);
-    const lines =
-      columns === undefined || rows.length === 0
-        ? rows.map(({ name, summary }) => `   ${name.padEnd(longest)}  ${summary}`)
-        : [
-            twoColumns(
-              rows.map(({ name, summary }) => [name, summary]),
-              Math.min(columns, 120),
-            ),
-          ];
-    return lines.length === 0 ? [] : [[`${title}:`, '', ...lines, ''].join('\n')];
-  });
-  const usage = `Usage: ${program} [--node NODE] [--cluster CLUSTER] COMMAND …`;
-  const more = `${program} help COMMAND shows what it takes, ${program} help options what every command takes.`;
-  return `${usage}\n\n${blocks.join('\n')}\n${more}\n`;
+  constructor(
+    config: Config,
+    { isTTY = false, columns }: { readonly isTTY?: boolean; readonly columns?: number } = {},
+  ) {
+    super(config, { maxWidth: Math.min(Math.max(columns || 80, 30), 120), stripAnsi: true });
+    this.#onTerminal = isTTY;
+  }
+
+  ofCommand(name: string, command: CommandClass): string {
+    const page = helpPage(name, command);
+    const cached = this.config.findCommand(command.id, { must: true });
+    // In a pipe an example is one line.
+    const examples = page.examples.map((line) => (this.#onTerminal ? folded(line, this.opts.maxWidth - 2) : line));
+    const more = `${programName()} help options shows the options of every command.`;
+    return paragraphs(
+      this.wrap(page.summary, 0),
+      this.formatCommand({ ...cached, page: { ...page, examples } }),
+      this.wrap(more, 0),
+    );
+  }
+
+  overview(table: TableOfCommands): string {
+    const program = programName();
+    const commands = table.names.flatMap((name) => table.describe(name) ?? []);
+    return paragraphs(
+      this.section('USAGE', this.wrap(`${program} [--node NODE] [--cluster CLUSTER] COMMAND …`)),
+      ...Object.entries(sections).map(([key, title]) =>
+        this.#commands(
+          `${title}:`,
+          commands.filter(({ section }) => section === key),
+        ),
+      ),
+      this.wrap(`${program} help COMMAND shows what it takes, ${program} help options what every command takes.`, 0),
+    );
+  }
+
+  /** The commands whose names begin with that word: `plugins`. */
+  ofTopic(topic: string, table: TableOfCommands): string {
+    const names = table.names.filter((name) => name.startsWith(`${topic} `));
+    return paragraphs(
+      this.section('USAGE', this.wrap(`${programName()} ${topic} COMMAND …`)),
+      this.#commands(
+        'COMMANDS',
+        names.flatMap((name) => table.describe(name) ?? []),
+      ),
+      this.wrap(`${programName()} help ${topic} COMMAND shows what it takes.`, 0),
+    );
+  }
+
+  ofGlobalOptions(): string {
+    const shown = Object.entries<Flag>(globalFlags).filter(([, flag]) => !flag.hidden);
+    return paragraphs(this.section('OPTIONS OF EVERY COMMAND', list(this, this.opts.maxWidth, shown.map(optionLine))));
+  }
+
+  /** In a pipe a command is one line, for grep. */
+  #commands(title: string, commands: readonly CommandSummary[]): string {
+    if (commands.length === 0) return '';
+    const maxWidth = this.#onTerminal ? this.opts.maxWidth : Number.POSITIVE_INFINITY;
+    const rows = commands.map(({ name, summary }) => [name, summary] as const);
+    return this.section(this.wrap(title, 0), list(new Help(this.config, { maxWidth }), maxWidth, rows));
+  }
 }
 
-/** The commands whose names begin with that word: `plugins`. */
-export function overviewBelow(word: string, table: TableOfCommands): string {
-  const rows = table.names
-    .filter((name) => name.startsWith(`${word} `))
-    .map((name) => [name, table.describe(name)?.summary ?? ''] as const);
-  return `Usage: ${programName()} ${word} COMMAND …\n\n${twoColumns(rows, width)}\n\n${programName()} help ${word} COMMAND shows what it takes.\n`;
+/** The sections of a HelpPage, from which the manual page and the reference are made, too. */
+class RabbitCommandHelp extends CommandHelp {
+  protected override sections(): ReturnType<CommandHelp['sections']> {
+    const { page } = this.command as Command.Loadable & { readonly page: HelpPage };
+    return Object.entries({
+      USAGE: this.wrap(page.usage.replace('Usage: ', '')),
+      ARGUMENTS: list(this, this.opts.maxWidth, page.arguments),
+      OPTIONS: list(this, this.opts.maxWidth, page.options),
+      NEEDS: page.needs.map((need) => this.wrap(need, 4).replaceAll('\n', '\n  ')).join('\n'),
+      EXAMPLES: page.examples.join('\n'),
+      GUIDE: guidePlace(page.guide),
+    }).map(([header, body]) => ({ header, generate: () => body }));
+  }
 }
 
-/** `help options`: what every command takes. */
-export function optionsHelp(): string {
-  const shown = Object.entries<Flag<unknown>>(globalFlags).filter(([, spec]) => spec.hidden !== true);
-  return `Options of every command:\n${twoColumns(shown.map(optionLine), width)}\n`;
+const paragraphs = (...texts: readonly string[]): string => `${texts.filter((text) => text !== '').join('\n\n')}\n`;
+
+/** Two columns; where the names leave no room, each description goes below its name. */
+function list(help: Pick<Help, 'renderList'>, width: number, rows: HelpPage['options']): string {
+  const multiline = rows.some(([name]) => name.length + 20 > width);
+  return help.renderList(
+    rows.map(([name, text]) => [name.trim(), text]),
+    { indentation: 2, multiline },
+  );
 }
 
-export interface HelpPage {
-  readonly summary: string;
-  readonly usage: string;
-  readonly arguments: readonly (readonly [string, string])[];
-  readonly options: readonly (readonly [string, string])[];
-  readonly needs: readonly string[];
-  readonly examples: readonly string[];
-  /** An address, or a file of docs/. */
-  readonly guide: string;
-}
-
-/** All that is told of a command: for the terminal, the manual page and docs/reference. */
-export function helpPage(name: string, definition: AnyDefinition): HelpPage {
-  return {
-    summary: definition.summary,
-    usage: usageLine(name, definition),
-    arguments: Object.entries(argumentsOf(definition)).map(([key, spec]) => [key.toUpperCase(), spec.description]),
-    options: Object.entries(ownFlags(definition)).map(optionLine),
-    needs: needsOf(name, definition),
-    examples: examplesOf(name, definition).map((line) =>
-      line.replaceAll(/\brabbitctl /g, `${programName()} `).replace(` ${name}`, ` ${nameAsCalled(name)}`),
-    ),
-    guide: guideOf(name, definition.section),
-  };
-}
-
-/** `-p, --vhost VALUE`, and what it is for. */
-export function optionLine([name, spec]: readonly [string, Flag<unknown>]): readonly [string, string] {
-  const letter = spec.char === undefined ? '    ' : `-${spec.char}, `;
-  const preset =
-    (typeof spec.missing !== 'string' && typeof spec.missing !== 'number') || spec.description.includes('default')
-      ? ''
-      : ` (default ${spec.missing})`;
-  return [
-    `${letter}--${shownName(name, spec)}${spec.type === 'value' ? ' VALUE' : ''}`,
-    `${spec.description}${preset}`,
-  ];
+/** Breaks a wide example between words, so that a shell still reads it as one command. */
+function folded(example: string, width: number): string {
+  if (example.length <= width) return example;
+  const lines: string[] = [];
+  for (const word of example.match(/(?:[^\s'"]+|'[^']*'|"[^"]*")+/g) ?? []) {
+    const last = lines.at(-1);
+    if (last !== undefined && last.length + word.length + 5 <= width) lines[lines.length - 1] = `${last} ${word}`;
+    else lines.push(word);
+  }
+  return lines.join(' \\\n  ');
 }

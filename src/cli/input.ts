@@ -1,140 +1,133 @@
+// oclif arguments and flags with the defaults and error texts that all commands share.
+import { Args, type Command, Flags, type Interfaces } from '@oclif/core';
 import { UsageError } from '../errors.js';
 import { type JsonText, jsonText } from './json-text.js';
 
-/** A positional argument: how it is described, and how its text becomes a value. */
-export interface Argument<T> {
-  readonly description: string;
-  readonly required: boolean;
-  /** Takes all words that are left: only the last argument may. */
-  readonly multiple?: boolean;
-  /** From its first word on nothing is an option of ours any more. */
+export type Arg<T> = Interfaces.Arg<T>;
+export type OptionFlag<T> = Interfaces.OptionFlag<T>;
+type Letter = Interfaces.AlphabetLowercase | Interfaces.AlphabetUppercase;
+
+/** An oclif argument with the properties that rabbitctl adds. */
+export type Argument = Command.Arg & {
+  /** Values that completion offers. oclif's `options` would also refuse other values, with its own text and exit code. */
+  readonly choices?: readonly string[];
+  /** Options end at its first word. */
   readonly verbatim?: boolean;
-  /** What it may be, for those that complete it. */
-  readonly options?: readonly string[];
-  /** Never shown, never forwarded in argv: goes to the node's own tool on stdin. */
+  /** Never shown and never forwarded in argv: the node tool reads it from stdin. */
   readonly secret?: boolean;
-  readonly parse: (text: string, name: string) => T;
-  /** What a missing optional argument is. */
-  readonly missing?: T;
-}
-
-/** An option of one command. */
-export interface Flag<T> {
-  readonly description: string;
-  readonly type: 'boolean' | 'value';
-  readonly char?: string;
-  /** `--no-NAME` is taken too. */
-  readonly negatable?: boolean;
-  /** Its value may begin with a dash, as an option's letter does. */
-  readonly dashed?: true;
-  /** Not an option of the node's own tool: never forwarded to it. */
-  readonly ours?: boolean;
-  readonly hidden?: boolean;
-  readonly options?: readonly string[];
-  readonly parse: (text: string, name: string) => T;
-  readonly missing: T;
-}
-
-export type Values<Specs> = {
-  readonly [Name in keyof Specs]: Specs[Name] extends Argument<infer T> | Flag<infer T> ? T : never;
 };
 
-export const text = (description: string): Argument<string> => ({ description, required: true, parse: (word) => word });
+/** An oclif flag with the properties that rabbitctl adds. */
+export type Flag = Command.Flag & {
+  readonly choices?: readonly string[];
+  /** Its value may look like an option: `--sort -n`. */
+  readonly dashed?: boolean;
+  /** The node tool lacks this option, so it is never forwarded. */
+  readonly ours?: boolean;
+};
 
-/** JSON, kept as it was typed (the banner repeats it) and parsed when it is used, as the real tool does. */
-export const json = (description: string): Argument<JsonText> => ({ description, required: true, parse: jsonText });
+/** The parsed values of `static args` or `static flags`. */
+export type Values<Inputs> = { readonly [Name in keyof Inputs]: ValueOf<Inputs[Name]> };
 
-/** May be left out; then it is undefined. */
-export const optional = <T>(argument: Argument<T>): Argument<T | undefined> => ({
-  ...argument,
-  required: false,
-  missing: undefined,
-});
+type ValueOf<Input> =
+  Input extends Interfaces.BooleanFlag<infer T>
+    ? T
+    : Input extends OptionFlag<infer T>
+      ? T
+      : Input extends Arg<infer T>
+        ? T
+        : never;
 
-export const secret = <T>(argument: Argument<T>): Argument<T> => ({ ...argument, secret: true });
+/** Turns the text of the argument or option `name` into its value. Throws UsageError or DataError. */
+type Parse<T> = (word: string, name: string) => T;
 
-/** All arguments that are left, perhaps none. */
-export const words = (description: string): Argument<readonly string[]> => ({
-  description,
-  required: false,
-  multiple: true,
-  parse: (word) => [word],
-  missing: [],
-});
+/** A required argument with its own parser. */
+export const argument = <T>(description: string, parse: Parse<T>, choices?: readonly string[]): Arg<T> =>
+  Args.custom<T>({ parse: async (word, _, { name }) => parse(word, name) })({ description, required: true, choices });
 
-/** All words that are left, options among them. */
-export const verbatim = (description: string): Argument<readonly string[]> => ({
-  description,
-  required: false,
-  multiple: true,
-  verbatim: true,
-  parse: (word) => [word],
-  missing: [],
-});
+export const text = (description: string): Arg<string> => Args.string({ description, required: true });
 
-/** `list_queues name messages`: columns as words, or separated by commas; none given means the defaults. */
-export const columnsOf = (all: readonly string[], defaults: readonly string[]): Argument<readonly string[]> => ({
-  description: `columns: ${all.join(', ')}; default ${defaults.join(' ')}`,
-  required: false,
-  multiple: true,
-  options: all,
-  // `name, messages` is what the usage of the real tool says.
-  parse: (word) =>
-    word
-      .split(',')
-      .filter((column) => column !== '')
-      .map((column) => column.trim()),
-  missing: defaults,
-});
+/** JSON, kept as typed (the banner repeats it) and parsed when it is used, as rabbitmqctl does. */
+export const json = (description: string): Arg<JsonText> => argument(description, jsonText);
 
-export const flag = (description: string, char?: string): Flag<boolean> => ({
-  description,
-  type: 'boolean',
-  negatable: true,
-  ...(char === undefined ? {} : { char }),
-  parse: (word) => word !== 'false',
-  missing: false,
-});
+export const optional = <T>(arg: Arg<T>) => ({ ...arg, required: false }) as Arg<T | undefined>;
 
-export const option = (description: string, char?: string): Flag<string | undefined> => ({
-  description,
-  type: 'value',
-  ...(char === undefined ? {} : { char }),
-  parse: (word) => word,
-  missing: undefined,
-});
+export const secret = <A extends Argument>(arg: A): A => ({ ...arg, secret: true });
 
-export const integer = <T extends number | undefined>(
+/** Each word becomes a list, and `parseInput` joins the lists. */
+const list = Args.custom<readonly string[]>({ multiple: true, parse: async (word) => [word] });
+
+/** All remaining arguments, perhaps none. */
+export const words = (description: string): Arg<readonly string[]> => list({ description, default: [] });
+
+/** All remaining words, options included. */
+export const verbatim = (description: string): Arg<readonly string[]> =>
+  list({ description, default: [], verbatim: true });
+
+/** `list_queues name messages`: columns as words, or separated by commas. */
+export const columnsOf = (all: readonly string[], defaults: readonly string[]): Arg<readonly string[]> =>
+  list({
+    description: `columns: ${all.join(', ')}; default ${defaults.join(' ')}`,
+    choices: all,
+    default: defaults,
+    // The usage of rabbitmqctl says `name, messages`.
+    parse: async (word) =>
+      word
+        .split(',')
+        .filter((column) => column !== '')
+        .map((column) => column.trim()),
+  });
+
+/** A switch that is undefined unless `--NAME` or `--no-NAME` is given. */
+export const optionalFlag = (description: string, char?: Letter): Interfaces.BooleanFlag<boolean | undefined> =>
+  Flags.boolean({ description, allowNo: true, ...(char && { char }) });
+
+/** A switch that is off by default. */
+export const flag = (description: string, char?: Letter): Interfaces.BooleanFlag<boolean> =>
+  Flags.boolean({ description, allowNo: true, default: false, ...(char && { char }) });
+
+/** An option that takes any text. */
+export const option = (description: string, char?: Letter): OptionFlag<string | undefined> =>
+  Flags.string({ description, ...(char && { char }) });
+
+/** An option with its own parser. */
+export const parsedOption = <T>(description: string, parse: Parse<T>, choices?: readonly string[]) =>
+  Flags.custom<unknown>({ parse: async (word, _, { name }) => parse(word, name) })({
+    description,
+    choices,
+  }) as OptionFlag<T | undefined>;
+
+/** The same option with another default. */
+export const withDefault = <T, const D extends T | undefined>(base: OptionFlag<T>, value: D) =>
+  ({ ...base, default: value }) as OptionFlag<undefined extends D ? T | undefined : NonNullable<T>>;
+
+/** Unlike `Flags.integer` it takes `+5`, as rabbitmqctl does. */
+export function parseInteger(word: string, name: string): number {
+  if (/^[+-]?\d+$/.test(word)) return Number(word);
+  throw new UsageError(`--${name} takes a whole number, not "${word}"`);
+}
+
+export const integer = <D extends number | undefined>(description: string, value: D, char?: Letter) =>
+  withDefault<number | undefined, D>({ ...parsedOption(description, parseInteger), ...(char && { char }) }, value);
+
+/** An option with a fixed set of values. */
+export function oneOf<const T extends string>(
   description: string,
-  missing: T,
-  char?: string,
-): Flag<number | T> => ({
-  description,
-  type: 'value',
-  ...(char === undefined ? {} : { char }),
-  parse: (word, name) => {
-    if (!/^[+-]?\d+$/.test(word)) {
-      throw new UsageError(`--${name} takes a whole number, not "${word}"`);
-    }
-    return Number(word);
-  },
-  missing,
-});
-
-/** A value of a fixed set; another one is refused here, before any connection. */
-export const oneOf = <const T extends string>(description: string, options: readonly T[], missing: T): Flag<T> => ({
-  description: `${description}: ${options.join(', ')}`,
-  type: 'value',
-  options,
-  parse: (word, name) => {
-    const found = options.find((candidate) => candidate === word);
+  choices: readonly T[],
+  value: T,
+  parse: Parse<T> = (word, name) => {
+    const found = choices.find((choice) => choice === word);
     if (found !== undefined) return found;
-    throw new UsageError(`--${name} takes one of ${options.join(', ')}, not "${word}"`);
+    throw new UsageError(`--${name} takes one of ${choices.join(', ')}, not "${word}"`);
   },
-  missing,
-});
+): OptionFlag<T> {
+  return { ...parsedOption(`${description}: ${choices.join(', ')}`, parse, choices), default: value } as OptionFlag<T>;
+}
 
-/** An option that only rabbitctl knows. */
-export const ours = <T>(own: Flag<T>): Flag<T> => ({ ...own, ours: true });
+/** Marks an option that only rabbitctl has. */
+export const ours = <F extends Flag>(own: F): F => ({ ...own, ours: true });
 
-export const vhost: Flag<string> = { ...option('virtual host', 'p'), parse: (word) => word, missing: '/' };
+export const vhost = Flags.string({ description: 'virtual host', char: 'p', default: '/' });
+
+/** For the lists of plugins. */
+export const verbose = flag('all columns', 'V');

@@ -4,7 +4,7 @@ import { isNumber, tableCell } from '../format/table-cell.js';
 import { Float, type Term } from '../format/term.js';
 import { collected } from '../items.js';
 import { nearest } from '../nearest.js';
-import { type Flag, integer, option, ours } from './input.js';
+import { type Flag, option, ours, parsedOption } from './input.js';
 
 export interface Condition {
   readonly column: string;
@@ -18,16 +18,15 @@ export interface ListOptions {
 }
 
 /** What every command takes whose answer is rows. */
-export const listFlags: Readonly<Record<keyof ListOptions, Flag<unknown>>> = {
+export const listFlags: Readonly<Record<keyof ListOptions, Flag>> = {
   sort: ours({ ...option('column to sort by; -COLUMN for the greatest first'), dashed: true }),
-  filter: ours({
-    ...option(
+  filter: ours(
+    parsedOption(
       "only rows for which this holds, such as 'messages>1000': = != > >= < <=, and ~ for a regular expression",
+      condition,
     ),
-    parse: condition,
-    missing: undefined,
-  } as Flag<Condition | undefined>),
-  limit: ours({ ...integer('at most so many rows', undefined), parse: count }),
+  ),
+  limit: ours(parsedOption('at most so many rows', count)),
 };
 
 /**

@@ -1,22 +1,31 @@
-import { commandLine, hasBelow } from './argv.js';
+import type { Config } from '@oclif/core';
+import { commandLine, isTopic } from './bridge.js';
+import { calledAs } from './called-as.js';
 import { reportFailure } from './failure.js';
 import { type Outside, outsideWith } from './outside.js';
-import type { TableOfCommands } from './table-of-commands.js';
+import { type TableOfCommands, tableOf } from './table-of-commands.js';
 
-/** argv → exit code. Loads the one command that was named and nothing else. */
-export async function main(words: readonly string[], table: TableOfCommands, outside: Outside): Promise<number> {
+/** Runs a command line and resolves to its exit code. Loads only the command that the line names. */
+export async function main(words: readonly string[], config: Config, outside: Outside): Promise<number> {
+  const tool = calledAs();
+  const all = tableOf(config);
+  const table = tool === undefined ? all : (await import('./tool-commands.js')).commandsOfTool(tool, all);
+  return dispatch(words, table, outside);
+}
+
+async function dispatch(words: readonly string[], table: TableOfCommands, outside: Outside): Promise<number> {
   if (words[0] === '__complete') {
     const { runCompletion } = await import('./completion/run-completion.js');
     return runCompletion(words.slice(1), table, outside);
   }
   // As rabbitmqctl.ex rewrites it.
   if (words[0] === '--auto-complete')
-    return words.length === 1 ? 0 : main(['autocomplete', ...words.slice(1)], table, outside);
+    return words.length === 1 ? 0 : dispatch(['autocomplete', ...words.slice(1)], table, outside);
   const { name, argv, before } = commandLine(words, table);
   if (name === undefined) return withoutCommand(argv, table, outside);
   if (name === 'help') return help(argv, table, outside);
   if (!table.names.includes(name)) {
-    if (argv.some(asksHelp) && hasBelow(name, table)) return help(words, table, outside);
+    if (argv.some(asksHelp) && isTopic(name, table)) return help(words, table, outside);
     const [{ mayBeOfPlugin, unknownCommand }, { unknownOption }, { wordsForNode }] = await Promise.all([
       import('./unknown-command.js'),
       import('./unknown-option.js'),
@@ -29,11 +38,20 @@ export async function main(words: readonly string[], table: TableOfCommands, out
     if (forTool === undefined) {
       return reportFailure(unknownCommand(name, argv, table, asked !== undefined), undefined, outside, argv);
     }
-    const onNode = await table.load('on-node');
-    return onNode.execute('on-node', forTool, outsideWith(outside, { commands: table.names }));
+    return runCommand('on-node', forTool, table, outside);
   }
-  const found = await table.load(name);
-  return found.execute(name, argv, outsideWith(outside, { commands: table.names }));
+  return runCommand(name, argv, table, outside);
+}
+
+/** Not oclif's static `run`, which loads the Config a second time and cannot pass the streams and the signal. */
+async function runCommand(
+  name: string,
+  argv: readonly string[],
+  table: TableOfCommands,
+  outside: Outside,
+): Promise<number> {
+  const command = await table.load(name);
+  return new command([...argv], table.config, outsideWith(outside, { commands: table.names }))._run();
 }
 
 /**
@@ -42,37 +60,31 @@ export async function main(words: readonly string[], table: TableOfCommands, out
  */
 async function withoutCommand(argv: readonly string[], table: TableOfCommands, outside: Outside): Promise<number> {
   if (argv.includes('--version') && table.names.includes('version') && table.tool !== undefined)
-    return main(['version', ...argv.filter((word) => word !== '--version')], table, outside);
+    return dispatch(['version', ...argv.filter((word) => word !== '--version')], table, outside);
   if (argv.includes('--version')) {
-    outside.stdout.write(`${table.version}\n`);
+    outside.stdout.write(`${table.config.version}\n`);
     return 0;
   }
   if (argv.some(asksHelp)) return help([], table, outside);
   const { noSuchOption } = await import('./unknown-option.js');
   const mistyped = noSuchOption(argv);
   if (mistyped !== undefined) return reportFailure(mistyped, undefined, outside, argv);
-  const { overview } = await import('./help.js');
-  outside.stderr.write(overview(table, widthOf(outside.stderr)));
+  const { RabbitHelp } = await import('./help.js');
+  outside.stderr.write(new RabbitHelp(table.config, outside.stderr).overview(table));
   return 64;
 }
-
-/** Of a terminal; in a pipe a line is a command. */
-const widthOf = ({ isTTY, columns }: Outside['stdout']): number | undefined =>
-  isTTY === true ? columns || 80 : undefined;
 
 const asksHelp = (word: string): boolean => ['--help', '-h', '-?'].includes(word);
 
 async function help(words: readonly string[], table: TableOfCommands, outside: Outside): Promise<number> {
-  const { overview, overviewBelow, optionsHelp } = await import('./help.js');
   const { name, argv } = commandLine(words, table);
-  if (name !== undefined && table.names.includes(name)) {
-    const all = argv.includes('--all') ? ['--all'] : [];
-    return (await table.load(name)).execute(name, ['--help', ...all], outside);
-  }
-  const tellsBelow = hasBelow(name, table) && commandLine(argv, table).name === undefined;
-  if (name === undefined || name === 'help') outside.stdout.write(overview(table, widthOf(outside.stdout)));
-  else if (name === 'options') outside.stdout.write(optionsHelp());
-  else if (tellsBelow) outside.stdout.write(overviewBelow(name, table));
+  if (name !== undefined && table.names.includes(name)) return runCommand(name, ['--help'], table, outside);
+  const { RabbitHelp } = await import('./help.js');
+  const pages = new RabbitHelp(table.config, outside.stdout);
+  const namesTopic = isTopic(name, table) && commandLine(argv, table).name === undefined;
+  if (name === undefined || name === 'help') outside.stdout.write(pages.overview(table));
+  else if (name === 'options') outside.stdout.write(pages.ofGlobalOptions());
+  else if (namesTopic) outside.stdout.write(pages.ofTopic(name, table));
   else {
     const { unknownCommand } = await import('./unknown-command.js');
     return reportFailure(unknownCommand(name, argv, table), undefined, outside, argv);

@@ -1,6 +1,6 @@
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { UsageError } from '../errors.js';
-import type { AnyDefinition } from './command.js';
+import type { CommandClass } from './base-command.js';
 import type { GlobalFlags } from './global-flags.js';
 import { flag, integer, option, ours } from './input.js';
 import type { Terminal } from './terminal.js';
@@ -15,25 +15,25 @@ export const manyNodesFlags = {
 export type ManyNodes = Pick<GlobalFlags, 'all-nodes' | 'nodes'>;
 
 /** Rolling operations have a --nodes of their own: it says which nodes of the one operation. */
-export const onManyNodes = ({ allNodes }: Pick<AnyDefinition, 'allNodes'>, flags: ManyNodes): boolean =>
+export const onManyNodes = ({ allNodes }: Pick<CommandClass, 'allNodes'>, flags: ManyNodes): boolean =>
   allNodes === true && (flags['all-nodes'] === true || flags.nodes !== undefined);
 
 /** Throws UsageError for options of many nodes that contradict each other. */
-export function checkManyNodes(definition: AnyDefinition, flags: GlobalFlags): void {
-  if (definition.allNodes !== true) return;
+export function checkManyNodes(command: CommandClass, flags: GlobalFlags): void {
+  if (command.allNodes !== true) return;
   const { nodes, parallel } = flags;
   if (nodes !== undefined && flags['all-nodes'] === true)
     throw new UsageError('--nodes and --all-nodes exclude each other');
   if (nodes !== undefined && flags.node !== undefined) throw new UsageError('--nodes and --node exclude each other');
   if (nodes !== undefined && namesIn(nodes).length === 0) throw new UsageError('--nodes names no node');
   if (parallel === undefined) return;
-  if (!onManyNodes(definition, flags)) throw new UsageError('--parallel goes with --all-nodes or --nodes');
+  if (!onManyNodes(command, flags)) throw new UsageError('--parallel goes with --all-nodes or --nodes');
   if (parallel < 1) throw new UsageError(`--parallel takes a number from 1 on, not ${parallel}`);
 }
 
 /** What --nodes names, of a command that runs on each of them. */
-export const namedNodes = (definition: AnyDefinition, flags: GlobalFlags): readonly string[] | undefined =>
-  onManyNodes(definition, flags) && flags.nodes !== undefined ? namesIn(flags.nodes) : undefined;
+export const namedNodes = (command: CommandClass, flags: GlobalFlags): readonly string[] | undefined =>
+  onManyNodes(command, flags) && flags.nodes !== undefined ? namesIn(flags.nodes) : undefined;
 
 /**
  * The nodes that were asked for. A line on stderr names those of the config file that are no members and so are not asked.

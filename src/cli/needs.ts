@@ -1,19 +1,19 @@
 import { lifeOf } from '../cluster/command-versions.js';
-import type { AnyDefinition } from './command.js';
+import type { CommandClass } from './base-command.js';
 import { wholeClusterNeeds } from './whole-cluster-needs.js';
 
 /** What a command needs of the node, a line each: how it is reached, which tag the user has, which plugin, which version. */
-export function needsOf(name: string, definition: AnyDefinition): readonly string[] {
+export function needsOf(name: string, command: CommandClass): readonly string[] {
   const plugin = pluginOf(name);
   const life = lifeOf(name);
   return [
-    ...reached(name, definition),
+    ...reached(name, command),
     ...(plugin === undefined ? [] : [`the plugin ${plugin}`]),
     ...(life === undefined ? [] : [`RabbitMQ ${life}`]),
   ];
 }
 
-function reached(name: string, { tool, section, byOwnTool, about }: AnyDefinition): readonly string[] {
+function reached(name: string, { tool, section, byOwnTool, about }: CommandClass): readonly string[] {
   if (here.includes(name)) return ['nothing: it is done on this machine'];
   if (section === 'whole_cluster') return wholeClusterNeeds(name);
   const ssh = `SSH to ${about === 'node' ? 'the node' : 'a node'}, and sudo there`;

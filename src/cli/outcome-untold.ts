@@ -1,4 +1,5 @@
 import { NotOverHttp } from '../errors.js';
+import { nothing, type Result } from '../format/result.js';
 import type { Context } from './context.js';
 
 /**
@@ -9,8 +10,9 @@ export async function outcomeUntold(
   reason: string,
   { settings, note }: Pick<Context<unknown, unknown>, 'settings' | 'note'>,
   perform: () => Promise<void>,
-): Promise<void> {
+): Promise<Result> {
   if (!settings.apiOnly.value) throw new NotOverHttp(reason);
   await perform();
   note(`The server has begun; ${reason}.`);
+  return nothing;
 }

@@ -1,7 +1,7 @@
 import { isMachineReadable, requireFormatter } from '../format/formatter.js';
 import type { Result } from '../format/result.js';
 import { askedFormatter } from './asked-formatter.js';
-import type { AnyDefinition } from './command.js';
+import type { CommandClass } from './base-command.js';
 import type { Outside } from './outside.js';
 import type { Input } from './parse.js';
 
@@ -19,11 +19,11 @@ export interface OutputPlan {
 }
 
 /** Throws UsageError for a formatter that does not exist. */
-export async function outputPlan(definition: AnyDefinition, input: Input, outside: Outside): Promise<OutputPlan> {
+export async function outputPlan(command: CommandClass, input: Input, outside: Outside): Promise<OutputPlan> {
   const { flags } = input;
   const asked = askedFormatter(flags);
-  if (asked !== undefined && asked !== definition.toolFormatter) requireFormatter(asked);
-  const formatter = asked ?? definition.formatter ?? 'string';
+  if (asked !== undefined && asked !== command.toolFormatter) requireFormatter(asked);
+  const formatter = asked ?? command.formatter ?? 'string';
   const terminal = outside.stdout.isTTY === true;
   const options = {
     formatter,

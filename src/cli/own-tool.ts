@@ -3,7 +3,7 @@ import { isServerError } from '../cluster/http-cannot-answer.js';
 import type { Settings } from '../cluster/settings.js';
 import { CliError, DataError, NotOverHttp, NotPermitted, Unavailable } from '../errors.js';
 import type { Passed } from '../format/result.js';
-import type { AnyDefinition } from './command.js';
+import type { CommandClass } from './base-command.js';
 import type { OwnToolOptions } from './context.js';
 import type { Input } from './parse.js';
 import { passedTool } from './passed-tool.js';
@@ -12,14 +12,14 @@ import { passedTool } from './passed-tool.js';
  * The one rule that crosses the two seams: why the node's own tool should answer instead of HTTP,
  * or undefined when the error stands. A login that the user gave and that was refused stands.
  */
-export function reasonForOwnTool(error: unknown, definition: AnyDefinition, apiOnly: boolean): string | undefined {
-  if (definition.tool === undefined || apiOnly || !(error instanceof CliError)) return undefined;
+export function reasonForOwnTool(error: unknown, command: CommandClass, apiOnly: boolean): string | undefined {
+  if (command.tool === undefined || apiOnly || !(error instanceof CliError)) return undefined;
   if (error instanceof NotOverHttp) return error.message;
   // The API's errors are told apart by a property, so that this file loads neither transport.
   if ('credentialsGiven' in error && error.credentialsGiven === false) return error.message;
   if (error instanceof Unavailable && !error.reached && 'why' in error && error.why !== 'tls') return error.message;
   // A change may have been made for all that; to read twice harms nobody.
-  if (definition.repeatable === true && isServerError(error)) return error.message;
+  if (command.repeatable === true && isServerError(error)) return error.message;
   return undefined;
 }
 
@@ -40,12 +40,21 @@ interface Start extends OwnToolOptions {
 
 /** The same words to the node's own tool; a secret is never one of them but goes to its stdin. */
 export function ownToolOf(
-  definition: AnyDefinition,
+  command: CommandClass,
   name: string,
   input: Input,
   settings: Settings,
   node: Node,
-  { signal, secret, quiet, input: given, endless, terminal = false, command = name, forward = input.forward }: Start,
+  {
+    signal,
+    secret,
+    quiet,
+    input: given,
+    endless,
+    terminal = false,
+    command: toolCommand = name,
+    forward = input.forward,
+  }: Start,
 ): Passed {
   const typed = input.secret ?? secret;
   if (given === undefined && typed !== undefined && (typed !== typed.trim() || /[\r\n]/.test(typed)))
@@ -56,10 +65,10 @@ export function ownToolOf(
   const seconds = endless && !forward.includes('--timeout') ? undefined : settings.timeout.value;
   const hush = quiet && !forward.includes('--quiet') ? ['--quiet'] : [];
   // The tools of 4.0 read a password from stdin only when they have no options: then the limit is ours to keep.
-  const options = stdin === undefined ? [...timeLimit(seconds, definition, forward), ...hush] : [];
+  const options = stdin === undefined ? [...timeLimit(seconds, command, forward), ...hush] : [];
   // `plugins list` is rabbitmq-plugins' list.
-  const words = ['--node', node.name, command.split(' ').at(-1) ?? command, ...options, ...forward];
-  return passedTool(node, definition.tool ?? 'rabbitmqctl', words, {
+  const words = ['--node', node.name, toolCommand.split(' ').at(-1) ?? toolCommand, ...options, ...forward];
+  return passedTool(node, command.tool ?? 'rabbitmqctl', words, {
     ...{ signal, terminal },
     ...(stdin === undefined ? {} : { input: stdin }),
     // The tool keeps the time itself; this is for one that does not, or a line that went dead.
@@ -68,12 +77,8 @@ export function ownToolOf(
 }
 
 /** A limit of the environment or the config file, which the tool knows nothing of. */
-function timeLimit(
-  seconds: number | undefined,
-  definition: AnyDefinition,
-  forward: readonly string[],
-): readonly string[] {
-  if (seconds === undefined || seconds === definition.timeout || forward.includes('--timeout')) return [];
+function timeLimit(seconds: number | undefined, command: CommandClass, forward: readonly string[]): readonly string[] {
+  if (seconds === undefined || seconds === command.timeout || forward.includes('--timeout')) return [];
   return ['--timeout', String(seconds)];
 }
 

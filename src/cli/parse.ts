@@ -1,115 +1,118 @@
-import { UsageError } from '../errors.js';
+import { Errors, type Interfaces, Parser } from '@oclif/core';
+import { CliError, UsageError } from '../errors.js';
 import { askedFormatter } from './asked-formatter.js';
-import type { AnyDefinition } from './command.js';
+import type { CommandClass } from './base-command.js';
+import { type Bridged, forOclif, unescaped } from './bridge.js';
 import type { GlobalFlags } from './global-flags.js';
-import { flag, ours } from './input.js';
-import { allFlags, argumentsOf, type Flags } from './specs.js';
-import type { Token } from './tokens.js';
+import { type Flag, flag, type OptionFlag, ours } from './input.js';
+import { type Arguments, allFlags, type Flags, takesSecret } from './specs.js';
 import { usageLine } from './usage.js';
 
 export interface Input {
   readonly args: Readonly<Record<string, unknown>>;
   readonly flags: Readonly<Record<string, unknown>> & GlobalFlags;
-  /** The same words for the node's own tool: without our own options and without secrets. */
+  /** The same words for the node tool, without rabbitctl's own options and without secrets. */
   readonly forward: readonly string[];
-  /** The secret argument, when it stood in argv. */
+  /** The secret argument, if argv had it. */
   readonly secret: string | undefined;
 }
 
-/** argv after the command's name → typed values. Throws UsageError. */
-export async function parseInput(definition: AnyDefinition, name: string, argv: readonly string[]): Promise<Input> {
-  // `--help --all`, for a command that has no --all: with one it does not run either.
-  const asksHelp = beforeDashes(argv).some((word) => word === '--help' || word === '-?');
-  const specs = { ...(asksHelp && { all: ours(flag('all that help tells')) }), ...allFlags(definition) };
-  const tokens = fileAsWord(definition, await tokensOfLine(definition, name, argv, specs));
-  const flags = flagValues(specs, tokens) as Input['flags'];
-  const words = tokens.filter((token) => token.type === 'arg').map((token) => token.input);
-  // Help was asked for: what is missing does not matter.
-  const args = flags.help ? {} : argumentValues(definition, name, words);
-  return { args, flags, ...forwarded(definition, specs, flags, tokens) };
-}
-
-/** What follows `--` is for another program. */
-function beforeDashes(argv: readonly string[]): readonly string[] {
-  const end = argv.indexOf('--');
-  return end === -1 ? argv : argv.slice(0, end);
-}
-
-/** rabbitmqadmin's `--file backup.json`, which the real tool takes and does nothing with. */
-function fileAsWord(definition: AnyDefinition, tokens: readonly Token[]): readonly Token[] {
-  const isTaken = argumentsOf(definition).file === undefined || tokens.some((token) => token.type === 'arg');
-  return isTaken
-    ? tokens
-    : tokens.map((token) =>
-        token.type === 'flag' && token.flag === 'file' ? { type: 'arg', input: token.input } : token,
-      );
-}
-
-/** Most lines have no option, and what reads options takes a short command longer to load than all else here. */
-async function tokensOfLine(
-  definition: AnyDefinition,
-  name: string,
-  argv: readonly string[],
-  specs: Flags,
-): Promise<readonly Token[]> {
-  if (!argv.some((word) => word.startsWith('-'))) return argv.map((input) => ({ type: 'arg', input }));
-  const { tokenize } = await import('./tokenize.js');
-  return tokenize(definition, name, argv, specs);
-}
-
-function flagValues(specs: Flags, tokens: readonly Token[]): Record<string, unknown> {
-  return Object.fromEntries(
-    Object.entries(specs).map(([name, spec]) => {
-      const last = tokens.findLast((token) => token.type === 'flag' && token.flag === name);
-      if (last === undefined) return [name, spec.missing];
-      return [name, spec.type === 'boolean' ? !last.input.startsWith('--no-') : spec.parse(last.input, name)];
-    }),
-  );
-}
-
-function argumentValues(definition: AnyDefinition, name: string, words: readonly string[]): Record<string, unknown> {
-  const specs = Object.entries(argumentsOf(definition));
-  const required = specs.filter(([, spec]) => spec.required);
-  if (words.length < required.length) {
-    const missing = required.slice(words.length).map(([key]) => key);
-    throw new UsageError(`not enough arguments: ${missing.join(', ')} ${missing.length === 1 ? 'is' : 'are'} missing`, {
-      hint: usageLine(name, definition),
-    });
+/** Parses the words after the command's name: the bridge first, then oclif's parser. Throws UsageError or DataError. */
+export async function parseInput(command: CommandClass, name: string, argv: readonly string[]): Promise<Input> {
+  const beforeDashes = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv;
+  // Every command accepts `--help --all`.
+  const takesAll = beforeDashes.includes('--help') || beforeDashes.includes('-?');
+  const flags = { ...(takesAll && { all: ours(flag('the whole help')) }), ...allFlags(command) };
+  const verbatim = Object.values(command.args).some((arg) => arg.verbatim);
+  const line = fileAsArgument(command.args, forOclif(argv, flags, verbatim));
+  if (line.unknown.length > 0) {
+    const { invalidOptions } = await import('./unknown-option.js');
+    throw invalidOptions(command, name, line.unknown);
   }
-  if (words.length > specs.length && specs.at(-1)?.[1].multiple !== true) {
-    // A password with a blank that nobody quoted must not be shown.
-    const surplus = specs.some(([, spec]) => spec.secret)
-      ? []
-      : words.slice(specs.length).map((word) => JSON.stringify(word));
-    throw new UsageError(`too many arguments${surplus.length === 0 ? '' : `: ${surplus.join(' ')}`}`, {
-      hint: usageLine(name, definition),
-    });
-  }
-  return Object.fromEntries(
-    specs.map(([key, spec], index) => {
-      if (words[index] === undefined) return [key, spec.missing];
-      if (spec.multiple !== true) return [key, spec.parse(words[index], key)];
-      return [key, words.slice(index).flatMap((word) => spec.parse(word, key))];
-    }),
-  );
-}
-
-function forwarded(definition: AnyDefinition, specs: Flags, flags: Input['flags'], tokens: readonly Token[]) {
-  const arguments_ = Object.values(argumentsOf(definition));
-  const words = tokens.filter((token) => token.type === 'arg').map((token) => token.input);
-  const open = words.filter((_, index) => arguments_[index]?.secret !== true);
-  const options = tokens.flatMap((token) => {
-    if (token.type === 'arg' || token.flag === 'formatter') return [];
-    const spec = specs[token.flag];
-    if (spec === undefined || spec.ours === true) return [];
-    if (spec.type === 'value') return [`--${token.flag}`, token.input];
-    return [token.input.startsWith('--no-') ? `--no-${token.flag}` : `--${token.flag}`];
+  const asksHelp = line.options.includes('--help');
+  const words = asksHelp || line.args.length === 0 ? [] : ['--', ...line.args];
+  const parsed = await Parser.parse([...line.options, ...words], {
+    flags: mapValues(flags, flagForParser),
+    args: asksHelp ? {} : argsForParser(command.args, line.args.length),
+  }).catch((error: unknown) => {
+    throw parserFailure(error, command, name, line.args);
   });
-  // One of the two, whoever answers.
+  return {
+    args: mapValues(parsed.args, (value) => (Array.isArray(value) ? value.flat() : value)),
+    flags: parsed.flags as Input['flags'],
+    ...forwarded(command, flags, parsed, line.args),
+  };
+}
+
+const mapValues = <A, B>(record: Readonly<Record<string, A>>, change: (value: A) => B): Record<string, B> =>
+  Object.fromEntries(Object.entries(record).map(([key, value]) => [key, change(value)]));
+
+/** rabbitmqadmin has `--file backup.json` where rabbitmqctl has an argument. */
+function fileAsArgument(args: Arguments, line: Bridged): Bridged {
+  const file = line.options.find((option) => option.startsWith('--file='));
+  if (args.file === undefined || file === undefined || line.args.length > 0) return line;
+  const options = line.options.filter((option) => option !== file);
+  return { ...line, options, args: [unescaped(file.slice('--file='.length))] };
+}
+
+/**
+ * Without `ignoreStdin` oclif reads an omitted argument from stdin, and so takes the lines of a `while read` loop. It also
+ * refuses an optional argument before a list (`eval`), so a given argument counts as required and an omitted one is left out.
+ */
+function argsForParser(args: Arguments, given: number): Arguments {
+  const entries = Object.entries(args).map(
+    ([name, arg], index) => [name, { ...arg, ignoreStdin: true, required: arg.required || index < given }] as const,
+  );
+  return Object.fromEntries(entries.filter(([, arg]) => arg.required || arg.default !== undefined));
+}
+
+/** A copy, because oclif writes into it. oclif also rewrites the message of an error, so ours travels as the cause. */
+function flagForParser(spec: Flag): Flag {
+  if (spec.type === 'boolean') return { ...spec };
+  const parse: OptionFlag<unknown>['parse'] = (word, ...rest) =>
+    spec.parse(unescaped(word), ...rest).catch((cause: unknown) => {
+      throw cause instanceof CliError ? new Error(cause.message, { cause }) : cause;
+    });
+  return { ...spec, parse };
+}
+
+/** Puts an error of oclif's parser into the words of rabbitmqctl. `oclif.exitCodes` of package.json gives the exit code. */
+function parserFailure(error: unknown, command: CommandClass, name: string, words: readonly string[]): unknown {
+  if (error instanceof Error && error.cause instanceof CliError) return error.cause;
+  if (!(error instanceof Errors.CLIError)) return error;
+  const message =
+    ('args' in error && wrongCount(command, words)) || error.message.replaceAll('\nSee more help with --help', '');
+  const { exit } = error.oclif;
+  return new UsageError(message, { hint: usageLine(name, command), ...(exit !== undefined && { exitCode: exit }) });
+}
+
+function wrongCount(command: CommandClass, words: readonly string[]): string | undefined {
+  const names = Object.keys(command.args);
+  const missing = names.slice(words.length).filter((key) => command.args[key]?.required);
+  if (missing.length > 0)
+    return `not enough arguments: ${missing.join(', ')} ${missing.length === 1 ? 'is' : 'are'} missing`;
+  const surplus = words.slice(names.length).map((word) => JSON.stringify(word));
+  if (surplus.length === 0) return undefined;
+  // The surplus may be the rest of an unquoted password.
+  return takesSecret(command) ? 'too many arguments' : `too many arguments: ${surplus.join(' ')}`;
+}
+
+function forwarded(
+  command: CommandClass,
+  specs: Flags,
+  { flags, raw }: Interfaces.ParserOutput,
+  words: readonly string[],
+) {
+  const args = Object.values(command.args);
+  const open = words.filter((_, index) => !args[index]?.secret);
+  const options = raw.flatMap((token) => {
+    if (token.type === 'arg' || token.flag === 'formatter' || specs[token.flag]?.ours) return [];
+    return specs[token.flag]?.type === 'option' ? [`--${token.flag}`, unescaped(token.input)] : [token.input];
+  });
   const formatter = askedFormatter({ ...flags, json: specs.json?.ours === true && flags.json });
   const dashes = open.some((word) => word.startsWith('-')) ? ['--'] : [];
   return {
     forward: [...options, ...(formatter === undefined ? [] : ['--formatter', formatter]), ...dashes, ...open],
-    secret: words.find((_, index) => arguments_[index]?.secret === true),
+    secret: words.find((_, index) => args[index]?.secret),
   };
 }

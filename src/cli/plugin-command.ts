@@ -1,9 +1,8 @@
-import type { Tool } from './command.js';
 import { globalFlags } from './global-flags.js';
 import type { Flag } from './input.js';
 import type { Outside } from './outside.js';
-import { dashed } from './spelling.js';
-import { separated, takesNextWord, valueOptionsOf } from './value-options.js';
+import type { Tool } from './tools.js';
+import { dashed, separated, takesNextWord, valueOptionsOf } from './value-options.js';
 
 /**
  * The words of `on-node` that give a command which may be a plugin's to the node's own tool; undefined when no node is named.
@@ -52,7 +51,7 @@ const nodeOptions: ReadonlySet<string> = new Set(['-n', '--node', '--nodes', '--
 const isOfNodes = (option: string): boolean => nodeOptions.has(option) || option === '--all-nodes';
 
 const ofTool: ReadonlySet<string> = new Set(
-  Object.entries<Flag<unknown>>(globalFlags)
+  Object.entries<Flag>(globalFlags)
     .filter(([, spec]) => spec.ours !== true)
     .flatMap(([name, { char }]) => [`--${name}`, `--no-${name}`, ...(char === undefined ? [] : [`-${char}`])]),
 );

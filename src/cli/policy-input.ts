@@ -1,4 +1,4 @@
-import { integer, json, option, text, vhost } from './input.js';
+import { integer, json, option, text, vhost, withDefault } from './input.js';
 import type { JsonText } from './json-text.js';
 
 /** What the two commands that set policies take. */
@@ -11,10 +11,10 @@ export const policyArguments = {
 export const policyOptions = {
   vhost,
   priority: integer('the highest one wins', 0),
-  'apply-to': {
-    ...option('queues, exchanges or all; newer versions also classic_queues, quorum_queues, streams'),
-    missing: 'all',
-  },
+  'apply-to': withDefault(
+    option('queues, exchanges or all; newer versions also classic_queues, quorum_queues, streams'),
+    'all',
+  ),
 };
 
 interface Typed {

@@ -1,5 +1,18 @@
 import { UsageError } from '../errors.js';
-import { type Argument, type Flag, flag, integer, oneOf, option, optional, ours } from './input.js';
+import {
+  type Arg,
+  argument,
+  flag,
+  type OptionFlag,
+  oneOf,
+  option,
+  optional,
+  ours,
+  parsedOption,
+  parseInteger,
+  text,
+  withDefault,
+} from './input.js';
 
 /** What can be asked of a rolling operation. */
 export const subForms = ['plan', 'run', 'status', 'resume', 'abort', 'history'] as const;
@@ -8,37 +21,26 @@ export type SubForm = (typeof subForms)[number];
 /** `rolling-upgrade [plan|run|status|resume|abort|history] [RUN]`. */
 export const rollingArguments = {
   action: optional(subForm()),
-  run: optional<string>({ description: 'with history: one run', required: false, parse: (word) => word }),
+  run: optional(text('with history: one run')),
 } as const;
 
-const names = (description: string): Flag<readonly string[] | undefined> => ({
-  ...option(description),
-  parse: (word) =>
+const names = (description: string): OptionFlag<readonly string[] | undefined> =>
+  parsedOption(description, (word): readonly string[] =>
     word
       .split(',')
       .map((name) => name.trim())
       .filter((name) => name !== ''),
-  missing: undefined,
-});
+  );
 
-const whole = (description: string, least: number): Flag<number | undefined> => {
-  const base = integer(description, undefined);
-  return {
-    ...base,
-    parse: (word, name) => {
-      const value = base.parse(word, name);
-      if (value !== undefined && value < least) throw new UsageError(`--${name} is at least ${least}, not ${word}`);
-      return value;
-    },
-  };
-};
+const whole = (description: string, least: number): OptionFlag<number | undefined> =>
+  parsedOption(description, (word, name) => {
+    const value = parseInteger(word, name);
+    if (value < least) throw new UsageError(`--${name} is at least ${least}, not ${word}`);
+    return value;
+  });
 
 /** A program and its arguments: a JSON array of words, or words with blanks between them, quoted with ' or ". No shell. */
-const argv = (description: string): Flag<readonly string[] | undefined> => ({
-  ...option(description),
-  parse: (word, name) => wordsOf(word, name),
-  missing: undefined,
-});
+const argv = (description: string): OptionFlag<readonly string[] | undefined> => parsedOption(description, wordsOf);
 
 /** Options of both operations, the most used first: help begins with these. */
 export const rollingFlags = {
@@ -74,7 +76,7 @@ export const upgradeFlags = {
   'install-command': ours(argv('with --packages command: installs {version} on {host}')),
   'stage-command': ours(argv('downloads what it needs')),
   hold: ours(flag('leave the package held in the end')),
-  'parallel-stage': ours({ ...whole('how many hosts download at a time', 1), missing: 5 }),
+  'parallel-stage': ours(withDefault(whole('how many hosts download at a time', 1), 5)),
   'feature-flags': ours(oneOf('what to do with flags that are off in the end', ['ask', 'enable', 'leave'], 'ask')),
   khepri: ours(flag('turn khepri_db on as well: nothing undoes that')),
   'allow-unsupported-path': ours(flag('go on although RabbitMQ does not support this hop')),
@@ -85,24 +87,22 @@ export const upgradeFlags = {
   'allow-ram-nodes': ours(flag('go on although the cluster has RAM nodes')),
 } as const;
 
-function subForm(): Argument<SubForm> {
-  return {
-    description: subForms.join(', '),
-    required: false,
-    options: subForms,
-    parse: (word) => {
+function subForm(): Arg<SubForm> {
+  return argument(
+    subForms.join(', '),
+    (word) => {
       const found = subForms.find((form) => form === word);
       if (found !== undefined) return found;
       throw new UsageError(`there is no ${word} here`, { hint: `There are ${subForms.join(', ')}.` });
     },
-  };
+    subForms,
+  );
 }
 
 /** `install=900,await-boot=1800`: which states there are is checked by the operation. */
-function stateTimeouts(): Flag<Readonly<Record<string, number>>> {
-  return {
-    ...option('seconds by state: install=900,await-boot=1800'),
-    parse: (word, name) =>
+function stateTimeouts(): OptionFlag<Readonly<Record<string, number>>> {
+  return withDefault(
+    parsedOption('seconds by state: install=900,await-boot=1800', (word, name) =>
       Object.fromEntries(
         word.split(',').map((pair) => {
           const [state = '', seconds = ''] = pair.split('=');
@@ -110,8 +110,9 @@ function stateTimeouts(): Flag<Readonly<Record<string, number>>> {
           return [state.trim(), Number(seconds)];
         }),
       ),
-    missing: {},
-  };
+    ),
+    {},
+  );
 }
 
 function wordsOf(text: string, name: string): readonly string[] {

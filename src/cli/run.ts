@@ -1,87 +1,88 @@
-import type { Cluster, Node } from '../cluster/cluster.js';
-import type { Settings } from '../cluster/settings.js';
+import type { Node } from '../cluster/cluster.js';
 import { CliError, TimedOut } from '../errors.js';
-import { nothing, type Passed, type Result } from '../format/result.js';
-import type { AnyDefinition } from './command.js';
-import { connectElsewhere } from './connect.js';
-import type { Context } from './context.js';
-import { lackingCommand } from './lacking-command.js';
+import type { Result } from '../format/result.js';
+import type { BaseCommand, CommandClass } from './base-command.js';
+import { createContext, type Invocation, type SharedState } from './context.js';
 import { type ListOptions, listed, refuseForOwnTool } from './list-options.js';
 import { chosenNodes, onManyNodes } from './many-nodes.js';
-import type { OutputPlan } from './output-plan.js';
-import type { Outside } from './outside.js';
-import { type NotAsked, neitherWay, ownToolOf, reasonForOwnTool, withoutOwnTool } from './own-tool.js';
-import type { Input } from './parse.js';
+import { type NotAsked, neitherWay, reasonForOwnTool, withoutOwnTool } from './own-tool.js';
 import { ranOnTheBroker } from './ran-on-the-broker.js';
 import { rowsBegun } from './rows-begun.js';
-import { argumentsOf } from './specs.js';
-import { screenOf, type Terminal } from './terminal.js';
+import { takesSecret } from './specs.js';
 import { unlessDown } from './unless-down.js';
 
-export interface Surroundings {
-  readonly definition: AnyDefinition;
-  readonly name: string;
-  readonly input: Input;
-  readonly outside: Outside;
-  readonly terminal: Terminal;
-  readonly cluster: Cluster;
-  readonly settings: Settings;
-  readonly plan: OutputPlan;
+interface Surroundings extends Invocation {
+  /** Makes an instance of the command that works in this context. */
+  instance(context: BaseCommand['context']): BaseCommand;
 }
-
-type AnyContext = Context<never, never>;
 
 /** The state of one run: when the banner goes out, and who answers. */
 export class Run {
   readonly #of: Surroundings;
   readonly #listOptions: ListOptions;
   #bannerOut = false;
-  /** And it had lines, which stand on stdout. */
-  #bannerSeen = false;
+  readonly #shared: SharedState = { bannerSeen: false };
   /** Some of the rows are printed: nobody else's answer may follow them. */
   #rowsOut = false;
-  /** What was read of stdin or typed: the node's own tool, asked instead, needs it too. */
-  #secret: string | undefined;
-  /** Many nodes need it, one question is asked. */
-  #asked: Promise<string> | undefined;
 
   constructor(surroundings: Surroundings) {
     this.#of = surroundings;
     // Another command's --limit is its own.
-    this.#listOptions = surroundings.definition.lists === true ? (surroundings.input.flags as ListOptions) : {};
+    this.#listOptions = surroundings.command.lists === true ? (surroundings.input.flags as ListOptions) : {};
   }
 
-  async onTarget(): Promise<number> {
-    const { definition, input, cluster, name } = this.#of;
-    const node = definition.about === 'node' ? await cluster.target() : undefined;
-    const context = this.#context(node);
+  /** Runs the command, prints its Result and closes the connections. Resolves to the exit code. */
+  async execute(): Promise<number> {
+    const { command, input, cluster } = this.#of;
+    try {
+      if (input.flags['dry-run'] && !command.showsDryRun) return await this.#dry();
+      if (onManyNodes(command, input.flags)) return await this.#onManyNodes();
+      return await (command.mayEndLogin ? this.#watchingLogin() : this.#onTarget());
+    } finally {
+      await cluster.close();
+    }
+  }
+
+  async #watchingLogin(): Promise<number> {
+    const { input, cluster, settings, terminal } = this.#of;
+    const { watchLogin } = await import('../cluster/lost-login.js');
+    const lostLogin = await watchLogin(cluster, settings, { username: input.args.username, vhost: input.flags.vhost });
+    const code = await this.#onTarget();
+    for (const line of code === 0 ? await lostLogin() : []) terminal.note(line);
+    return code;
+  }
+
+  async #onTarget(): Promise<number> {
+    const { command, input, cluster, name } = this.#of;
+    const node = command.about === 'node' ? await cluster.target() : undefined;
+    const instance = this.#instance(node);
     // The real tool has no time left even for its first question, which comes before the banner.
     if (input.flags.timeout === 0) throw new TimedOut(`operation ${name} timed out. Timeout value used: 0`);
     try {
-      return await this.#print(await this.#result(context), context);
+      return await this.#print(await this.#result(instance), instance);
     } catch (error) {
       const reason = this.#reasonForOwnTool(error);
       if (reason !== undefined) return this.#askOwnTool(node, reason, error);
-      if (ranOnTheBroker(error)) await this.#banner(context);
-      throw definition.tool === undefined ? error : withoutOwnTool(error);
+      if (ranOnTheBroker(error)) await this.#banner(instance);
+      throw command.tool === undefined ? error : withoutOwnTool(error);
     }
   }
 
   /** --dry-run: the banner and nothing else; where the banner is the node's tool's own, that tool is asked for it. */
-  async dry(): Promise<number> {
-    const { definition, input, cluster, plan, terminal } = this.#of;
-    if (onManyNodes(definition, input.flags) || definition.tool === undefined) {
+  async #dry(): Promise<number> {
+    const { command, input, cluster, plan, terminal } = this.#of;
+    if (onManyNodes(command, input.flags) || command.tool === undefined) {
       terminal.note('--dry-run: nothing was run.');
       return 0;
     }
-    const context = this.#context(definition.about === 'node' ? await cluster.target() : undefined);
-    if (definition.banner === undefined) return plan.print(context.ownTool(), {});
-    await this.#banner(context);
+    const instance = this.#instance(command.about === 'node' ? await cluster.target() : undefined);
+    if (instance.banner === undefined) return plan.print(instance.ownTool(), {});
+    await this.#banner(instance);
     return 0;
   }
 
   /** On many nodes side by side, one result each. */
-  async onManyNodes(): Promise<number> {
+  async #onManyNodes(): Promise<number> {
     const { cluster, plan, input, terminal } = this.#of;
     const reasons = new Set<string>();
     const nodes = await chosenNodes(cluster, input.flags, terminal);
@@ -90,37 +91,37 @@ export class Run {
   }
 
   async #ofOne(node: Node, reasons: Set<string>): Promise<Result> {
-    const { definition, terminal } = this.#of;
-    const context = this.#context(node);
+    const { command, terminal } = this.#of;
+    const instance = this.#instance(node);
     try {
-      return await listed((await definition.run(context)) ?? nothing, this.#listOptions);
+      return await listed(await instance.run(), this.#listOptions);
     } catch (error) {
       const reason = this.#reasonForOwnTool(error);
       if (reason === undefined) throw error;
       refuseForOwnTool(this.#listOptions, reason);
-      if (!reasons.has(reason)) terminal.note(asking(definition, reason));
+      if (!reasons.has(reason)) terminal.note(asking(command, reason));
       reasons.add(reason);
-      return ownAnswer(definition, context);
+      return instance.fallback();
     }
   }
 
-  async #result(context: AnyContext): Promise<Result> {
-    const { definition, outside, terminal } = this.#of;
+  async #result(instance: BaseCommand): Promise<Result> {
+    const { command, outside, terminal } = this.#of;
     // A person should not stare at an empty screen; in a pipe the order of the lines is all that counts.
-    const show = () => terminal.asking || void this.#banner(context).catch(() => undefined);
+    const show = () => terminal.asking || void this.#banner(instance).catch(() => undefined);
     // The tool cannot be told to print none where a password is on its stdin.
-    const mayComeEarly = outside.stdout.isTTY === true && !takesSecret(definition);
+    const mayComeEarly = outside.stdout.isTTY === true && !takesSecret(command);
     const late = mayComeEarly ? setTimeout(show, 400) : undefined;
     try {
-      return await listed((await definition.run(context)) ?? nothing, this.#listOptions);
+      return await listed(await instance.run(), this.#listOptions);
     } finally {
       clearTimeout(late);
     }
   }
 
-  async #print(result: Result, context: AnyContext): Promise<number> {
+  async #print(result: Result, instance: BaseCommand): Promise<number> {
     const { plan, cluster } = this.#of;
-    if (result.kind !== 'passed') await this.#banner(context);
+    if (result.kind !== 'passed') await this.#banner(instance);
     // What was done is done: that a name or a release cannot be had any more must not make it look failed.
     if (result.kind === 'nothing') {
       const node = plan.namesNode ? await cluster.answering().catch(() => undefined) : undefined;
@@ -130,45 +131,43 @@ export class Run {
     const seen = rowsBegun(result, () => {
       this.#rowsOut = true;
     });
-    if (plan.isCsv) return plan.print((await import('./csv-controls.js')).controlsForCsv(seen, context), {});
+    if (plan.isCsv) return plan.print((await import('./csv-controls.js')).controlsForCsv(seen, instance), {});
     if (!plan.needsOtp || !printsTerms) return plan.print(seen, {});
-    const { erlang } = await context.version().catch(() => ({ erlang: '27' }));
+    const { erlang } = await instance.version().catch(() => ({ erlang: '27' }));
     return plan.print(seen, { otp: Number.parseInt(erlang, 10) });
   }
 
-  async #banner(context: AnyContext): Promise<void> {
-    const { definition, plan } = this.#of;
+  async #banner(instance: BaseCommand): Promise<void> {
+    const { plan } = this.#of;
     if (this.#bannerOut) return;
     this.#bannerOut = true;
     if (!plan.showsBanner) return;
-    const lines = await definition.banner?.(context);
+    const lines = await instance.banner?.();
     if (lines === undefined) return;
-    this.#bannerSeen = true;
+    this.#shared.bannerSeen = true;
     await plan.printBanner(typeof lines === 'string' ? [lines] : lines);
   }
 
   #reasonForOwnTool(error: unknown): string | undefined {
     if (this.#rowsOut) return undefined;
-    return reasonForOwnTool(error, this.#of.definition, this.#of.settings.apiOnly.value);
+    return reasonForOwnTool(error, this.#of.command, this.#of.settings.apiOnly.value);
   }
 
   /** The node itself, or for the whole cluster whichever machine can be reached: one that answered over HTTP first. */
   async #askOwnTool(node: Node | undefined, reason: string, httpError: unknown): Promise<number> {
-    const { definition, cluster, settings, plan, terminal } = this.#of;
+    const { command, cluster, settings, plan, terminal } = this.#of;
     refuseForOwnTool(this.#listOptions, reason);
-    terminal.note(asking(definition, reason));
+    terminal.note(asking(command, reason));
     const first = node ?? (await cluster.answering());
     const others = node === undefined && !settings.nodeGiven ? cluster.nodes : [];
     const candidates = [...new Set([first, ...others])];
     const notAsked: NotAsked[] = [];
     for (const [index, candidate] of candidates.entries()) {
-      const answer = ownAnswer(definition, this.#context(node, candidate));
+      const answer = this.#instance(node, candidate).fallback();
       const next = candidates[index + 1];
       try {
         return await plan.print(
-          next && answer.kind === 'passed'
-            ? unlessDown(answer, candidate.name, definition.repeatable === true)
-            : answer,
+          next && answer.kind === 'passed' ? unlessDown(answer, candidate.name, command.repeatable === true) : answer,
           {},
         );
       } catch (error) {
@@ -180,67 +179,9 @@ export class Run {
     throw neitherWay(httpError, notAsked);
   }
 
-  /** `asked` is whose own tool answers, where that is another node than the command is about. */
-  #context(node: Node | undefined, asked = node): AnyContext {
-    const { cluster, settings, terminal, outside, input, definition, name, plan } = this.#of;
-    const seen = () => this.#bannerSeen;
-    return {
-      args: input.args as never,
-      flags: input.flags as never,
-      settings,
-      cluster,
-      get node(): Node {
-        if (node === undefined) throw new Error(`${name} is not declared to be about a node`);
-        return node;
-      },
-      signal: outside.signal,
-      commands: outside.commands ?? [],
-      face: plan.face,
-      interactive: terminal.interactive,
-      // Lines of many nodes are no terminal of any one.
-      onTerminal: terminal.interactive && outside.stdout.isTTY === true && !onManyNodes(definition, input.flags),
-      screen: screenOf(outside),
-      fullScreen: (events) => terminal.fullScreen(events),
-      env: outside.env,
-      colour: !outside.env.NO_COLOR && outside.env.TERM !== 'dumb' && input.flags.color,
-      version: () => (node ?? cluster).version(),
-      otherCluster: (asked) => connectElsewhere(definition, name, input, outside, terminal, asked),
-      ownTool: (options = {}): Passed => ({
-        kind: 'passed',
-        start: async (sink) => {
-          const target = options.node ?? asked ?? (await cluster.target());
-          const tool = ownToolOf(definition, name, input, settings, target, {
-            signal: outside.signal,
-            secret: this.#secret,
-            quiet: this.#bannerSeen,
-            ...options,
-          });
-          const code = await tool.start(sink);
-          const lack = code === 64 ? await lackingCommand(name, target) : undefined;
-          if (lack !== undefined) terminal.note(lack);
-          return code;
-        },
-      }),
-      get announced(): boolean {
-        return seen();
-      },
-      note: (line) => terminal.note(line),
-      confirm: async (question) => input.flags.yes || terminal.confirm(question),
-      stdin: () => terminal.data(input.flags['password-stdin'] === true, onManyNodes(definition, input.flags)),
-      readSecret: async (prompt, noneCode) => {
-        this.#asked ??= terminal.readSecret(prompt, noneCode).then((typed) => typed.trim());
-        this.#secret = await this.#asked;
-        return this.#secret;
-      },
-    };
+  #instance(node: Node | undefined, asked = node): BaseCommand {
+    return this.#of.instance(createContext(this.#of, this.#shared, node, asked));
   }
 }
 
-const takesSecret = (definition: AnyDefinition): boolean =>
-  Object.values(argumentsOf(definition)).some(({ secret }) => secret === true);
-
-const asking = (definition: AnyDefinition, reason: string): string =>
-  `Asking the node's own ${definition.tool}: ${reason}`;
-
-const ownAnswer = (definition: AnyDefinition, context: AnyContext): Result =>
-  definition.ownTool?.(context) ?? context.ownTool();
+const asking = (command: CommandClass, reason: string): string => `Asking the node's own ${command.tool}: ${reason}`;

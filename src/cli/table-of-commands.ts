@@ -1,4 +1,7 @@
-import type { CommandClass, Tool } from './command.js';
+import type { Config } from '@oclif/core';
+import type { CommandClass } from './base-command.js';
+import type { Tool } from './tools.js';
+import { valueOptionsOf } from './value-options.js';
 
 /** What is known of a command before its file is loaded. */
 export interface CommandSummary {
@@ -11,9 +14,9 @@ export interface CommandSummary {
   readonly valueOptions: readonly string[];
 }
 
-/** All commands: from the manifest of a build, from the sources, or built into an executable. */
+/** The commands of oclif's manifest, by the names that users type. */
 export interface TableOfCommands {
-  readonly version: string;
+  readonly config: Config;
   /** The one whose commands these are, where they are not all of ours. */
   readonly tool?: Tool;
   /** How a command is typed that another tool has: `rabbitmq-diagnostics check_running`, or `rabbitctl health`. */
@@ -22,4 +25,19 @@ export interface TableOfCommands {
   readonly names: readonly string[];
   describe(name: string): CommandSummary | undefined;
   load(name: string): Promise<CommandClass>;
+}
+
+export function tableOf(config: Config): TableOfCommands {
+  const idOf = (name: string) => name.replace(' ', ':');
+  return {
+    config,
+    names: config.commandIDs.map((id) => id.replace(':', ' ')).sort(),
+    describe(name) {
+      const found = config.findCommand(idOf(name));
+      if (found === undefined) return undefined;
+      const { summary, section, tool } = found as unknown as CommandSummary;
+      return { name, summary, section, ...(tool && { tool }), valueOptions: [...valueOptionsOf(found.flags)] };
+    },
+    load: async (name) => (await config.findCommand(idOf(name), { must: true }).load()) as unknown as CommandClass,
+  };
 }

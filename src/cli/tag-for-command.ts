@@ -1,4 +1,4 @@
-import type { AnyDefinition } from './command.js';
+import type { CommandClass } from './base-command.js';
 
 /** What the API throws, told by its properties: a command that asked nothing over HTTP does not load its errors. */
 interface TagNeeded extends Error {
@@ -10,7 +10,7 @@ interface TagNeeded extends Error {
  * The server names the tag that its first refused answer wants, and another answer of the same command may want more: whoever
  * is told is told of the one that all of it needs. Any other error stays as it is.
  */
-export async function tagForCommand(error: unknown, name: string, { section }: AnyDefinition): Promise<unknown> {
+export async function tagForCommand(error: unknown, name: string, { section }: CommandClass): Promise<unknown> {
   if (!isTagNeeded(error)) return error;
   const isWhole = section === 'whole_cluster';
   if (!isWhole && !asksMore.includes(name)) return error;

@@ -1,6 +1,6 @@
 import { commandToType } from '../advice.js';
-import type { Tool } from './command.js';
 import type { CommandSummary, TableOfCommands } from './table-of-commands.js';
+import type { Tool } from './tools.js';
 import { tools } from './tools.js';
 
 /**
@@ -13,7 +13,7 @@ export function commandsOfTool(tool: Tool, table: TableOfCommands): TableOfComma
     if (hasCommand(tool, table.describe(name))) whole.set(name.split(' ').at(-1) ?? name, name);
   }
   return {
-    version: table.version,
+    config: table.config,
     tool,
     elsewhere: (name) => {
       const known = table.names.find((one) => one === name || one.endsWith(` ${name}`));
@@ -25,13 +25,7 @@ export function commandsOfTool(tool: Tool, table: TableOfCommands): TableOfComma
       const summary = table.describe(whole.get(name) ?? '');
       return summary && { ...summary, name };
     },
-    load: async (name) => {
-      const known = whole.get(name);
-      const found = await table.load(known ?? name);
-      // Whatever is told of a command by its name stands there by its whole one.
-      if (known === undefined) return found;
-      return { ...found, execute: (_, argv, outside) => found.execute(known, argv, outside) };
-    },
+    load: (name) => table.load(whole.get(name) ?? name),
   };
 }
 

@@ -1,11 +1,11 @@
-import type { Tool } from './command.js';
-
-/** RabbitMQ's own tools, by whose names we may be called. */
-export const tools: readonly Tool[] = [
+/** RabbitMQ's own tools. Links let rabbitctl answer to their names. */
+export const tools = [
   'rabbitmqctl',
   'rabbitmq-diagnostics',
   'rabbitmq-queues',
   'rabbitmq-upgrade',
   'rabbitmq-plugins',
   'rabbitmq-streams',
-];
+] as const;
+
+export type Tool = (typeof tools)[number];

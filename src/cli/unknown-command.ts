@@ -1,7 +1,7 @@
 import { commandToType } from '../advice.js';
 import { UsageError } from '../errors.js';
 import { nearest, slips } from '../nearest.js';
-import { commandLine } from './argv.js';
+import { commandLine } from './bridge.js';
 import { programName } from './called-as.js';
 import { otherWords } from './other-words.js';
 import type { TableOfCommands } from './table-of-commands.js';

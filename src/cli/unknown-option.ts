@@ -1,11 +1,14 @@
 import { commandToType } from '../advice.js';
 import { UsageError } from '../errors.js';
 import { nearest, slips } from '../nearest.js';
-import { commandLine, isGlobal } from './argv.js';
+import type { CommandClass } from './base-command.js';
+import { commandLine, isGlobal } from './bridge.js';
 import { globalFlags } from './global-flags.js';
 import type { Flag } from './input.js';
 import { otherWords } from './other-words.js';
+import { allFlags, takesSecret } from './specs.js';
 import type { TableOfCommands } from './table-of-commands.js';
+import { usageLine } from './usage.js';
 
 /**
  * The option before what was taken for the command, where that is its value: `--password secret list_users`. The value is
@@ -41,8 +44,27 @@ export function noSuchOption(argv: readonly string[]): UsageError | undefined {
   );
 }
 
+/** The error for options that the command lacks, with the likeliest option that it has. */
+export function invalidOptions(command: CommandClass, name: string, unknown: readonly string[]): UsageError {
+  const usage = usageLine(name, command);
+  const known = Object.entries(allFlags(command)).flatMap(([key, flag]) =>
+    flag.type === 'boolean' && flag.allowNo ? [key, `no-${key}`] : [key],
+  );
+  const typed = optionName(String(unknown[0])) ?? '';
+  // rabbitmqadmin's --type is --queue-type here.
+  const likely = Object.keys(command.flags).find((own) => own.endsWith(`-${typed}`)) ?? nearest(typed, known);
+  // A password that begins with a dash looks like an option: it must not be shown.
+  const shown = unknown
+    .filter((word) => !takesSecret(command) || ofOtherTools.has(optionName(word) ?? ''))
+    .map((word) => word.replace(/=.*/s, ''));
+  const guess = ofOtherTools.get(typed) ?? (likely === undefined ? undefined : `Did you mean --${likely}?`);
+  return new UsageError(`invalid options for this command${shown.length === 0 ? '' : `: ${shown.join(', ')}`}`, {
+    hint: guess === undefined ? usage : `${guess}\n${usage}`,
+  });
+}
+
 /** `password` of `--password=secret`; undefined for what is no option. */
-export const optionName = (word: string): string | undefined => /^--?([^-=][^=]*)/.exec(word)?.[1];
+const optionName = (word: string): string | undefined => /^--?([^-=][^=]*)/.exec(word)?.[1];
 
 function beginsWithCommand(words: readonly string[], table: TableOfCommands): boolean {
   const { name, argv } = commandLine(words, table);
@@ -53,15 +75,15 @@ function beginsWithCommand(words: readonly string[], table: TableOfCommands): bo
 }
 
 const takingValues = () =>
-  Object.entries<Flag<unknown>>(globalFlags)
-    .filter(([, { type }]) => type === 'value')
+  Object.entries<Flag>(globalFlags)
+    .filter(([, { type }]) => type === 'option')
     .map(([name]) => name);
 
 const api = '--url http://HOST:15672 says where the Management HTTP API is, --node rabbit@HOST which node is meant.';
 const user = '--username names the user.';
 
 /** What rabbitmqadmin, curl and others call by these names. */
-export const ofOtherTools: ReadonlyMap<string, string> = new Map(
+const ofOtherTools: ReadonlyMap<string, string> = new Map(
   Object.entries({
     password:
       'Everybody on a machine sees the words of its commands: --password-file, --password-stdin or RABBITCTL_PASSWORD take it.',

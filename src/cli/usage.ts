@@ -1,14 +1,14 @@
+import type { CommandClass } from './base-command.js';
 import { nameAsCalled, programName } from './called-as.js';
-import type { AnyDefinition } from './command.js';
 import type { Flag } from './input.js';
-import { argumentsOf, ownFlags } from './specs.js';
+import { ownFlags } from './specs.js';
 
 /** `rabbitctl set_policy [--priority VALUE] NAME PATTERN DEFINITION`; many options are `[OPTIONS]`. */
-export function usageLine(name: string, definition: AnyDefinition): string {
-  const flags = Object.entries(ownFlags(definition)).map(([key, spec]) =>
+export function usageLine(name: string, command: CommandClass): string {
+  const flags = Object.entries(ownFlags(command)).map(([key, spec]) =>
     spec.type === 'boolean' ? `[--${shownName(key, spec)}]` : `[--${key} ${key === 'vhost' ? 'VHOST' : 'VALUE'}]`,
   );
-  const args = Object.entries(argumentsOf(definition)).map(([key, spec]) => {
+  const args = Object.entries(command.args).map(([key, spec]) => {
     const word = key.toUpperCase() + (spec.multiple === true ? '…' : '');
     return spec.required ? word : `[${word}]`;
   });
@@ -18,5 +18,5 @@ export function usageLine(name: string, definition: AnyDefinition): string {
 }
 
 /** What is so by itself is shown as what it is switched off with: `no-table-headers`. */
-export const shownName = (name: string, spec: Flag<unknown> | undefined): string =>
-  spec?.type === 'boolean' && spec.missing === true ? `no-${name}` : name;
+export const shownName = (name: string, spec: Flag | undefined): string =>
+  spec?.type === 'boolean' && spec.default === true ? `no-${name}` : name;

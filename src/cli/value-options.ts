@@ -1,10 +1,10 @@
 import type { Flag } from './input.js';
 
 /** The names and letters, with their dashes, of the options that take a value. */
-export function valueOptionsOf(specs: Readonly<Record<string, Flag<unknown>>>): ReadonlySet<string> {
+export function valueOptionsOf(specs: Readonly<Record<string, Pick<Flag, 'type' | 'char'>>>): ReadonlySet<string> {
   return new Set(
     Object.entries(specs)
-      .filter(([, spec]) => spec.type === 'value')
+      .filter(([, spec]) => spec.type === 'option')
       .flatMap(([name, spec]) => (spec.char === undefined ? [`--${name}`] : [`--${name}`, `-${spec.char}`])),
   );
 }
@@ -25,3 +25,6 @@ export function separated(word: string, valueOptions: ReadonlySet<string>): read
 }
 
 const areLetters = (word: string): boolean => /^-[^-=]{2,}$/.test(word);
+
+/** `--apply_to` means `--apply-to`. Other words stay as they are. */
+export const dashed = (word: string): string => word.replace(/^--[^=]+/s, (name) => name.replaceAll('_', '-'));

@@ -1,16 +1,17 @@
 import { resolve } from 'node:path';
 import { UsageError } from '../errors.js';
-import { type Flag, option, ours } from './input.js';
+import { type OptionFlag, ours, parsedOption } from './input.js';
 
 /** How fast a recording is played. */
-export const speed: Flag<number | undefined> = ours({
-  ...option('of --replay: 10 is ten times as fast as it was, 0 does not wait at all; default 1'),
-  parse: (word: string, name: string): number | undefined => {
-    if (/^\d+(\.\d+)?$/.test(word)) return Number(word);
-    throw new UsageError(`--${name} takes a number such as 10 or 0.5, not "${word}"`);
-  },
-  missing: undefined,
-});
+export const speed: OptionFlag<number | undefined> = ours(
+  parsedOption(
+    'of --replay: 10 is ten times as fast as it was, 0 does not wait at all; default 1',
+    (word: string, name: string): number | undefined => {
+      if (/^\d+(\.\d+)?$/.test(word)) return Number(word);
+      throw new UsageError(`--${name} takes a number such as 10 or 0.5, not "${word}"`);
+    },
+  ),
+);
 
 interface Chosen {
   readonly for: number | undefined;

@@ -1,14 +1,13 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { option } from '../cli/input.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Watches the free disk space of the node again',
-  tool: 'rabbitmq-diagnostics',
-  about: 'node',
-  allNodes: true,
-  changes: true,
-  flags: { unit: option('taken and not used, as by the real tool') },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class ActivateFreeDiskSpaceMonitoring extends NodeToolCommand<typeof ActivateFreeDiskSpaceMonitoring> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Watches the free disk space of the node again';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override changes = true;
+  static override flags = { unit: option('taken and not used, as by the real tool') };
+  static override examples = ['rabbitctl -n rabbit@mq1 activate_free_disk_space_monitoring'];
+}

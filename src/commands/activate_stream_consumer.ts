@@ -1,13 +1,15 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { option, vhost } from '../cli/input.js';
 import { checkConsumer } from '../cli/stream-consumer-input.js';
 
-export default command({
-  section: 'plugin',
-  summary: 'Makes a consumer of a single active group active',
-  tool: 'rabbitmq-streams',
-  flags: { vhost, stream: option('stream'), reference: option('name of the group') },
-  validate: ({ flags }) => checkConsumer(flags),
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class ActivateStreamConsumer extends NodeToolCommand<typeof ActivateStreamConsumer> {
+  static override readonly section = 'plugin';
+  static override summary = 'Makes a consumer of a single active group active';
+  static override readonly tool = 'rabbitmq-streams';
+  static override flags = { vhost, stream: option('stream'), reference: option('name of the group') };
+  static override examples = ['rabbitctl activate_stream_consumer --stream events --reference billing'];
+
+  override validate(): void {
+    checkConsumer(this.flags);
+  }
+}

@@ -1,22 +1,29 @@
-import { command } from '../cli/command.js';
+import { BaseCommand } from '../cli/base-command.js';
 import { addNodeFlags, nodeArguments } from '../cli/node-operation-options.js';
+import type { Result } from '../format/result.js';
 import { checkAskedOfNode } from '../upgrade/asked-node.js';
 
-export default command({
-  section: 'whole_cluster',
-  summary: 'Makes a node a member: looked at first, then emptied, joined, and seen by every other one',
-  args: nodeArguments,
-  flags: addNodeFlags,
-  stopsInOrder: true,
+export default class AddNode extends BaseCommand<typeof AddNode> {
+  static override readonly section = 'whole_cluster';
+  static override summary = 'Makes a node a member: looked at first, then emptied, joined, and seen by every other one';
+  static override args = nodeArguments;
+  static override flags = addNodeFlags;
+  static override stopsInOrder = true;
   // Of one request: a machine that lost its power says nothing at all, and others are to be asked.
-  timeout: 30,
-  formatter: 'table',
-  examples: [
+  static override timeout = 30;
+  static override readonly formatter = 'table';
+  static override examples = [
     'rabbitctl -C prod add-node plan rabbit@mq4',
     'rabbitctl -C prod add-node rabbit@mq4 --sync-cookie',
     'rabbitctl -n rabbit@mq1 add-node rabbit@mq2',
-  ],
-  validate: ({ args, flags }) => checkAskedOfNode('add-node', args.node, flags),
+  ];
+
+  override validate(): void {
+    checkAskedOfNode('add-node', this.args.node, this.flags);
+  }
+
   // All else of it is loaded when it runs.
-  run: async (context) => (await import('../upgrade/node-operation.js')).nodeOperation('add-node', context),
-});
+  async run(): Promise<Result> {
+    return (await import('../upgrade/node-operation.js')).nodeOperation('add-node', this.context);
+  }
+}

@@ -1,12 +1,11 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 
-export default command({
-  section: 'replication',
-  summary: 'Adds a replica of a stream',
-  tool: 'rabbitmq-streams',
-  args: { stream: text('stream'), node: text('node to add a replica on') },
-  flags: { vhost },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class AddReplica extends NodeToolCommand<typeof AddReplica> {
+  static override readonly section = 'replication';
+  static override summary = 'Adds a replica of a stream';
+  static override readonly tool = 'rabbitmq-streams';
+  static override args = { stream: text('stream'), node: text('node to add a replica on') };
+  static override flags = { vhost };
+  static override examples = ['rabbitctl add_replica events rabbit@mq3'];
+}

@@ -1,17 +1,27 @@
-import { command } from '../cli/command.js';
+import { type Banner, NodeToolCommand } from '../cli/base-command.js';
 import { addSigningKey, checkSigningKey, signingKeyBanner, signingKeyInput } from '../cli/signing-key.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'plugin',
-  summary: 'Adds a key that signs tokens of OAuth 2',
-  tool: 'rabbitmqctl',
-  byOwnTool: true,
-  about: 'node',
-  allNodes: true,
-  changes: true,
-  ...signingKeyInput,
-  examples: ['rabbitctl -n rabbit@mq2 add_signing_key id --json - < key.json'],
-  validate: checkSigningKey,
-  banner: ({ args, flags }) => signingKeyBanner('OAuth', args, flags),
-  run: addSigningKey,
-});
+export default class AddSigningKey extends NodeToolCommand<typeof AddSigningKey> {
+  static override readonly section = 'plugin';
+  static override summary = 'Adds a key that signs tokens of OAuth 2';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override changes = true;
+  static override args = signingKeyInput.args;
+  static override flags = signingKeyInput.flags;
+  static override examples = ['rabbitctl -n rabbit@mq2 add_signing_key id --json - < key.json'];
+
+  override validate(): void {
+    checkSigningKey(this);
+  }
+
+  override banner(): Banner {
+    return signingKeyBanner('OAuth', this.args, this.flags);
+  }
+
+  override async run(): Promise<Result> {
+    return addSigningKey(this.context);
+  }
+}

@@ -1,6 +1,6 @@
 import { orNoRoute } from '../api/or-no-route.js';
 import { addSuperStream } from '../api/streams.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { integer, option, text, vhost } from '../cli/input.js';
 import { checkSuperStream } from '../cli/super-stream-input.js';
 import { asAnyone } from '../cluster/as-anyone.js';
@@ -8,15 +8,15 @@ import { has } from '../cluster/capabilities.js';
 import { refusedSuperStream } from '../cluster/refused-super-stream.js';
 import { superStreamArguments } from '../cluster/super-stream-arguments.js';
 import { NotOverHttp } from '../errors.js';
-import { value } from '../format/result.js';
+import { type Result, value } from '../format/result.js';
 import { Atom } from '../format/term.js';
 
-export default command({
-  section: 'plugin',
-  summary: 'Makes a super stream',
-  tool: 'rabbitmq-streams',
-  args: { name: text('super stream') },
-  flags: {
+export default class AddSuperStream extends BaseCommand<typeof AddSuperStream> {
+  static override readonly section = 'plugin';
+  static override summary = 'Makes a super stream';
+  static override readonly tool = 'rabbitmq-streams';
+  static override args = { name: text('super stream') };
+  static override flags = {
     vhost,
     partitions: integer('how many partitions; 3 by default', undefined),
     'binding-keys': option('keys instead, separated by commas'),
@@ -26,15 +26,23 @@ export default command({
     'stream-max-segment-size-bytes': option('as in 500mb'),
     'leader-locator': option('client-local or balanced'),
     'initial-cluster-size': integer('replicas of each partition', undefined),
-  },
-  examples: ['rabbitctl add_super_stream orders -p shop --partitions 5 --max-age P7D'],
-  validate: ({ flags }) => checkSuperStream(flags),
-  banner: async ({ version }) => {
-    const isExperimental = has((await version()).rabbitmq, 'super_streams_experimental');
+  };
+  static override examples = ['rabbitctl add_super_stream orders -p shop --partitions 5 --max-age P7D'];
+
+  override validate(): void {
+    checkSuperStream(this.flags);
+  }
+
+  override async banner(): Promise<Banner> {
+    const isExperimental = has((await this.version()).rabbitmq, 'super_streams_experimental');
     return `Adding a super stream${isExperimental ? ' (experimental feature)' : ''}...`;
-  },
-  run: async ({ cluster: { api }, args: { name }, flags, version, face }) => {
-    if (!has((await version()).rabbitmq, 'super_streams_over_http'))
+  }
+
+  async run(): Promise<Result> {
+    const { flags, face } = this.context;
+    const { api } = this.cluster;
+    const { name } = this.args;
+    if (!has((await this.version()).rabbitmq, 'super_streams_over_http'))
       throw new NotOverHttp('HTTP makes no super streams before 4.1.1');
     const keys = flags['binding-keys'] ?? flags['routing-keys'];
     const options = superStreamArguments(flags);
@@ -51,5 +59,5 @@ export default command({
     // The tool's own text is a list of characters, which JSON has bare and Erlang without brackets.
     if (face === 'erlang') return value([...done].map((letter) => letter.codePointAt(0) ?? 0));
     return value(face === 'json' ? new Atom(done) : done);
-  },
-});
+  }
+}

@@ -1,25 +1,33 @@
-import { command } from '../cli/command.js';
+import { type Banner, NodeToolCommand } from '../cli/base-command.js';
 import { addSigningKey, checkSigningKey, signingKeyBanner, signingKeyInput } from '../cli/signing-key.js';
 import { has } from '../cluster/capabilities.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'plugin',
-  summary: 'Adds a key that signs tokens of OAuth 2',
-  tool: 'rabbitmqctl',
-  byOwnTool: true,
-  about: 'node',
-  allNodes: true,
-  changes: true,
-  ...signingKeyInput,
-  examples: ['rabbitctl -n rabbit@mq2 add_uaa_key id --json - < key.json'],
-  validate: checkSigningKey,
-  banner: async ({ args, flags, version }) => {
+export default class AddUaaKey extends NodeToolCommand<typeof AddUaaKey> {
+  static override readonly section = 'plugin';
+  static override summary = 'Adds a key that signs tokens of OAuth 2';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override changes = true;
+  static override args = signingKeyInput.args;
+  static override flags = signingKeyInput.flags;
+  static override examples = ['rabbitctl -n rabbit@mq2 add_uaa_key id --json - < key.json'];
+
+  override validate(): void {
+    checkSigningKey(this);
+  }
+
+  override async banner(): Promise<Banner> {
     // The key may have been added by now: a version that cannot be had must not make that look failed.
-    const isOfOauth = await version().then(
+    const isOfOauth = await this.version().then(
       ({ rabbitmq }) => has(rabbitmq, 'signing_key_of_oauth'),
       () => true,
     );
-    return signingKeyBanner(isOfOauth ? 'OAuth' : 'UAA', args, flags);
-  },
-  run: addSigningKey,
-});
+    return signingKeyBanner(isOfOauth ? 'OAuth' : 'UAA', this.args, this.flags);
+  }
+
+  override async run(): Promise<Result> {
+    return addSigningKey(this.context);
+  }
+}

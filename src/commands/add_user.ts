@@ -1,33 +1,39 @@
 import { isFound } from '../api/is-found.js';
 import { orAgainstRules } from '../api/password-rules.js';
 import { getUser, putUser } from '../api/users.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, optional, secret, text } from '../cli/input.js';
 import { has } from '../cluster/capabilities.js';
 import { DataError, UsageError } from '../errors.js';
-import { nothing, value } from '../format/result.js';
+import { nothing, type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'user_management',
-  summary: 'Creates a new user in the internal database',
-  tool: 'rabbitmqctl',
-  args: {
+export default class AddUser extends BaseCommand<typeof AddUser> {
+  static override readonly section = 'user_management';
+  static override summary = 'Creates a new user in the internal database';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = {
     username: text('name of the user'),
     password: secret(optional(text('password; without it, read from stdin or asked for'))),
-  },
-  flags: { 'pre-hashed-password': flag('the password is a Base64 salted hash') },
-  examples: ['printf \'%s\\n\' "$SECRET" | rabbitctl add_user alice'],
-  validate: ({ args }) => {
-    if (args.username === '') throw new DataError('user name cannot be an empty string');
-  },
-  banner: ({ args }) => `Adding user "${args.username}" ...`,
-  run: async ({ cluster, args, flags, face, version, readSecret }) => {
+  };
+  static override flags = { 'pre-hashed-password': flag('the password is a Base64 salted hash') };
+  static override examples = ['printf \'%s\\n\' "$SECRET" | rabbitctl add_user alice'];
+
+  override validate(): void {
+    if (this.args.username === '') throw new DataError('user name cannot be an empty string');
+  }
+
+  override banner(): Banner {
+    return `Adding user "${this.args.username}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, args, flags, face, readSecret } = this.context;
     const password = args.password ?? (await readSecret('Password: '));
-    if (flags['pre-hashed-password']) checkHash(password, (await version()).rabbitmq);
+    if (flags['pre-hashed-password']) checkHash(password, (await this.version()).rabbitmq);
     if (await isFound(getUser(cluster.api, args.username))) {
       throw new DataError(`User "${args.username}" already exists`, { exitCode: 70 });
     }
-    const { rabbitmq } = await version();
+    const { rabbitmq } = await this.version();
     const credential = flags['pre-hashed-password'] ? { password_hash: password } : { password };
     await orAgainstRules(putUser(cluster.api, args.username, { ...credential, tags: '' }));
     if (!has(rabbitmq, 'add_user_done_line')) return nothing;
@@ -40,8 +46,8 @@ export default command({
       return value({ message: reminder, ...node, status: 'ok' });
     }
     return flags.quiet || flags.silent ? nothing : value(reminder);
-  },
-});
+  }
+}
 
 const reminder =
   "Done. Don't forget to grant the user permissions to some virtual hosts! See 'rabbitmqctl help set_permissions' to learn more.";

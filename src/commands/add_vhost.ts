@@ -4,35 +4,42 @@ import type { ManagementApi } from '../api/management-api.js';
 import { deletePermission } from '../api/permissions.js';
 import { getVhost, putVhost } from '../api/vhosts.js';
 import { whoAmI } from '../api/who-am-i.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import type { Context } from '../cli/context.js';
 import { option, text } from '../cli/input.js';
 import { checkQueueType, defaultQueueType } from '../cli/queue-type-input.js';
 import { has } from '../cluster/capabilities.js';
 import { halfDone } from '../cluster/half-done.js';
 import { DataError, Interrupted, TimedOut, Unavailable, UsageError } from '../errors.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'virtual_hosts',
-  summary: 'Creates a virtual host; does nothing when there is one of that name',
-  tool: 'rabbitmqctl',
-  args: { vhost: text('name of the virtual host') },
-  flags: {
+export default class AddVhost extends BaseCommand<typeof AddVhost> {
+  static override readonly section = 'virtual_hosts';
+  static override summary = 'Creates a virtual host; does nothing when there is one of that name';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = { vhost: text('name of the virtual host') };
+  static override flags = {
     description: option('free text', 'd'),
     tags: option('tags, separated by commas'),
     'default-queue-type': defaultQueueType,
-  },
-  examples: ['rabbitctl add_vhost shop --description "the web shop" --default-queue-type quorum'],
-  validate: ({ args, flags }) => {
-    if (args.vhost === '') throw new DataError('a name must not be empty');
-    checkQueueType(flags['default-queue-type']);
-  },
-  banner: ({ args }) => `Adding vhost "${args.vhost}" ...`,
-  run: async ({ cluster, args, flags, version }) => {
+  };
+  static override examples = ['rabbitctl add_vhost shop --description "the web shop" --default-queue-type quorum'];
+
+  override validate(): void {
+    if (this.args.vhost === '') throw new DataError('a name must not be empty');
+    checkQueueType(this.flags['default-queue-type']);
+  }
+
+  override banner(): Banner {
+    return `Adding vhost "${this.args.vhost}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, args, flags, version } = this;
     const type = flags['default-queue-type'];
     if (type !== undefined) await checkDefaultQueueType(version);
     const [exists, creator] = await Promise.all([isFound(getVhost(cluster.api, args.vhost)), whoAmI(cluster.api)]);
-    if (exists) return;
+    if (exists) return nothing;
     const put = putVhost(cluster.api, args.vhost, {
       ...(flags.description === undefined ? {} : { description: flags.description }),
       ...(flags.tags === undefined ? {} : { tags: flags.tags }),
@@ -52,8 +59,9 @@ export default command({
       );
     }
     await takeBackPermissions(cluster.api, args.vhost, { creator, clear });
-  },
-});
+    return nothing;
+  }
+}
 
 async function checkDefaultQueueType(version: Context<unknown, unknown>['version']): Promise<void> {
   const { rabbitmq } = await version();

@@ -1,17 +1,23 @@
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { alarmLine } from '../cluster/status/cluster-status-text.js';
 import { getAlarms } from '../cluster/status/get-alarms.js';
-import { value } from '../format/result.js';
+import { type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Lists the resource alarms of the node and its cluster',
-  tool: 'rabbitmq-diagnostics',
-  repeatable: true,
-  about: 'node',
-  allNodes: true,
-  banner: ({ node }) => `Asking node ${node.name} to report any known resource alarms ...`,
-  run: async ({ node, face }) => {
+export default class Alarms extends BaseCommand<typeof Alarms> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Lists the resource alarms of the node and its cluster';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override repeatable = true;
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 alarms'];
+
+  override banner(): Banner {
+    return `Asking node ${this.node.name} to report any known resource alarms ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { node, face } = this.context;
     const alarms = await getAlarms(node.api);
     const lines = (local: boolean) => alarms.filter((alarm) => (alarm.node === node.name) === local).map(alarmLine);
     if (face === 'json') {
@@ -21,5 +27,5 @@ export default command({
     }
     if (alarms.length === 0) return value(`Node ${node.name} reported no alarms, local or clusterwide`);
     return value(alarms.map(alarmLine).join('\n'));
-  },
-});
+  }
+}

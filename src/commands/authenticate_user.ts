@@ -1,25 +1,31 @@
 import { LoginRefused, TagNeeded } from '../api/errors.js';
 import { path } from '../api/management-api.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { optional, secret, text } from '../cli/input.js';
 import { DataError, NotOverHttp, NotPermitted } from '../errors.js';
-import { value } from '../format/result.js';
+import { type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'user_management',
-  summary: 'Tells whether a user can log in with a password',
-  tool: 'rabbitmqctl',
-  args: {
+export default class AuthenticateUser extends BaseCommand<typeof AuthenticateUser> {
+  static override readonly section = 'user_management';
+  static override summary = 'Tells whether a user can log in with a password';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = {
     username: text('name of the user'),
     password: secret(optional(text('password; without it, read from stdin or asked for'))),
-  },
-  banner: ({ args }) => `Authenticating user "${args.username}" ...`,
-  run: async ({ cluster, args: { username, password: typed }, readSecret }) => {
+  };
+  static override examples = ['rabbitctl authenticate_user alice'];
+
+  override banner(): Banner {
+    return `Authenticating user "${this.args.username}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { username, password: typed } = this.args;
     // Basic authentication ends a name at its first colon.
     if (username.includes(':')) throw new NotOverHttp('over HTTP nobody logs in whose name has a colon');
-    const password = typed ?? (await readSecret('Password: ', 70));
+    const password = typed ?? (await this.context.readSecret('Password: ', 70));
     try {
-      await cluster.api.request('GET', path`whoami`, { login: { username, password } });
+      await this.cluster.api.request('GET', path`whoami`, { login: { username, password } });
     } catch (error) {
       if (error instanceof LoginRefused) throw refused(username, error);
       // No word about the password: basic authentication is off, or a gateway stands before the API.
@@ -29,8 +35,8 @@ export default command({
       if (!(error instanceof TagNeeded)) throw error;
     }
     return value('Success');
-  },
-});
+  }
+}
 
 function refused(username: string, cause: LoginRefused): Error {
   // The broker has not looked at the password then.

@@ -1,35 +1,42 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ManagementApi } from '../api/management-api.js';
 import { type ClusterNode, listNodes } from '../api/nodes.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { DataError, TimedOut } from '../errors.js';
+import { nothing, type Result } from '../format/result.js';
 
 const seconds = 300;
 
-export default command({
-  section: 'cluster_management',
-  summary: 'Waits until so many nodes of the cluster run',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  allNodes: true,
+export default class AwaitOnlineNodes extends BaseCommand<typeof AwaitOnlineNodes> {
+  static override readonly section = 'cluster_management';
+  static override summary = 'Waits until so many nodes of the cluster run';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override allNodes = true;
   // The limit is kept here, from the first answer to the last.
-  timeout: seconds,
-  args: { count: text('how many nodes, the node itself among them') },
-  examples: ['rabbitctl await_online_nodes 3 --timeout 60'],
-  validate: ({ args: { count } }) => {
+  static override timeout = seconds;
+  static override args = { count: text('how many nodes, the node itself among them') };
+  static override examples = ['rabbitctl await_online_nodes 3 --timeout 60'];
+
+  override validate(): void {
+    const { count } = this.args;
     if (!/^\+?\d+$/.test(count) || Number(count) === 0) {
       throw new DataError('Bad argument: Argument must be a positive integer');
     }
-  },
-  banner: ({ node, args, settings }) =>
-    `Will wait for at least ${args.count} nodes to join the cluster of ${node.name}. Timeout: ${settings.timeout.value ?? seconds} seconds.`,
-  run: async ({ node, args, settings, signal }) => {
+  }
+
+  override banner(): Banner {
+    return `Will wait for at least ${this.args.count} nodes to join the cluster of ${this.node.name}. Timeout: ${this.settings.timeout.value ?? seconds} seconds.`;
+  }
+
+  async run(): Promise<Result> {
+    const { node, args, settings, signal } = this.context;
     const end = Date.now() + (settings.timeout.value ?? seconds) * 1000;
     for (;;) {
       const members = await membersInTime(node.api);
       const running = members.filter((member) => member.running === true).length;
-      if (running >= Number(args.count)) return;
+      if (running >= Number(args.count)) return nothing;
       if (Date.now() >= end || members.length === 0) {
         const told = members.map(({ name, running: runs }) => `${name}${runs === true ? '' : ' (down)'}`);
         throw new TimedOut(`timed out while waiting. Not enough nodes joined ${node.name}'s cluster.`, {
@@ -40,8 +47,8 @@ export default command({
       }
       await sleep(Math.min(1000, Math.max(0, end - Date.now())), undefined, { signal });
     }
-  },
-});
+  }
+}
 
 /** None when there is no answer within the time that is allowed for all. */
 async function membersInTime(api: ManagementApi): Promise<readonly ClusterNode[]> {

@@ -1,15 +1,19 @@
 import { getOverview } from '../api/overview.js';
-import { command } from '../cli/command.js';
+import { BaseCommand } from '../cli/base-command.js';
 import { heardOverHttp } from '../cluster/http-cannot-answer.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'node_management',
-  summary: 'Waits until the RabbitMQ application has started on the node',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  allNodes: true,
+export default class AwaitStartup extends BaseCommand<typeof AwaitStartup> {
+  static override readonly section = 'node_management';
+  static override summary = 'Waits until the RabbitMQ application has started on the node';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 await_startup'];
+
   // The management listener opens late in the boot: once it answers, the node is up. Until then the node's own tool waits.
-  run: async ({ node }) => {
-    await heardOverHttp(getOverview(node.api));
-  },
-});
+  async run(): Promise<Result> {
+    await heardOverHttp(getOverview(this.node.api));
+    return nothing;
+  }
+}

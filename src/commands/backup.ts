@@ -1,23 +1,30 @@
 import { backupArguments, backupFlags } from '../cli/backup-options.js';
-import { command } from '../cli/command.js';
+import { BaseCommand } from '../cli/base-command.js';
+import type { Result } from '../format/result.js';
 import { checkBackup } from '../upgrade/backup/asked-backup.js';
 
-export default command({
-  section: 'whole_cluster',
-  summary:
-    'Copies definitions and configuration of a cluster to a directory here, with --cold data directories as well',
-  args: backupArguments,
-  flags: backupFlags,
-  stopsInOrder: true,
+export default class Backup extends BaseCommand<typeof Backup> {
+  static override readonly section = 'whole_cluster';
+  static override summary =
+    'Copies definitions and configuration of a cluster to a directory here, with --cold data directories as well';
+  static override args = backupArguments;
+  static override flags = backupFlags;
+  static override stopsInOrder = true;
   // Of one request: a machine that lost its power says nothing at all, and others are to be asked.
-  timeout: 30,
-  formatter: 'table',
-  examples: [
+  static override timeout = 30;
+  static override readonly formatter = 'table';
+  static override examples = [
     'rabbitctl -C prod backup /backups/prod-monday',
     'rabbitctl -C prod backup plan /backups/prod-monday --cold',
     'rabbitctl -C prod backup /backups/prod-monday --cold --yes',
-  ],
-  validate: (input) => checkBackup('backup', input),
+  ];
+
+  override validate(): void {
+    checkBackup('backup', this);
+  }
+
   // All else of it is loaded when it runs.
-  run: async (context) => (await import('../upgrade/backup/run-backup.js')).runBackup(context),
-});
+  async run(): Promise<Result> {
+    return (await import('../upgrade/backup/run-backup.js')).runBackup(this.context);
+  }
+}

@@ -1,22 +1,28 @@
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 import { has } from '../cluster/capabilities.js';
 import { declareReplicated } from '../cluster/no-mirrored-queues.js';
 import { NotOverHttp, UsageError } from '../errors.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'replication',
-  summary: 'Stops synchronising the mirrors of a classic queue (up to 3.x)',
-  tool: 'rabbitmqctl',
-  args: { queue: text('name of the queue') },
-  flags: { vhost },
-  banner: ({ args, flags }) => `Stopping synchronising queue '${args.queue}' in vhost '${flags.vhost}' ...`,
-  run: async ({ version }) => {
-    const { rabbitmq } = await version();
+export default class CancelSyncQueue extends BaseCommand<typeof CancelSyncQueue> {
+  static override readonly section = 'replication';
+  static override summary = 'Stops synchronising the mirrors of a classic queue (up to 3.x)';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = { queue: text('name of the queue') };
+  static override flags = { vhost };
+  static override examples = ['rabbitctl cancel_sync_queue orders'];
+
+  override banner(): Banner {
+    return `Stopping synchronising queue '${this.args.queue}' in vhost '${this.flags.vhost}' ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { rabbitmq } = await this.version();
     if (!has(rabbitmq, 'mirrored_queues'))
       throw new UsageError('RabbitMQ has no mirrored queues since 4.0', {
         hint: `Replicated ones: ${declareReplicated('NAME')}`,
       });
     throw new NotOverHttp('HTTP does not say whether there was anything to stop');
-  },
-});
+  }
+}

@@ -1,18 +1,19 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { DataError } from '../errors.js';
 
-export default command({
-  section: 'cluster_management',
-  summary: 'Makes a stopped node a disc or a RAM node, where the version has them',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  args: { 'disc|ram': text('disc or ram') },
-  validate: ({ args: { 'disc|ram': type } }) => {
+export default class ChangeClusterNodeType extends NodeToolCommand<typeof ChangeClusterNodeType> {
+  static override readonly section = 'cluster_management';
+  static override summary = 'Makes a stopped node a disc or a RAM node, where the version has them';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override args = { 'disc|ram': text('disc or ram') };
+  static override examples = ['rabbitctl -n rabbit@mq1 change_cluster_node_type disc'];
+
+  override validate(): void {
+    const { 'disc|ram': type } = this.args;
     // In this spelling alone.
     if (type !== 'disc' && type !== 'ram')
       throw new DataError('Bad argument: The node type must be either disc or ram.');
-  },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+  }
+}

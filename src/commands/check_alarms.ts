@@ -1,18 +1,24 @@
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { alarmLine } from '../cluster/status/cluster-status-text.js';
 import { getAlarms } from '../cluster/status/get-alarms.js';
 import { CheckFailed } from '../errors.js';
-import { nothing, value } from '../format/result.js';
+import { nothing, type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Fails when the node or its cluster has a resource alarm',
-  tool: 'rabbitmq-diagnostics',
-  repeatable: true,
-  about: 'node',
-  allNodes: true,
-  banner: ({ node }) => `Asking node ${node.name} to report any local resource alarms ...`,
-  run: async ({ node, face, flags }) => {
+export default class CheckAlarms extends BaseCommand<typeof CheckAlarms> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Fails when the node or its cluster has a resource alarm';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override repeatable = true;
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 check_alarms'];
+
+  override banner(): Banner {
+    return `Asking node ${this.node.name} to report any local resource alarms ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { node, face, flags } = this.context;
     const alarms = await getAlarms(node.api);
     if (alarms.length === 0) {
       if (face === 'json') return value({ result: 'ok' });
@@ -23,5 +29,5 @@ export default command({
       node: node.name,
       details: { local: lines(true), global: lines(false), message: `Node ${node.name} reported alarms` },
     });
-  },
-});
+  }
+}

@@ -1,29 +1,33 @@
 import { healthCheckIfAny } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { integer, oneOf } from '../cli/input.js';
 import { has } from '../cluster/capabilities.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
-import { value } from '../format/result.js';
+import { type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Fails when a certificate of the node expires soon',
-  tool: 'rabbitmq-diagnostics',
-  repeatable: true,
-  about: 'node',
-  allNodes: true,
-  flags: {
+export default class CheckCertificateExpiration extends BaseCommand<typeof CheckCertificateExpiration> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Fails when a certificate of the node expires soon';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override repeatable = true;
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override flags = {
     within: integer('how soon', 4),
     unit: oneOf('unit of --within', ['days', 'weeks', 'months', 'years'], 'weeks'),
-  },
-  examples: ['rabbitctl check_certificate_expiration --all-nodes --within 2 --unit months'],
-  banner: async ({ node, version }) => {
-    const which = has((await version()).rabbitmq, 'all_certificates_in_banner') ? ' for all certificates' : '';
-    return `Checking certificate expiration${which} on node ${node.name} ...`;
-  },
-  run: async ({ node, face, flags: { within, unit } }) => {
+  };
+  static override examples = ['rabbitctl check_certificate_expiration --all-nodes --within 2 --unit months'];
+
+  override async banner(): Promise<Banner> {
+    const which = has((await this.version()).rabbitmq, 'all_certificates_in_banner') ? ' for all certificates' : '';
+    return `Checking certificate expiration${which} on node ${this.node.name} ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { node, face } = this.context;
+    const { within, unit } = this.flags;
     const check = path`health/checks/certificate-expiration/${String(within)}/${unit}`;
     const verdict = await healthCheckIfAny(node.api, check);
     if (verdict === undefined) throw new NotOverHttp('before 3.8.10 HTTP has no check of certificates');
@@ -38,8 +42,8 @@ export default command({
         ? { result: 'ok' }
         : `No certificates are expiring within ${within} ${within === 1 ? unit.slice(0, -1) : unit}.`,
     );
-  },
-});
+  }
+}
 
 type Listener = Readonly<Record<string, unknown>>;
 

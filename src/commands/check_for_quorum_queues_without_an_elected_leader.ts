@@ -1,23 +1,29 @@
 import { healthCheckIfAny } from '../api/health.js';
 import { path } from '../api/management-api.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/input.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
-import { nothing, value } from '../format/result.js';
+import { nothing, type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Fails when a quorum queue has no leader that answers; since 4.0.8',
-  tool: 'rabbitmq-diagnostics',
-  repeatable: true,
-  about: 'node',
-  allNodes: true,
-  args: { pattern: text('regular expression that the names of the queues match') },
-  flags: { vhost, 'across-all-vhosts': flag('in every virtual host') },
-  examples: ["rabbitctl check_for_quorum_queues_without_an_elected_leader --across-all-vhosts '.*'"],
-  banner: ({ args, flags }) =>
-    `Checking leader replicas of quorum queues matching '${args.pattern}' in ${flags['across-all-vhosts'] ? 'all vhosts' : `vhost ${flags.vhost}`} ...`,
-  run: async ({ node, args, flags, face }) => {
+export default class CheckForQuorumQueuesWithoutAnElectedLeader extends BaseCommand<
+  typeof CheckForQuorumQueuesWithoutAnElectedLeader
+> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Fails when a quorum queue has no leader that answers; since 4.0.8';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override repeatable = true;
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override args = { pattern: text('regular expression that the names of the queues match') };
+  static override flags = { vhost, 'across-all-vhosts': flag('in every virtual host') };
+  static override examples = ["rabbitctl check_for_quorum_queues_without_an_elected_leader --across-all-vhosts '.*'"];
+
+  override banner(): Banner {
+    return `Checking leader replicas of quorum queues matching '${this.args.pattern}' in ${this.flags['across-all-vhosts'] ? 'all vhosts' : `vhost ${this.flags.vhost}`} ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { node, args, flags, face } = this.context;
     const verdict = await healthCheckIfAny(
       node.api,
       flags['across-all-vhosts']
@@ -38,5 +44,5 @@ export default command({
     const message = `Node ${node.name} reported all quorum queue as having responsive leader replicas`;
     if (face === 'json') return value({ result: 'ok', message });
     return tersely ? nothing : value(message);
-  },
-});
+  }
+}

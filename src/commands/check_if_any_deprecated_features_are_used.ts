@@ -1,15 +1,23 @@
 import { listUsedDeprecatedFeatures } from '../api/deprecated-features.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { CheckFailed, UsageError } from '../errors.js';
-import { nothing, value } from '../format/result.js';
+import { nothing, type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Fails when somebody uses a deprecated feature',
-  tool: 'rabbitmq-diagnostics',
-  repeatable: true,
-  banner: () => 'Checking if any deprecated features are used ...',
-  run: async ({ cluster, face, flags }) => {
+export default class CheckIfAnyDeprecatedFeaturesAreUsed extends BaseCommand<
+  typeof CheckIfAnyDeprecatedFeaturesAreUsed
+> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Fails when somebody uses a deprecated feature';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override repeatable = true;
+  static override examples = ['rabbitctl check_if_any_deprecated_features_are_used'];
+
+  override banner(): Banner {
+    return 'Checking if any deprecated features are used ...';
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, face, flags } = this.context;
     const used = await listUsedDeprecatedFeatures(cluster.api);
     if (used === undefined) throw new UsageError('deprecated features are listed since RabbitMQ 3.13');
     const names = used.map(({ name = '' }) => name);
@@ -20,5 +28,5 @@ export default command({
     }
     if (face === 'json') return value({ result: 'ok' });
     return flags.silent ? nothing : value('Cluster reported no deprecated features in use');
-  },
-});
+  }
+}

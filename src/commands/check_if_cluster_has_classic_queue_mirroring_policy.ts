@@ -1,19 +1,26 @@
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { policiesThatMirror } from '../cluster/mirroring-policies.js';
 import { CheckFailed } from '../errors.js';
-import { nothing, value } from '../format/result.js';
+import { nothing, type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Fails when a policy mirrors classic queues (3.13; gone with them in 4.0)',
-  tool: 'rabbitmq-diagnostics',
-  repeatable: true,
-  banner: () => 'Checking if cluster has any classic queue mirroring policy ...',
-  run: async (context) => {
-    const { face, flags } = context;
-    const policies = await policiesThatMirror(context, 'policies');
-    const ofOperators = await policiesThatMirror(context, 'operator-policies');
-    if (policies === undefined || ofOperators === undefined) return context.ownTool();
+export default class CheckIfClusterHasClassicQueueMirroringPolicy extends BaseCommand<
+  typeof CheckIfClusterHasClassicQueueMirroringPolicy
+> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Fails when a policy mirrors classic queues (3.13; gone with them in 4.0)';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override repeatable = true;
+  static override examples = ['rabbitctl check_if_cluster_has_classic_queue_mirroring_policy'];
+
+  override banner(): Banner {
+    return 'Checking if cluster has any classic queue mirroring policy ...';
+  }
+
+  async run(): Promise<Result> {
+    const { face, flags } = this.context;
+    const policies = await policiesThatMirror(this.context, 'policies');
+    const ofOperators = await policiesThatMirror(this.context, 'operator-policies');
+    if (policies === undefined || ofOperators === undefined) return this.ownTool();
     if (policies.length + ofOperators.length > 0) {
       const lines = [
         ...policies.map(({ name = '' }) => `Policy ${name} enables classic queue mirroring`),
@@ -26,5 +33,5 @@ export default command({
     }
     if (face === 'json') return value({ result: 'ok' });
     return flags.silent ? nothing : value('Cluster reported no policies that enable classic queue mirroring');
-  },
-});
+  }
+}

@@ -1,19 +1,27 @@
 import { path } from '../api/management-api.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { nodeCheck } from '../cluster/status/node-check.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Fails while the metadata store of the node is not initialised; since 4.0.6',
-  tool: 'rabbitmq-diagnostics',
-  repeatable: true,
-  about: 'node',
-  allNodes: true,
-  banner: ({ node }) => `Checking if metadata store on node ${node.name} has finished initializing ...`,
-  run: async ({ node, face, flags }) =>
-    nodeCheck(node, path`health/checks/metadata-store/initialized`, {
+export default class CheckIfMetadataStoreIsInitialized extends BaseCommand<typeof CheckIfMetadataStoreIsInitialized> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Fails while the metadata store of the node is not initialised; since 4.0.6';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override repeatable = true;
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 check_if_metadata_store_is_initialized'];
+
+  override banner(): Banner {
+    return `Checking if metadata store on node ${this.node.name} has finished initializing ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { node, face, flags } = this.context;
+    return nodeCheck(node, path`health/checks/metadata-store/initialized`, {
       well: `Metadata store on node ${node.name} has completed its initialization`,
       json: face === 'json',
       silent: flags.silent,
-    }),
-});
+    });
+  }
+}

@@ -1,11 +1,12 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Fails while a new replica on the node has not caught up',
-  tool: 'rabbitmq-queues',
-  about: 'node',
-  allNodes: true,
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class CheckIfNewQuorumQueueReplicasHaveFinishedInitialSync extends NodeToolCommand<
+  typeof CheckIfNewQuorumQueueReplicasHaveFinishedInitialSync
+> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Fails while a new replica on the node has not caught up';
+  static override readonly tool = 'rabbitmq-queues';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 check_if_new_quorum_queue_replicas_have_finished_initial_sync'];
+}

@@ -1,25 +1,32 @@
 import { healthCheckIfAny } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { has } from '../cluster/capabilities.js';
 import { singleNodeExempt } from '../cluster/status/check-exempt.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
-import { nothing, value } from '../format/result.js';
+import { nothing, type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'deprecated',
-  summary: 'Up to 3.x: fails when a mirrored queue would lose its only synchronised mirror without the node',
-  tool: 'rabbitmq-diagnostics',
-  repeatable: true,
-  about: 'node',
-  allNodes: true,
-  banner: async ({ node, version }) =>
-    has((await version()).rabbitmq, 'mirrored_queues')
-      ? `Checking if node ${node.name} is critical for data safety of any classic mirrored queues ...`
-      : 'This command is DEPRECATED and is a no-op. It will be removed in a future version.',
-  run: async ({ node, face, flags, version }) => {
-    if (!has((await version()).rabbitmq, 'mirrored_queues')) return value(face === 'json' ? { result: 'ok' } : 'ok');
+export default class CheckIfNodeIsMirrorSyncCritical extends BaseCommand<typeof CheckIfNodeIsMirrorSyncCritical> {
+  static override readonly section = 'deprecated';
+  static override summary =
+    'Up to 3.x: fails when a mirrored queue would lose its only synchronised mirror without the node';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override repeatable = true;
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 check_if_node_is_mirror_sync_critical'];
+
+  override async banner(): Promise<Banner> {
+    return has((await this.version()).rabbitmq, 'mirrored_queues')
+      ? `Checking if node ${this.node.name} is critical for data safety of any classic mirrored queues ...`
+      : 'This command is DEPRECATED and is a no-op. It will be removed in a future version.';
+  }
+
+  async run(): Promise<Result> {
+    const { node, face, flags } = this.context;
+    if (!has((await this.version()).rabbitmq, 'mirrored_queues'))
+      return value(face === 'json' ? { result: 'ok' } : 'ok');
     const verdict = await healthCheckIfAny(node.api, path`health/checks/node-is-mirror-sync-critical`);
     if (verdict === undefined) throw new NotOverHttp('before 3.8.10 HTTP has no check of mirrors');
     const { reason, queues } = verdict.answer;
@@ -33,5 +40,5 @@ export default command({
     const lines = (Array.isArray(queues) ? queues : []).map((queue) => String(asRecord(queue).readable_name ?? ''));
     const message = `Node ${node.name} reported local classic mirrored queues without a synchronised mirror online:\n${lines.join('\n')}`;
     throw new CheckFailed(flags.silent ? '' : message, { node: node.name, details: { message, queues } });
-  },
-});
+  }
+}

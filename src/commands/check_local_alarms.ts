@@ -1,24 +1,29 @@
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { has } from '../cluster/capabilities.js';
 import { alarmLine } from '../cluster/status/cluster-status-text.js';
 import { getAlarms } from '../cluster/status/get-alarms.js';
 import { CheckFailed } from '../errors.js';
-import { nothing, value } from '../format/result.js';
+import { nothing, type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'deprecated',
-  summary: 'Fails when the node itself has a resource alarm',
-  tool: 'rabbitmq-diagnostics',
-  repeatable: true,
-  about: 'node',
-  allNodes: true,
-  banner: async ({ node, version }) =>
-    has((await version()).rabbitmq, 'local_alarms_check')
-      ? `Asking node ${node.name} to report any local resource alarms ...`
-      : 'This command is DEPRECATED and is a no-op. It will be removed in a future version.',
-  run: async ({ node, face, flags, version, ownTool }) => {
+export default class CheckLocalAlarms extends BaseCommand<typeof CheckLocalAlarms> {
+  static override readonly section = 'deprecated';
+  static override summary = 'Fails when the node itself has a resource alarm';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override repeatable = true;
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 check_local_alarms'];
+
+  override async banner(): Promise<Banner> {
+    return has((await this.version()).rabbitmq, 'local_alarms_check')
+      ? `Asking node ${this.node.name} to report any local resource alarms ...`
+      : 'This command is DEPRECATED and is a no-op. It will be removed in a future version.';
+  }
+
+  async run(): Promise<Result> {
+    const { node, face, flags } = this.context;
     // Where the tool looks at nothing any more, it says so itself.
-    if (!has((await version()).rabbitmq, 'local_alarms_check')) return ownTool();
+    if (!has((await this.version()).rabbitmq, 'local_alarms_check')) return this.ownTool();
     const alarms = (await getAlarms(node.api)).filter((alarm) => alarm.node === node.name);
     if (alarms.length === 0) {
       if (face === 'json') return value({ result: 'ok' });
@@ -28,5 +33,5 @@ export default command({
       node: node.name,
       details: { local: alarms.map(alarmLine), message: `Node ${node.name} reported local alarms` },
     });
-  },
-});
+  }
+}

@@ -1,14 +1,13 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { option } from '../cli/input.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Fails when the node cannot connect to every one of its own listeners',
-  tool: 'rabbitmq-diagnostics',
-  about: 'node',
-  allNodes: true,
-  flags: { address: option('IP address to connect to instead of its host name', 'a') },
-  // From here the ports may be open that are shut there, and the other way round: HTTP cannot have them tried on the node.
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+/** A port may be open from here and closed on the node, or the other way round, so the node tool tries them. */
+export default class CheckPortConnectivity extends NodeToolCommand<typeof CheckPortConnectivity> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Fails when the node cannot connect to every one of its own listeners';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override flags = { address: option('IP address to connect to instead of its host name', 'a') };
+  static override examples = ['rabbitctl -n rabbit@mq1 check_port_connectivity'];
+}

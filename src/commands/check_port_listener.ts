@@ -1,33 +1,42 @@
 import { healthCheckIfAny, type Verdict } from '../api/health.js';
 import { path } from '../api/management-api.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { listenerJson } from '../cluster/status/listener-purpose.js';
 import { localListeners, toldListeners } from '../cluster/status/local-listeners.js';
 import { CheckFailed, DataError } from '../errors.js';
-import { value } from '../format/result.js';
+import { type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Fails when nothing listens on a port of the node',
-  tool: 'rabbitmq-diagnostics',
-  repeatable: true,
-  about: 'node',
-  allNodes: true,
-  args: { port: text('the port') },
-  validate: ({ args: { port } }) => {
+export default class CheckPortListener extends BaseCommand<typeof CheckPortListener> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Fails when nothing listens on a port of the node';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override repeatable = true;
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override args = { port: text('the port') };
+  static override examples = ['rabbitctl -n rabbit@mq1 check_port_listener 5672'];
+
+  override validate(): void {
+    const { port } = this.args;
     if (!/^\+?\d+$/.test(port) || Number(port) === 0) {
       throw new DataError('Bad argument: Argument must be a positive integer');
     }
-  },
-  banner: ({ node, args }) => `Asking node ${node.name} if there's an active listener on port ${args.port} ...`,
-  run: async ({ node, args: { port: typed }, face, version }) => {
+  }
+
+  override banner(): Banner {
+    return `Asking node ${this.node.name} if there's an active listener on port ${this.args.port} ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { node, face } = this.context;
+    const { port: typed } = this.args;
     const port = String(Number(typed));
     const verdict = await healthCheckIfAny(node.api, path`health/checks/port-listener/${port}`);
     if (verdict?.ok !== true) {
       // Before 3.8.10 there is no such check: the node's own listeners tell.
       const asking = verdict === undefined ? localListeners(node) : toldListeners(node);
-      const [listeners, { rabbitmq }] = await Promise.all([asking, version()]);
+      const [listeners, { rabbitmq }] = await Promise.all([asking, this.version()]);
       const ports = listeners.length > 0 ? listeners.map((listener) => listener.port ?? 0) : portsIn(verdict?.answer);
       if (verdict !== undefined || !ports.includes(Number(port))) {
         const found = ports.toSorted((a, b) => a - b).join(', ');
@@ -39,8 +48,8 @@ export default command({
     }
     if (face === 'json') return value({ result: 'ok', node: node.name, port });
     return value(`A listener for port ${port} is running on node ${node.name}.`);
-  },
-});
+  }
+}
 
 /** The check itself names them to users who may not see the listeners. */
 const portsIn = (answer: Verdict['answer'] = {}): readonly number[] =>

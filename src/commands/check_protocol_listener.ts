@@ -1,31 +1,37 @@
 import { healthCheckIfAny } from '../api/health.js';
 import { path } from '../api/management-api.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { listenerJson } from '../cluster/status/listener-purpose.js';
 import { toldListeners } from '../cluster/status/local-listeners.js';
 import { protocolName } from '../cluster/status/protocol-name.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
-import { value } from '../format/result.js';
+import { type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Fails when no listener of the node speaks a protocol',
-  tool: 'rabbitmq-diagnostics',
-  repeatable: true,
-  about: 'node',
-  allNodes: true,
-  args: { protocol: text('amqp, amqps, mqtt, stomp, http, stream, …') },
-  banner: ({ node, args }) =>
-    `Asking node ${node.name} if there's an active listener for protocol ${args.protocol} ...`,
-  run: async ({ node, args: { protocol: typed }, face, version }) => {
+export default class CheckProtocolListener extends BaseCommand<typeof CheckProtocolListener> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Fails when no listener of the node speaks a protocol';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override repeatable = true;
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override args = { protocol: text('amqp, amqps, mqtt, stomp, http, stream, …') };
+  static override examples = ['rabbitctl -n rabbit@mq1 check_protocol_listener amqp'];
+
+  override banner(): Banner {
+    return `Asking node ${this.node.name} if there's an active listener for protocol ${this.args.protocol} ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { node, face } = this.context;
+    const { protocol: typed } = this.args;
     const protocol = protocolName(typed);
     // From 4.1.1 on the server reads a comma as "one of these", and beyond ASCII it fails: no protocol has either.
     const asked = typed.replace(/[^ -~]|,/g, '?');
     const verdict = await healthCheckIfAny(node.api, path`health/checks/protocol-listener/${asked}`);
     if (verdict === undefined) throw new NotOverHttp('before 3.8.10 HTTP has no check of protocols');
     if (!verdict.ok) {
-      const [listeners, { rabbitmq }] = await Promise.all([toldListeners(node), version()]);
+      const [listeners, { rabbitmq }] = await Promise.all([toldListeners(node), this.version()]);
       // The check itself names them to users who may not see the listeners.
       const inAnswer = Array.isArray(verdict.answer.protocols) ? verdict.answer.protocols.map(String) : [];
       const protocols = listeners.length > 0 ? listeners.map(({ protocol = '' }) => protocol) : inAnswer;
@@ -40,5 +46,5 @@ export default command({
     }
     if (face === 'json') return value({ result: 'ok', node: node.name, protocol });
     return value(`A listener for protocol ${protocol} is running on node ${node.name}.`);
-  },
-});
+  }
+}

@@ -1,19 +1,24 @@
 import { getOverview } from '../api/overview.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { heardOverHttp } from '../cluster/http-cannot-answer.js';
-import { value } from '../format/result.js';
+import { type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Fails when RabbitMQ is not fully booted on the node',
-  tool: 'rabbitmq-diagnostics',
-  repeatable: true,
-  about: 'node',
-  allNodes: true,
-  banner: ({ node }) => `Checking if RabbitMQ is running on node ${node.name} ...`,
+export default class CheckRunning extends BaseCommand<typeof CheckRunning> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Fails when RabbitMQ is not fully booted on the node';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override repeatable = true;
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 check_running'];
+
+  override banner(): Banner {
+    return `Checking if RabbitMQ is running on node ${this.node.name} ...`;
+  }
+
   // The management listener opens at the end of the boot. While it is shut, the node's own tool tells booting from stopped.
-  run: async ({ node }) => {
-    await heardOverHttp(getOverview(node.api));
-    return value(`RabbitMQ on node ${node.name} is fully booted and running`);
-  },
-});
+  async run(): Promise<Result> {
+    await heardOverHttp(getOverview(this.node.api));
+    return value(`RabbitMQ on node ${this.node.name} is fully booted and running`);
+  }
+}

@@ -1,20 +1,26 @@
 import { healthCheckIfAny } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { listVhosts } from '../api/vhosts.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import type { Node } from '../cluster/cluster.js';
 import { CheckFailed } from '../errors.js';
-import { nothing, value } from '../format/result.js';
+import { nothing, type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Fails when a virtual host is down on the node',
-  tool: 'rabbitmq-diagnostics',
-  repeatable: true,
-  about: 'node',
-  allNodes: true,
-  banner: ({ node }) => `Checking if all vhosts are running on node ${node.name} ...`,
-  run: async ({ node, face, flags }) => {
+export default class CheckVirtualHosts extends BaseCommand<typeof CheckVirtualHosts> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Fails when a virtual host is down on the node';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override repeatable = true;
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 check_virtual_hosts'];
+
+  override banner(): Banner {
+    return `Checking if all vhosts are running on node ${this.node.name} ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { node, face, flags } = this.context;
     const down = await downVhosts(node);
     if (down.length === 0) {
       if (face === 'json') return value({ result: 'ok' });
@@ -22,8 +28,8 @@ export default command({
     }
     const message = `Some virtual hosts on node ${node.name} are down:\n${down.join('\n')}`;
     throw new CheckFailed(flags.silent ? '' : message, { node: node.name, details: { down_vhosts: down } });
-  },
-});
+  }
+}
 
 /** Before 3.8.10 there is no such check: the list of virtual hosts tells of each node. */
 async function downVhosts({ api, name }: Node): Promise<readonly string[]> {

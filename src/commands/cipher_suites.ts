@@ -1,18 +1,19 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { flag, option } from '../cli/input.js';
 import { DataError } from '../errors.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Lists the cipher suites of the node',
-  tool: 'rabbitmq-diagnostics',
-  about: 'node',
-  allNodes: true,
-  flags: { format: option('openssl, erlang or map'), all: flag('those that are off by default too') },
-  validate: ({ flags: { format = 'openssl' } }) => {
+export default class CipherSuites extends NodeToolCommand<typeof CipherSuites> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Lists the cipher suites of the node';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override flags = { format: option('openssl, erlang or map'), all: flag('those that are off by default too') };
+  static override examples = ['rabbitctl -n rabbit@mq1 cipher_suites'];
+
+  override validate(): void {
+    const { format = 'openssl' } = this.flags;
     if (!['openssl', 'erlang', 'map'].includes(format))
       throw new DataError('Bad argument: Format should be either openssl, erlang or map');
-  },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+  }
+}

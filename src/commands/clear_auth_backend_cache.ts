@@ -1,9 +1,8 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'plugin',
-  summary: 'Empties the cache of authentication',
-  tool: 'rabbitmqctl',
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class ClearAuthBackendCache extends NodeToolCommand<typeof ClearAuthBackendCache> {
+  static override readonly section = 'plugin';
+  static override summary = 'Empties the cache of authentication';
+  static override readonly tool = 'rabbitmqctl';
+  static override examples = ['rabbitctl clear_auth_backend_cache'];
+}

@@ -1,15 +1,22 @@
 import { deleteGlobalParameter } from '../api/global-parameters.js';
 import { noSuchParameter } from '../api/refused.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'parameters',
-  summary: 'Removes a runtime parameter of the whole cluster',
-  tool: 'rabbitmqctl',
-  args: { name: text('name of the parameter') },
-  banner: ({ args }) => `Clearing global runtime parameter "${args.name}" ...`,
-  run: async ({ cluster, args }) => {
-    if (!(await deleteGlobalParameter(cluster.api, args.name))) throw noSuchParameter();
-  },
-});
+export default class ClearGlobalParameter extends BaseCommand<typeof ClearGlobalParameter> {
+  static override readonly section = 'parameters';
+  static override summary = 'Removes a runtime parameter of the whole cluster';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = { name: text('name of the parameter') };
+  static override examples = ['rabbitctl clear_global_parameter cluster_tags'];
+
+  override banner(): Banner {
+    return `Clearing global runtime parameter "${this.args.name}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    if (!(await deleteGlobalParameter(this.cluster.api, this.args.name))) throw noSuchParameter();
+    return nothing;
+  }
+}

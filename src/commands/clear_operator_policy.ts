@@ -1,17 +1,27 @@
 import { orNotFound } from '../api/is-found.js';
 import { deletePolicy } from '../api/policies.js';
 import { noSuchParameter } from '../api/refused.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'policies',
-  summary: 'Removes an operator policy',
-  tool: 'rabbitmqctl',
-  args: { name: text('name of the policy') },
-  flags: { vhost },
-  banner: ({ args, flags }) => `Clearing operator policy "${args.name}" on vhost "${flags.vhost}" ...`,
-  run: async ({ cluster, args, flags }) => {
-    await orNotFound(deletePolicy(cluster.api, flags.vhost, args.name, 'operator-policies'), noSuchParameter);
-  },
-});
+export default class ClearOperatorPolicy extends BaseCommand<typeof ClearOperatorPolicy> {
+  static override readonly section = 'policies';
+  static override summary = 'Removes an operator policy';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = { name: text('name of the policy') };
+  static override flags = { vhost };
+  static override examples = ['rabbitctl clear_operator_policy ceiling'];
+
+  override banner(): Banner {
+    return `Clearing operator policy "${this.args.name}" on vhost "${this.flags.vhost}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    await orNotFound(
+      deletePolicy(this.cluster.api, this.flags.vhost, this.args.name, 'operator-policies'),
+      noSuchParameter,
+    );
+    return nothing;
+  }
+}

@@ -1,21 +1,29 @@
 import { orNotFound } from '../api/is-found.js';
 import { deleteParameter } from '../api/parameters.js';
 import { noSuchParameter } from '../api/refused.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'parameters',
-  summary: 'Removes a runtime parameter of a virtual host',
-  tool: 'rabbitmqctl',
-  args: {
+export default class ClearParameter extends BaseCommand<typeof ClearParameter> {
+  static override readonly section = 'parameters';
+  static override summary = 'Removes a runtime parameter of a virtual host';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = {
     component_name: text('what the parameter is for: shovel, federation-upstream, …'),
     name: text('name of the parameter'),
-  },
-  flags: { vhost },
-  banner: ({ args, flags }) =>
-    `Clearing runtime parameter "${args.name}" for component "${args.component_name}" on vhost "${flags.vhost}" ...`,
-  run: async ({ cluster, args: { component_name: component, name }, flags: { vhost } }) => {
-    await orNotFound(deleteParameter(cluster.api, { component, vhost, name }), noSuchParameter);
-  },
-});
+  };
+  static override flags = { vhost };
+  static override examples = ['rabbitctl clear_parameter federation-upstream west'];
+
+  override banner(): Banner {
+    return `Clearing runtime parameter "${this.args.name}" for component "${this.args.component_name}" on vhost "${this.flags.vhost}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { component_name: component, name } = this.args;
+    const { vhost } = this.flags;
+    await orNotFound(deleteParameter(this.cluster.api, { component, vhost, name }), noSuchParameter);
+    return nothing;
+  }
+}

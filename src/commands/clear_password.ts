@@ -1,18 +1,25 @@
 import { changeUser } from '../api/change-user.js';
 import { noSuchUser } from '../api/no-such-user.js';
 import type { User } from '../api/users.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'user_management',
-  summary: 'Takes the password from a user, who can then not log in with one',
-  tool: 'rabbitmqctl',
-  mayEndLogin: true,
-  args: { username: text('name of the user') },
-  banner: ({ args }) => `Clearing password for user "${args.username}" ...`,
-  run: async ({ cluster, args }) => {
+export default class ClearPassword extends BaseCommand<typeof ClearPassword> {
+  static override readonly section = 'user_management';
+  static override summary = 'Takes the password from a user, who can then not log in with one';
+  static override readonly tool = 'rabbitmqctl';
+  static override mayEndLogin = true;
+  static override args = { username: text('name of the user') };
+  static override examples = ['rabbitctl clear_password alice'];
+
+  override banner(): Banner {
+    return `Clearing password for user "${this.args.username}" ...`;
+  }
+
+  async run(): Promise<Result> {
     const changed = ({ tags = '' }: User) => ({ password_hash: '', tags });
-    await changeUser(cluster.api, args.username, changed, noSuchUser(args.username, 69));
-  },
-});
+    await changeUser(this.cluster.api, this.args.username, changed, noSuchUser(this.args.username, 69));
+    return nothing;
+  }
+}

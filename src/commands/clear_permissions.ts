@@ -1,22 +1,31 @@
 import { isFound } from '../api/is-found.js';
 import { missingForPermission } from '../api/missing-for-permission.js';
 import { deletePermission } from '../api/permissions.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 import { has } from '../cluster/capabilities.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'access_control',
-  summary: 'Takes the permissions in a virtual host from a user',
-  tool: 'rabbitmqctl',
-  mayEndLogin: true,
-  args: { username: text('name of the user') },
-  flags: { vhost },
-  banner: ({ args, flags }) => `Clearing permissions for user "${args.username}" in vhost "${flags.vhost}" ...`,
-  run: async ({ cluster: { api }, args, flags, version }) => {
-    if (await isFound(deletePermission(api, flags.vhost, args.username))) return;
+export default class ClearPermissions extends BaseCommand<typeof ClearPermissions> {
+  static override readonly section = 'access_control';
+  static override summary = 'Takes the permissions in a virtual host from a user';
+  static override readonly tool = 'rabbitmqctl';
+  static override mayEndLogin = true;
+  static override args = { username: text('name of the user') };
+  static override flags = { vhost };
+  static override examples = ['rabbitctl clear_permissions -p shop alice'];
+
+  override banner(): Banner {
+    return `Clearing permissions for user "${this.args.username}" in vhost "${this.flags.vhost}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { args, flags } = this;
+    const { api } = this.cluster;
+    if (await isFound(deletePermission(api, flags.vhost, args.username))) return nothing;
     // Nothing was there to be taken, which is no failure.
-    if (has((await version()).rabbitmq, 'clear_permissions_of_nobody')) return;
+    if (has((await this.version()).rabbitmq, 'clear_permissions_of_nobody')) return nothing;
     await missingForPermission(api, { user: args.username, vhost: flags.vhost });
-  },
-});
+    return nothing;
+  }
+}

@@ -2,25 +2,37 @@ import { orNotFound } from '../api/is-found.js';
 import { deleteUserLimit, listUserLimits } from '../api/limits.js';
 import { noSuchUser } from '../api/no-such-user.js';
 import { getUser } from '../api/users.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { orNoUserLimits } from '../cluster/or-no-user-limits.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'user_management',
-  summary: 'Takes one limit, or all, from a user',
-  tool: 'rabbitmqctl',
-  args: { username: text('name of the user'), 'limit_type|all': text('max-connections, max-channels, or all') },
-  banner: ({ args }) =>
-    args['limit_type|all'] === 'all'
+export default class ClearUserLimits extends BaseCommand<typeof ClearUserLimits> {
+  static override readonly section = 'user_management';
+  static override summary = 'Takes one limit, or all, from a user';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = {
+    username: text('name of the user'),
+    'limit_type|all': text('max-connections, max-channels, or all'),
+  };
+  static override examples = ['rabbitctl clear_user_limits alice all'];
+
+  override banner(): Banner {
+    const { args } = this;
+    return args['limit_type|all'] === 'all'
       ? `Clearing all limits for user "${args.username}" ...`
-      : `Clearing "${args['limit_type|all']}" limit for user "${args.username}" ...`,
-  run: async ({ cluster: { api }, args: { username, 'limit_type|all': limit }, version }) => {
+      : `Clearing "${args['limit_type|all']}" limit for user "${args.username}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { api } = this.cluster;
+    const { username, 'limit_type|all': limit } = this.args;
     await orNotFound(getUser(api, username), noSuchUser(username, 69));
-    const [limited] = await orNoUserLimits(listUserLimits(api, username), version);
+    const [limited] = await orNoUserLimits(listUserLimits(api, username), this.version);
     const set = Object.keys(limited?.value ?? {});
     for (const name of set.filter((name) => limit === 'all' || limit === name)) {
       await deleteUserLimit(api, username, name);
     }
-  },
-});
+    return nothing;
+  }
+}

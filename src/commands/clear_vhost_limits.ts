@@ -1,19 +1,26 @@
 import { orNotFound } from '../api/is-found.js';
 import { deleteVhostLimits } from '../api/limits.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { vhost } from '../cli/input.js';
 import { DataError } from '../errors.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'virtual_hosts',
-  summary: 'Takes all limits from a virtual host',
-  tool: 'rabbitmqctl',
-  flags: { vhost },
-  banner: ({ flags }) => `Clearing vhost "${flags.vhost}" limits ...`,
-  run: async ({ cluster, flags }) => {
+export default class ClearVhostLimits extends BaseCommand<typeof ClearVhostLimits> {
+  static override readonly section = 'virtual_hosts';
+  static override summary = 'Takes all limits from a virtual host';
+  static override readonly tool = 'rabbitmqctl';
+  static override flags = { vhost };
+  static override examples = ['rabbitctl clear_vhost_limits -p shop'];
+
+  override banner(): Banner {
+    return `Clearing vhost "${this.flags.vhost}" limits ...`;
+  }
+
+  async run(): Promise<Result> {
     await orNotFound(
-      deleteVhostLimits(cluster.api, flags.vhost),
-      (cause) => new DataError(`virtual host "${flags.vhost}" has no limits`, { exitCode: 69, cause }),
+      deleteVhostLimits(this.cluster.api, this.flags.vhost),
+      (cause) => new DataError(`virtual host "${this.flags.vhost}" has no limits`, { exitCode: 69, cause }),
     );
-  },
-});
+    return nothing;
+  }
+}

@@ -1,23 +1,32 @@
 import { listConnectionsOf } from '../api/client-connections.js';
 import { orNotFound } from '../api/is-found.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { closeConnections } from '../cluster/close-connections.js';
 import { NotOverHttp } from '../errors.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'operations',
-  summary: 'Closes all connections of a user',
-  tool: 'rabbitmqctl',
-  args: { username: text('name of the user'), explanation: text('what the clients are told') },
-  banner: ({ args }) => `Closing connections of user ${args.username}, reason: ${args.explanation}...`,
-  run: async ({ cluster, signal, args: { username, explanation } }) => {
-    await closeConnections(cluster.api, {
-      list: () => orNotFound(listConnectionsOf(cluster.api, username), notBefore),
+export default class CloseAllUserConnections extends BaseCommand<typeof CloseAllUserConnections> {
+  static override readonly section = 'operations';
+  static override summary = 'Closes all connections of a user';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = { username: text('name of the user'), explanation: text('what the clients are told') };
+  static override examples = ["rabbitctl close_all_user_connections alice 'the queue moved'"];
+
+  override banner(): Banner {
+    return `Closing connections of user ${this.args.username}, reason: ${this.args.explanation}...`;
+  }
+
+  async run(): Promise<Result> {
+    const { signal } = this.context;
+    const { username, explanation } = this.args;
+    await closeConnections(this.cluster.api, {
+      list: () => orNotFound(listConnectionsOf(this.cluster.api, username), notBefore),
       explanation,
       signal,
     });
-  },
-});
+    return nothing;
+  }
+}
 
 const notBefore = () => new NotOverHttp('HTTP does not list the connections of a user before 3.10.8');

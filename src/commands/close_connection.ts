@@ -1,23 +1,30 @@
 import { checkReason, closeClientConnection } from '../api/client-connections.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { DataError, NotOverHttp } from '../errors.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'operations',
-  summary: "Closes a client's connection, named by its pid or by its name",
-  tool: 'rabbitmqctl',
-  args: {
+export default class CloseConnection extends BaseCommand<typeof CloseConnection> {
+  static override readonly section = 'operations';
+  static override summary = "Closes a client's connection, named by its pid or by its name";
+  static override readonly tool = 'rabbitmqctl';
+  static override args = {
     connection_pid: text('pid, as list_connections prints it, or the name of the connection'),
     explanation: text('what the client is told'),
-  },
-  examples: ['rabbitctl close_connection "10.0.0.1:51234 -> 10.0.0.2:5672" "please connect anew"'],
-  banner: ({ args }) => `Closing connection ${args.connection_pid}, reason: ${args.explanation}...`,
-  run: async ({ cluster, args: { connection_pid: connection, explanation } }) => {
+  };
+  static override examples = ['rabbitctl close_connection "10.0.0.1:51234 -> 10.0.0.2:5672" "please connect anew"'];
+
+  override banner(): Banner {
+    return `Closing connection ${this.args.connection_pid}, reason: ${this.args.explanation}...`;
+  }
+
+  async run(): Promise<Result> {
+    const { connection_pid: connection, explanation } = this.args;
     if (/^<.*>$/.test(connection)) throw new NotOverHttp('HTTP knows no pids');
     checkReason(explanation);
-    const known = connection !== '' && closeClientConnection(cluster.api, connection, explanation);
+    const known = connection !== '' && closeClientConnection(this.cluster.api, connection, explanation);
     if (!(await known))
       throw new DataError(`there is no connection "${connection}", nor is that a pid`, { exitCode: 69 });
-  },
-});
+    return nothing;
+  }
+}

@@ -1,11 +1,10 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'configuration',
-  summary: 'Shows with which arguments the runtime of the node was started',
-  tool: 'rabbitmq-diagnostics',
-  about: 'node',
-  allNodes: true,
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class CommandLineArguments extends NodeToolCommand<typeof CommandLineArguments> {
+  static override readonly section = 'configuration';
+  static override summary = 'Shows with which arguments the runtime of the node was started';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 command_line_arguments'];
+}

@@ -1,29 +1,34 @@
-import { command } from '../cli/command.js';
+import { BaseCommand } from '../cli/base-command.js';
 import { scripts, shells } from '../cli/completion/scripts.js';
-import type { Argument } from '../cli/input.js';
+import { argument } from '../cli/input.js';
 import { UsageError } from '../errors.js';
-import { value } from '../format/result.js';
+import { type Result, value } from '../format/result.js';
 
-const shell: Argument<keyof typeof scripts> = {
-  description: shells.join(', '),
-  required: true,
-  options: shells,
-  parse: (word) => {
+const shell = argument(
+  shells.join(', '),
+  (word) => {
     const found = shells.find((name) => name === word);
     if (found !== undefined) return found;
     throw new UsageError(`there is no completion for "${word}"`, { hint: `There is one for ${shells.join(', ')}.` });
   },
-};
+  shells,
+);
 
-export default command({
-  section: 'help',
-  summary: 'Prints the script by which a shell completes command lines of rabbitctl',
-  args: { shell },
-  withoutSettings: () => true,
-  examples: [
+export default class Completion extends BaseCommand<typeof Completion> {
+  static override readonly section = 'help';
+  static override summary = 'Prints the script by which a shell completes command lines of rabbitctl';
+  static override args = { shell };
+  static override examples = [
     'eval "$(rabbitctl completion bash)"',
     'rabbitctl completion zsh > ~/.zfunc/_rabbitctl',
     'rabbitctl completion fish > ~/.config/fish/conf.d/rabbitctl.fish',
-  ],
-  run: ({ args }) => value(scripts[args.shell].trimEnd()),
-});
+  ];
+
+  override withoutSettings(): boolean {
+    return true;
+  }
+
+  async run(): Promise<Result> {
+    return value(scripts[this.args.shell].trimEnd());
+  }
+}

@@ -1,12 +1,11 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 
-export default command({
-  section: 'plugin',
-  summary: 'Shows how an exchange spreads its keys',
-  tool: 'rabbitmq-diagnostics',
-  args: { exchange: text('exchange of the type x-consistent-hash') },
-  flags: { vhost },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class ConsistentHashExchangeRingState extends NodeToolCommand<typeof ConsistentHashExchangeRingState> {
+  static override readonly section = 'plugin';
+  static override summary = 'Shows how an exchange spreads its keys';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override args = { exchange: text('exchange of the type x-consistent-hash') };
+  static override flags = { vhost };
+  static override examples = ['rabbitctl consistent_hash_exchange_ring_state hashed-orders'];
+}

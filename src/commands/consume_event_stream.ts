@@ -1,17 +1,21 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { integer, option } from '../cli/input.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Streams internal events of the node until Ctrl-C',
-  tool: 'rabbitmq-diagnostics',
-  byOwnTool: true,
-  about: 'node',
-  allNodes: true,
-  flags: {
+export default class ConsumeEventStream extends NodeToolCommand<typeof ConsumeEventStream> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Streams internal events of the node until Ctrl-C';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override flags = {
     duration: integer('seconds to stream for', undefined, 'd'),
     pattern: option('regular expression of event types'),
-  },
+  };
+  static override examples = ['rabbitctl -n rabbit@mq1 consume_event_stream'];
+
   // A limit of the environment or the config file is meant for what ends by itself.
-  run: ({ ownTool }) => ownTool({ endless: true }),
-});
+  override async run(): Promise<Result> {
+    return this.ownTool({ endless: true });
+  }
+}

@@ -1,11 +1,10 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Shows the members of the coordinator of streams',
-  tool: 'rabbitmq-streams',
-  about: 'node',
-  allNodes: true,
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class CoordinatorStatus extends NodeToolCommand<typeof CoordinatorStatus> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Shows the members of the coordinator of streams';
+  static override readonly tool = 'rabbitmq-streams';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 coordinator_status'];
+}

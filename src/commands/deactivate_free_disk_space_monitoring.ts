@@ -1,14 +1,15 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { option } from '../cli/input.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Stops watching the free disk space of the node',
-  tool: 'rabbitmq-diagnostics',
-  about: 'node',
-  allNodes: true,
-  changes: true,
-  flags: { unit: option('taken and not used, as by the real tool') },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class DeactivateFreeDiskSpaceMonitoring extends NodeToolCommand<
+  typeof DeactivateFreeDiskSpaceMonitoring
+> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Stops watching the free disk space of the node';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override changes = true;
+  static override flags = { unit: option('taken and not used, as by the real tool') };
+  static override examples = ['rabbitctl -n rabbit@mq1 deactivate_free_disk_space_monitoring'];
+}

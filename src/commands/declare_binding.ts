@@ -2,22 +2,31 @@ import { bind } from '../api/bindings.js';
 import { orNotFound } from '../api/is-found.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
 import { typedObject } from '../api/typed-object.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { bindingFlags, requireEnds } from '../cli/binding-input.js';
-import { command } from '../cli/command.js';
 import { DataError } from '../errors.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'queues_and_messages',
-  summary: 'Binds a queue or an exchange to an exchange',
-  flags: bindingFlags,
-  examples: [
+export default class DeclareBinding extends BaseCommand<typeof DeclareBinding> {
+  static override readonly section = 'queues_and_messages';
+  static override summary = 'Binds a queue or an exchange to an exchange';
+  static override flags = bindingFlags;
+  static override examples = [
     "rabbitctl declare_binding --source events --destination orders --routing-key 'order.#' -p shop",
     'rabbitctl declare_binding --source a --destination b --destination-type exchange --arguments \'{"x-match":"any"}\'',
-  ],
-  validate: ({ flags }) => requireEnds(flags),
-  banner: ({ flags }) =>
-    `Binding ${flags['destination-type']} "${flags.destination}" to exchange "${flags.source}" in vhost "${flags.vhost}" ...`,
-  run: async ({ cluster, flags }) => {
+  ];
+
+  override validate(): void {
+    requireEnds(this.flags);
+  }
+
+  override banner(): Banner {
+    const { flags } = this;
+    return `Binding ${flags['destination-type']} "${flags.destination}" to exchange "${flags.source}" in vhost "${flags.vhost}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, flags } = this;
     const { vhost, source = '', destination = '' } = flags;
     const table = flags.arguments === undefined ? {} : typedObject(flags.arguments, 'arguments');
     if (flags['routing-key']?.includes('~') && Object.keys(table).length > 0) {
@@ -36,5 +45,6 @@ export default command({
     await orNotFound(put, (cause) =>
       cause.message === 'vhost_not_found' ? noSuchVhost(vhost)(cause) : new DataError(cause.message, { cause }),
     );
-  },
-});
+    return nothing;
+  }
+}

@@ -1,27 +1,37 @@
 import { declareExchange } from '../api/topology.js';
 import { typedObject } from '../api/typed-object.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, option, ours, text, vhost } from '../cli/input.js';
 import { checkNewName, declareFlags } from '../cli/topology-input.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'queues_and_messages',
-  summary: 'Declares an exchange; one that is there already must be the same',
-  args: { name: text('name of the exchange') },
-  flags: {
+export default class DeclareExchange extends BaseCommand<typeof DeclareExchange> {
+  static override readonly section = 'queues_and_messages';
+  static override summary = 'Declares an exchange; one that is there already must be the same';
+  static override args = { name: text('name of the exchange') };
+  static override flags = {
     vhost,
     type: ours({ ...option('direct, fanout, topic, headers, or a type that a plugin brings; direct by default') }),
     internal: ours(flag('only other exchanges publish to it')),
     ...declareFlags,
-  },
-  examples: ['rabbitctl declare_exchange events -p shop --type topic'],
-  validate: ({ args }) => checkNewName(args.name),
-  banner: ({ args, flags }) => `Declaring exchange "${args.name}" in vhost "${flags.vhost}" ...`,
-  run: async ({ cluster, args, flags }) => {
+  };
+  static override examples = ['rabbitctl declare_exchange events -p shop --type topic'];
+
+  override validate(): void {
+    checkNewName(this.args.name);
+  }
+
+  override banner(): Banner {
+    return `Declaring exchange "${this.args.name}" in vhost "${this.flags.vhost}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, args, flags } = this;
     await declareExchange(cluster.api, flags.vhost, args.name, {
       ...{ type: flags.type ?? 'direct', internal: flags.internal },
       ...{ durable: flags.durable, auto_delete: flags['auto-delete'] },
       arguments: flags.arguments === undefined ? {} : typedObject(flags.arguments, 'arguments'),
     });
-  },
-});
+    return nothing;
+  }
+}

@@ -1,30 +1,39 @@
 import { declareQueue } from '../api/topology.js';
 import { typedObject } from '../api/typed-object.js';
-import { command } from '../cli/command.js';
-import { type Flag, oneOf, ours, text, vhost } from '../cli/input.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { oneOf, ours, text, vhost, withDefault } from '../cli/input.js';
 import { checkNewName, declareFlags } from '../cli/topology-input.js';
 import { ignoredArguments } from '../cluster/ignored-arguments.js';
 import { UsageError } from '../errors.js';
+import { nothing, type Result } from '../format/result.js';
 
 const types = oneOf(
   'type of the queue; by default that of the virtual host',
   ['classic', 'quorum', 'stream'],
   'classic',
 );
-const queueType: Flag<'classic' | 'quorum' | 'stream' | undefined> = { ...types, missing: undefined };
+const queueType = withDefault(types, undefined);
 
-export default command({
-  section: 'queues_and_messages',
-  summary: 'Declares a queue; one that is there already must be the same',
-  args: { name: text('name of the queue') },
-  flags: { vhost, 'queue-type': ours(queueType), ...declareFlags },
-  examples: [
+export default class DeclareQueue extends BaseCommand<typeof DeclareQueue> {
+  static override readonly section = 'queues_and_messages';
+  static override summary = 'Declares a queue; one that is there already must be the same';
+  static override args = { name: text('name of the queue') };
+  static override flags = { vhost, 'queue-type': ours(queueType), ...declareFlags };
+  static override examples = [
     'rabbitctl declare_queue orders -p shop --queue-type quorum',
     'rabbitctl declare_queue scratch --auto-delete --arguments \'{"x-expires":60000}\'',
-  ],
-  validate: ({ args }) => checkNewName(args.name),
-  banner: ({ args, flags }) => `Declaring queue "${args.name}" in vhost "${flags.vhost}" ...`,
-  run: async ({ cluster, args, flags, note }) => {
+  ];
+
+  override validate(): void {
+    checkNewName(this.args.name);
+  }
+
+  override banner(): Banner {
+    return `Declaring queue "${this.args.name}" in vhost "${this.flags.vhost}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, args, flags, note } = this.context;
     const typed = flags.arguments === undefined ? {} : typedObject(flags.arguments, 'arguments');
     const type = flags['queue-type'];
     const other = typed['x-queue-type'];
@@ -36,5 +45,6 @@ export default command({
       arguments: type === undefined ? typed : { ...typed, 'x-queue-type': type },
     });
     for (const warning of ignoredArguments(Object.keys(typed))) note(warning);
-  },
-});
+    return nothing;
+  }
+}

@@ -1,11 +1,10 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 
-export default command({
-  section: 'plugin',
-  summary: 'Up to 3.x removes a node from the cluster of MQTT clients',
-  tool: 'rabbitmqctl',
-  args: { node: text('node that is gone') },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class DecommissionMqttNode extends NodeToolCommand<typeof DecommissionMqttNode> {
+  static override readonly section = 'plugin';
+  static override summary = 'Up to 3.x removes a node from the cluster of MQTT clients';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = { node: text('node that is gone') };
+  static override examples = ['rabbitctl decommission_mqtt_node rabbit@mq3'];
+}

@@ -1,24 +1,32 @@
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { checkGiven, encryptionFlags, encryptionOf, passphrase } from '../cli/encryption-input.js';
 import { clearText, encryptedText } from '../cli/erlang-input.js';
 import { text } from '../cli/input.js';
 import { okValue } from '../cli/ok-value.js';
 import { decryptedTerm } from '../cluster/decrypted-term.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'configuration',
-  summary: 'Decrypts a value of rabbitmq.conf',
-  tool: 'rabbitmqctl',
-  args: { value: text('encrypted:…'), passphrase },
-  flags: encryptionFlags,
-  validate: ({ args, flags }) => {
-    checkGiven(flags);
-    encryptedText(args.value);
-  },
-  banner: () => 'Decrypting a rabbitmq.conf string value...',
-  run: async ({ args, flags, face, readSecret, version, cluster }) => {
+export default class DecryptConfValue extends BaseCommand<typeof DecryptConfValue> {
+  static override readonly section = 'configuration';
+  static override summary = 'Decrypts a value of rabbitmq.conf';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = { value: text('encrypted:…'), passphrase };
+  static override flags = encryptionFlags;
+  static override examples = ['rabbitctl decrypt_conf_value "$ENCRYPTED" "$PASSPHRASE"'];
+
+  override validate(): void {
+    checkGiven(this.flags);
+    encryptedText(this.args.value);
+  }
+
+  override banner(): Banner {
+    return 'Decrypting a rabbitmq.conf string value...';
+  }
+
+  async run(): Promise<Result> {
+    const { args, flags, face, readSecret, version, cluster } = this.context;
     const passphrase = args.passphrase ?? (await readSecret('Passphrase: '));
     const clear = decryptedTerm(encryptedText(args.value), passphrase, await encryptionOf(flags, version));
     return okValue({ cluster, face }, clearText(clear), clear);
-  },
-});
+  }
+}

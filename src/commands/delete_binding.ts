@@ -3,48 +3,59 @@ import { isFound, orNone, orNotFound } from '../api/is-found.js';
 import { printJson } from '../api/json.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
 import { typedObject } from '../api/typed-object.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { bindingFlags, refuseDefaultExchange, requireEnds } from '../cli/binding-input.js';
-import { command } from '../cli/command.js';
 import { type Doomed, deleteMatches } from '../cli/delete-matches.js';
-import { ours } from '../cli/input.js';
+import { ours, withDefault } from '../cli/input.js';
 import { idempotently, pattern } from '../cli/topology-input.js';
 import { DataError, UsageError } from '../errors.js';
+import { nothing, type Result } from '../format/result.js';
 import { AmqpTable, type Properties } from '../format/term.js';
 
-export default command({
-  section: 'queues_and_messages',
-  summary: 'Deletes a binding, or all whose routing keys match a pattern',
-  formatter: 'table',
-  showsDryRun: true,
-  flags: {
+export default class DeleteBinding extends BaseCommand<typeof DeleteBinding> {
+  static override readonly section = 'queues_and_messages';
+  static override summary = 'Deletes a binding, or all whose routing keys match a pattern';
+  static override readonly formatter = 'table';
+  static override showsDryRun = true;
+  static override flags = {
     ...bindingFlags,
     'destination-type': {
-      ...bindingFlags['destination-type'],
+      ...withDefault(bindingFlags['destination-type'], undefined),
       description: 'what the destination is: queue, exchange; queue unless named, either with --pattern alone',
-      missing: undefined,
     },
     pattern: ours({
       ...pattern,
       description: 'all whose routing keys match this regular expression, of --source and --destination where given',
     }),
     idempotently,
-  },
-  examples: [
+  };
+  static override examples = [
     "rabbitctl delete_binding --source events --destination orders --routing-key 'order.#' --idempotently",
     "rabbitctl delete_binding --source events --pattern '^old' --dry-run",
-  ],
-  validate: ({ flags }) => {
-    if (flags.pattern === undefined) return requireEnds(flags);
+  ];
+
+  override validate(): void {
+    const { flags } = this;
+    if (flags.pattern === undefined) {
+      requireEnds(flags);
+      return;
+    }
     refuseDefaultExchange(flags.source);
     if (flags['routing-key'] !== undefined || flags.arguments !== undefined) {
       throw new UsageError('--pattern stands in the place of --routing-key and --arguments');
     }
-  },
-  banner: ({ flags }) =>
-    flags.pattern !== undefined
+  }
+
+  override banner(): Banner {
+    const { flags } = this;
+    return flags.pattern !== undefined
       ? undefined
-      : `Unbinding ${flags['destination-type'] ?? 'queue'} "${flags.destination}" from exchange "${flags.source}" in vhost "${flags.vhost}" ...`,
-  run: async ({ cluster: { api }, flags, note, confirm }) => {
+      : `Unbinding ${flags['destination-type'] ?? 'queue'} "${flags.destination}" from exchange "${flags.source}" in vhost "${flags.vhost}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { flags, note, confirm } = this.context;
+    const { api } = this.cluster;
     const { vhost, source = '', destination = '' } = flags;
     const type = flags['destination-type'] ?? (flags.destination === undefined ? undefined : 'queue');
     if (flags.pattern !== undefined) {
@@ -67,11 +78,12 @@ export default command({
     const sameKey = between.filter(({ routing_key }) => routing_key === (flags['routing-key'] ?? ''));
     const found = sameKey.find((binding) => sameArguments(binding.arguments ?? {}, table));
     if (found?.properties_key !== undefined) {
-      if (flags['dry-run'] || (await isFound(unbind(api, ends, found.properties_key)))) return;
+      if (flags['dry-run'] || (await isFound(unbind(api, ends, found.properties_key)))) return nothing;
     }
     if (!flags.idempotently) throw notBound(flags['routing-key'] ?? '', sameKey, between);
-  },
-});
+    return nothing;
+  }
+}
 
 const columns = ['source', 'destination', 'destination_type', 'routing_key', 'arguments'];
 

@@ -2,41 +2,52 @@ import { isFound, orNotFound } from '../api/is-found.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
 import { deleteExchange, getExchange, listExchangeNames } from '../api/topology.js';
 import { whoAmI } from '../api/who-am-i.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { type Doomed, deleteMatches } from '../cli/delete-matches.js';
 import { optional, ours, text, vhost } from '../cli/input.js';
 import { idempotently, pattern } from '../cli/topology-input.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { DataError, UsageError } from '../errors.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'queues_and_messages',
-  summary: 'Deletes an exchange with its bindings, or all whose names match a pattern',
-  formatter: 'table',
-  showsDryRun: true,
-  args: { name: optional(text('name of the exchange')) },
-  flags: {
+export default class DeleteExchange extends BaseCommand<typeof DeleteExchange> {
+  static override readonly section = 'queues_and_messages';
+  static override summary = 'Deletes an exchange with its bindings, or all whose names match a pattern';
+  static override readonly formatter = 'table';
+  static override showsDryRun = true;
+  static override args = { name: optional(text('name of the exchange')) };
+  static override flags = {
     vhost,
     pattern: ours({
       ...pattern,
       description: 'all whose names match this regular expression; the server’s own never do',
     }),
     idempotently,
-  },
-  examples: [
+  };
+  static override examples = [
     'rabbitctl delete_exchange events -p shop --idempotently',
     "rabbitctl delete_exchange --pattern '^test-' --dry-run",
     "rabbitctl delete_exchange --pattern '^test-'",
-  ],
-  validate: ({ args, flags }) => {
-    if ((args.name === undefined) === (flags.pattern === undefined)) {
+  ];
+
+  override validate(): void {
+    if ((this.args.name === undefined) === (this.flags.pattern === undefined)) {
       throw new UsageError('either a name or --pattern must be given');
     }
-  },
-  banner: ({ args, flags }) =>
-    args.name === undefined ? undefined : `Deleting exchange "${args.name}" in vhost "${flags.vhost}" ...`,
-  run: async ({ cluster, args, flags, note, confirm }) => {
-    if (args.name !== undefined) return deleteOne(cluster, flags, args.name);
+  }
+
+  override banner(): Banner {
+    return this.args.name === undefined
+      ? undefined
+      : `Deleting exchange "${this.args.name}" in vhost "${this.flags.vhost}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, args, flags, note, confirm } = this.context;
+    if (args.name !== undefined) {
+      await deleteOne(cluster, flags, args.name);
+      return nothing;
+    }
     const { api } = cluster;
     const names = await orNotFound(listExchangeNames(api, flags.vhost), noSuchVhost(flags.vhost));
     const found = names.filter((name) => !/^(?:$|amq\.)/.test(name) && flags.pattern?.test(name));
@@ -47,8 +58,8 @@ export default command({
       }),
     );
     return deleteMatches({ flags, note, confirm }, ['exchange', 'exchanges'], ['name'], doomed);
-  },
-});
+  }
+}
 
 interface Asked {
   readonly vhost: string;

@@ -1,24 +1,34 @@
 import { deleteMember } from '../api/quorum-queues.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 import { has } from '../cluster/capabilities.js';
 import { orRefusedByQueue } from '../cluster/quorum-refusals.js';
 import { DataError, NotOverHttp } from '../errors.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'replication',
-  summary: 'Removes the member of a quorum queue from a node',
-  tool: 'rabbitmq-queues',
-  args: { queue: text('name of the quorum queue'), node: text('node that loses the member') },
-  flags: { vhost },
-  examples: ['rabbitctl delete_member -p shop orders rabbit@mq3'],
-  banner: ({ args }) => `Removing a replica of queue ${args.queue} on node ${args.node}...`,
-  run: async ({ cluster: { api }, args: { queue, node }, flags: { vhost }, version }) => {
+export default class DeleteMember extends BaseCommand<typeof DeleteMember> {
+  static override readonly section = 'replication';
+  static override summary = 'Removes the member of a quorum queue from a node';
+  static override readonly tool = 'rabbitmq-queues';
+  static override args = { queue: text('name of the quorum queue'), node: text('node that loses the member') };
+  static override flags = { vhost };
+  static override examples = ['rabbitctl delete_member -p shop orders rabbit@mq3'];
+
+  override banner(): Banner {
+    return `Removing a replica of queue ${this.args.queue} on node ${this.args.node}...`;
+  }
+
+  async run(): Promise<Result> {
+    const { version } = this;
+    const { api } = this.cluster;
+    const { queue, node } = this.args;
+    const { vhost } = this.flags;
     if (!has((await version()).rabbitmq, 'quorum_members_over_http'))
       throw new NotOverHttp('HTTP removes no members before 3.12');
     await orRefusedByQueue(deleteMember(api, { vhost, queue }, node), { queue, vhost, version }).catch(doneIfNowhere);
-  },
-});
+    return nothing;
+  }
+}
 
 /** A node outside the cluster has no member to lose: the real tool of every version is content, HTTP of 4.3 is not. */
 function doneIfNowhere(error: unknown): void {

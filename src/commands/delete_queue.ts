@@ -1,36 +1,46 @@
 import { hasLineBreak } from '../api/exact-name.js';
 import { orNotFound } from '../api/is-found.js';
 import { deleteQueue, getQueue, readyMessages } from '../api/queues.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/input.js';
 import { asAnyone } from '../cluster/as-anyone.js';
 import { has } from '../cluster/capabilities.js';
 import { DataError, NotOverHttp } from '../errors.js';
-import { value } from '../format/result.js';
+import { type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'queues',
-  summary: 'Deletes a queue with its messages',
-  tool: 'rabbitmqctl',
-  args: { queue_name: text('name of the queue') },
-  flags: {
+export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
+  static override readonly section = 'queues';
+  static override summary = 'Deletes a queue with its messages';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = { queue_name: text('name of the queue') };
+  static override flags = {
     vhost,
     'if-empty': flag('only when no message is ready', 'e'),
     'if-unused': flag('only when there is no consumer', 'u'),
     force: flag('protected and internal queues, too (RabbitMQ 4.1 or later)'),
-  },
-  examples: ['rabbitctl delete_queue -p shop orders', 'rabbitctl delete_queue scratch --if-empty --if-unused'],
-  validate: ({ args }) => {
-    if (args.queue_name === '') throw new DataError('Bad argument: queue name cannot be an empty string');
-  },
-  banner: ({ args, flags }) => {
+  };
+  static override examples = [
+    'rabbitctl delete_queue -p shop orders',
+    'rabbitctl delete_queue scratch --if-empty --if-unused',
+  ];
+
+  override validate(): void {
+    if (this.args.queue_name === '') throw new DataError('Bad argument: queue name cannot be an empty string');
+  }
+
+  override banner(): Banner {
+    const { args, flags } = this;
     const conditions = [
       ...(flags['if-empty'] ? ['if queue is empty '] : []),
       ...(flags['if-unused'] ? ['if queue is unused '] : []),
     ];
     return `Deleting queue '${args.queue_name}' on vhost '${flags.vhost}' ${conditions.join('and ')}...`;
-  },
-  run: async ({ cluster: { api }, settings, args: { queue_name: name }, flags, face, note, version }) => {
+  }
+
+  async run(): Promise<Result> {
+    const { settings, flags, face, note } = this.context;
+    const { api } = this.cluster;
+    const { queue_name: name } = this.args;
     const { vhost, force, 'if-empty': ifEmpty, 'if-unused': ifUnused } = flags;
     if (force) throw new NotOverHttp('HTTP does not delete what is protected');
     if (hasLineBreak(name)) throw new NotOverHttp('HTTP would delete the queue whose name has no line break');
@@ -41,7 +51,7 @@ export default command({
       note(`${reason}: the number is some seconds old.`);
     }
     // Before: what is done then must not look failed because the version cannot be had.
-    const { rabbitmq } = await version();
+    const { rabbitmq } = await this.version();
     const messages = queue.type === 'stream' ? 0 : (queue.messages_ready ?? (await readyMessages(api, vhost, name)));
     try {
       await orNotFound(asAnyone(api, deleteQueue(api, vhost, name, { ifEmpty, ifUnused })), notFound);
@@ -54,7 +64,7 @@ export default command({
     const ready = has(rabbitmq, 'delete_queue_says_ready') ? 'ready ' : '';
     const done = `Queue was successfully deleted with ${messages} ${ready}messages`;
     return value(face === 'json' ? { message: done } : done);
-  },
-});
+  }
+}
 
 const notFound = (cause: Error): DataError => new DataError('Queue not found', { exitCode: 64, cause });

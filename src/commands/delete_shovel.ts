@@ -2,21 +2,28 @@ import { LoginRefused } from '../api/errors.js';
 import { isFound } from '../api/is-found.js';
 import { deleteParameter } from '../api/parameters.js';
 import { listShovels } from '../api/shovels.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/input.js';
 import { orPluginOff } from '../cluster/or-plugin-off.js';
 import { CheckFailed, NotOverHttp, NotPermitted } from '../errors.js';
-import { nothing, silence } from '../format/result.js';
+import { nothing, type Result, silence } from '../format/result.js';
 
-export default command({
-  section: 'plugin',
-  summary: 'Deletes a dynamic shovel',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  args: { name: text('name of the shovel') },
-  flags: { vhost, force: flag('a protected one too; since 4.0') },
-  banner: ({ args, flags }) => `Deleting shovel ${args.name} in vhost ${flags.vhost}`,
-  run: async ({ node, args: { name }, flags, face }) => {
+export default class DeleteShovel extends BaseCommand<typeof DeleteShovel> {
+  static override readonly section = 'plugin';
+  static override summary = 'Deletes a dynamic shovel';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override args = { name: text('name of the shovel') };
+  static override flags = { vhost, force: flag('a protected one too; since 4.0') };
+  static override examples = ['rabbitctl -n rabbit@mq1 delete_shovel orders'];
+
+  override banner(): Banner {
+    return `Deleting shovel ${this.args.name} in vhost ${this.flags.vhost}`;
+  }
+
+  async run(): Promise<Result> {
+    const { node, flags, face } = this.context;
+    const { name } = this.args;
     if (flags.force) throw new NotOverHttp('HTTP never deletes a protected shovel');
     const shovels = await orPluginOff('rabbitmq_shovel_management', orUnseen(listShovels(node.api)));
     const runs = shovels?.some((shovel) => shovel.name === name && shovel.vhost === flags.vhost);
@@ -30,8 +37,8 @@ export default command({
         hint: defined ? 'It did not run; its definition has been deleted.' : 'There was no definition of it.',
       },
     );
-  },
-});
+  }
+}
 
 /** A policymaker may delete one and not see whether it runs: undefined. */
 async function orUnseen<T>(list: Promise<T>): Promise<T | undefined> {

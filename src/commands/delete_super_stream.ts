@@ -1,12 +1,11 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 
-export default command({
-  section: 'plugin',
-  summary: 'Deletes a super stream and its partitions',
-  tool: 'rabbitmq-streams',
-  args: { name: text('super stream') },
-  flags: { vhost },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class DeleteSuperStream extends NodeToolCommand<typeof DeleteSuperStream> {
+  static override readonly section = 'plugin';
+  static override summary = 'Deletes a super stream and its partitions';
+  static override readonly tool = 'rabbitmq-streams';
+  static override args = { name: text('super stream') };
+  static override flags = { vhost };
+  static override examples = ['rabbitctl delete_super_stream orders'];
+}

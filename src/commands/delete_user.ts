@@ -1,27 +1,35 @@
 import { isProtectedUser } from '../api/change-user.js';
 import { deleteUser } from '../api/users.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { has } from '../cluster/capabilities.js';
 import { NoSuchUser, NotFound, NotOverHttp } from '../errors.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'user_management',
-  summary: 'Removes a user from the internal database',
-  tool: 'rabbitmqctl',
-  mayEndLogin: true,
-  args: { username: text('name of the user') },
-  banner: ({ args }) => `Deleting user "${args.username}" ...`,
-  run: async ({ cluster, args, version }) => {
+export default class DeleteUser extends BaseCommand<typeof DeleteUser> {
+  static override readonly section = 'user_management';
+  static override summary = 'Removes a user from the internal database';
+  static override readonly tool = 'rabbitmqctl';
+  static override mayEndLogin = true;
+  static override args = { username: text('name of the user') };
+  static override examples = ['rabbitctl delete_user alice'];
+
+  override banner(): Banner {
+    return `Deleting user "${this.args.username}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, args } = this;
     try {
       await deleteUser(cluster.api, args.username);
     } catch (error) {
       if (isProtectedUser(error))
         throw new NotOverHttp('HTTP does not delete users with the tag protected', { cause: error });
       if (!(error instanceof NotFound)) throw error;
-      const { rabbitmq } = await version();
-      if (has(rabbitmq, 'delete_unknown_user')) return;
+      const { rabbitmq } = await this.version();
+      if (has(rabbitmq, 'delete_unknown_user')) return nothing;
       throw new NoSuchUser(`User "${args.username}" does not exist`, { cause: error });
     }
-  },
-});
+    return nothing;
+  }
+}

@@ -2,17 +2,24 @@ import { ApiRefused } from '../api/errors.js';
 import { orNotFound } from '../api/is-found.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
 import { deleteVhost } from '../api/vhosts.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { DataError } from '../errors.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'virtual_hosts',
-  summary: 'Deletes a virtual host with everything in it',
-  tool: 'rabbitmqctl',
-  args: { vhost: text('name of the virtual host') },
-  banner: ({ args }) => `Deleting vhost "${args.vhost}" ...`,
-  run: async ({ cluster, args, face }) => {
+export default class DeleteVhost extends BaseCommand<typeof DeleteVhost> {
+  static override readonly section = 'virtual_hosts';
+  static override summary = 'Deletes a virtual host with everything in it';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = { vhost: text('name of the virtual host') };
+  static override examples = ['rabbitctl delete_vhost shop'];
+
+  override banner(): Banner {
+    return `Deleting vhost "${this.args.vhost}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, args, face } = this.context;
     try {
       await orNotFound(deleteVhost(cluster.api, args.vhost), noSuchVhost(args.vhost));
     } catch (error) {
@@ -21,5 +28,6 @@ export default command({
       const { message } = error;
       throw new DataError(message, { exitCode: face === 'json' ? 69 : 65, details: { reason: message }, cause: error });
     }
-  },
-});
+    return nothing;
+  }
+}

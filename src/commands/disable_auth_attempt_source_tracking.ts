@@ -1,12 +1,11 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'configuration',
-  summary: 'Stops counting from where logins were tried',
-  tool: 'rabbitmq-diagnostics',
-  about: 'node',
-  allNodes: true,
-  changes: true,
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class DisableAuthAttemptSourceTracking extends NodeToolCommand<typeof DisableAuthAttemptSourceTracking> {
+  static override readonly section = 'configuration';
+  static override summary = 'Stops counting from where logins were tried';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override changes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 disable_auth_attempt_source_tracking'];
+}

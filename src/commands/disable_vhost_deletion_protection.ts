@@ -1,23 +1,31 @@
 import { orNotFound } from '../api/is-found.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
 import { protectVhost } from '../api/vhosts.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { has } from '../cluster/capabilities.js';
 import { UsageError } from '../errors.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'virtual_hosts',
-  summary: 'Lets a virtual host be deleted again',
-  tool: 'rabbitmqctl',
-  args: { vhost: text('name of the virtual host') },
-  banner: ({ args }) => `Removing deletion protection from virtual host "${args.vhost}" by updating its metadata...`,
-  run: async ({ cluster, args, version }) => {
-    const { rabbitmq } = await version();
+export default class DisableVhostDeletionProtection extends BaseCommand<typeof DisableVhostDeletionProtection> {
+  static override readonly section = 'virtual_hosts';
+  static override summary = 'Lets a virtual host be deleted again';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = { vhost: text('name of the virtual host') };
+  static override examples = ['rabbitctl disable_vhost_deletion_protection shop'];
+
+  override banner(): Banner {
+    return `Removing deletion protection from virtual host "${this.args.vhost}" by updating its metadata...`;
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, args } = this;
+    const { rabbitmq } = await this.version();
     // Else the 404 of an old version would pass for a virtual host that is not there.
     if (!has(rabbitmq, 'vhost_deletion_protection')) {
       throw new UsageError(`RabbitMQ ${rabbitmq} cannot protect virtual hosts from deletion`);
     }
     await orNotFound(protectVhost(cluster.api, args.vhost, false), noSuchVhost(args.vhost));
-  },
-});
+    return nothing;
+  }
+}

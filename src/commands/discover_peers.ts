@@ -1,11 +1,10 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Shows which peers the node finds by its peer discovery',
-  tool: 'rabbitmq-diagnostics',
-  about: 'node',
-  allNodes: true,
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class DiscoverPeers extends NodeToolCommand<typeof DiscoverPeers> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Shows which peers the node finds by its peer discovery';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 discover_peers'];
+}

@@ -1,22 +1,30 @@
-import { command } from '../cli/command.js';
+import { BaseCommand } from '../cli/base-command.js';
 import { drainNodeFlags, nodeArguments } from '../cli/node-operation-options.js';
+import type { Result } from '../format/result.js';
 import { checkAskedOfNode } from '../upgrade/asked-node.js';
 
-export default command({
-  section: 'whole_cluster',
-  summary: 'Drains a node when the others can do without it, waits until it is empty, and leaves it so',
-  args: nodeArguments,
-  flags: drainNodeFlags,
-  stopsInOrder: true,
+export default class DrainNode extends BaseCommand<typeof DrainNode> {
+  static override readonly section = 'whole_cluster';
+  static override summary =
+    'Drains a node when the others can do without it, waits until it is empty, and leaves it so';
+  static override args = nodeArguments;
+  static override flags = drainNodeFlags;
+  static override stopsInOrder = true;
   // Of one request: a machine that lost its power says nothing at all, and others are to be asked.
-  timeout: 30,
-  formatter: 'table',
-  examples: [
+  static override timeout = 30;
+  static override readonly formatter = 'table';
+  static override examples = [
     'rabbitctl -C prod drain-node plan rabbit@mq2',
     'rabbitctl -C prod drain-node rabbit@mq2',
     'rabbitctl -C prod -n rabbit@mq2 revive',
-  ],
-  validate: ({ args, flags }) => checkAskedOfNode('drain-node', args.node, flags),
+  ];
+
+  override validate(): void {
+    checkAskedOfNode('drain-node', this.args.node, this.flags);
+  }
+
   // All else of it is loaded when it runs.
-  run: async (context) => (await import('../upgrade/node-operation.js')).nodeOperation('drain-node', context),
-});
+  async run(): Promise<Result> {
+    return (await import('../upgrade/node-operation.js')).nodeOperation('drain-node', this.context);
+  }
+}

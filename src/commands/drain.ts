@@ -1,10 +1,9 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'upgrade',
-  summary: 'Puts the node under maintenance: listeners shut, connections closed, leaders moved away',
-  tool: 'rabbitmq-upgrade',
-  about: 'node',
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class Drain extends NodeToolCommand<typeof Drain> {
+  static override readonly section = 'upgrade';
+  static override summary = 'Puts the node under maintenance: listeners shut, connections closed, leaders moved away';
+  static override readonly tool = 'rabbitmq-upgrade';
+  static override readonly about = 'node';
+  static override examples = ['rabbitctl -n rabbit@mq1 drain'];
+}

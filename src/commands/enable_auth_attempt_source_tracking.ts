@@ -1,12 +1,11 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'configuration',
-  summary: 'Counts from where logins are tried',
-  tool: 'rabbitmq-diagnostics',
-  about: 'node',
-  allNodes: true,
-  changes: true,
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class EnableAuthAttemptSourceTracking extends NodeToolCommand<typeof EnableAuthAttemptSourceTracking> {
+  static override readonly section = 'configuration';
+  static override summary = 'Counts from where logins are tried';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override changes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 enable_auth_attempt_source_tracking'];
+}

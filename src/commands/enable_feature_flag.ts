@@ -1,29 +1,42 @@
 import { enableFeatureFlag, listFeatureFlags } from '../api/feature-flags.js';
 import type { ManagementApi } from '../api/management-api.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, text } from '../cli/input.js';
 import { halfDone } from '../cluster/half-done.js';
 import { DataError } from '../errors.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'feature_flags',
-  summary: 'Enables a feature flag, or all stable ones; that cannot be undone',
-  tool: 'rabbitmqctl',
-  args: { feature_flag: text('name of the feature flag, or all') },
-  flags: {
+export default class EnableFeatureFlag extends BaseCommand<typeof EnableFeatureFlag> {
+  static override readonly section = 'feature_flags';
+  static override summary = 'Enables a feature flag, or all stable ones; that cannot be undone';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = { feature_flag: text('name of the feature flag, or all') };
+  static override flags = {
     'opt-in': flag('enable it although it is experimental', 'o'),
     experimental: flag('the same as --opt-in', 'e'),
-  },
-  validate: ({ args }) => {
-    if (args.feature_flag === '') {
+  };
+  static override examples = ['rabbitctl enable_feature_flag all'];
+
+  override validate(): void {
+    if (this.args.feature_flag === '') {
       throw new DataError('Bad argument: feature flag (or group) name cannot be an empty string');
     }
-  },
-  banner: ({ args }) =>
-    args.feature_flag === 'all' ? 'Enabling all feature flags ...' : `Enabling feature flag "${args.feature_flag}" ...`,
-  run: async ({ cluster, args: { feature_flag: name }, flags }) => {
+  }
+
+  override banner(): Banner {
+    return this.args.feature_flag === 'all'
+      ? 'Enabling all feature flags ...'
+      : `Enabling feature flag "${this.args.feature_flag}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, flags } = this;
+    const { feature_flag: name } = this.args;
     const optIn = flags['opt-in'] || flags.experimental;
-    if (name !== 'all') return enableOne(cluster.api, name, optIn);
+    if (name !== 'all') {
+      await enableOne(cluster.api, name, optIn);
+      return nothing;
+    }
     if (optIn) {
       throw new DataError('--opt-in (or --experimental) is not allowed when enabling all feature flags', {
         hint: 'Use --opt-in with the name of one feature flag.',
@@ -31,8 +44,9 @@ export default command({
       });
     }
     await enableAll(cluster.api);
-  },
-});
+    return nothing;
+  }
+}
 
 /** The guard is the tool's: over HTTP the server enables an experimental flag without a question. */
 async function enableOne(api: ManagementApi, name: string, optIn: boolean): Promise<void> {

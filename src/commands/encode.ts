@@ -1,4 +1,4 @@
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import {
   checkToEncrypt,
   encryptedTerm,
@@ -9,20 +9,28 @@ import {
 import { optional, text } from '../cli/input.js';
 import { okValue } from '../cli/ok-value.js';
 import { has } from '../cluster/capabilities.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'configuration',
-  summary: 'Encrypts an Erlang term for advanced.config',
-  tool: 'rabbitmqctl',
-  args: { value: optional(text('an Erlang term')), passphrase },
-  flags: encryptionFlags,
-  validate: ({ args, flags }) => checkToEncrypt(args.value, flags),
-  banner: async ({ flags, version }) =>
-    has(await versionOfBanner(flags, version), 'advanced_config_in_banner')
+export default class Encode extends BaseCommand<typeof Encode> {
+  static override readonly section = 'configuration';
+  static override summary = 'Encrypts an Erlang term for advanced.config';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = { value: optional(text('an Erlang term')), passphrase };
+  static override flags = encryptionFlags;
+  static override examples = ['rabbitctl encode \'"text"\' "$PASSPHRASE"'];
+
+  override validate(): void {
+    checkToEncrypt(this.args.value, this.flags);
+  }
+
+  override async banner(): Promise<Banner> {
+    return has(await versionOfBanner(this.flags, this.version), 'advanced_config_in_banner')
       ? 'Encrypting value to be used in advanced.config...'
-      : 'Encrypting value ...',
-  run: async (context) => {
-    const encrypted = await encryptedTerm(context);
-    return okValue(context, `{encrypted,<<"${encrypted}">>}`, ['encrypted', encrypted]);
-  },
-});
+      : 'Encrypting value ...';
+  }
+
+  async run(): Promise<Result> {
+    const encrypted = await encryptedTerm(this.context);
+    return okValue(this.context, `{encrypted,<<"${encrypted}">>}`, ['encrypted', encrypted]);
+  }
+}

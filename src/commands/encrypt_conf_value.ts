@@ -1,18 +1,27 @@
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { checkToEncrypt, encryptedTerm, encryptionFlags, passphrase } from '../cli/encryption-input.js';
 import { optional, text } from '../cli/input.js';
 import { okValue } from '../cli/ok-value.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'configuration',
-  summary: 'Encrypts a value for rabbitmq.conf',
-  tool: 'rabbitmqctl',
-  formatter: 'encrypted_conf_value',
-  args: { value: optional(text('an Erlang term: a word, or "text" in quotes')), passphrase },
-  flags: encryptionFlags,
-  validate: ({ args, flags }) => checkToEncrypt(args.value, flags),
-  banner: () => 'Encrypting value to be used in rabbitmq.conf...',
-  run: async (context) => {
-    return okValue(context, await encryptedTerm(context));
-  },
-});
+export default class EncryptConfValue extends BaseCommand<typeof EncryptConfValue> {
+  static override readonly section = 'configuration';
+  static override summary = 'Encrypts a value for rabbitmq.conf';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly formatter = 'encrypted_conf_value';
+  static override args = { value: optional(text('an Erlang term: a word, or "text" in quotes')), passphrase };
+  static override flags = encryptionFlags;
+  static override examples = ['rabbitctl encrypt_conf_value \'"text"\' "$PASSPHRASE"'];
+
+  override validate(): void {
+    checkToEncrypt(this.args.value, this.flags);
+  }
+
+  override banner(): Banner {
+    return 'Encrypting value to be used in rabbitmq.conf...';
+  }
+
+  async run(): Promise<Result> {
+    return okValue(this.context, await encryptedTerm(this.context));
+  }
+}

@@ -1,27 +1,33 @@
 import { getEffectiveConfiguration } from '../api/effective-configuration.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { has } from '../cluster/capabilities.js';
 import { NotFound, NotOverHttp } from '../errors.js';
 import { charlistsAsText } from '../format/charlists.js';
 import { parseErlang } from '../format/erlang-parse.js';
-import { value } from '../format/result.js';
+import { type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'configuration',
-  summary: 'Shows the configuration of every application of the node, as Erlang terms',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  about: 'node',
-  allNodes: true,
-  banner: ({ node }) => `Application environment of node ${node.name} ...`,
-  run: async ({ node, face, settings, version }) => {
+export default class Environment extends BaseCommand<typeof Environment> {
+  static override readonly section = 'configuration';
+  static override summary = 'Shows the configuration of every application of the node, as Erlang terms';
+  static override readonly tool = 'rabbitmqctl';
+  static override repeatable = true;
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 environment'];
+
+  override banner(): Banner {
+    return `Application environment of node ${this.node.name} ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { node, face, settings } = this.context;
     // Erlang prints the keys of a map in an order that each virtual machine has for itself.
     if (face !== 'json' && !settings.apiOnly.value) throw new NotOverHttp('HTTP has the keys of maps in another order');
     const text = await getEffectiveConfiguration(node.api).catch((cause: unknown) => {
       throw cause instanceof NotFound ? new NotOverHttp('this version does not tell it over HTTP', { cause }) : cause;
     });
     const term = parseErlang(text);
-    const asText = face === 'json' && has((await version()).rabbitmq, 'charlists_are_text_in_json');
+    const asText = face === 'json' && has((await this.version()).rabbitmq, 'charlists_are_text_in_json');
     return value(asText ? charlistsAsText(term) : term);
-  },
-});
+  }
+}

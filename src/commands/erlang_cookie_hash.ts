@@ -1,11 +1,10 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'configuration',
-  summary: 'Shows a hash of the Erlang cookie of the node',
-  tool: 'rabbitmq-diagnostics',
-  about: 'node',
-  allNodes: true,
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class ErlangCookieHash extends NodeToolCommand<typeof ErlangCookieHash> {
+  static override readonly section = 'configuration';
+  static override summary = 'Shows a hash of the Erlang cookie of the node';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 erlang_cookie_hash'];
+}

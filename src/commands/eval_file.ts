@@ -1,14 +1,13 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 
-export default command({
-  section: 'operations',
-  summary: 'Runs a file of Erlang code on the node',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  allNodes: true,
-  changes: true,
-  args: { file_path: text('file on the machine of the node, readable for rabbitmq') },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class EvalFile extends NodeToolCommand<typeof EvalFile> {
+  static override readonly section = 'operations';
+  static override summary = 'Runs a file of Erlang code on the node';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override changes = true;
+  static override args = { file_path: text('file on the machine of the node, readable for rabbitmq') };
+  static override examples = ['rabbitctl -n rabbit@mq1 eval_file check.erl'];
+}

@@ -1,15 +1,14 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { flag, text } from '../cli/input.js';
 
-export default command({
-  section: 'operations',
-  summary: "Runs Elixir code in the node's own tool",
-  tool: 'rabbitmqctl',
-  about: 'node',
-  allNodes: true,
-  changes: true,
-  args: { elixir_expression: text('Elixir code') },
-  flags: { offline: flag('without a node') },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class Exec extends NodeToolCommand<typeof Exec> {
+  static override readonly section = 'operations';
+  static override summary = "Runs Elixir code in the node's own tool";
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override changes = true;
+  static override args = { elixir_expression: text('Elixir code') };
+  static override flags = { offline: flag('without a node') };
+  static override examples = ["rabbitctl -n rabbit@mq1 exec 'node()'"];
+}

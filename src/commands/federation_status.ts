@@ -1,24 +1,28 @@
 import { type FederationLink, listFederationLinks } from '../api/federation-links.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag } from '../cli/input.js';
 import { mapsAreSorted, mapsAsRows } from '../cli/maps-as-rows.js';
 import { federationWords, printedLinks } from '../cluster/federation-words.js';
 import { orPluginOff } from '../cluster/or-plugin-off.js';
-import { value } from '../format/result.js';
+import { type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'plugin',
-  summary: 'Shows the federation links of the node',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  allNodes: true,
-  repeatable: true,
-  formatter: 'table',
-  flags: { 'only-down': flag('only those that neither run nor start') },
-  banner: ({ node, flags }) =>
-    `Listing federation links ${flags['only-down'] ? 'which are down ' : ''}on node ${node.name}...`,
-  run: async (context) => {
-    const { node, flags, face, version } = context;
+export default class FederationStatus extends BaseCommand<typeof FederationStatus> {
+  static override readonly section = 'plugin';
+  static override summary = 'Shows the federation links of the node';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override repeatable = true;
+  static override readonly formatter = 'table';
+  static override flags = { 'only-down': flag('only those that neither run nor start') };
+  static override examples = ['rabbitctl -n rabbit@mq1 federation_status'];
+
+  override banner(): Banner {
+    return `Listing federation links ${this.flags['only-down'] ? 'which are down ' : ''}on node ${this.node.name}...`;
+  }
+
+  async run(): Promise<Result> {
+    const { node, flags, face, version } = this.context;
     const links = await orPluginOff('rabbitmq_federation_management', listFederationLinks(node.api));
     const wanted = links.filter((link) => link.node === node.name && (!flags['only-down'] || isDown(link)));
     // The real tool's own formatter is Erlang's.
@@ -26,8 +30,8 @@ export default command({
       const { erlang } = await version();
       if (wanted.length === 0 || mapsAreSorted(erlang)) return value(printedLinks(wanted, erlang));
     }
-    return mapsAsRows(wanted.map(federationWords), context);
-  },
-});
+    return mapsAsRows(wanted.map(federationWords), this.context);
+  }
+}
 
 const isDown = ({ status = '' }: FederationLink): boolean => !['running', 'starting'].includes(status);

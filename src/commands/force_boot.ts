@@ -1,10 +1,9 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'cluster_management',
-  summary: 'Makes a stopped node start without waiting for the others',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class ForceBoot extends NodeToolCommand<typeof ForceBoot> {
+  static override readonly section = 'cluster_management';
+  static override summary = 'Makes a stopped node start without waiting for the others';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override examples = ['rabbitctl -n rabbit@mq1 force_boot'];
+}

@@ -1,16 +1,15 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { flag, option } from '../cli/input.js';
 
-export default command({
-  section: 'replication',
-  summary: 'Makes quorum queues write a checkpoint',
-  tool: 'rabbitmq-queues',
-  about: 'node',
-  flags: {
+export default class ForceCheckpoint extends NodeToolCommand<typeof ForceCheckpoint> {
+  static override readonly section = 'replication';
+  static override summary = 'Makes quorum queues write a checkpoint';
+  static override readonly tool = 'rabbitmq-queues';
+  static override readonly about = 'node';
+  static override flags = {
     'vhost-pattern': option('regular expression of virtual hosts'),
     'queue-pattern': option('regular expression of queues'),
     'errors-only': flag('only what failed'),
-  },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+  };
+  static override examples = ['rabbitctl -n rabbit@mq1 force_checkpoint'];
+}

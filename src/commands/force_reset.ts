@@ -1,11 +1,9 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'cluster_management',
-  summary: 'Returns a stopped node to its virgin state, without telling its cluster',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  examples: ['rabbitctl -n rabbit@mq2 force_reset'],
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class ForceReset extends NodeToolCommand<typeof ForceReset> {
+  static override readonly section = 'cluster_management';
+  static override summary = 'Returns a stopped node to its virgin state, without telling its cluster';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override examples = ['rabbitctl -n rabbit@mq2 force_reset'];
+}

@@ -1,10 +1,9 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'cluster_management',
-  summary: 'Makes a node start as the only member of its Khepri store',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class ForceStandaloneKhepriBoot extends NodeToolCommand<typeof ForceStandaloneKhepriBoot> {
+  static override readonly section = 'cluster_management';
+  static override summary = 'Makes a node start as the only member of its Khepri store';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override examples = ['rabbitctl -n rabbit@mq1 force_standalone_khepri_boot'];
+}

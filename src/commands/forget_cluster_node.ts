@@ -1,14 +1,12 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { flag, text } from '../cli/input.js';
 
-export default command({
-  section: 'cluster_management',
-  summary: 'Removes a stopped node from the cluster',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  args: { member: text('node to remove') },
-  flags: { offline: flag('the local node is stopped too: edit its database') },
-  examples: ['rabbitctl -n rabbit@mq1 forget_cluster_node rabbit@mq3'],
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class ForgetClusterNode extends NodeToolCommand<typeof ForgetClusterNode> {
+  static override readonly section = 'cluster_management';
+  static override summary = 'Removes a stopped node from the cluster';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override args = { member: text('node to remove') };
+  static override flags = { offline: flag('the local node is stopped too: edit its database') };
+  static override examples = ['rabbitctl -n rabbit@mq1 forget_cluster_node rabbit@mq3'];
+}

@@ -1,32 +1,39 @@
 import { orNotFound } from '../api/is-found.js';
 import { ackModes, getMessages, type Message } from '../api/messages.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { integer, oneOf, ours, text, vhost } from '../cli/input.js';
 import { DataError, UsageError } from '../errors.js';
+import type { Result } from '../format/result.js';
 import { AmqpTable, type Properties } from '../format/term.js';
 
-export default command({
-  section: 'queues_and_messages',
-  summary: 'Takes messages from the head of a queue, and puts them back unless told otherwise',
-  formatter: 'table',
-  args: { queue: text('name of the queue') },
-  flags: {
+export default class GetMessages extends BaseCommand<typeof GetMessages> {
+  static override readonly section = 'queues_and_messages';
+  static override summary = 'Takes messages from the head of a queue, and puts them back unless told otherwise';
+  static override readonly formatter = 'table';
+  static override args = { queue: text('name of the queue') };
+  static override flags = {
     vhost,
     count: ours(integer('how many at most', 1)),
     'ack-mode': ours(oneOf('what becomes of them', ackModes, 'ack_requeue_true')),
     truncate: ours(integer('bytes of each payload to show at most', undefined)),
-  },
-  examples: [
+  };
+  static override examples = [
     "rabbitctl get_messages orders -p shop --count 10 --json | jq '.[].payload'",
     'rabbitctl get_messages orders --truncate 100',
-  ],
-  validate: ({ flags }) => {
-    if (flags.count < 1) throw new UsageError('--count is at least 1');
-    if (flags.truncate !== undefined && flags.truncate < 0) throw new UsageError('--truncate is at least 0');
-  },
-  banner: ({ args, flags }) => `Getting messages from queue "${args.queue}" in vhost "${flags.vhost}" ...`,
-  run: async ({ cluster, args, flags }) => {
+  ];
+
+  override validate(): void {
+    if (this.flags.count < 1) throw new UsageError('--count is at least 1');
+    if (this.flags.truncate !== undefined && this.flags.truncate < 0) throw new UsageError('--truncate is at least 0');
+  }
+
+  override banner(): Banner {
+    return `Getting messages from queue "${this.args.queue}" in vhost "${this.flags.vhost}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, args, flags } = this;
     const { vhost, count, truncate } = flags;
     const got = getMessages(cluster.api, vhost, args.queue, { count, ackmode: flags['ack-mode'], truncate });
     const messages = await orNotFound(got, (cause) =>
@@ -35,8 +42,8 @@ export default command({
         : new DataError(`There is no queue "${args.queue}" in virtual host "${vhost}"`, { cause }),
     );
     return { kind: 'rows', columns, rows: messages.map(rowOf), streamed: false };
-  },
-});
+  }
+}
 
 const columns = [
   ...['routing_key', 'exchange', 'message_count', 'payload', 'payload_bytes', 'payload_encoding'],

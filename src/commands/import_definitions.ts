@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { commandToType } from '../advice.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { notDeserialised, openDefinitions, openTermDefinitions } from '../cli/definitions-file.js';
 import { flag, oneOf, optional, ours, text } from '../cli/input.js';
 import { has } from '../cluster/capabilities.js';
@@ -9,35 +9,43 @@ import { importWithoutGrants } from '../cluster/definitions/import-without-grant
 import { verification } from '../cluster/definitions/verified-import.js';
 import { orNoMirrors } from '../cluster/no-mirrored-queues.js';
 import { DataError, Unavailable, UsageError } from '../errors.js';
-import { nothing, value } from '../format/result.js';
+import { nothing, type Result, value } from '../format/result.js';
 
-const formats = oneOf('format of the file', ['json', 'erlang'], 'json');
-
-export default command({
-  section: 'definitions',
-  summary: 'Imports definitions from a file, or from stdin',
-  tool: 'rabbitmqctl',
-  mayEndLogin: true,
-  args: { file: optional(text('file on this machine, gzip or not; - or none is stdin')) },
-  flags: {
-    format: { ...formats, parse: formatOf },
+export default class ImportDefinitions extends BaseCommand<typeof ImportDefinitions> {
+  static override readonly section = 'definitions';
+  static override summary = 'Imports definitions from a file, or from stdin';
+  static override readonly tool = 'rabbitmqctl';
+  static override mayEndLogin = true;
+  static override args = { file: optional(text('file on this machine, gzip or not; - or none is stdin')) };
+  static override flags = {
+    format: oneOf('format of the file', ['json', 'erlang'], 'json', formatOf),
     'skip-if-unchanged': flag('taken as the real tool takes it: it changes nothing'),
     verify: ours(flag('end with 69 when the server left something otherwise than the file has it')),
-  },
-  showsDryRun: true,
-  examples: [
+  };
+  static override showsDryRun = true;
+  static override examples = [
     'rabbitctl import_definitions backup.json',
     'rabbitctl import_definitions backup.json --dry-run',
     'zcat backup.json.gz | rabbitctl import_definitions - --verify',
-  ],
-  validate: ({ args: { file } }) => {
+  ];
+
+  override validate(): void {
+    const { file } = this.args;
     if (!isStdin(file) && !existsSync(file)) throw new DataError(`Bad argument: File ${file} does not exist`);
-  },
-  banner: ({ args: { file }, flags }) =>
-    `Importing definitions in ${flags.format === 'json' ? 'JSON' : 'Erlang term format'} from ${isStdin(file) ? 'standard input' : `a file at "${file}"`} ...`,
+  }
+
+  override banner(): Banner {
+    const { file } = this.args;
+    return `Importing definitions in ${this.flags.format === 'json' ? 'JSON' : 'Erlang term format'} from ${isStdin(file) ? 'standard input' : `a file at "${file}"`} ...`;
+  }
+
   // The node's tool would read a file of the node's own, and its stdin is closed since 4.0.
-  ownTool: () => ({ kind: 'passed', start: () => Promise.reject(onlyHere()) }),
-  run: async ({ cluster, args, flags, face, signal, stdin, version, note }) => {
+  override fallback(): Result {
+    return { kind: 'passed', start: () => Promise.reject(onlyHere()) };
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, args, flags, face, signal, stdin, version, note } = this.context;
     if (flags['skip-if-unchanged']) {
       const { rabbitmq } = await version();
       if (!has(rabbitmq, 'skip_if_unchanged')) throw new UsageError(`RabbitMQ ${rabbitmq} has no --skip-if-unchanged`);
@@ -58,8 +66,8 @@ export default command({
     if (silent) return nothing;
     const line = has(rabbitmq, 'import_names_node_log') ? `${started} ${watchLog}` : started;
     return value(face === 'erlang' ? `${line}\n` : line);
-  },
-});
+  }
+}
 
 const started = 'Successfully started definition import. This process is asynchronous and can take some time.';
 const watchLog = 'Watch target node logs for completion.';

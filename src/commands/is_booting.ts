@@ -1,11 +1,10 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Says whether RabbitMQ is booting on the node; either answer is a success',
-  tool: 'rabbitmq-diagnostics',
-  about: 'node',
-  allNodes: true,
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class IsBooting extends NodeToolCommand<typeof IsBooting> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Says whether RabbitMQ is booting on the node; either answer is a success';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 is_booting'];
+}

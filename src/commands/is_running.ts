@@ -1,20 +1,25 @@
 import { getOverview } from '../api/overview.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { heardOverHttp } from '../cluster/http-cannot-answer.js';
-import { value } from '../format/result.js';
+import { type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Says whether RabbitMQ is fully booted on the node; either answer is a success',
-  tool: 'rabbitmq-diagnostics',
-  repeatable: true,
-  about: 'node',
-  allNodes: true,
-  banner: ({ node }) => `Asking node ${node.name} for its status ...`,
+export default class IsRunning extends BaseCommand<typeof IsRunning> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Says whether RabbitMQ is fully booted on the node; either answer is a success';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override repeatable = true;
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 is_running'];
+
+  override banner(): Banner {
+    return `Asking node ${this.node.name} for its status ...`;
+  }
+
   // Where the management listener is shut, the node's own tool tells booting, stopped and down apart.
-  run: async ({ node, face }) => {
-    await heardOverHttp(getOverview(node.api));
-    const message = `RabbitMQ on node ${node.name} is fully booted and running`;
-    return value(face === 'json' ? { result: true, message } : message);
-  },
-});
+  async run(): Promise<Result> {
+    await heardOverHttp(getOverview(this.node.api));
+    const message = `RabbitMQ on node ${this.node.name} is fully booted and running`;
+    return value(this.context.face === 'json' ? { result: true, message } : message);
+  }
+}

@@ -1,6 +1,6 @@
 import { commandToType } from '../advice.js';
 import { getOverview } from '../api/overview.js';
-import { command } from '../cli/command.js';
+import { BaseCommand } from '../cli/base-command.js';
 import { hintAfter } from '../cli/hint-after.js';
 import { flag, text } from '../cli/input.js';
 import { has } from '../cluster/capabilities.js';
@@ -8,19 +8,27 @@ import type { Node } from '../cluster/cluster.js';
 import { headOf, hostOf, isLoopback } from '../cluster/node-name.js';
 import { ownApplicationRuns } from '../cluster/own-facts.js';
 import { CliError, DataError, UsageError } from '../errors.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'cluster_management',
-  summary: 'Makes the node a member of the cluster that the given node is in',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  args: { member: text('existing cluster member (node) to join') },
-  flags: { disc: flag('join as a disc node (default)'), ram: flag('join as a RAM node, where the version has them') },
-  examples: ['rabbitctl -n rabbit@mq2 join_cluster rabbit@mq1'],
-  validate: ({ flags: { disc, ram } }) => {
+export default class JoinCluster extends BaseCommand<typeof JoinCluster> {
+  static override readonly section = 'cluster_management';
+  static override summary = 'Makes the node a member of the cluster that the given node is in';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override args = { member: text('existing cluster member (node) to join') };
+  static override flags = {
+    disc: flag('join as a disc node (default)'),
+    ram: flag('join as a RAM node, where the version has them'),
+  };
+  static override examples = ['rabbitctl -n rabbit@mq2 join_cluster rabbit@mq1'];
+
+  override validate(): void {
+    const { disc, ram } = this.flags;
     if (disc && ram) throw new DataError('Bad argument: The node type must be either disc or ram.');
-  },
-  run: async ({ node, args, settings, interactive, confirm, ownTool, note }) => {
+  }
+
+  async run(): Promise<Result> {
+    const { node, args, settings, interactive, confirm, note } = this.context;
     // Since 4.0 the tool stops a running application without asking; an older one refuses, so there is nothing to ask.
     if (interactive && !settings.apiOnly.value && (await restartsWithoutAsking(node))) {
       const agreed = await confirm(
@@ -28,9 +36,9 @@ export default command({
       );
       if (!agreed) throw new UsageError('not joined: nothing was touched', { node: node.name });
     }
-    return hintAfter(ownTool(), note, (said) => whyNotJoined(node.name, args.member, said));
-  },
-});
+    return hintAfter(this.ownTool(), note, (said) => whyNotJoined(node.name, args.member, said));
+  }
+}
 
 /** What to do where the node did not reach the member; undefined where the tool's own words say enough. */
 function whyNotJoined(node: string, member: string, said: string): string | undefined {

@@ -1,9 +1,9 @@
-import { command } from '../cli/command.js';
-import { columnsOf } from '../cli/input.js';
+import { BaseCommand } from '../cli/base-command.js';
+import { columnsOf, verbose } from '../cli/input.js';
 import { pickColumns } from '../cli/pick-columns.js';
-import { verbose } from '../cli/verbose.js';
 import { onlyOnNodeColumns } from '../cluster/http-column.js';
 import { NotOverHttp } from '../errors.js';
+import type { Result } from '../format/result.js';
 
 const columns = {
   ...onlyOnNodeColumns(
@@ -21,15 +21,20 @@ const columns = {
   ...onlyOnNodeColumns('peer_cert_issuer', 'peer_cert_subject', 'peer_cert_validity', 'node'),
 };
 
-export default command({
-  section: 'plugin',
-  summary: 'Lists AMQP 1.0 connections of RabbitMQ 3; from 4.0 on list_connections has them',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  args: { columns: columnsOf(Object.keys(columns), ['pid']) },
-  flags: { verbose },
-  validate: ({ args }) => void pickColumns(columns, args.columns),
-  run: () => {
+export default class ListAmqp10Connections extends BaseCommand<typeof ListAmqp10Connections> {
+  static override readonly section = 'plugin';
+  static override summary = 'Lists AMQP 1.0 connections of RabbitMQ 3; from 4.0 on list_connections has them';
+  static override readonly tool = 'rabbitmqctl';
+  static override repeatable = true;
+  static override args = { columns: columnsOf(Object.keys(columns), ['pid']) };
+  static override flags = { verbose };
+  static override examples = ['rabbitctl list_amqp10_connections'];
+
+  override validate(): void {
+    pickColumns(columns, this.args.columns);
+  }
+
+  async run(): Promise<Result> {
     throw new NotOverHttp('HTTP does not give what the real tool prints of AMQP 1.0 connections');
-  },
-});
+  }
+}

@@ -1,11 +1,10 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Lists what intercepts the methods of channels, and in which order',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  allNodes: true,
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class ListChannelInterceptors extends NodeToolCommand<typeof ListChannelInterceptors> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Lists what intercepts the methods of channels, and in which order';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 list_channel_interceptors'];
+}

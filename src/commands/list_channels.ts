@@ -1,25 +1,32 @@
 import { channelItems } from '../api/channels.js';
-import { command } from '../cli/command.js';
+import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf } from '../cli/input.js';
 import { pickColumns } from '../cli/pick-columns.js';
 import { rowsOverHttp } from '../cli/rows-over-http.js';
 import { channelColumns, defaultChannelColumns } from '../cluster/channel-columns.js';
 import { asShown } from '../cluster/shown-to-user.js';
+import type { Result } from '../format/result.js';
 import { begun } from '../items.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Lists all channels of the whole cluster',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  formatter: 'table',
-  lists: true,
-  args: { columns: columnsOf(Object.keys(channelColumns), defaultChannelColumns) },
-  examples: ['rabbitctl list_channels name user consumer_count messages_unacknowledged'],
-  validate: ({ args }) => void pickColumns(channelColumns, args.columns),
-  banner: () => 'Listing channels ...',
-  run: (context) =>
-    rowsOverHttp(context, channelColumns, context.args.columns, (fields) =>
-      asShown(context.cluster.api, context.note, begun(channelItems(context.cluster.api, fields))),
-    ),
-});
+export default class ListChannels extends ListCommand<typeof ListChannels> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Lists all channels of the whole cluster';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly formatter = 'table';
+  static override args = { columns: columnsOf(Object.keys(channelColumns), defaultChannelColumns) };
+  static override examples = ['rabbitctl list_channels name user consumer_count messages_unacknowledged'];
+
+  override validate(): void {
+    pickColumns(channelColumns, this.args.columns);
+  }
+
+  override banner(): Banner {
+    return 'Listing channels ...';
+  }
+
+  async run(): Promise<Result> {
+    return rowsOverHttp(this.context, channelColumns, this.args.columns, (fields) =>
+      asShown(this.cluster.api, this.context.note, begun(channelItems(this.cluster.api, fields))),
+    );
+  }
+}

@@ -1,30 +1,37 @@
 import { type Connection, connectionItems } from '../api/connections.js';
-import { command } from '../cli/command.js';
+import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf } from '../cli/input.js';
 import { pickColumns } from '../cli/pick-columns.js';
 import { rowsOverHttp } from '../cli/rows-over-http.js';
 import { connectionColumns, defaultConnectionColumns } from '../cluster/connection-columns.js';
 import { asShown } from '../cluster/shown-to-user.js';
 import { NotOverHttp } from '../errors.js';
+import type { Result } from '../format/result.js';
 import { begun, mapped } from '../items.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Lists AMQP connections of the whole cluster',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  formatter: 'table',
-  lists: true,
-  args: { columns: columnsOf(Object.keys(connectionColumns), defaultConnectionColumns) },
-  examples: ['rabbitctl list_connections name user vhost state channels'],
-  validate: ({ args }) => void pickColumns(connectionColumns, args.columns),
-  banner: () => 'Listing connections ...',
-  run: (context) =>
-    rowsOverHttp(context, connectionColumns, context.args.columns, (fields) => {
-      const all = connectionItems(context.cluster.api, [...fields, 'type', 'protocol']);
-      return asShown(context.cluster.api, context.note, begun(mapped(all, (some) => some.filter(isAmqp))));
-    }),
-});
+export default class ListConnections extends ListCommand<typeof ListConnections> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Lists AMQP connections of the whole cluster';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly formatter = 'table';
+  static override args = { columns: columnsOf(Object.keys(connectionColumns), defaultConnectionColumns) };
+  static override examples = ['rabbitctl list_connections name user vhost state channels'];
+
+  override validate(): void {
+    pickColumns(connectionColumns, this.args.columns);
+  }
+
+  override banner(): Banner {
+    return 'Listing connections ...';
+  }
+
+  async run(): Promise<Result> {
+    return rowsOverHttp(this.context, connectionColumns, this.args.columns, (fields) => {
+      const all = connectionItems(this.cluster.api, [...fields, 'type', 'protocol']);
+      return asShown(this.cluster.api, this.context.note, begun(mapped(all, (some) => some.filter(isAmqp))));
+    });
+  }
+}
 
 /** HTTP lists those of every protocol, and those inside the nodes. */
 function isAmqp({ type, protocol }: Connection): boolean {

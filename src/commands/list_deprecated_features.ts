@@ -3,11 +3,12 @@ import {
   listDeprecatedFeatures,
   listUsedDeprecatedFeatures,
 } from '../api/deprecated-features.js';
-import { command } from '../cli/command.js';
+import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, flag } from '../cli/input.js';
 import { pickColumns, refuseColumns } from '../cli/pick-columns.js';
 import { has } from '../cluster/capabilities.js';
 import { UsageError } from '../errors.js';
+import type { Result } from '../format/result.js';
 import { Atom, type Term } from '../format/term.js';
 
 const columns: Readonly<Record<string, (feature: DeprecatedFeature) => Term>> = {
@@ -19,21 +20,28 @@ const columns: Readonly<Record<string, (feature: DeprecatedFeature) => Term>> = 
   state: ({ state = '' }) => new Atom(state),
 };
 
-export default command({
-  section: 'feature_flags',
-  summary: 'Lists deprecated features, or those that are in use',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  formatter: 'table',
-  lists: true,
-  args: { columns: columnsOf(Object.keys(columns), []) },
-  flags: { used: flag('only those that are in use') },
-  validate: ({ args }) => void pickColumns(columns, args.columns),
-  banner: ({ flags }) => (flags.used ? 'Listing deprecated features in use ...' : 'Listing deprecated features ...'),
-  run: async ({ cluster, args, flags, version }) => {
+export default class ListDeprecatedFeatures extends ListCommand<typeof ListDeprecatedFeatures> {
+  static override readonly section = 'feature_flags';
+  static override summary = 'Lists deprecated features, or those that are in use';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly formatter = 'table';
+  static override args = { columns: columnsOf(Object.keys(columns), []) };
+  static override flags = { used: flag('only those that are in use') };
+  static override examples = ['rabbitctl list_deprecated_features'];
+
+  override validate(): void {
+    pickColumns(columns, this.args.columns);
+  }
+
+  override banner(): Banner {
+    return this.flags.used ? 'Listing deprecated features in use ...' : 'Listing deprecated features ...';
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, args, flags } = this;
     const features = await (flags.used ? listUsedDeprecatedFeatures : listDeprecatedFeatures)(cluster.api);
     if (features === undefined) throw new UsageError('deprecated features are listed since RabbitMQ 3.13');
-    const hasState = has((await version()).rabbitmq, 'state_of_deprecated_features');
+    const hasState = has((await this.version()).rabbitmq, 'state_of_deprecated_features');
     if (!hasState) refuseColumns(args.columns.filter((name) => name === 'state'));
     const defaults = ['name', 'deprecation_phase', ...(hasState ? ['state'] : [])];
     const names = args.columns.length === 0 ? defaults : [...new Set(args.columns)];
@@ -44,5 +52,5 @@ export default command({
       streamed: false,
       ...(hasState ? { usual: 'pretty_table' } : {}),
     };
-  },
-});
+  }
+}

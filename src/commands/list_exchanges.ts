@@ -1,25 +1,32 @@
 import { exchangeItems } from '../api/exchanges.js';
 import { begunOrNone } from '../api/items.js';
-import { command } from '../cli/command.js';
+import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/input.js';
 import { pickColumns } from '../cli/pick-columns.js';
 import { rowsOverHttp } from '../cli/rows-over-http.js';
 import { exchangeColumns } from '../cluster/exchange-columns.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Lists exchanges',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  formatter: 'table',
-  lists: true,
-  args: { columns: columnsOf(Object.keys(exchangeColumns), ['name', 'type']) },
-  flags: { vhost },
-  examples: ['rabbitctl list_exchanges -p shop name type durable policy'],
-  validate: ({ args }) => void pickColumns(exchangeColumns, args.columns),
-  banner: ({ flags }) => `Listing exchanges for vhost ${flags.vhost} ...`,
-  run: (context) =>
-    rowsOverHttp(context, exchangeColumns, context.args.columns, (fields) =>
-      begunOrNone(context.cluster.api, exchangeItems(context.cluster.api, context.flags.vhost, fields)),
-    ),
-});
+export default class ListExchanges extends ListCommand<typeof ListExchanges> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Lists exchanges';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly formatter = 'table';
+  static override args = { columns: columnsOf(Object.keys(exchangeColumns), ['name', 'type']) };
+  static override flags = { vhost };
+  static override examples = ['rabbitctl list_exchanges -p shop name type durable policy'];
+
+  override validate(): void {
+    pickColumns(exchangeColumns, this.args.columns);
+  }
+
+  override banner(): Banner {
+    return `Listing exchanges for vhost ${this.flags.vhost} ...`;
+  }
+
+  async run(): Promise<Result> {
+    return rowsOverHttp(this.context, exchangeColumns, this.args.columns, (fields) =>
+      begunOrNone(this.cluster.api, exchangeItems(this.cluster.api, this.flags.vhost, fields)),
+    );
+  }
+}

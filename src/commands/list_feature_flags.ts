@@ -1,7 +1,8 @@
 import { type FeatureFlag, listFeatureFlags } from '../api/feature-flags.js';
-import { command } from '../cli/command.js';
+import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf } from '../cli/input.js';
 import { pickColumns } from '../cli/pick-columns.js';
+import type { Result } from '../format/result.js';
 import { Atom, type Term } from '../format/term.js';
 
 const columns: Readonly<Record<string, (flag: FeatureFlag) => Term>> = {
@@ -13,22 +14,30 @@ const columns: Readonly<Record<string, (flag: FeatureFlag) => Term>> = {
   doc_url: ({ doc_url = '' }) => doc_url,
 };
 
-export default command({
-  section: 'feature_flags',
-  summary: 'Lists feature flags and their states',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  formatter: 'table',
-  lists: true,
-  args: { columns: columnsOf(Object.keys(columns), ['name', 'state']) },
-  validate: ({ args }) => void pickColumns(columns, args.columns),
-  banner: () => 'Listing feature flags ...',
-  run: async ({ cluster, args }) => ({
-    kind: 'rows',
-    columns: [...new Set(args.columns)],
-    rows: (await listFeatureFlags(cluster.api)).map((flag) =>
-      pickColumns(columns, [...new Set(args.columns)]).map((column) => column(flag)),
-    ),
-    streamed: false,
-  }),
-});
+export default class ListFeatureFlags extends ListCommand<typeof ListFeatureFlags> {
+  static override readonly section = 'feature_flags';
+  static override summary = 'Lists feature flags and their states';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly formatter = 'table';
+  static override args = { columns: columnsOf(Object.keys(columns), ['name', 'state']) };
+  static override examples = ['rabbitctl list_feature_flags'];
+
+  override validate(): void {
+    pickColumns(columns, this.args.columns);
+  }
+
+  override banner(): Banner {
+    return 'Listing feature flags ...';
+  }
+
+  async run(): Promise<Result> {
+    return {
+      kind: 'rows',
+      columns: [...new Set(this.args.columns)],
+      rows: (await listFeatureFlags(this.cluster.api)).map((flag) =>
+        pickColumns(columns, [...new Set(this.args.columns)]).map((column) => column(flag)),
+      ),
+      streamed: false,
+    };
+  }
+}

@@ -1,24 +1,30 @@
 import { listGlobalParameters } from '../api/global-parameters.js';
 import { printJson } from '../api/json.js';
-import { command } from '../cli/command.js';
+import { type Banner, ListCommand } from '../cli/base-command.js';
+import type { Result } from '../format/result.js';
 import { Atom } from '../format/term.js';
 
-export default command({
-  section: 'parameters',
-  summary: 'Lists the runtime parameters of the whole cluster',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  formatter: 'table',
-  lists: true,
-  banner: () => 'Listing global runtime parameters ...',
-  run: async ({ cluster }) => ({
-    kind: 'rows',
-    columns: ['name', 'value'],
-    // One without a name is null in HTTP's list.
-    rows: (await listGlobalParameters(cluster.api)).map(({ name, value }) => [
-      new Atom(name ?? ''),
-      printJson(value ?? null),
-    ]),
-    streamed: false,
-  }),
-});
+export default class ListGlobalParameters extends ListCommand<typeof ListGlobalParameters> {
+  static override readonly section = 'parameters';
+  static override summary = 'Lists the runtime parameters of the whole cluster';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly formatter = 'table';
+  static override examples = ['rabbitctl list_global_parameters'];
+
+  override banner(): Banner {
+    return 'Listing global runtime parameters ...';
+  }
+
+  async run(): Promise<Result> {
+    return {
+      kind: 'rows',
+      columns: ['name', 'value'],
+      // One without a name is null in HTTP's list.
+      rows: (await listGlobalParameters(this.cluster.api)).map(({ name, value }) => [
+        new Atom(name ?? ''),
+        printJson(value ?? null),
+      ]),
+      streamed: false,
+    };
+  }
+}

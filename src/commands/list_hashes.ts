@@ -1,13 +1,16 @@
-import { command } from '../cli/command.js';
+import { BaseCommand } from '../cli/base-command.js';
 import { NotOverHttp } from '../errors.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Lists hash algorithms that Erlang on a node supports',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  allNodes: true,
-  run: () => {
+export default class ListHashes extends BaseCommand<typeof ListHashes> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Lists hash algorithms that Erlang on a node supports';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 list_hashes'];
+
+  async run(): Promise<Result> {
     throw new NotOverHttp('HTTP does not tell what Erlang and OpenSSL support');
-  },
-});
+  }
+}

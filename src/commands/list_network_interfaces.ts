@@ -1,13 +1,12 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { flag } from '../cli/input.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Lists the network interfaces of the node',
-  tool: 'rabbitmq-diagnostics',
-  about: 'node',
-  allNodes: true,
-  flags: { offline: flag('of the machine, without the node') },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class ListNetworkInterfaces extends NodeToolCommand<typeof ListNetworkInterfaces> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Lists the network interfaces of the node';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override flags = { offline: flag('of the machine, without the node') };
+  static override examples = ['rabbitctl -n rabbit@mq1 list_network_interfaces'];
+}

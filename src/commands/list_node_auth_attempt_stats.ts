@@ -1,24 +1,30 @@
 import { listAuthAttempts } from '../api/auth-attempts.js';
 import { orNotFound } from '../api/is-found.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag } from '../cli/input.js';
 import { NotOverHttp } from '../errors.js';
-import { value } from '../format/result.js';
+import { type Result, value } from '../format/result.js';
 
 const counts = ['protocol', 'auth_attempts', 'auth_attempts_failed', 'auth_attempts_succeeded'] as const;
 const sources = ['remote_address', 'username'] as const;
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Lists how many logins a node has seen and refused',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  about: 'node',
-  allNodes: true,
-  formatter: 'table',
-  flags: { 'by-source': flag('by address and user, where the node keeps track of them') },
-  banner: ({ node }) => `Listing authentication\n attempts for node "${node.name}" ...`,
-  run: async ({ node, flags, face }) => {
+export default class ListNodeAuthAttemptStats extends BaseCommand<typeof ListNodeAuthAttemptStats> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Lists how many logins a node has seen and refused';
+  static override readonly tool = 'rabbitmqctl';
+  static override repeatable = true;
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override readonly formatter = 'table';
+  static override flags = { 'by-source': flag('by address and user, where the node keeps track of them') };
+  static override examples = ['rabbitctl -n rabbit@mq1 list_node_auth_attempt_stats'];
+
+  override banner(): Banner {
+    return `Listing authentication\n attempts for node "${this.node.name}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { node, flags, face } = this.context;
     const columns = flags['by-source'] ? [...sources, ...counts] : counts;
     const attempts = await orNotFound(
       listAuthAttempts(node.api, node.name, flags['by-source']),
@@ -31,5 +37,5 @@ export default command({
     }
     if (rows.length === 0) return value(`Node ${node.name} reported no authentication attempt stats`);
     return { kind: 'rows', columns, rows, streamed: false };
-  },
-});
+  }
+}

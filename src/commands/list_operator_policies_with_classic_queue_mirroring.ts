@@ -1,17 +1,23 @@
-import { command } from '../cli/command.js';
+import { type Banner, ListCommand } from '../cli/base-command.js';
 import { policiesThatMirror } from '../cluster/mirroring-policies.js';
 import { policyRows } from '../cluster/policy-rows.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Lists the operator policies that mirror classic queues (3.13; gone with them in 4.0)',
-  tool: 'rabbitmq-diagnostics',
-  repeatable: true,
-  formatter: 'table',
-  lists: true,
-  banner: () => 'Listing operator policies with classic queue mirroring ...',
-  run: async (context) => {
-    const policies = await policiesThatMirror(context, 'operator-policies');
-    return policies === undefined ? context.ownTool() : policyRows(policies);
-  },
-});
+export default class ListOperatorPoliciesWithClassicQueueMirroring extends ListCommand<
+  typeof ListOperatorPoliciesWithClassicQueueMirroring
+> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Lists the operator policies that mirror classic queues (3.13; gone with them in 4.0)';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly formatter = 'table';
+  static override examples = ['rabbitctl list_operator_policies_with_classic_queue_mirroring'];
+
+  override banner(): Banner {
+    return 'Listing operator policies with classic queue mirroring ...';
+  }
+
+  async run(): Promise<Result> {
+    const policies = await policiesThatMirror(this.context, 'operator-policies');
+    return policies === undefined ? this.ownTool() : policyRows(policies);
+  }
+}

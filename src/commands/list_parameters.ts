@@ -1,19 +1,24 @@
 import { checkVhost } from '../api/check-vhost.js';
 import { printJson } from '../api/json.js';
 import { listParameters } from '../api/parameters.js';
-import { command } from '../cli/command.js';
+import { type Banner, ListCommand } from '../cli/base-command.js';
 import { vhost } from '../cli/input.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'parameters',
-  summary: 'Lists the runtime parameters of a virtual host',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  formatter: 'table',
-  lists: true,
-  flags: { vhost },
-  banner: ({ flags }) => `Listing runtime parameters for vhost "${flags.vhost}" ...`,
-  run: async ({ cluster, flags }) => {
+export default class ListParameters extends ListCommand<typeof ListParameters> {
+  static override readonly section = 'parameters';
+  static override summary = 'Lists the runtime parameters of a virtual host';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly formatter = 'table';
+  static override flags = { vhost };
+  static override examples = ['rabbitctl list_parameters'];
+
+  override banner(): Banner {
+    return `Listing runtime parameters for vhost "${this.flags.vhost}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, flags } = this;
     const all = await listParameters(cluster.api);
     const parameters = all.filter((parameter) => parameter.vhost === flags.vhost);
     // The list leaves out what is not there as it does what may not be seen.
@@ -24,5 +29,5 @@ export default command({
       rows: parameters.map(({ component = '', name = '', value }) => [component, name, printJson(value ?? null)]),
       streamed: false,
     };
-  },
-});
+  }
+}

@@ -1,25 +1,32 @@
 import { orNotFound } from '../api/is-found.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
 import { listVhostPermissions } from '../api/permissions.js';
-import { command } from '../cli/command.js';
+import { type Banner, ListCommand } from '../cli/base-command.js';
 import { vhost } from '../cli/input.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'access_control',
-  summary: 'Lists the permissions of users in a virtual host',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  formatter: 'table',
-  lists: true,
-  flags: { vhost },
-  banner: ({ flags }) => `Listing permissions for vhost "${flags.vhost}" ...`,
-  run: async ({ cluster, flags }) => {
-    const permissions = await orNotFound(listVhostPermissions(cluster.api, flags.vhost), noSuchVhost(flags.vhost));
+export default class ListPermissions extends ListCommand<typeof ListPermissions> {
+  static override readonly section = 'access_control';
+  static override summary = 'Lists the permissions of users in a virtual host';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly formatter = 'table';
+  static override flags = { vhost };
+  static override examples = ['rabbitctl list_permissions'];
+
+  override banner(): Banner {
+    return `Listing permissions for vhost "${this.flags.vhost}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const permissions = await orNotFound(
+      listVhostPermissions(this.cluster.api, this.flags.vhost),
+      noSuchVhost(this.flags.vhost),
+    );
     return {
       kind: 'rows',
       columns: ['user', 'configure', 'write', 'read'],
       rows: permissions.map(({ user = '', configure = '', write = '', read = '' }) => [user, configure, write, read]),
       streamed: false,
     };
-  },
-});
+  }
+}

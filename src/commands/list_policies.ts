@@ -1,19 +1,26 @@
 import { orNotFound } from '../api/is-found.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
 import { listPolicies } from '../api/policies.js';
-import { command } from '../cli/command.js';
+import { type Banner, ListCommand } from '../cli/base-command.js';
 import { vhost } from '../cli/input.js';
 import { policyRows } from '../cluster/policy-rows.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'policies',
-  summary: 'Lists the policies of a virtual host',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  formatter: 'table',
-  lists: true,
-  flags: { vhost },
-  banner: ({ flags }) => `Listing policies for vhost "${flags.vhost}" ...`,
-  run: async ({ cluster, flags }) =>
-    policyRows(await orNotFound(listPolicies(cluster.api, flags.vhost), noSuchVhost(flags.vhost))),
-});
+export default class ListPolicies extends ListCommand<typeof ListPolicies> {
+  static override readonly section = 'policies';
+  static override summary = 'Lists the policies of a virtual host';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly formatter = 'table';
+  static override flags = { vhost };
+  static override examples = ['rabbitctl list_policies'];
+
+  override banner(): Banner {
+    return `Listing policies for vhost "${this.flags.vhost}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    return policyRows(
+      await orNotFound(listPolicies(this.cluster.api, this.flags.vhost), noSuchVhost(this.flags.vhost)),
+    );
+  }
+}

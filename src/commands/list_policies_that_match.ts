@@ -1,33 +1,42 @@
 import type { ManagementApi } from '../api/management-api.js';
 import { listPolicies, type Policy } from '../api/policies.js';
 import { getQueue, type Queue } from '../api/queues.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { option, text, vhost } from '../cli/input.js';
 import { asAnyone } from '../cluster/as-anyone.js';
 import { noSuchQueue } from '../cluster/no-such-queue.js';
 import { policiesThatMatch } from '../cluster/policies-that-match.js';
 import { policyJson, policyTerms } from '../cluster/policy-terms.js';
 import { NotFound, UsageError } from '../errors.js';
-import { value } from '../format/result.js';
+import { type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'policies',
-  summary: 'Lists every policy that matches a queue or an exchange, the strongest first',
-  tool: 'rabbitmq-diagnostics',
-  repeatable: true,
-  formatter: 'pretty_table',
-  args: { name: text('name of the queue or exchange') },
-  flags: { vhost, 'object-type': option('queue, or exchange; queue when left out') },
-  examples: ['rabbitctl list_policies_that_match -p shop orders'],
-  validate: ({ flags: { 'object-type': type } }) => {
+export default class ListPoliciesThatMatch extends BaseCommand<typeof ListPoliciesThatMatch> {
+  static override readonly section = 'policies';
+  static override summary = 'Lists every policy that matches a queue or an exchange, the strongest first';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override repeatable = true;
+  static override readonly formatter = 'pretty_table';
+  static override args = { name: text('name of the queue or exchange') };
+  static override flags = { vhost, 'object-type': option('queue, or exchange; queue when left out') };
+  static override examples = ['rabbitctl list_policies_that_match -p shop orders'];
+
+  override validate(): void {
+    const { 'object-type': type } = this.flags;
     if (type !== undefined && !['queue', 'exchange'].includes(type)) {
       throw new UsageError(`--object-type takes queue or exchange, not "${type}"`);
     }
-  },
-  banner: ({ args, flags }) =>
-    `Listing policies that match ${flags['object-type'] ?? 'queue'} '${args.name}' in vhost '${flags.vhost}' ...`,
-  run: async ({ cluster: { api }, args: { name }, flags: { vhost, ...flags }, face, version }) => {
-    const { rabbitmq, erlang } = await version();
+  }
+
+  override banner(): Banner {
+    return `Listing policies that match ${this.flags['object-type'] ?? 'queue'} '${this.args.name}' in vhost '${this.flags.vhost}' ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { face } = this.context;
+    const { api } = this.cluster;
+    const { name } = this.args;
+    const { vhost, ...flags } = this.flags;
+    const { rabbitmq, erlang } = await this.version();
     const isJson = face === 'json' && flags.formatter !== 'json_stream';
     const isQueue = flags['object-type'] !== 'exchange';
     const queue = isQueue ? await queueIfAny(api, vhost, name) : undefined;
@@ -43,8 +52,8 @@ export default command({
       table: face === 'text' && isTable ? { otp: Number.parseInt(erlang, 10) } : undefined,
       json: face === 'json' ? rabbitmq : undefined,
     });
-  },
-});
+  }
+}
 
 async function queueIfAny(api: ManagementApi, vhost: string, name: string): Promise<Queue | undefined> {
   if (name === '') return undefined;

@@ -1,6 +1,6 @@
 import { listNodes } from '../api/nodes.js';
 import type { Queue } from '../api/queues.js';
-import { command } from '../cli/command.js';
+import { type Banner, ListCommand } from '../cli/base-command.js';
 import { hintAfter } from '../cli/hint-after.js';
 import { httpLacks } from '../cli/http-lacks.js';
 import { columnsOf, flag, vhost } from '../cli/input.js';
@@ -11,37 +11,47 @@ import { replicatedQueuesOf } from '../cluster/no-mirrored-queues.js';
 import { argumentsAreCertain, httpFields, queueColumns } from '../cluster/queue-columns.js';
 import { queuesWithTotals } from '../cluster/queues-with-totals.js';
 import { withStatistics } from '../cluster/with-statistics.js';
+import type { Result } from '../format/result.js';
 import { collected, mapped } from '../items.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Lists queues and their properties',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  formatter: 'table',
-  lists: true,
-  timeout: 60,
-  args: { columns: columnsOf(Object.keys(queueColumns), ['name', 'messages']) },
-  flags: {
+export default class ListQueues extends ListCommand<typeof ListQueues> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Lists queues and their properties';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly formatter = 'table';
+  static override timeout = 60;
+  static override args = { columns: columnsOf(Object.keys(queueColumns), ['name', 'messages']) };
+  static override flags = {
     vhost,
     online: flag('only queues whose leader runs on a node that is up'),
     offline: flag('only queues whose leader runs on a node that is down'),
     local: flag('only queues whose leader runs on the node itself'),
-  },
-  examples: [
+  };
+  static override examples = [
     'rabbitctl list_queues -p shop name messages consumers',
     "rabbitctl list_queues name messages --formatter json | jq -r '.[].name'",
-  ],
-  validate: ({ args }) => void pickColumns(queueColumns, args.columns),
-  banner: ({ flags, settings }) => [
-    `Timeout: ${(settings.timeout.value ?? 60).toFixed(1)} seconds ...`,
-    `Listing queues for vhost ${flags.vhost} ...`,
-  ],
-  ownTool: ({ ownTool, args, version, note }) =>
-    args.columns.some((name) => /(slave|mirror)_pids$/.test(name))
-      ? hintAfter(ownTool(), note, () => replicatedQueuesOf(version))
-      : ownTool(),
-  run: async ({ cluster, settings, args, flags, face, version, note }) => {
+  ];
+
+  override validate(): void {
+    pickColumns(queueColumns, this.args.columns);
+  }
+
+  override banner(): Banner {
+    return [
+      `Timeout: ${(this.settings.timeout.value ?? 60).toFixed(1)} seconds ...`,
+      `Listing queues for vhost ${this.flags.vhost} ...`,
+    ];
+  }
+
+  override fallback(): Result {
+    const { args, version, note } = this.context;
+    return args.columns.some((name) => /(slave|mirror)_pids$/.test(name))
+      ? hintAfter(this.ownTool(), note, () => replicatedQueuesOf(version))
+      : this.ownTool();
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, settings, args, flags, face, note } = this.context;
     const names = [...new Set(args.columns)];
     const columns = pickColumns(queueColumns, names);
     // Of the arguments HTTP has lost the AMQP types, which all but tables and CSV print.
@@ -52,7 +62,7 @@ export default command({
     const [queues, lives, release] = await Promise.all([
       withStatistics(cluster.api, fields, queuesWithTotals(cluster.api, flags.vhost, fields)),
       leaderFilter(cluster, flags),
-      columns.some((column) => column.versioned === true) ? version() : undefined,
+      columns.some((column) => column.versioned === true) ? this.version() : undefined,
     ]);
     const rabbitmq = release?.rabbitmq ?? '';
     refuseColumns(
@@ -65,8 +75,8 @@ export default command({
     const all = await collected(queues);
     if (!all.every((queue) => argumentsAreCertain(queue, rabbitmq))) httpLacks(['arguments'], { settings, note });
     return { kind: 'rows', columns: names, rows: rows(all), streamed: true };
-  },
-});
+  }
+}
 
 /** --local wins; --online and --offline together are as if neither was given (rabbitmq_cli `list_queues_command.ex`). */
 async function leaderFilter(

@@ -1,27 +1,33 @@
-import { command } from '../cli/command.js';
-import { columnsOf } from '../cli/input.js';
+import { type Banner, ListCommand } from '../cli/base-command.js';
+import { columnsOf, verbose } from '../cli/input.js';
 import { pickColumns } from '../cli/pick-columns.js';
 import { rowsOverHttp } from '../cli/rows-over-http.js';
-import { verbose } from '../cli/verbose.js';
 import { pluginConnections } from '../cluster/plugin-connections.js';
 import { stompColumns } from '../cluster/stomp-columns.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'plugin',
-  summary: 'Lists STOMP connections',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  formatter: 'table',
-  lists: true,
-  args: { columns: columnsOf(Object.keys(stompColumns), ['session_id', 'conn_name']) },
-  flags: { verbose },
-  validate: ({ args }) => void pickColumns(stompColumns, args.columns),
-  banner: () => 'Listing STOMP connections ...',
-  run: async (context) => {
-    const { rabbitmq } = await context.version();
-    const columns = context.flags.verbose ? Object.keys(stompColumns) : context.args.columns;
-    return rowsOverHttp(context, stompColumns, columns, (fields) =>
-      pluginConnections(context, { plugin: 'rabbitmq_stomp', protocol: 'STOMP' }, rabbitmq, fields),
+export default class ListStompConnections extends ListCommand<typeof ListStompConnections> {
+  static override readonly section = 'plugin';
+  static override summary = 'Lists STOMP connections';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly formatter = 'table';
+  static override args = { columns: columnsOf(Object.keys(stompColumns), ['session_id', 'conn_name']) };
+  static override flags = { verbose };
+  static override examples = ['rabbitctl list_stomp_connections'];
+
+  override validate(): void {
+    pickColumns(stompColumns, this.args.columns);
+  }
+
+  override banner(): Banner {
+    return 'Listing STOMP connections ...';
+  }
+
+  async run(): Promise<Result> {
+    const { rabbitmq } = await this.version();
+    const columns = this.flags.verbose ? Object.keys(stompColumns) : this.args.columns;
+    return rowsOverHttp(this.context, stompColumns, columns, (fields) =>
+      pluginConnections(this.context, { plugin: 'rabbitmq_stomp', protocol: 'STOMP' }, rabbitmq, fields),
     );
-  },
-});
+  }
+}

@@ -1,27 +1,33 @@
-import { command } from '../cli/command.js';
-import { columnsOf } from '../cli/input.js';
+import { type Banner, ListCommand } from '../cli/base-command.js';
+import { columnsOf, verbose } from '../cli/input.js';
 import { pickColumns } from '../cli/pick-columns.js';
 import { rowsOverHttp } from '../cli/rows-over-http.js';
-import { verbose } from '../cli/verbose.js';
 import { pluginConnections } from '../cluster/plugin-connections.js';
 import { streamConnectionColumns } from '../cluster/stream-columns.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'plugin',
-  summary: 'Lists connections of the stream protocol',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  formatter: 'pretty_table',
-  lists: true,
-  args: { columns: columnsOf(Object.keys(streamConnectionColumns), ['node', 'conn_name']) },
-  flags: { verbose },
-  validate: ({ args }) => void pickColumns(streamConnectionColumns, args.columns),
-  banner: () => 'Listing stream connections ...',
-  run: async (context) => {
-    const { rabbitmq } = await context.version();
-    const columns = context.flags.verbose ? Object.keys(streamConnectionColumns) : context.args.columns;
+export default class ListStreamConnections extends ListCommand<typeof ListStreamConnections> {
+  static override readonly section = 'plugin';
+  static override summary = 'Lists connections of the stream protocol';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly formatter = 'pretty_table';
+  static override args = { columns: columnsOf(Object.keys(streamConnectionColumns), ['node', 'conn_name']) };
+  static override flags = { verbose };
+  static override examples = ['rabbitctl list_stream_connections'];
+
+  override validate(): void {
+    pickColumns(streamConnectionColumns, this.args.columns);
+  }
+
+  override banner(): Banner {
+    return 'Listing stream connections ...';
+  }
+
+  async run(): Promise<Result> {
+    const { rabbitmq } = await this.version();
+    const columns = this.flags.verbose ? Object.keys(streamConnectionColumns) : this.args.columns;
     const ask = (fields: readonly string[]) =>
-      pluginConnections(context, { plugin: 'rabbitmq_stream', protocol: 'stream' }, rabbitmq, fields);
-    return rowsOverHttp(context, streamConnectionColumns, columns, ask, 'pretty_table');
-  },
-});
+      pluginConnections(this.context, { plugin: 'rabbitmq_stream', protocol: 'stream' }, rabbitmq, fields);
+    return rowsOverHttp(this.context, streamConnectionColumns, columns, ask, 'pretty_table');
+  }
+}

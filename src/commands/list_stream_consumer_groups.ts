@@ -1,21 +1,26 @@
-import { command } from '../cli/command.js';
-import { columnsOf, vhost } from '../cli/input.js';
+import { BaseCommand } from '../cli/base-command.js';
+import { columnsOf, verbose, vhost } from '../cli/input.js';
 import { pickColumns } from '../cli/pick-columns.js';
-import { verbose } from '../cli/verbose.js';
 import { onlyOnNodeColumns } from '../cluster/http-column.js';
 import { NotOverHttp } from '../errors.js';
+import type { Result } from '../format/result.js';
 
 const columns = onlyOnNodeColumns('stream', 'reference', 'partition_index', 'consumers');
 
-export default command({
-  section: 'plugin',
-  summary: 'Lists groups of stream consumers of which one is active at a time',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  args: { columns: columnsOf(Object.keys(columns), Object.keys(columns)) },
-  flags: { vhost, verbose },
-  validate: ({ args }) => void pickColumns(columns, args.columns),
-  run: () => {
+export default class ListStreamConsumerGroups extends BaseCommand<typeof ListStreamConsumerGroups> {
+  static override readonly section = 'plugin';
+  static override summary = 'Lists groups of stream consumers of which one is active at a time';
+  static override readonly tool = 'rabbitmqctl';
+  static override repeatable = true;
+  static override args = { columns: columnsOf(Object.keys(columns), Object.keys(columns)) };
+  static override flags = { vhost, verbose };
+  static override examples = ['rabbitctl list_stream_consumer_groups'];
+
+  override validate(): void {
+    pickColumns(columns, this.args.columns);
+  }
+
+  async run(): Promise<Result> {
     throw new NotOverHttp('HTTP does not give groups of stream consumers');
-  },
-});
+  }
+}

@@ -1,25 +1,33 @@
-import { command } from '../cli/command.js';
-import { columnsOf, option, vhost } from '../cli/input.js';
+import { BaseCommand } from '../cli/base-command.js';
+import { columnsOf, option, verbose, vhost } from '../cli/input.js';
 import { pickColumns } from '../cli/pick-columns.js';
 import { checkConsumer } from '../cli/stream-consumer-input.js';
-import { verbose } from '../cli/verbose.js';
 import { onlyOnNodeColumns } from '../cluster/http-column.js';
 import { NotOverHttp } from '../errors.js';
+import type { Result } from '../format/result.js';
 
 const columns = onlyOnNodeColumns('subscription_id', 'connection_name', 'state');
 
-export default command({
-  section: 'plugin',
-  summary: 'Lists the consumers of a group of which one is active at a time',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  args: { columns: columnsOf(Object.keys(columns), Object.keys(columns)) },
-  flags: { vhost, verbose, stream: option('name of the stream'), reference: option('name of the group') },
-  validate: ({ args, flags }) => {
-    pickColumns(columns, args.columns);
-    checkConsumer(flags);
-  },
-  run: () => {
+export default class ListStreamGroupConsumers extends BaseCommand<typeof ListStreamGroupConsumers> {
+  static override readonly section = 'plugin';
+  static override summary = 'Lists the consumers of a group of which one is active at a time';
+  static override readonly tool = 'rabbitmqctl';
+  static override repeatable = true;
+  static override args = { columns: columnsOf(Object.keys(columns), Object.keys(columns)) };
+  static override flags = {
+    vhost,
+    verbose,
+    stream: option('name of the stream'),
+    reference: option('name of the group'),
+  };
+  static override examples = ['rabbitctl list_stream_group_consumers --stream events --reference billing'];
+
+  override validate(): void {
+    pickColumns(columns, this.args.columns);
+    checkConsumer(this.flags);
+  }
+
+  async run(): Promise<Result> {
     throw new NotOverHttp('HTTP does not give groups of stream consumers');
-  },
-});
+  }
+}

@@ -1,30 +1,36 @@
-import { command } from '../cli/command.js';
-import { columnsOf, vhost } from '../cli/input.js';
+import { type Banner, ListCommand } from '../cli/base-command.js';
+import { columnsOf, verbose, vhost } from '../cli/input.js';
 import { notInGroups } from '../cli/not-in-groups.js';
 import { pickColumns } from '../cli/pick-columns.js';
 import { rowsOverHttp } from '../cli/rows-over-http.js';
-import { verbose } from '../cli/verbose.js';
 import { streamClients } from '../cluster/stream-clients.js';
 import { streamPublisherColumns } from '../cluster/stream-columns.js';
+import type { Result } from '../format/result.js';
 
 const all = Object.keys(streamPublisherColumns);
 
-export default command({
-  section: 'plugin',
-  summary: 'Lists publishers of the stream protocol',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  formatter: 'pretty_table',
-  lists: true,
-  args: { columns: columnsOf(all, all.slice(2)) },
-  flags: { vhost, verbose },
-  validate: ({ args }) => void pickColumns(streamPublisherColumns, args.columns),
-  banner: () => 'Listing stream publishers ...',
-  run: async (context) => {
-    notInGroups('publishers', context.flags.formatter, context.settings);
-    const { rabbitmq } = await context.version();
-    const ask = () => streamClients(context, 'publishers', context.flags.vhost, rabbitmq);
-    const columns = context.flags.verbose ? all : context.args.columns;
-    return rowsOverHttp(context, streamPublisherColumns, columns, ask, 'pretty_table');
-  },
-});
+export default class ListStreamPublishers extends ListCommand<typeof ListStreamPublishers> {
+  static override readonly section = 'plugin';
+  static override summary = 'Lists publishers of the stream protocol';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly formatter = 'pretty_table';
+  static override args = { columns: columnsOf(all, all.slice(2)) };
+  static override flags = { vhost, verbose };
+  static override examples = ['rabbitctl list_stream_publishers'];
+
+  override validate(): void {
+    pickColumns(streamPublisherColumns, this.args.columns);
+  }
+
+  override banner(): Banner {
+    return 'Listing stream publishers ...';
+  }
+
+  async run(): Promise<Result> {
+    notInGroups('publishers', this.flags.formatter, this.settings);
+    const { rabbitmq } = await this.version();
+    const ask = () => streamClients(this.context, 'publishers', this.flags.vhost, rabbitmq);
+    const columns = this.flags.verbose ? all : this.args.columns;
+    return rowsOverHttp(this.context, streamPublisherColumns, columns, ask, 'pretty_table');
+  }
+}

@@ -1,32 +1,37 @@
 import { orNotFound } from '../api/is-found.js';
 import { getStreamTracking } from '../api/streams.js';
-import { command } from '../cli/command.js';
+import { type Banner, ListCommand } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/input.js';
 import { NotOverHttp, UsageError } from '../errors.js';
-import type { Row } from '../format/result.js';
+import type { Result, Row } from '../format/result.js';
 import { Atom } from '../format/term.js';
 
-export default command({
-  section: 'plugin',
-  summary: 'Lists what a stream keeps for its clients: offsets of readers, last ids of writers',
-  tool: 'rabbitmq-streams',
-  repeatable: true,
-  formatter: 'pretty_table',
-  lists: true,
-  args: { stream: text('name of the stream') },
-  flags: {
+export default class ListStreamTracking extends ListCommand<typeof ListStreamTracking> {
+  static override readonly section = 'plugin';
+  static override summary = 'Lists what a stream keeps for its clients: offsets of readers, last ids of writers';
+  static override readonly tool = 'rabbitmq-streams';
+  static override readonly formatter = 'pretty_table';
+  static override args = { stream: text('name of the stream') };
+  static override flags = {
     vhost,
     all: flag('both kinds; the default'),
     offset: flag('only offsets of readers'),
     writer: flag('only ids of writers'),
-  },
-  examples: ['rabbitctl list_stream_tracking events -p shop --offset'],
-  validate: ({ flags: { all, offset, writer } }) => {
+  };
+  static override examples = ['rabbitctl list_stream_tracking events -p shop --offset'];
+
+  override validate(): void {
+    const { all, offset, writer } = this.flags;
     if ([all, offset, writer].filter(Boolean).length > 1)
       throw new UsageError('Specify only one of --all, --offset, --writer.');
-  },
-  banner: ({ args }) => `Listing tracking information for stream ${args.stream} ...`,
-  run: async ({ cluster, args, flags }) => {
+  }
+
+  override banner(): Banner {
+    return `Listing tracking information for stream ${this.args.stream} ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, args, flags } = this;
     const { offsets, writers } = await orNotFound(
       getStreamTracking(cluster.api, flags.vhost, args.stream),
       (cause) => new NotOverHttp('HTTP knows of no such stream', { cause }),
@@ -36,8 +41,8 @@ export default command({
       ...(flags.offset ? [] : rowsOf('writer', writers)),
     ];
     return { kind: 'rows', columns: ['type', 'name', 'tracking_value'], rows, streamed: true };
-  },
-});
+  }
+}
 
 const rowsOf = (type: string, values: Readonly<Record<string, number>> = {}): readonly Row[] =>
   Object.entries(values).map(([name, value]) => [new Atom(type), name, value]);

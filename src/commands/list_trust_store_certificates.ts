@@ -1,11 +1,10 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'plugin',
-  summary: 'Lists the certificates of the trust store',
-  tool: 'rabbitmq-diagnostics',
-  about: 'node',
-  allNodes: true,
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class ListTrustStoreCertificates extends NodeToolCommand<typeof ListTrustStoreCertificates> {
+  static override readonly section = 'plugin';
+  static override summary = 'Lists the certificates of the trust store';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 list_trust_store_certificates'];
+}

@@ -1,26 +1,32 @@
-import { command } from '../cli/command.js';
+import { BaseCommand } from '../cli/base-command.js';
 import { columnsOf, flag, integer, vhost } from '../cli/input.js';
 import { pickColumns } from '../cli/pick-columns.js';
 import { NotOverHttp } from '../errors.js';
+import type { Result } from '../format/result.js';
 
 /** Which of them a version has its own tool says. */
 const columns = Object.fromEntries(
   ['name', 'durable', 'auto_delete', 'arguments', 'pid', 'recoverable_slaves'].map((name) => [name, name]),
 );
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Lists queues that do not answer within a time limit',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  args: { columns: columnsOf(Object.keys(columns), ['name']) },
-  flags: {
+export default class ListUnresponsiveQueues extends BaseCommand<typeof ListUnresponsiveQueues> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Lists queues that do not answer within a time limit';
+  static override readonly tool = 'rabbitmqctl';
+  static override repeatable = true;
+  static override args = { columns: columnsOf(Object.keys(columns), ['name']) };
+  static override flags = {
     vhost,
     'queue-timeout': integer('seconds to wait for each queue', undefined),
     local: flag('only queues whose leader runs on the node itself'),
-  },
-  validate: ({ args }) => void pickColumns(columns, args.columns),
-  run: () => {
+  };
+  static override examples = ['rabbitctl list_unresponsive_queues'];
+
+  override validate(): void {
+    pickColumns(columns, this.args.columns);
+  }
+
+  async run(): Promise<Result> {
     throw new NotOverHttp('HTTP asks no queue whether it answers');
-  },
-});
+  }
+}

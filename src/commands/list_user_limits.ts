@@ -3,22 +3,29 @@ import { printJson } from '../api/json.js';
 import { listUserLimits } from '../api/limits.js';
 import { noSuchUser } from '../api/no-such-user.js';
 import { getUser } from '../api/users.js';
-import { command } from '../cli/command.js';
-import { flag, option } from '../cli/input.js';
+import { type Banner, ListCommand } from '../cli/base-command.js';
+import { flag, option, withDefault } from '../cli/input.js';
 import { orNoUserLimits } from '../cluster/or-no-user-limits.js';
-import { value } from '../format/result.js';
+import { type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'user_management',
-  summary: 'Lists the limits of a user, or of all users that have some',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  formatter: 'table',
-  lists: true,
-  flags: { user: { ...option('name of the user'), missing: 'guest' }, global: flag('all users that have limits') },
-  banner: ({ flags }) =>
-    flags.global ? 'Listing limits for all users ...' : `Listing limits for user "${flags.user}" ...`,
-  run: async ({ cluster: { api }, flags, version }) => {
+export default class ListUserLimits extends ListCommand<typeof ListUserLimits> {
+  static override readonly section = 'user_management';
+  static override summary = 'Lists the limits of a user, or of all users that have some';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly formatter = 'table';
+  static override flags = {
+    user: withDefault(option('name of the user'), 'guest'),
+    global: flag('all users that have limits'),
+  };
+  static override examples = ['rabbitctl list_user_limits'];
+
+  override banner(): Banner {
+    return this.flags.global ? 'Listing limits for all users ...' : `Listing limits for user "${this.flags.user}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { flags, version } = this;
+    const { api } = this.cluster;
     if (flags.global) {
       const limited = await orNoUserLimits(listUserLimits(api), version);
       const rows = limited.map(({ user = '', value: limits = {} }) => [user, printJson(limits)]);
@@ -28,5 +35,5 @@ export default command({
     await orNotFound(getUser(api, name), noSuchUser(name, 69));
     const [limited] = await orNoUserLimits(listUserLimits(api, name), version);
     return value(printJson(limited?.value ?? {}));
-  },
-});
+  }
+}

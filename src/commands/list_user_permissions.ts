@@ -1,22 +1,26 @@
 import { orNotFound } from '../api/is-found.js';
 import { noSuchUser } from '../api/no-such-user.js';
 import { listUserPermissions } from '../api/permissions.js';
-import { command } from '../cli/command.js';
+import { type Banner, ListCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'access_control',
-  summary: 'Lists the permissions of a user in all virtual hosts',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  formatter: 'table',
-  lists: true,
-  args: { username: text('name of the user') },
-  banner: ({ args }) => `Listing permissions for user "${args.username}" ...`,
-  run: async ({ cluster, args }) => {
+export default class ListUserPermissions extends ListCommand<typeof ListUserPermissions> {
+  static override readonly section = 'access_control';
+  static override summary = 'Lists the permissions of a user in all virtual hosts';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly formatter = 'table';
+  static override args = { username: text('name of the user') };
+  static override examples = ['rabbitctl list_user_permissions alice'];
+
+  override banner(): Banner {
+    return `Listing permissions for user "${this.args.username}" ...`;
+  }
+
+  async run(): Promise<Result> {
     const permissions = await orNotFound(
-      listUserPermissions(cluster.api, args.username),
-      noSuchUser(args.username, 69),
+      listUserPermissions(this.cluster.api, this.args.username),
+      noSuchUser(this.args.username, 69),
     );
     return {
       kind: 'rows',
@@ -24,5 +28,5 @@ export default command({
       rows: permissions.map(({ vhost = '', configure = '', write = '', read = '' }) => [vhost, configure, write, read]),
       streamed: false,
     };
-  },
-});
+  }
+}

@@ -1,27 +1,34 @@
 import { orNotFound } from '../api/is-found.js';
 import { noSuchUser } from '../api/no-such-user.js';
 import { listUserTopicPermissions } from '../api/topic-permissions.js';
-import { command } from '../cli/command.js';
+import { type Banner, ListCommand } from '../cli/base-command.js';
 import { flag, text } from '../cli/input.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'access_control',
-  summary: 'Lists the topic permissions of a user in all virtual hosts',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  formatter: 'table',
-  lists: true,
-  args: { username: text('name of the user') },
+export default class ListUserTopicPermissions extends ListCommand<typeof ListUserTopicPermissions> {
+  static override readonly section = 'access_control';
+  static override summary = 'Lists the topic permissions of a user in all virtual hosts';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly formatter = 'table';
+  static override args = { username: text('name of the user') };
   // The real tool prints none unless it is told to.
-  flags: { 'table-headers': { ...flag('print the header row'), missing: false } },
-  banner: ({ args }) => `Listing topic permissions for user "${args.username}" ...`,
-  run: async ({ cluster, args }) => {
-    const found = await orNotFound(listUserTopicPermissions(cluster.api, args.username), noSuchUser(args.username, 69));
+  static override flags = { 'table-headers': flag('print the header row') };
+  static override examples = ['rabbitctl list_user_topic_permissions alice'];
+
+  override banner(): Banner {
+    return `Listing topic permissions for user "${this.args.username}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const found = await orNotFound(
+      listUserTopicPermissions(this.cluster.api, this.args.username),
+      noSuchUser(this.args.username, 69),
+    );
     return {
       kind: 'rows',
       columns: ['vhost', 'exchange', 'write', 'read'],
       rows: found.map(({ vhost = '', exchange = '', write = '', read = '' }) => [vhost, exchange, write, read]),
       streamed: false,
     };
-  },
-});
+  }
+}

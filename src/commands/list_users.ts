@@ -1,19 +1,28 @@
 import { listUsers, tagsOf } from '../api/users.js';
-import { command } from '../cli/command.js';
+import { type Banner, ListCommand } from '../cli/base-command.js';
+import type { Result } from '../format/result.js';
 import { Atom } from '../format/term.js';
 
-export default command({
-  section: 'user_management',
-  summary: 'Lists users and their tags',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  formatter: 'table',
-  lists: true,
-  banner: () => 'Listing users ...',
-  run: async ({ cluster }) => ({
-    kind: 'rows',
-    columns: ['user', 'tags'],
-    rows: (await listUsers(cluster.api)).map((user) => [user.name ?? '', tagsOf(user).map((tag) => new Atom(tag))]),
-    streamed: true,
-  }),
-});
+export default class ListUsers extends ListCommand<typeof ListUsers> {
+  static override readonly section = 'user_management';
+  static override summary = 'Lists users and their tags';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly formatter = 'table';
+  static override examples = ['rabbitctl list_users'];
+
+  override banner(): Banner {
+    return 'Listing users ...';
+  }
+
+  async run(): Promise<Result> {
+    return {
+      kind: 'rows',
+      columns: ['user', 'tags'],
+      rows: (await listUsers(this.cluster.api)).map((user) => [
+        user.name ?? '',
+        tagsOf(user).map((tag) => new Atom(tag)),
+      ]),
+      streamed: true,
+    };
+  }
+}

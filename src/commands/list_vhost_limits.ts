@@ -1,22 +1,28 @@
 import { checkVhost } from '../api/check-vhost.js';
 import { printJson } from '../api/json.js';
 import { listVhostLimits } from '../api/limits.js';
-import { command } from '../cli/command.js';
+import { type Banner, ListCommand } from '../cli/base-command.js';
 import { flag, vhost } from '../cli/input.js';
 import { okValue } from '../cli/ok-value.js';
 import { asShown } from '../cluster/shown-to-user.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'virtual_hosts',
-  summary: 'Lists the limits of a virtual host, or of all that have some',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  formatter: 'table',
-  lists: true,
-  flags: { vhost, global: flag('all virtual hosts that have limits') },
-  banner: ({ flags }) =>
-    flags.global ? 'Listing limits for all vhosts ...' : `Listing limits for vhost "${flags.vhost}" ...`,
-  run: async ({ cluster, face, flags, note }) => {
+export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits> {
+  static override readonly section = 'virtual_hosts';
+  static override summary = 'Lists the limits of a virtual host, or of all that have some';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly formatter = 'table';
+  static override flags = { vhost, global: flag('all virtual hosts that have limits') };
+  static override examples = ['rabbitctl list_vhost_limits'];
+
+  override banner(): Banner {
+    return this.flags.global
+      ? 'Listing limits for all vhosts ...'
+      : `Listing limits for vhost "${this.flags.vhost}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, face, flags, note } = this.context;
     if (!flags.global) await checkVhost(cluster.api, flags.vhost);
     const listed = listVhostLimits(cluster.api, flags.global ? undefined : flags.vhost);
     const found = await (flags.global ? asShown(cluster.api, note, listed) : listed);
@@ -25,5 +31,5 @@ export default command({
     if (!flags.global && only !== undefined) return okValue({ cluster, face }, printJson(only.value));
     const rows = limited.map(({ vhost = '', value = {} }) => [vhost, printJson(value)]);
     return { kind: 'rows', columns: ['vhost', 'limits'], rows, streamed: false };
-  },
-});
+  }
+}

@@ -1,11 +1,12 @@
 import { tagsOf } from '../api/users.js';
 import { listVhosts, type Vhost } from '../api/vhosts.js';
-import { command } from '../cli/command.js';
+import { type Banner, ListCommand } from '../cli/base-command.js';
 import { httpLacks } from '../cli/http-lacks.js';
 import { columnsOf } from '../cli/input.js';
 import { pickColumns, refuseColumns } from '../cli/pick-columns.js';
 import { type Feature, has } from '../cluster/capabilities.js';
 import { asShown } from '../cluster/shown-to-user.js';
+import type { Result } from '../format/result.js';
 import { Atom, type Term } from '../format/term.js';
 
 const columns: Readonly<Record<string, (vhost: Vhost) => Term>> = {
@@ -29,17 +30,24 @@ const since: Readonly<Record<string, Feature>> = {
   metadata: 'vhost_deletion_protection',
 };
 
-export default command({
-  section: 'access_control',
-  summary: 'Lists virtual hosts',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  formatter: 'table',
-  lists: true,
-  args: { columns: columnsOf(Object.keys(columns), ['name']) },
-  validate: ({ args }) => void pickColumns(columns, args.columns),
-  banner: () => 'Listing vhosts ...',
-  run: async ({ cluster, args, settings, face, note, version }) => {
+export default class ListVhosts extends ListCommand<typeof ListVhosts> {
+  static override readonly section = 'access_control';
+  static override summary = 'Lists virtual hosts';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly formatter = 'table';
+  static override args = { columns: columnsOf(Object.keys(columns), ['name']) };
+  static override examples = ['rabbitctl list_vhosts'];
+
+  override validate(): void {
+    pickColumns(columns, this.args.columns);
+  }
+
+  override banner(): Banner {
+    return 'Listing vhosts ...';
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, args, settings, face, note } = this.context;
     const names = [...new Set(args.columns)];
     // A map, of which only JSON does not show the order of the keys.
     if (face !== 'json')
@@ -48,7 +56,7 @@ export default command({
         { settings, note },
       );
     if (names.some((name) => Object.hasOwn(since, name))) {
-      const { rabbitmq } = await version();
+      const { rabbitmq } = await this.version();
       refuseColumns(names.filter((name) => since[name] !== undefined && !has(rabbitmq, since[name])));
     }
     return {
@@ -59,8 +67,8 @@ export default command({
       ),
       streamed: true,
     };
-  },
-});
+  }
+}
 
 const mapValues = <T>(
   from: Readonly<Record<string, string | null>>,

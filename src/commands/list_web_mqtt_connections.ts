@@ -1,27 +1,33 @@
-import { command } from '../cli/command.js';
-import { columnsOf } from '../cli/input.js';
+import { type Banner, ListCommand } from '../cli/base-command.js';
+import { columnsOf, verbose } from '../cli/input.js';
 import { pickColumns } from '../cli/pick-columns.js';
 import { rowsOverHttp } from '../cli/rows-over-http.js';
-import { verbose } from '../cli/verbose.js';
 import { mqttColumns } from '../cluster/mqtt-columns.js';
 import { pluginConnections } from '../cluster/plugin-connections.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'plugin',
-  summary: 'Lists MQTT connections over WebSockets',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  formatter: 'table',
-  lists: true,
-  args: { columns: columnsOf(Object.keys(mqttColumns), ['client_id', 'conn_name']) },
-  flags: { verbose },
-  validate: ({ args }) => void pickColumns(mqttColumns, args.columns),
-  banner: () => 'Listing Web MQTT connections ...',
-  run: async (context) => {
-    const { rabbitmq } = await context.version();
-    const columns = context.flags.verbose ? Object.keys(mqttColumns) : context.args.columns;
-    return rowsOverHttp(context, mqttColumns, columns, (fields) =>
-      pluginConnections(context, { plugin: 'rabbitmq_web_mqtt', protocol: 'Web MQTT' }, rabbitmq, fields),
+export default class ListWebMqttConnections extends ListCommand<typeof ListWebMqttConnections> {
+  static override readonly section = 'plugin';
+  static override summary = 'Lists MQTT connections over WebSockets';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly formatter = 'table';
+  static override args = { columns: columnsOf(Object.keys(mqttColumns), ['client_id', 'conn_name']) };
+  static override flags = { verbose };
+  static override examples = ['rabbitctl list_web_mqtt_connections'];
+
+  override validate(): void {
+    pickColumns(mqttColumns, this.args.columns);
+  }
+
+  override banner(): Banner {
+    return 'Listing Web MQTT connections ...';
+  }
+
+  async run(): Promise<Result> {
+    const { rabbitmq } = await this.version();
+    const columns = this.flags.verbose ? Object.keys(mqttColumns) : this.args.columns;
+    return rowsOverHttp(this.context, mqttColumns, columns, (fields) =>
+      pluginConnections(this.context, { plugin: 'rabbitmq_web_mqtt', protocol: 'Web MQTT' }, rabbitmq, fields),
     );
-  },
-});
+  }
+}

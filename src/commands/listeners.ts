@@ -1,19 +1,25 @@
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { listenerJson, listenerLine } from '../cluster/status/listener-purpose.js';
 import { localListeners } from '../cluster/status/local-listeners.js';
-import { value } from '../format/result.js';
+import { type Result, value } from '../format/result.js';
 import { Atom } from '../format/term.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Lists the listeners of the node: interface, port, protocol and purpose',
-  tool: 'rabbitmq-diagnostics',
-  repeatable: true,
-  about: 'node',
-  allNodes: true,
-  banner: ({ node }) => `Asking node ${node.name} to report its protocol listeners ...`,
-  run: async ({ node, face, flags, version }) => {
-    const [listeners, { rabbitmq }] = await Promise.all([localListeners(node), version()]);
+export default class Listeners extends BaseCommand<typeof Listeners> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Lists the listeners of the node: interface, port, protocol and purpose';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override repeatable = true;
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 listeners'];
+
+  override banner(): Banner {
+    return `Asking node ${this.node.name} to report its protocol listeners ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { node, face, flags } = this.context;
+    const [listeners, { rabbitmq }] = await Promise.all([localListeners(node), this.version()]);
     const told = listeners.map(listenerJson(rabbitmq));
     if (face === 'json') return value({ result: 'ok', node: node.name, listeners: told });
     const rows = told.map(({ node: name, protocol, interface: address, port, purpose }) => [
@@ -24,5 +30,5 @@ export default command({
       return { kind: 'rows', columns, rows, streamed: false };
     }
     return value(listeners.map(listenerLine(rabbitmq)).join('\n'));
-  },
-});
+  }
+}

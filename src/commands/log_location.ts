@@ -1,19 +1,25 @@
 import { listNodes } from '../api/nodes.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag } from '../cli/input.js';
 import { NotOverHttp } from '../errors.js';
-import { value } from '../format/result.js';
+import { type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'configuration',
-  summary: 'Shows where the node writes its logs',
-  tool: 'rabbitmq-diagnostics',
-  repeatable: true,
-  about: 'node',
-  allNodes: true,
-  flags: { all: flag('every log, not only the default one', 'a') },
-  banner: ({ node }) => `Log file location(s) on node ${node.name} ...`,
-  run: async ({ node, face, flags }) => {
+export default class LogLocation extends BaseCommand<typeof LogLocation> {
+  static override readonly section = 'configuration';
+  static override summary = 'Shows where the node writes its logs';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override repeatable = true;
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override flags = { all: flag('every log, not only the default one', 'a') };
+  static override examples = ['rabbitctl -n rabbit@mq1 log_location'];
+
+  override banner(): Banner {
+    return `Log file location(s) on node ${this.node.name} ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { node, face, flags } = this.context;
     const nodes = await listNodes(node.api, ['name', 'log_files']);
     const files = nodes.find(({ name }) => name === node.name)?.log_files ?? [];
     // Before the first statistics are in, HTTP has none.
@@ -21,5 +27,5 @@ export default command({
     const paths = flags.all ? files : files.slice(0, 1);
     if (face === 'json') return value({ result: 'ok', node_name: node.name, paths });
     return value(paths.join('\n'));
-  },
-});
+  }
+}

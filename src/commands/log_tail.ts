@@ -1,13 +1,12 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { integer } from '../cli/input.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Shows the last lines of the log of the node',
-  tool: 'rabbitmq-diagnostics',
-  about: 'node',
-  allNodes: true,
-  flags: { number: integer('how many lines', undefined, 'N') },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class LogTail extends NodeToolCommand<typeof LogTail> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Shows the last lines of the log of the node';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override flags = { number: integer('how many lines', undefined, 'N') };
+  static override examples = ['rabbitctl -n rabbit@mq1 log_tail'];
+}

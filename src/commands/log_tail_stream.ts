@@ -1,15 +1,18 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { integer } from '../cli/input.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: "Streams the node's log until Ctrl-C",
-  tool: 'rabbitmq-diagnostics',
-  byOwnTool: true,
-  about: 'node',
-  allNodes: true,
-  flags: { duration: integer('seconds to stream for', undefined, 'd') },
-  examples: ['rabbitctl -n rabbit@mq2 log_tail_stream --duration 60'],
+export default class LogTailStream extends NodeToolCommand<typeof LogTailStream> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = "Streams the node's log until Ctrl-C";
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override flags = { duration: integer('seconds to stream for', undefined, 'd') };
+  static override examples = ['rabbitctl -n rabbit@mq2 log_tail_stream --duration 60'];
+
   // A limit of the environment or the config file is meant for what ends by itself.
-  run: ({ ownTool }) => ownTool({ endless: true }),
-});
+  override async run(): Promise<Result> {
+    return this.ownTool({ endless: true });
+  }
+}

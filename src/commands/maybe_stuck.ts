@@ -1,11 +1,10 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Lists Erlang processes of the node that may be stuck',
-  tool: 'rabbitmq-diagnostics',
-  about: 'node',
-  allNodes: true,
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class MaybeStuck extends NodeToolCommand<typeof MaybeStuck> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Lists Erlang processes of the node that may be stuck';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 maybe_stuck'];
+}

@@ -1,26 +1,33 @@
 import { getNodeWithMemory } from '../api/nodes.js';
 import { asRecord } from '../api/shapes.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { oneOf } from '../cli/input.js';
 import { has } from '../cluster/capabilities.js';
 import { memoryCategories } from '../cluster/status/memory-categories.js';
 import { bytesIn, decimal, type Unit } from '../cluster/status/node-status-text.js';
 import { UsageError } from '../errors.js';
-import { value } from '../format/result.js';
+import { type Result, value } from '../format/result.js';
 import { Float } from '../format/term.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Shows what uses the memory of the node',
-  tool: 'rabbitmq-diagnostics',
-  repeatable: true,
-  about: 'node',
-  allNodes: true,
-  flags: { unit: oneOf('unit of amounts', Object.keys(bytesIn) as readonly Unit[], 'gb') },
-  banner: ({ node }) => `Reporting memory breakdown on node ${node.name}...`,
-  run: async ({ node, face, flags: { unit }, version }) => {
+export default class MemoryBreakdown extends BaseCommand<typeof MemoryBreakdown> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Shows what uses the memory of the node';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override repeatable = true;
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override flags = { unit: oneOf('unit of amounts', Object.keys(bytesIn) as readonly Unit[], 'gb') };
+  static override examples = ['rabbitctl -n rabbit@mq1 memory_breakdown'];
+
+  override banner(): Banner {
+    return `Reporting memory breakdown on node ${this.node.name}...`;
+  }
+
+  async run(): Promise<Result> {
+    const { node, face } = this.context;
+    const { unit } = this.flags;
     if (!oldUnits.includes(unit)) {
-      const { rabbitmq } = await version();
+      const { rabbitmq } = await this.version();
       if (!has(rabbitmq, 'binary_units')) throw new UsageError(`RabbitMQ ${rabbitmq} has no unit ${unit}`);
     }
     const { memory } = await getNodeWithMemory(node.api, node.name);
@@ -37,8 +44,8 @@ export default command({
     );
     // The real tool ends it with an empty line.
     return value(`${lines.join('\n')}\n`);
-  },
-});
+  }
+}
 
 /** Those that every version knows. */
 const oldUnits: readonly Unit[] = ['bytes', 'kb', 'mb', 'gb', 'tb'];

@@ -1,33 +1,38 @@
 import { ApiRefused } from '../api/errors.js';
 import { path } from '../api/management-api.js';
 import { objectOf } from '../api/shapes.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { has } from '../cluster/capabilities.js';
 import { CheckFailed } from '../errors.js';
-import { value } from '../format/result.js';
+import { nothing, type Result, value } from '../format/result.js';
 
 const instead = 'Use one of the options covered in https://www.rabbitmq.com/monitoring.html#health-checks instead.';
 
-export default command({
-  section: 'deprecated',
-  summary: 'Up to 3.x a wide check of the node, since 4.0 nothing',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  about: 'node',
-  allNodes: true,
-  timeout: 70,
-  banner: async ({ node, version, settings }) =>
-    has((await version()).rabbitmq, 'node_health_check')
+export default class NodeHealthCheck extends BaseCommand<typeof NodeHealthCheck> {
+  static override readonly section = 'deprecated';
+  static override summary = 'Up to 3.x a wide check of the node, since 4.0 nothing';
+  static override readonly tool = 'rabbitmqctl';
+  static override repeatable = true;
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override timeout = 70;
+  static override examples = ['rabbitctl -n rabbit@mq1 node_health_check'];
+
+  override async banner(): Promise<Banner> {
+    return has((await this.version()).rabbitmq, 'node_health_check')
       ? [
           'This command is DEPRECATED and will be removed in a future version.',
           'It performs intrusive, opinionated health checks and requires a fully booted node.',
           instead,
-          `Timeout: ${settings.timeout.value ?? 70} seconds ...`,
-          `Checking health of node ${node.name} ...`,
+          `Timeout: ${this.settings.timeout.value ?? 70} seconds ...`,
+          `Checking health of node ${this.node.name} ...`,
         ]
-      : ['This command is DEPRECATED and is a no-op. It will be removed in a future version. ', instead],
-  run: async ({ node, version, face }) => {
-    if (!has((await version()).rabbitmq, 'node_health_check')) return;
+      : ['This command is DEPRECATED and is a no-op. It will be removed in a future version. ', instead];
+  }
+
+  async run(): Promise<Result> {
+    const { node, face } = this.context;
+    if (!has((await this.version()).rabbitmq, 'node_health_check')) return nothing;
     const answer = await node.api.request('GET', path`healthchecks/node/${node.name}`).catch(failure);
     const { status, reason } = objectOf<{ readonly status?: string; readonly reason?: unknown }>(node.api, answer);
     if (status !== 'ok') {
@@ -37,8 +42,8 @@ export default command({
     }
     const message = 'Health check passed';
     return value(face === 'json' ? { message } : message);
-  },
-});
+  }
+}
 
 /** What a node that is not well answers: with the status 200 or, as 3.10.8 does, with 503. */
 function failure(error: unknown): unknown {

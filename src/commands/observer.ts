@@ -1,12 +1,16 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { integer } from '../cli/input.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Shows what the runtime of the node does, until q',
-  tool: 'rabbitmq-diagnostics',
-  byOwnTool: true,
-  about: 'node',
-  flags: { interval: integer('seconds between two looks', undefined, 'i') },
-  run: ({ ownTool, onTerminal }) => ownTool({ endless: true, terminal: onTerminal }),
-});
+export default class Observer extends NodeToolCommand<typeof Observer> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Shows what the runtime of the node does, until q';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override flags = { interval: integer('seconds between two looks', undefined, 'i') };
+  static override examples = ['rabbitctl -n rabbit@mq1 observer'];
+
+  override async run(): Promise<Result> {
+    return this.ownTool({ endless: true, terminal: this.context.onTerminal });
+  }
+}

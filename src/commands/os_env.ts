@@ -1,11 +1,10 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'configuration',
-  summary: 'Shows the environment variables that the node was started with',
-  tool: 'rabbitmq-diagnostics',
-  about: 'node',
-  allNodes: true,
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class OsEnv extends NodeToolCommand<typeof OsEnv> {
+  static override readonly section = 'configuration';
+  static override summary = 'Shows the environment variables that the node was started with';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 os_env'];
+}

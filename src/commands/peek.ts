@@ -1,17 +1,18 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 import { UsageError } from '../errors.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Shows a message of a quorum queue without taking it',
-  tool: 'rabbitmq-queues',
-  args: { queue: text('quorum queue'), position: text('position of the message, from 1') },
-  flags: { vhost },
-  validate: ({ args: { position } }) => {
+export default class Peek extends NodeToolCommand<typeof Peek> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Shows a message of a quorum queue without taking it';
+  static override readonly tool = 'rabbitmq-queues';
+  static override args = { queue: text('quorum queue'), position: text('position of the message, from 1') };
+  static override flags = { vhost };
+  static override examples = ['rabbitctl peek orders 1'];
+
+  override validate(): void {
+    const { position } = this.args;
     if (!/^\+?\d+$/.test(position) || Number(position) === 0)
       throw new UsageError('position value must be a positive integer');
-  },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+  }
+}

@@ -1,15 +1,22 @@
 import { rebalanceLeaders } from '../api/quorum-queues.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { outcomeUntold } from '../cli/outcome-untold.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'upgrade',
-  summary: 'Does what is left to do after an upgrade: spreads the leaders of queues evenly',
-  tool: 'rabbitmq-upgrade',
-  about: 'node',
-  banner: () => ['Executing post upgrade tasks...', 'Rebalancing queue masters...'],
-  run: (context) =>
-    outcomeUntold('HTTP does not tell who leads how much afterwards', context, () =>
-      rebalanceLeaders(context.node.api),
-    ),
-});
+export default class PostUpgrade extends BaseCommand<typeof PostUpgrade> {
+  static override readonly section = 'upgrade';
+  static override summary = 'Does what is left to do after an upgrade: spreads the leaders of queues evenly';
+  static override readonly tool = 'rabbitmq-upgrade';
+  static override readonly about = 'node';
+  static override examples = ['rabbitctl -n rabbit@mq1 post_upgrade'];
+
+  override banner(): Banner {
+    return ['Executing post upgrade tasks...', 'Rebalancing queue masters...'];
+  }
+
+  async run(): Promise<Result> {
+    return outcomeUntold('HTTP does not tell who leads how much afterwards', this.context, () =>
+      rebalanceLeaders(this.node.api),
+    );
+  }
+}

@@ -2,16 +2,17 @@ import { orNotFound } from '../api/is-found.js';
 import { publish } from '../api/messages.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
 import { typedObject } from '../api/typed-object.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { option, ours, vhost } from '../cli/input.js';
 import { checkProperties, payloadOf } from '../cli/message-input.js';
 import { jsonOption } from '../cli/topology-input.js';
 import { CheckFailed, DataError, UsageError } from '../errors.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'queues_and_messages',
-  summary: 'Publishes a message; it fails when no queue gets it',
-  flags: {
+export default class PublishMessage extends BaseCommand<typeof PublishMessage> {
+  static override readonly section = 'queues_and_messages';
+  static override summary = 'Publishes a message; it fails when no queue gets it';
+  static override flags = {
     vhost,
     exchange: ours(option('exchange to publish to; by default the one that knows each queue by its name')),
     'routing-key': ours(option('routing key; empty by default')),
@@ -19,18 +20,24 @@ export default command({
     file: ours(option('file with the message, byte for byte')),
     properties: ours(jsonOption('properties, as JSON: content_type, delivery_mode, expiration …')),
     headers: ours(jsonOption('headers, as JSON')),
-  },
-  examples: [
+  };
+  static override examples = [
     "rabbitctl publish_message --routing-key orders --payload 'hello' -p shop",
     'rabbitctl publish_message --exchange events --routing-key a.b --properties \'{"delivery_mode":2}\' < message.bin',
-  ],
-  validate: ({ flags }) => {
-    if (flags.payload !== undefined && flags.file !== undefined) {
+  ];
+
+  override validate(): void {
+    if (this.flags.payload !== undefined && this.flags.file !== undefined) {
       throw new UsageError('--payload and --file exclude each other');
     }
-  },
-  banner: ({ flags }) => `Publishing to exchange "${flags.exchange ?? ''}" in vhost "${flags.vhost}" ...`,
-  run: async ({ cluster, flags, stdin }) => {
+  }
+
+  override banner(): Banner {
+    return `Publishing to exchange "${this.flags.exchange ?? ''}" in vhost "${this.flags.vhost}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, flags, stdin } = this.context;
     const { vhost, 'routing-key': routing_key = '' } = flags;
     const exchange = flags.exchange === 'amq.default' ? '' : (flags.exchange ?? '');
     const properties = flags.properties === undefined ? {} : typedObject(flags.properties, 'properties');
@@ -56,5 +63,6 @@ export default command({
         },
       );
     }
-  },
-});
+    return nothing;
+  }
+}

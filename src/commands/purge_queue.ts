@@ -1,22 +1,29 @@
 import { isFound } from '../api/is-found.js';
 import { purgeQueue } from '../api/queues.js';
 import { orRefused } from '../api/refused.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 import { asAnyone } from '../cluster/as-anyone.js';
 import { noSuchQueue } from '../cluster/no-such-queue.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'queues',
-  summary: 'Removes all messages that are ready from a queue',
-  tool: 'rabbitmqctl',
-  args: { queue: text('name of the queue') },
-  flags: { vhost },
-  examples: ['rabbitctl purge_queue -p shop orders'],
-  banner: ({ args, flags }) => `Purging queue '${args.queue}' in vhost '${flags.vhost}' ...`,
-  run: async ({ cluster, args, flags, version }) => {
+export default class PurgeQueue extends BaseCommand<typeof PurgeQueue> {
+  static override readonly section = 'queues';
+  static override summary = 'Removes all messages that are ready from a queue';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = { queue: text('name of the queue') };
+  static override flags = { vhost };
+  static override examples = ['rabbitctl purge_queue -p shop orders'];
+
+  override banner(): Banner {
+    return `Purging queue '${this.args.queue}' in vhost '${this.flags.vhost}' ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, args, flags } = this;
     const purged =
       args.queue !== '' && orRefused(isFound(asAnyone(cluster.api, purgeQueue(cluster.api, flags.vhost, args.queue))));
-    if (!(await purged)) throw noSuchQueue(args.queue, flags.vhost, (await version()).rabbitmq);
-  },
-});
+    if (!(await purged)) throw noSuchQueue(args.queue, flags.vhost, (await this.version()).rabbitmq);
+    return nothing;
+  }
+}

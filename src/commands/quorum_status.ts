@@ -1,25 +1,30 @@
 import { quorumStatus } from '../api/quorum-queues.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 import { has } from '../cluster/capabilities.js';
 import { orRefusedByQueue } from '../cluster/quorum-refusals.js';
 import { NotOverHttp } from '../errors.js';
+import type { Result } from '../format/result.js';
 import { Atom, type Term } from '../format/term.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Shows how far each member of a quorum queue is',
-  tool: 'rabbitmq-queues',
-  repeatable: true,
-  formatter: 'pretty_table',
-  args: { queue: text('name of the quorum queue') },
-  flags: { vhost },
-  examples: ['rabbitctl quorum_status -p shop orders'],
-  banner: async ({ cluster, args, version }) => {
-    const kind = has((await version()).rabbitmq, 'members_of_any_queue') ? 'queue' : 'quorum queue';
-    return `Status of ${kind} ${args.queue} on node ${(await cluster.answering()).name} ...`;
-  },
-  run: async ({ cluster, settings, args: { queue }, flags, face, version }) => {
+export default class QuorumStatus extends BaseCommand<typeof QuorumStatus> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Shows how far each member of a quorum queue is';
+  static override readonly tool = 'rabbitmq-queues';
+  static override repeatable = true;
+  static override readonly formatter = 'pretty_table';
+  static override args = { queue: text('name of the quorum queue') };
+  static override flags = { vhost };
+  static override examples = ['rabbitctl quorum_status -p shop orders'];
+
+  override async banner(): Promise<Banner> {
+    const kind = has((await this.version()).rabbitmq, 'members_of_any_queue') ? 'queue' : 'quorum queue';
+    return `Status of ${kind} ${this.args.queue} on node ${(await this.cluster.answering()).name} ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, settings, flags, face, version } = this.context;
+    const { queue } = this.args;
     const { vhost, formatter = 'pretty_table' } = flags;
     const { rabbitmq } = await version();
     if (!has(rabbitmq, 'quorum_status_over_http')) throw new NotOverHttp('HTTP does not know it before 3.13.7');
@@ -36,8 +41,8 @@ export default command({
       rows: members.map((member) => columns.map((column) => plain(member[column]))),
       streamed: true,
     };
-  },
-});
+  }
+}
 
 type Plain = string | number | bigint;
 

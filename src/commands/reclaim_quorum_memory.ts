@@ -1,12 +1,11 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 
-export default command({
-  section: 'operations',
-  summary: 'Makes a quorum queue give back the memory of its log',
-  tool: 'rabbitmq-queues',
-  args: { quorum_queue: text('quorum queue') },
-  flags: { vhost },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class ReclaimQuorumMemory extends NodeToolCommand<typeof ReclaimQuorumMemory> {
+  static override readonly section = 'operations';
+  static override summary = 'Makes a quorum queue give back the memory of its log';
+  static override readonly tool = 'rabbitmq-queues';
+  static override args = { quorum_queue: text('quorum queue') };
+  static override flags = { vhost };
+  static override examples = ['rabbitctl reclaim_quorum_memory orders'];
+}

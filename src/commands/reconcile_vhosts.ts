@@ -1,9 +1,8 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'virtual_hosts',
-  summary: 'Starts every virtual host on every node where it does not run',
-  tool: 'rabbitmqctl',
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class ReconcileVhosts extends NodeToolCommand<typeof ReconcileVhosts> {
+  static override readonly section = 'virtual_hosts';
+  static override summary = 'Starts every virtual host on every node where it does not run';
+  static override readonly tool = 'rabbitmqctl';
+  static override examples = ['rabbitctl reconcile_vhosts'];
+}

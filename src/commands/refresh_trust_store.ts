@@ -1,12 +1,11 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'plugin',
-  summary: 'Reads the trust store anew',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  allNodes: true,
-  changes: true,
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class RefreshTrustStore extends NodeToolCommand<typeof RefreshTrustStore> {
+  static override readonly section = 'plugin';
+  static override summary = 'Reads the trust store anew';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override changes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 refresh_trust_store'];
+}

@@ -1,10 +1,14 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Opens an Erlang shell on the node',
-  tool: 'rabbitmq-diagnostics',
-  byOwnTool: true,
-  about: 'node',
-  run: ({ ownTool, onTerminal }) => ownTool({ endless: true, terminal: onTerminal }),
-});
+export default class RemoteShell extends NodeToolCommand<typeof RemoteShell> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Opens an Erlang shell on the node';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override examples = ['rabbitctl -n rabbit@mq1 remote_shell'];
+
+  override async run(): Promise<Result> {
+    return this.ownTool({ endless: true, terminal: this.context.onTerminal });
+  }
+}

@@ -1,17 +1,26 @@
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { policiesThatMirror, stopMirroring } from '../cluster/mirroring-policies.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'operations',
-  summary: 'Removes what mirrors classic queues from all policies (3.13; gone with them in 4.0)',
-  tool: 'rabbitmqctl',
-  banner: () => 'Will remove keys that enable classic queue mirroring from all regular and operator policies',
-  run: async (context) => {
+export default class RemoveClassicQueueMirroringFromPolicies extends BaseCommand<
+  typeof RemoveClassicQueueMirroringFromPolicies
+> {
+  static override readonly section = 'operations';
+  static override summary = 'Removes what mirrors classic queues from all policies (3.13; gone with them in 4.0)';
+  static override readonly tool = 'rabbitmqctl';
+  static override examples = ['rabbitctl remove_classic_queue_mirroring_from_policies'];
+
+  override banner(): Banner {
+    return 'Will remove keys that enable classic queue mirroring from all regular and operator policies';
+  }
+
+  async run(): Promise<Result> {
     // In the order of the real tool: one that fails leaves the later ones as they are.
     for (const kind of ['policies', 'operator-policies'] as const) {
-      const policies = await policiesThatMirror(context, kind);
-      if (policies === undefined) return context.ownTool();
-      for (const policy of policies) await stopMirroring(context, kind, policy);
+      const policies = await policiesThatMirror(this.context, kind);
+      if (policies === undefined) return this.ownTool();
+      for (const policy of policies) await stopMirroring(this.context, kind, policy);
     }
-  },
-});
+    return nothing;
+  }
+}

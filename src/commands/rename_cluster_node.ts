@@ -1,16 +1,15 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { text, words } from '../cli/input.js';
 
-export default command({
-  section: 'deprecated',
-  summary: 'Up to 3.x renames members; since 4.0 nothing',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  args: {
+export default class RenameClusterNode extends NodeToolCommand<typeof RenameClusterNode> {
+  static override readonly section = 'deprecated';
+  static override summary = 'Up to 3.x renames members; since 4.0 nothing';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override args = {
     oldnode1: text('its name so far'),
     newnode1: text('its new name'),
     more: words('further pairs of names'),
-  },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+  };
+  static override examples = ['rabbitctl -n rabbit@mq1 rename_cluster_node rabbit@old rabbit@new'];
+}

@@ -1,21 +1,29 @@
-import { command } from '../cli/command.js';
+import { BaseCommand } from '../cli/base-command.js';
 import { replaceArguments, replaceNodeFlags } from '../cli/node-operation-options.js';
+import type { Result } from '../format/result.js';
 import { checkAskedOfNode } from '../upgrade/asked-node.js';
 
-export default command({
-  section: 'whole_cluster',
-  summary: 'Puts a new node in the place of a member, alive or dead: it gets all replicas before the old one leaves',
-  args: replaceArguments,
-  flags: replaceNodeFlags,
-  stopsInOrder: true,
+export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
+  static override readonly section = 'whole_cluster';
+  static override summary =
+    'Puts a new node in the place of a member, alive or dead: it gets all replicas before the old one leaves';
+  static override args = replaceArguments;
+  static override flags = replaceNodeFlags;
+  static override stopsInOrder = true;
   // Of one request: a machine that lost its power says nothing at all, and others are to be asked.
-  timeout: 30,
-  formatter: 'table',
-  examples: [
+  static override timeout = 30;
+  static override readonly formatter = 'table';
+  static override examples = [
     'rabbitctl -C prod replace-node plan rabbit@mq2 rabbit@mq4',
     'rabbitctl -C prod replace-node rabbit@mq2 rabbit@mq4 --sync-cookie',
-  ],
-  validate: ({ args, flags }) => checkAskedOfNode('replace-node', args.node, flags),
+  ];
+
+  override validate(): void {
+    checkAskedOfNode('replace-node', this.args.node, this.flags);
+  }
+
   // All else of it is loaded when it runs.
-  run: async (context) => (await import('../upgrade/node-operation.js')).nodeOperation('replace-node', context),
-});
+  async run(): Promise<Result> {
+    return (await import('../upgrade/node-operation.js')).nodeOperation('replace-node', this.context);
+  }
+}

@@ -1,11 +1,9 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'node_management',
-  summary: 'Makes a stopped node leave its cluster and deletes all of its data and configuration',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  examples: ['rabbitctl -n rabbit@mq2 reset'],
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class Reset extends NodeToolCommand<typeof Reset> {
+  static override readonly section = 'node_management';
+  static override summary = 'Makes a stopped node leave its cluster and deletes all of its data and configuration';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override examples = ['rabbitctl -n rabbit@mq2 reset'];
+}

@@ -1,18 +1,26 @@
 import { resetAuthAttempts } from '../api/auth-attempts.js';
 import { orNoRoute } from '../api/or-no-route.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { NotOverHttp } from '../errors.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'configuration',
-  summary: 'Makes a node count logins anew',
-  tool: 'rabbitmq-diagnostics',
-  about: 'node',
-  allNodes: true,
-  banner: ({ node }) => `Reset auth attempt metrics on node ${node.name} ...`,
-  run: ({ node }) =>
-    orNoRoute(
-      resetAuthAttempts(node.api, node.name),
+export default class ResetNodeAuthAttemptMetrics extends BaseCommand<typeof ResetNodeAuthAttemptMetrics> {
+  static override readonly section = 'configuration';
+  static override summary = 'Makes a node count logins anew';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 reset_node_auth_attempt_metrics'];
+
+  override banner(): Banner {
+    return `Reset auth attempt metrics on node ${this.node.name} ...`;
+  }
+
+  async run(): Promise<Result> {
+    await orNoRoute(
+      resetAuthAttempts(this.node.api, this.node.name),
       (cause) => new NotOverHttp('HTTP counts no logins before RabbitMQ 3.8.10', { cause }),
-    ),
-});
+    );
+    return nothing;
+  }
+}

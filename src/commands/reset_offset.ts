@@ -1,13 +1,15 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { option, vhost } from '../cli/input.js';
 import { checkConsumer } from '../cli/stream-consumer-input.js';
 
-export default command({
-  section: 'plugin',
-  summary: 'Forgets how far a consumer of a stream has come',
-  tool: 'rabbitmq-streams',
-  flags: { vhost, stream: option('stream'), reference: option('name of the consumer') },
-  validate: ({ flags }) => checkConsumer(flags),
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class ResetOffset extends NodeToolCommand<typeof ResetOffset> {
+  static override readonly section = 'plugin';
+  static override summary = 'Forgets how far a consumer of a stream has come';
+  static override readonly tool = 'rabbitmq-streams';
+  static override flags = { vhost, stream: option('stream'), reference: option('name of the consumer') };
+  static override examples = ['rabbitctl reset_offset --stream events --reference billing'];
+
+  override validate(): void {
+    checkConsumer(this.flags);
+  }
+}

@@ -1,20 +1,27 @@
 import { path } from '../api/management-api.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag } from '../cli/input.js';
-import { nothing, silence } from '../format/result.js';
+import { nothing, type Result, silence } from '../format/result.js';
 
-export default command({
-  section: 'plugin',
-  summary: 'Empties the statistics of the management plugin, on the node or on all',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  allNodes: true,
-  changes: true,
-  flags: { all: flag('on every node') },
-  banner: ({ node, flags }) =>
-    flags.all ? 'Resetting statistics database in all nodes' : `Resetting statistics database on node ${node.name}`,
-  run: async ({ node, flags, face }) => {
+export default class ResetStatsDb extends BaseCommand<typeof ResetStatsDb> {
+  static override readonly section = 'plugin';
+  static override summary = 'Empties the statistics of the management plugin, on the node or on all';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override changes = true;
+  static override flags = { all: flag('on every node') };
+  static override examples = ['rabbitctl -n rabbit@mq1 reset_stats_db'];
+
+  override banner(): Banner {
+    return this.flags.all
+      ? 'Resetting statistics database in all nodes'
+      : `Resetting statistics database on node ${this.node.name}`;
+  }
+
+  async run(): Promise<Result> {
+    const { node, flags, face } = this.context;
     await node.api.request('DELETE', flags.all ? path`reset` : path`reset/${node.name}`);
     return face === 'json' ? silence : nothing;
-  },
-});
+  }
+}

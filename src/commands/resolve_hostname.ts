@@ -1,19 +1,23 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { flag, option, text } from '../cli/input.js';
 import { DataError } from '../errors.js';
 
-export default command({
-  section: 'configuration',
-  summary: 'Resolves a host name as the node does',
-  tool: 'rabbitmq-diagnostics',
-  about: 'node',
-  allNodes: true,
-  args: { hostname: text('host name') },
-  flags: { 'address-family': option('IPv4 or IPv6', 'a'), offline: flag("by the node's own tool, without the node") },
-  validate: ({ flags: { 'address-family': family = 'ipv4' } }) => {
+export default class ResolveHostname extends NodeToolCommand<typeof ResolveHostname> {
+  static override readonly section = 'configuration';
+  static override summary = 'Resolves a host name as the node does';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override args = { hostname: text('host name') };
+  static override flags = {
+    'address-family': option('IPv4 or IPv6', 'a'),
+    offline: flag("by the node's own tool, without the node"),
+  };
+  static override examples = ['rabbitctl -n rabbit@mq1 resolve_hostname mq1'];
+
+  override validate(): void {
+    const { 'address-family': family = 'ipv4' } = this.flags;
     if (/^ipv[46]$/i.test(family)) return;
     throw new DataError(`Bad argument: unsupported IP address family ${family}. Valid values are: ipv4, ipv6`);
-  },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+  }
+}

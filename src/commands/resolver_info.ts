@@ -1,13 +1,12 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { flag } from '../cli/input.js';
 
-export default command({
-  section: 'configuration',
-  summary: 'Shows how the node resolves host names',
-  tool: 'rabbitmq-diagnostics',
-  about: 'node',
-  allNodes: true,
-  flags: { offline: flag("of the node's own tool, without the node") },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class ResolverInfo extends NodeToolCommand<typeof ResolverInfo> {
+  static override readonly section = 'configuration';
+  static override summary = 'Shows how the node resolves host names';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override flags = { offline: flag("of the node's own tool, without the node") };
+  static override examples = ['rabbitctl -n rabbit@mq1 resolver_info'];
+}

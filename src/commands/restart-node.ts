@@ -1,18 +1,29 @@
-import { command } from '../cli/command.js';
+import { BaseCommand } from '../cli/base-command.js';
 import { nodeArguments, restartNodeFlags } from '../cli/node-operation-options.js';
+import type { Result } from '../format/result.js';
 import { checkAskedOfNode } from '../upgrade/asked-node.js';
 
-export default command({
-  section: 'whole_cluster',
-  summary: 'Restarts one node: drained, stopped, started, and waited for until its replicas have caught up',
-  args: nodeArguments,
-  flags: restartNodeFlags,
-  stopsInOrder: true,
+export default class RestartNode extends BaseCommand<typeof RestartNode> {
+  static override readonly section = 'whole_cluster';
+  static override summary =
+    'Restarts one node: drained, stopped, started, and waited for until its replicas have caught up';
+  static override args = nodeArguments;
+  static override flags = restartNodeFlags;
+  static override stopsInOrder = true;
   // Of one request: a machine that lost its power says nothing at all, and others are to be asked.
-  timeout: 30,
-  formatter: 'table',
-  examples: ['rabbitctl -C prod restart-node plan rabbit@mq2', 'rabbitctl -C prod restart-node rabbit@mq2 --yes'],
-  validate: ({ args, flags }) => checkAskedOfNode('restart-node', args.node, flags),
+  static override timeout = 30;
+  static override readonly formatter = 'table';
+  static override examples = [
+    'rabbitctl -C prod restart-node plan rabbit@mq2',
+    'rabbitctl -C prod restart-node rabbit@mq2 --yes',
+  ];
+
+  override validate(): void {
+    checkAskedOfNode('restart-node', this.args.node, this.flags);
+  }
+
   // All else of it is loaded when it runs.
-  run: async (context) => (await import('../upgrade/node-operation.js')).nodeOperation('restart-node', context),
-});
+  async run(): Promise<Result> {
+    return (await import('../upgrade/node-operation.js')).nodeOperation('restart-node', this.context);
+  }
+}

@@ -1,19 +1,25 @@
 import { listFederationLinks, restartFederationLink } from '../api/federation-links.js';
 import { orNoRoute } from '../api/or-no-route.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { orPluginOff } from '../cluster/or-plugin-off.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
-import { nothing, silence } from '../format/result.js';
+import { nothing, type Result, silence } from '../format/result.js';
 
-export default command({
-  section: 'plugin',
-  summary: 'Restarts a federation link of the node',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  args: { link_id: text('id of the link, as federation_status shows it') },
-  banner: ({ node, args }) => `Restarting federation link ${args.link_id} on node ${node.name}`,
-  run: async ({ node, args, face }) => {
+export default class RestartFederationLink extends BaseCommand<typeof RestartFederationLink> {
+  static override readonly section = 'plugin';
+  static override summary = 'Restarts a federation link of the node';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override args = { link_id: text('id of the link, as federation_status shows it') };
+  static override examples = ['rabbitctl -n rabbit@mq1 restart_federation_link 8e1f7a2b'];
+
+  override banner(): Banner {
+    return `Restarting federation link ${this.args.link_id} on node ${this.node.name}`;
+  }
+
+  async run(): Promise<Result> {
+    const { node, args, face } = this.context;
     const links = await orPluginOff('rabbitmq_federation_management', listFederationLinks(node.api));
     const link = links.find(({ id, node: runsOn }) => id === args.link_id && runsOn === node.name);
     if (link === undefined) {
@@ -28,5 +34,5 @@ export default command({
       (cause) => new NotOverHttp('HTTP restarts no federation links before RabbitMQ 3.8.10', { cause }),
     );
     return face === 'json' ? silence : nothing;
-  },
-});
+  }
+}

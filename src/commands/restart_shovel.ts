@@ -1,24 +1,29 @@
 import { orNoRoute } from '../api/or-no-route.js';
 import { listShovels, restartShovel } from '../api/shovels.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 import { has } from '../cluster/capabilities.js';
 import { orPluginOff } from '../cluster/or-plugin-off.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
-import { nothing, silence } from '../format/result.js';
+import { nothing, type Result, silence } from '../format/result.js';
 
-export default command({
-  section: 'plugin',
-  summary: 'Restarts a dynamic shovel of the node; from 3.10 on, of any node',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  args: { name: text('name of the shovel') },
-  flags: { vhost },
-  banner: ({ node, args, flags }) =>
-    `Restarting dynamic Shovel ${args.name} in virtual host ${flags.vhost} on node ${node.name}`,
-  run: async ({ node, args, flags, face, version }) => {
+export default class RestartShovel extends BaseCommand<typeof RestartShovel> {
+  static override readonly section = 'plugin';
+  static override summary = 'Restarts a dynamic shovel of the node; from 3.10 on, of any node';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override args = { name: text('name of the shovel') };
+  static override flags = { vhost };
+  static override examples = ['rabbitctl -n rabbit@mq1 restart_shovel orders'];
+
+  override banner(): Banner {
+    return `Restarting dynamic Shovel ${this.args.name} in virtual host ${this.flags.vhost} on node ${this.node.name}`;
+  }
+
+  async run(): Promise<Result> {
+    const { node, args, flags, face } = this.context;
     const shovels = await orPluginOff('rabbitmq_shovel_management', listShovels(node.api));
-    const anywhere = has((await version()).rabbitmq, 'restart_shovel_of_any_node');
+    const anywhere = has((await this.version()).rabbitmq, 'restart_shovel_of_any_node');
     const isThere = shovels.some(
       (shovel) => shovel.name === args.name && shovel.vhost === flags.vhost && (anywhere || shovel.node === node.name),
     );
@@ -33,5 +38,5 @@ export default command({
       (cause) => new NotOverHttp('HTTP restarts no shovels before RabbitMQ 3.8.10', { cause }),
     );
     return face === 'json' ? silence : nothing;
-  },
-});
+  }
+}

@@ -1,12 +1,11 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { option, text, vhost } from '../cli/input.js';
 
-export default command({
-  section: 'replication',
-  summary: 'Restarts a stream',
-  tool: 'rabbitmq-streams',
-  args: { stream: text('stream') },
-  flags: { vhost, 'preferred-leader-node': option('who should lead then') },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class RestartStream extends NodeToolCommand<typeof RestartStream> {
+  static override readonly section = 'replication';
+  static override summary = 'Restarts a stream';
+  static override readonly tool = 'rabbitmq-streams';
+  static override args = { stream: text('stream') };
+  static override flags = { vhost, 'preferred-leader-node': option('who should lead then') };
+  static override examples = ['rabbitctl restart_stream events'];
+}

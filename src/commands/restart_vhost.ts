@@ -1,18 +1,26 @@
 import { orNotFound } from '../api/is-found.js';
 import { getVhost, startVhost } from '../api/vhosts.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { vhost } from '../cli/input.js';
 import { Unavailable } from '../errors.js';
-import { value } from '../format/result.js';
+import { type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'virtual_hosts',
-  summary: 'Starts a virtual host again on a node where it has failed',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  flags: { vhost },
-  banner: ({ flags, node }) => `Trying to restart vhost '${flags.vhost}' on node '${node.name}' ...`,
-  run: async ({ cluster: { api }, node: { name: node }, flags: { vhost } }) => {
+export default class RestartVhost extends BaseCommand<typeof RestartVhost> {
+  static override readonly section = 'virtual_hosts';
+  static override summary = 'Starts a virtual host again on a node where it has failed';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override flags = { vhost };
+  static override examples = ['rabbitctl -n rabbit@mq1 restart_vhost -p shop'];
+
+  override banner(): Banner {
+    return `Trying to restart vhost '${this.flags.vhost}' on node '${this.node.name}' ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { api } = this.cluster;
+    const { name: node } = this.node;
+    const { vhost } = this.flags;
     // HTTP answers the same whether it was running or not.
     const { cluster_state: states = {} } = await orNotFound(getVhost(api, vhost), (cause) => {
       // 70 whatever the formatter: to the real tool this is a start that failed.
@@ -21,5 +29,5 @@ export default command({
     if (states[node] === 'running') return value(`Vhost '${vhost}' is already running on node '${node}'`);
     await startVhost(api, vhost, node);
     return value(`Successfully restarted vhost '${vhost}' on node '${node}'`);
-  },
-});
+  }
+}

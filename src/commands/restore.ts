@@ -1,23 +1,30 @@
 import { restoreArguments, restoreFlags } from '../cli/backup-options.js';
-import { command } from '../cli/command.js';
+import { BaseCommand } from '../cli/base-command.js';
+import type { Result } from '../format/result.js';
 import { checkBackup } from '../upgrade/backup/asked-backup.js';
 
-export default command({
-  section: 'whole_cluster',
-  summary:
-    'Puts a backup back: definitions and configuration files into a cluster that runs, data into one that is stopped',
-  args: restoreArguments,
-  flags: restoreFlags,
-  stopsInOrder: true,
+export default class Restore extends BaseCommand<typeof Restore> {
+  static override readonly section = 'whole_cluster';
+  static override summary =
+    'Puts a backup back: definitions and configuration files into a cluster that runs, data into one that is stopped';
+  static override args = restoreArguments;
+  static override flags = restoreFlags;
+  static override stopsInOrder = true;
   // Of one request: a machine that lost its power says nothing at all, and others are to be asked.
-  timeout: 30,
-  formatter: 'table',
-  examples: [
+  static override timeout = 30;
+  static override readonly formatter = 'table';
+  static override examples = [
     'rabbitctl -C prod restore plan /backups/prod-monday --definitions',
     'rabbitctl -C prod restore /backups/prod-monday --definitions --configuration',
     'rabbitctl -C prod restore /backups/prod-monday --data',
-  ],
-  validate: (input) => checkBackup('restore', input),
+  ];
+
+  override validate(): void {
+    checkBackup('restore', this);
+  }
+
   // All else of it is loaded when it runs.
-  run: async (context) => (await import('../upgrade/backup/run-backup.js')).runRestore(context),
-});
+  async run(): Promise<Result> {
+    return (await import('../upgrade/backup/run-backup.js')).runRestore(this.context);
+  }
+}

@@ -1,12 +1,11 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'operations',
-  summary: 'Lets clients connect to the node again',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  allNodes: true,
-  changes: true,
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class ResumeListeners extends NodeToolCommand<typeof ResumeListeners> {
+  static override readonly section = 'operations';
+  static override summary = 'Lets clients connect to the node again';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override changes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 resume_listeners'];
+}

@@ -1,12 +1,11 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'upgrade',
-  summary: 'Ends the maintenance of the node',
-  tool: 'rabbitmq-upgrade',
-  about: 'node',
-  allNodes: true,
-  changes: true,
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class Revive extends NodeToolCommand<typeof Revive> {
+  static override readonly section = 'upgrade';
+  static override summary = 'Ends the maintenance of the node';
+  static override readonly tool = 'rabbitmq-upgrade';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override changes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 revive'];
+}

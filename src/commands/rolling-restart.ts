@@ -1,21 +1,30 @@
-import { command } from '../cli/command.js';
+import { BaseCommand } from '../cli/base-command.js';
 import { rollingArguments, rollingFlags } from '../cli/rolling-options.js';
+import type { Result } from '../format/result.js';
 import { checkAsked, runOptionsOf } from '../upgrade/asked-options.js';
 
-export default command({
-  section: 'whole_cluster',
-  summary: 'Restarts every node of a cluster, one by one: plan, run, status, resume, abort, history',
-  args: rollingArguments,
-  flags: rollingFlags,
-  stopsInOrder: true,
+export default class RollingRestart extends BaseCommand<typeof RollingRestart> {
+  static override readonly section = 'whole_cluster';
+  static override summary = 'Restarts every node of a cluster, one by one: plan, run, status, resume, abort, history';
+  static override args = rollingArguments;
+  static override flags = rollingFlags;
+  static override stopsInOrder = true;
   // Of one request: a machine that lost its power says nothing at all, and others are to be asked.
-  timeout: 30,
-  formatter: 'table',
-  examples: ['rabbitctl -C prod rolling-restart', 'rabbitctl -C prod rolling-restart --nodes rabbit@mq2 --yes'],
-  validate: (input) => checkAsked('restart', input),
+  static override timeout = 30;
+  static override readonly formatter = 'table';
+  static override examples = [
+    'rabbitctl -C prod rolling-restart',
+    'rabbitctl -C prod rolling-restart --nodes rabbit@mq2 --yes',
+  ];
+
+  override validate(): void {
+    checkAsked('restart', this);
+  }
+
   // All else of it is loaded when it runs.
-  run: async (context) =>
-    (await import('../upgrade/operation.js')).operation('restart', context, () =>
-      runOptionsOf('restart', context.flags),
-    ),
-});
+  async run(): Promise<Result> {
+    return (await import('../upgrade/operation.js')).operation('restart', this.context, () =>
+      runOptionsOf('restart', this.flags),
+    );
+  }
+}

@@ -1,27 +1,33 @@
-import { command } from '../cli/command.js';
+import { BaseCommand } from '../cli/base-command.js';
 import { rollingArguments, rollingFlags, upgradeFlags } from '../cli/rolling-options.js';
+import type { Result } from '../format/result.js';
 import { checkAsked, runOptionsOf } from '../upgrade/asked-options.js';
 
 const { to, ...ofUpgrade } = upgradeFlags;
 
-export default command({
-  section: 'whole_cluster',
-  summary: 'Upgrades a cluster node by node: plan, run, status, resume, abort, history',
-  args: rollingArguments,
-  flags: { to, ...rollingFlags, ...ofUpgrade },
-  stopsInOrder: true,
+export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
+  static override readonly section = 'whole_cluster';
+  static override summary = 'Upgrades a cluster node by node: plan, run, status, resume, abort, history';
+  static override args = rollingArguments;
+  static override flags = { to, ...rollingFlags, ...ofUpgrade };
+  static override stopsInOrder = true;
   // Of one request: a machine that lost its power says nothing at all, and others are to be asked.
-  timeout: 30,
-  formatter: 'table',
-  examples: [
+  static override timeout = 30;
+  static override readonly formatter = 'table';
+  static override examples = [
     'rabbitctl -C prod rolling-upgrade plan --to 4.0.9',
     'rabbitctl -C prod rolling-upgrade --to 4.0.9 --canary 1 --soak 60',
     'rabbitctl -C prod rolling-upgrade resume',
-  ],
-  validate: (input) => checkAsked('upgrade', input),
+  ];
+
+  override validate(): void {
+    checkAsked('upgrade', this);
+  }
+
   // All else of it is loaded when it runs.
-  run: async (context) =>
-    (await import('../upgrade/operation.js')).operation('upgrade', context, () =>
-      runOptionsOf('upgrade', context.flags),
-    ),
-});
+  async run(): Promise<Result> {
+    return (await import('../upgrade/operation.js')).operation('upgrade', this.context, () =>
+      runOptionsOf('upgrade', this.flags),
+    );
+  }
+}

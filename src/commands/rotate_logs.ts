@@ -1,12 +1,11 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'node_management',
-  summary: 'Makes the node begin new log files; since 3.9 nothing',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  allNodes: true,
-  changes: true,
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class RotateLogs extends NodeToolCommand<typeof RotateLogs> {
+  static override readonly section = 'node_management';
+  static override summary = 'Makes the node begin new log files; since 3.9 nothing';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override changes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 rotate_logs'];
+}

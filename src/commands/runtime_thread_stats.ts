@@ -1,14 +1,13 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { integer } from '../cli/input.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Shows what the threads of the runtime do',
-  tool: 'rabbitmq-diagnostics',
-  toolFormatter: 'msacc',
-  about: 'node',
-  allNodes: true,
-  flags: { 'sample-interval': integer('seconds to measure for', undefined, 'i') },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class RuntimeThreadStats extends NodeToolCommand<typeof RuntimeThreadStats> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Shows what the threads of the runtime do';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly toolFormatter = 'msacc';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override flags = { 'sample-interval': integer('seconds to measure for', undefined, 'i') };
+  static override examples = ['rabbitctl -n rabbit@mq1 runtime_thread_stats'];
+}

@@ -1,4 +1,4 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { columnsOf } from '../cli/input.js';
 import { pickColumns } from '../cli/pick-columns.js';
 
@@ -13,19 +13,21 @@ const names = [
 ].flatMap((line) => line.split(' '));
 const columns = Object.fromEntries(names.map((name) => [name, name]));
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Lists the tables of Mnesia',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  allNodes: true,
-  args: {
+export default class SchemaInfo extends NodeToolCommand<typeof SchemaInfo> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Lists the tables of Mnesia';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override args = {
     columns: {
       ...columnsOf(names, ['name', 'cookie', 'active_replicas', 'user_properties']),
       description: 'columns: name, cookie, size, memory and others',
     },
-  },
-  validate: ({ args }) => void pickColumns(columns, args.columns),
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+  };
+  static override examples = ['rabbitctl -n rabbit@mq1 schema_info'];
+
+  override validate(): void {
+    pickColumns(columns, this.args.columns);
+  }
+}

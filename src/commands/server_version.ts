@@ -1,15 +1,20 @@
-import { command } from '../cli/command.js';
-import { value } from '../format/result.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: "Shows the node's RabbitMQ version",
-  tool: 'rabbitmq-diagnostics',
-  about: 'node',
-  allNodes: true,
-  banner: ({ node }) => `Asking node ${node.name} for its RabbitMQ version...`,
-  run: async ({ node, face }) => {
-    const { rabbitmq } = await node.version();
-    return value(face === 'json' ? { result: 'ok', value: rabbitmq } : rabbitmq);
-  },
-});
+export default class ServerVersion extends BaseCommand<typeof ServerVersion> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = "Shows the node's RabbitMQ version";
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 server_version'];
+
+  override banner(): Banner {
+    return `Asking node ${this.node.name} for its RabbitMQ version...`;
+  }
+
+  async run(): Promise<Result> {
+    const { rabbitmq } = await this.node.version();
+    return value(this.context.face === 'json' ? { result: 'ok', value: rabbitmq } : rabbitmq);
+  }
+}

@@ -1,14 +1,21 @@
 import { putClusterName } from '../api/cluster-name.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'configuration',
-  summary: 'Sets the cluster name',
-  tool: 'rabbitmqctl',
-  args: { name: text('name of the cluster') },
-  banner: ({ args }) => `Setting cluster name to ${args.name} ...`,
-  run: async ({ cluster, args }) => {
-    await putClusterName(cluster.api, args.name);
-  },
-});
+export default class SetClusterName extends BaseCommand<typeof SetClusterName> {
+  static override readonly section = 'configuration';
+  static override summary = 'Sets the cluster name';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = { name: text('name of the cluster') };
+  static override examples = ['rabbitctl set_cluster_name prod'];
+
+  override banner(): Banner {
+    return `Setting cluster name to ${this.args.name} ...`;
+  }
+
+  async run(): Promise<Result> {
+    await putClusterName(this.cluster.api, this.args.name);
+    return nothing;
+  }
+}

@@ -1,18 +1,24 @@
 import { putGlobalParameter } from '../api/global-parameters.js';
 import { parseJson } from '../api/json.js';
 import { orRefused } from '../api/refused.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { json, text } from '../cli/input.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'parameters',
-  summary: 'Sets a runtime parameter of the whole cluster',
-  tool: 'rabbitmqctl',
-  args: { name: text('name of the parameter'), value: json('its value, as JSON') },
-  examples: ['rabbitctl set_global_parameter cluster_tags \'{"region":"eu-west"}\''],
-  banner: ({ args }) => `Setting global runtime parameter "${args.name}" to "${args.value.text}" ...`,
-  run: async ({ cluster, args }) => {
-    const value = args.value.parse((typed) => parseJson(typed, true));
-    await orRefused(putGlobalParameter(cluster.api, args.name, value));
-  },
-});
+export default class SetGlobalParameter extends BaseCommand<typeof SetGlobalParameter> {
+  static override readonly section = 'parameters';
+  static override summary = 'Sets a runtime parameter of the whole cluster';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = { name: text('name of the parameter'), value: json('its value, as JSON') };
+  static override examples = ['rabbitctl set_global_parameter cluster_tags \'{"region":"eu-west"}\''];
+
+  override banner(): Banner {
+    return `Setting global runtime parameter "${this.args.name}" to "${this.args.value.text}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const value = this.args.value.parse((typed) => parseJson(typed, true));
+    await orRefused(putGlobalParameter(this.cluster.api, this.args.name, value));
+    return nothing;
+  }
+}

@@ -1,21 +1,22 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { UsageError } from '../errors.js';
 
 const levels = ['debug', 'info', 'notice', 'warning', 'error', 'critical', 'alert', 'emergency', 'none'];
 
-export default command({
-  section: 'configuration',
-  summary: 'Sets how much the node logs, until it restarts',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  allNodes: true,
-  changes: true,
-  args: { log_level: text(levels.join(', ')) },
-  validate: ({ args: { log_level } }) => {
+export default class SetLogLevel extends NodeToolCommand<typeof SetLogLevel> {
+  static override readonly section = 'configuration';
+  static override summary = 'Sets how much the node logs, until it restarts';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override changes = true;
+  static override args = { log_level: text(levels.join(', ')) };
+  static override examples = ['rabbitctl -n rabbit@mq1 set_log_level debug'];
+
+  override validate(): void {
+    const { log_level } = this.args;
     if (!levels.includes(log_level))
       throw new UsageError(`level ${log_level} is not supported. Try one of ${levels.join(', ')}`, { exitCode: 69 });
-  },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+  }
+}

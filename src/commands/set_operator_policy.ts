@@ -3,21 +3,30 @@ import { noSuchVhost } from '../api/no-such-vhost.js';
 import { putPolicy } from '../api/policies.js';
 import { typedPolicy } from '../api/policy-definition.js';
 import { orRefused } from '../api/refused.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { policyArguments, policyBanner, policyOptions } from '../cli/policy-input.js';
 import { orNoMirrors } from '../cluster/no-mirrored-queues.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'policies',
-  summary: 'Sets or updates an operator policy, which limits what policies and clients may ask for',
-  tool: 'rabbitmqctl',
-  args: policyArguments,
-  flags: policyOptions,
-  examples: ["rabbitctl set_operator_policy ceiling '^tmp' '{\"max-length\":10000}' --apply-to queues"],
-  banner: (typed) => `Setting operator policy override ${policyBanner(typed)}`,
-  run: async ({ cluster, args, flags, version }) => {
+export default class SetOperatorPolicy extends BaseCommand<typeof SetOperatorPolicy> {
+  static override readonly section = 'policies';
+  static override summary = 'Sets or updates an operator policy, which limits what policies and clients may ask for';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = policyArguments;
+  static override flags = policyOptions;
+  static override examples = [
+    "rabbitctl set_operator_policy ceiling '^tmp' '{\"max-length\":10000}' --apply-to queues",
+  ];
+
+  override banner(): Banner {
+    return `Setting operator policy override ${policyBanner(this)}`;
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, args, flags, version } = this;
     const policy = typedPolicy({ args, flags });
     const put = putPolicy(cluster.api, flags.vhost, args.name, policy, 'operator-policies');
     await orNoMirrors(orRefused(orNotFound(put, noSuchVhost(flags.vhost))), version);
-  },
-});
+    return nothing;
+  }
+}

@@ -3,26 +3,36 @@ import { parseJson } from '../api/json.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
 import { putParameter } from '../api/parameters.js';
 import { orRefused } from '../api/refused.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { json, text, vhost } from '../cli/input.js';
 import { asAnyone } from '../cluster/as-anyone.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'parameters',
-  summary: 'Sets a runtime parameter of a virtual host: a shovel, a federation upstream, limits …',
-  tool: 'rabbitmqctl',
-  args: {
+export default class SetParameter extends BaseCommand<typeof SetParameter> {
+  static override readonly section = 'parameters';
+  static override summary = 'Sets a runtime parameter of a virtual host: a shovel, a federation upstream, limits …';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = {
     component_name: text('what the parameter is for: shovel, federation-upstream, …'),
     name: text('name of the parameter'),
     value: json('its value, as JSON'),
-  },
-  flags: { vhost },
-  examples: ['rabbitctl set_parameter federation-upstream west \'{"uri":"amqps://west.example.com"}\''],
-  banner: ({ args, flags }) =>
-    `Setting runtime parameter "${args.name}" for component "${args.component_name}" to "${args.value.text}" in vhost "${flags.vhost}" ...`,
-  run: async ({ cluster, args: { component_name: component, name, value: typed }, flags: { vhost } }) => {
+  };
+  static override flags = { vhost };
+  static override examples = [
+    'rabbitctl set_parameter federation-upstream west \'{"uri":"amqps://west.example.com"}\'',
+  ];
+
+  override banner(): Banner {
+    const { args, flags } = this;
+    return `Setting runtime parameter "${args.name}" for component "${args.component_name}" to "${args.value.text}" in vhost "${flags.vhost}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { component_name: component, name, value: typed } = this.args;
+    const { vhost } = this.flags;
     const value = typed.parse((text) => parseJson(text, true));
-    const put = asAnyone(cluster.api, putParameter(cluster.api, { component, vhost, name, value }));
+    const put = asAnyone(this.cluster.api, putParameter(this.cluster.api, { component, vhost, name, value }));
     await orRefused(orNotFound(put, noSuchVhost(vhost)));
-  },
-});
+    return nothing;
+  }
+}

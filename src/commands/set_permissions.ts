@@ -1,22 +1,31 @@
 import { putPermission } from '../api/permissions.js';
 import { refusedPermission } from '../api/refused-permission.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'access_control',
-  summary: 'Sets what a user may configure, write and read in a virtual host',
-  tool: 'rabbitmqctl',
-  args: {
+export default class SetPermissions extends BaseCommand<typeof SetPermissions> {
+  static override readonly section = 'access_control';
+  static override summary = 'Sets what a user may configure, write and read in a virtual host';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = {
     username: text('name of the user'),
     configure: text('regular expression over the names the user may declare and delete'),
     write: text('regular expression over the names the user may publish and bind to'),
     read: text('regular expression over the names the user may consume and bind from'),
-  },
-  flags: { vhost },
-  examples: ["rabbitctl set_permissions -p shop alice '^alice-' '.*' '.*'"],
-  banner: ({ args, flags }) => `Setting permissions for user "${args.username}" in vhost "${flags.vhost}" ...`,
-  run: async ({ cluster: { api }, args: { username: user, ...rights }, flags: { vhost } }) => {
+  };
+  static override flags = { vhost };
+  static override examples = ["rabbitctl set_permissions -p shop alice '^alice-' '.*' '.*'"];
+
+  override banner(): Banner {
+    return `Setting permissions for user "${this.args.username}" in vhost "${this.flags.vhost}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { api } = this.cluster;
+    const { username: user, ...rights } = this.args;
+    const { vhost } = this.flags;
     await refusedPermission(api, putPermission(api, vhost, user, rights), { user, vhost });
-  },
-});
+    return nothing;
+  }
+}

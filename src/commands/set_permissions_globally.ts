@@ -4,24 +4,31 @@ import { putPermission } from '../api/permissions.js';
 import { refusedPermission } from '../api/refused-permission.js';
 import { getUser } from '../api/users.js';
 import { getVhost, listVhosts } from '../api/vhosts.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { halfDone } from '../cluster/half-done.js';
 import { DataError, NotOverHttp, Unavailable } from '../errors.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'access_control',
-  summary: 'Sets what a user may configure, write and read in every virtual host that there is',
-  tool: 'rabbitmqctl',
-  args: {
+export default class SetPermissionsGlobally extends BaseCommand<typeof SetPermissionsGlobally> {
+  static override readonly section = 'access_control';
+  static override summary = 'Sets what a user may configure, write and read in every virtual host that there is';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = {
     username: text('name of the user'),
     configure: text('regular expression over the names the user may declare and delete'),
     write: text('regular expression over the names the user may publish and bind to'),
     read: text('regular expression over the names the user may consume and bind from'),
-  },
-  examples: ["rabbitctl set_permissions_globally alice '^alice-' '.*' '.*'"],
-  banner: ({ args }) => `Setting permissions for user "${args.username}" in all virtual hosts ...`,
-  run: async ({ cluster: { api }, settings, args: { username: user, ...rights } }) => {
+  };
+  static override examples = ["rabbitctl set_permissions_globally alice '^alice-' '.*' '.*'"];
+
+  override banner(): Banner {
+    return `Setting permissions for user "${this.args.username}" in all virtual hosts ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { api } = this.cluster;
+    const { username: user, ...rights } = this.args;
     await orNotFound(getUser(api, user), noSuchUser(user));
     const vhosts = (await listVhosts(api, ['name'])).map(({ name = '' }) => name);
     if (vhosts.includes('')) throw new NotOverHttp('HTTP has no address for the virtual host without a name');
@@ -34,9 +41,10 @@ export default command({
         // Somebody deleted it meanwhile.
         if (error instanceof DataError && !(await isFound(getVhost(api, vhost)))) continue;
         // The node's own tool sets them all.
-        if (done.length === 0 || (error instanceof Unavailable && !settings.apiOnly.value)) throw error;
+        if (done.length === 0 || (error instanceof Unavailable && !this.settings.apiOnly.value)) throw error;
         throw halfDone(error, `Set before that in ${done.length} of ${vhosts.length} virtual hosts.`);
       }
     }
-  },
-});
+    return nothing;
+  }
+}

@@ -1,12 +1,11 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 
-export default command({
-  section: 'policies',
-  summary: 'Sets how long a stream keeps its messages',
-  tool: 'rabbitmq-streams',
-  args: { stream: text('stream'), policy: text('as in 7D, 2h') },
-  flags: { vhost },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class SetStreamRetentionPolicy extends NodeToolCommand<typeof SetStreamRetentionPolicy> {
+  static override readonly section = 'policies';
+  static override summary = 'Sets how long a stream keeps its messages';
+  static override readonly tool = 'rabbitmq-streams';
+  static override args = { stream: text('stream'), policy: text('as in 7D, 2h') };
+  static override flags = { vhost };
+  static override examples = ['rabbitctl set_stream_retention_policy events 30D'];
+}

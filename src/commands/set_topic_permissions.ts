@@ -1,23 +1,31 @@
 import { refusedPermission } from '../api/refused-permission.js';
 import { putTopicPermission } from '../api/topic-permissions.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'access_control',
-  summary: 'Sets with which routing keys a user may publish and bind at a topic exchange',
-  tool: 'rabbitmqctl',
-  args: {
+export default class SetTopicPermissions extends BaseCommand<typeof SetTopicPermissions> {
+  static override readonly section = 'access_control';
+  static override summary = 'Sets with which routing keys a user may publish and bind at a topic exchange';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = {
     username: text('name of the user'),
     exchange: text('name of the topic exchange'),
     write: text('regular expression over the routing keys the user may publish with'),
     read: text('regular expression over the routing keys the user may bind with'),
-  },
-  flags: { vhost },
-  examples: ["rabbitctl set_topic_permissions -p shop alice amq.topic '^alice\\.' '.*'"],
-  banner: ({ args, flags }) =>
-    `Setting topic permissions on "${args.exchange}" for user "${args.username}" in vhost "${flags.vhost}" ...`,
-  run: async ({ cluster: { api }, args: { username: user, ...rights }, flags: { vhost } }) => {
+  };
+  static override flags = { vhost };
+  static override examples = ["rabbitctl set_topic_permissions -p shop alice amq.topic '^alice\\.' '.*'"];
+
+  override banner(): Banner {
+    return `Setting topic permissions on "${this.args.exchange}" for user "${this.args.username}" in vhost "${this.flags.vhost}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { api } = this.cluster;
+    const { username: user, ...rights } = this.args;
+    const { vhost } = this.flags;
     await refusedPermission(api, putTopicPermission(api, vhost, user, rights), { user, vhost });
-  },
-});
+    return nothing;
+  }
+}

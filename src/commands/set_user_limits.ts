@@ -4,25 +4,36 @@ import { noSuchUser } from '../api/no-such-user.js';
 import { orRefused } from '../api/refused.js';
 import { typedObject } from '../api/typed-object.js';
 import { getUser } from '../api/users.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { json, text } from '../cli/input.js';
 import { orNoUserLimits } from '../cluster/or-no-user-limits.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'user_management',
-  summary: 'Sets limits of a user; those that are not named stay',
-  tool: 'rabbitmqctl',
-  args: { username: text('name of the user'), definition: json('limits, as JSON: max-connections, max-channels') },
-  examples: ['rabbitctl set_user_limits alice \'{"max-connections":10}\''],
-  banner: ({ args }) => `Setting user limits to "${args.definition.text}" for user "${args.username}" ...`,
-  run: async ({ cluster: { api }, args, version }) => {
+export default class SetUserLimits extends BaseCommand<typeof SetUserLimits> {
+  static override readonly section = 'user_management';
+  static override summary = 'Sets limits of a user; those that are not named stay';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = {
+    username: text('name of the user'),
+    definition: json('limits, as JSON: max-connections, max-channels'),
+  };
+  static override examples = ['rabbitctl set_user_limits alice \'{"max-connections":10}\''];
+
+  override banner(): Banner {
+    return `Setting user limits to "${this.args.definition.text}" for user "${this.args.username}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { args, version } = this;
+    const { api } = this.cluster;
     const limits = typedObject(args.definition, 'limits');
     await orNotFound(getUser(api, args.username), noSuchUser(args.username, 69));
     for (const [limit, value] of doubtfulFirst(limits)) {
       await orRefused(orNoUserLimits(putUserLimit(api, args.username, limit, value), version));
     }
-  },
-});
+    return nothing;
+  }
+}
 
 /** HTTP takes one limit at a time: what is refused should be so before anything is changed. */
 function doubtfulFirst(limits: Limits): readonly (readonly [string, unknown])[] {

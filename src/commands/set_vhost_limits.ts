@@ -4,20 +4,28 @@ import { noSuchVhost } from '../api/no-such-vhost.js';
 import { orRefused } from '../api/refused.js';
 import { typedObject } from '../api/typed-object.js';
 import { getVhost } from '../api/vhosts.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { json, vhost } from '../cli/input.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'virtual_hosts',
-  summary: 'Sets the limits of a virtual host in the place of those it has',
-  tool: 'rabbitmqctl',
-  args: { definition: json('limits, as JSON: max-connections, max-queues') },
-  flags: { vhost },
-  examples: ['rabbitctl set_vhost_limits -p shop \'{"max-queues":100}\''],
-  banner: ({ args, flags }) => `Setting vhost limits to "${args.definition.text}" for vhost "${flags.vhost}" ...`,
-  run: async ({ cluster: { api }, args, flags }) => {
+export default class SetVhostLimits extends BaseCommand<typeof SetVhostLimits> {
+  static override readonly section = 'virtual_hosts';
+  static override summary = 'Sets the limits of a virtual host in the place of those it has';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = { definition: json('limits, as JSON: max-connections, max-queues') };
+  static override flags = { vhost };
+  static override examples = ['rabbitctl set_vhost_limits -p shop \'{"max-queues":100}\''];
+
+  override banner(): Banner {
+    return `Setting vhost limits to "${this.args.definition.text}" for vhost "${this.flags.vhost}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { args, flags } = this;
+    const { api } = this.cluster;
     const limits = typedObject(args.definition, 'limits');
     await orNotFound(getVhost(api, flags.vhost), noSuchVhost(flags.vhost));
     await orRefused(putVhostLimits(api, flags.vhost, limits));
-  },
-});
+    return nothing;
+  }
+}

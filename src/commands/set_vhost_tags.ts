@@ -1,22 +1,30 @@
 import { orNotFound } from '../api/is-found.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, words } from '../cli/input.js';
 import { has } from '../cluster/capabilities.js';
 import { changeVhost } from '../cluster/change-vhost.js';
 import { NotOverHttp } from '../errors.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'virtual_hosts',
-  summary: 'Sets the tags of a virtual host in the place of those it has',
-  tool: 'rabbitmqctl',
-  args: { vhost: text('name of the virtual host'), tag: words('tags') },
-  banner: ({ args }) => `Setting tags for virtual host "${args.vhost}" to [${args.tag.join(', ')}] ...`,
-  run: async ({ cluster, args, version, face }) => {
-    if (!has((await version()).rabbitmq, 'vhost_metadata_over_http')) {
+export default class SetVhostTags extends BaseCommand<typeof SetVhostTags> {
+  static override readonly section = 'virtual_hosts';
+  static override summary = 'Sets the tags of a virtual host in the place of those it has';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = { vhost: text('name of the virtual host'), tag: words('tags') };
+  static override examples = ['rabbitctl set_vhost_tags shop production eu-west'];
+
+  override banner(): Banner {
+    return `Setting tags for virtual host "${this.args.vhost}" to [${this.args.tag.join(', ')}] ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, args, face } = this.context;
+    if (!has((await this.version()).rabbitmq, 'vhost_metadata_over_http')) {
       throw new NotOverHttp('HTTP does not change tags of a virtual host in this version');
     }
     const tags = args.tag.length === 0 ? '' : args.tag;
     await orNotFound(changeVhost(cluster, args.vhost, { tags }), noSuchVhost(args.vhost, face === 'json' ? 69 : 65));
-  },
-});
+    return nothing;
+  }
+}

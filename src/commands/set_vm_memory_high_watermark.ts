@@ -1,20 +1,23 @@
 import { fractionOf, isAmount, needed, refuse } from '../cli/amount-input.js';
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { optional, text } from '../cli/input.js';
 import { UsageError } from '../errors.js';
 
-export default command({
-  section: 'configuration',
-  summary: 'Sets how much memory the node may use, until it restarts',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  allNodes: true,
-  changes: true,
-  args: {
+export default class SetVmMemoryHighWatermark extends NodeToolCommand<typeof SetVmMemoryHighWatermark> {
+  static override readonly section = 'configuration';
+  static override summary = 'Sets how much memory the node may use, until it restarts';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override changes = true;
+  static override args = {
     fraction: optional(text('of the memory of the machine, or the word absolute')),
     amount: optional(text('bytes or an amount with a unit, after absolute')),
-  },
-  validate: ({ args: { fraction, amount } }) => {
+  };
+  static override examples = ['rabbitctl -n rabbit@mq1 set_vm_memory_high_watermark 0.4'];
+
+  override validate(): void {
+    const { fraction, amount } = this.args;
     const share = needed(fraction, 'fraction');
     if (share === 'absolute') {
       const limit = needed(amount, 'amount');
@@ -24,7 +27,5 @@ export default command({
     } else if (!(fractionOf(share) >= 0 && fractionOf(share) <= 1)) {
       refuse('The threshold should be a fraction between 0.0 and 1.0');
     }
-  },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+  }
+}

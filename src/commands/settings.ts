@@ -1,25 +1,32 @@
-import { command } from '../cli/command.js';
+import { BaseCommand } from '../cli/base-command.js';
 import { option, ours } from '../cli/input.js';
 import { settingsReport } from '../cluster/settings-report.js';
-import { value } from '../format/result.js';
+import { type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'help',
-  summary: 'Shows each setting and where it came from; with --import the config that a rabbitmqadmin.conf amounts to',
-  formatter: 'table',
-  lists: true,
-  flags: { import: ours(option('rabbitmqadmin.conf (v1 or v2) to print as a config file of ours')) },
-  examples: ['rabbitctl -C prod settings', 'rabbitctl settings --import ~/.rabbitmqadmin.conf'],
-  run: async ({ settings, flags }) => {
-    if (flags.import !== undefined) {
+export default class Settings extends BaseCommand<typeof Settings> {
+  static override readonly section = 'help';
+  static override summary =
+    'Shows each setting and where it came from; with --import the config that a rabbitmqadmin.conf amounts to';
+  static override readonly formatter = 'table';
+  static override lists = true;
+  static override flags = { import: ours(option('rabbitmqadmin.conf (v1 or v2) to print as a config file of ours')) };
+  static override examples = ['rabbitctl -C prod settings', 'rabbitctl settings --import ~/.rabbitmqadmin.conf'];
+
+  async run(): Promise<Result> {
+    if (this.flags.import !== undefined) {
       const { importRabbitmqadminConf } = await import('../cluster/rabbitmqadmin-conf.js');
-      return value((await importRabbitmqadminConf(flags.import)).trimEnd());
+      return value((await importRabbitmqadminConf(this.flags.import)).trimEnd());
     }
     return {
       kind: 'rows',
       columns: ['node', 'setting', 'value', 'origin'],
-      rows: settingsReport(settings).map(({ node = '', name, value: set, origin }) => [node, name, set ?? '', origin]),
+      rows: settingsReport(this.settings).map(({ node = '', name, value: set, origin }) => [
+        node,
+        name,
+        set ?? '',
+        origin,
+      ]),
       streamed: true,
     };
-  },
-});
+  }
+}

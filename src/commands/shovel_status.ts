@@ -1,27 +1,33 @@
 import { listShovels } from '../api/shovels.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { mapsAsRows } from '../cli/maps-as-rows.js';
 import { has } from '../cluster/capabilities.js';
 import { orPluginOff } from '../cluster/or-plugin-off.js';
 import { shovelWords } from '../cluster/shovel-words.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'plugin',
-  summary: 'Shows the shovels that run on the node; from 3.13.2 on, those of all nodes',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  allNodes: true,
-  repeatable: true,
-  formatter: 'table',
-  banner: ({ node }) => `Shovel status on node ${node.name}`,
-  run: async (context) => {
-    const { node } = context;
+export default class ShovelStatus extends BaseCommand<typeof ShovelStatus> {
+  static override readonly section = 'plugin';
+  static override summary = 'Shows the shovels that run on the node; from 3.13.2 on, those of all nodes';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override repeatable = true;
+  static override readonly formatter = 'table';
+  static override examples = ['rabbitctl -n rabbit@mq1 shovel_status'];
+
+  override banner(): Banner {
+    return `Shovel status on node ${this.node.name}`;
+  }
+
+  async run(): Promise<Result> {
+    const { node } = this.context;
     const all = await orPluginOff('rabbitmq_shovel_management', listShovels(node.api));
-    const { rabbitmq } = await context.version();
+    const { rabbitmq } = await this.version();
     const shovels = has(rabbitmq, 'shovel_status_of_cluster') ? all : all.filter((shovel) => shovel.node === node.name);
     return mapsAsRows(
       shovels.map((shovel) => shovelWords(shovel, rabbitmq)),
-      context,
+      this.context,
     );
-  },
-});
+  }
+}

@@ -1,12 +1,11 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { flag } from '../cli/input.js';
 
-export default command({
-  section: 'node_management',
-  summary: 'Stops RabbitMQ and the runtime of the node',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  flags: { wait: { ...flag('does not wait until the process is gone'), missing: true } },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class Shutdown extends NodeToolCommand<typeof Shutdown> {
+  static override readonly section = 'node_management';
+  static override summary = 'Stops RabbitMQ and the runtime of the node';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override flags = { wait: { ...flag('does not wait until the process is gone'), default: true } };
+  static override examples = ['rabbitctl -n rabbit@mq1 shutdown'];
+}

@@ -1,21 +1,28 @@
-import { command } from '../cli/command.js';
+import { BaseCommand } from '../cli/base-command.js';
 import { startFlags, stopArguments } from '../cli/stop-options.js';
+import type { Result } from '../format/result.js';
 import { checkStop, stopOptionsOf } from '../upgrade/asked-options.js';
 
-export default command({
-  section: 'whole_cluster',
-  summary: 'Starts a stopped cluster over SSH alone: the node first that stopped last, or all side by side',
-  args: stopArguments,
-  flags: startFlags,
-  stopsInOrder: true,
+export default class StartCluster extends BaseCommand<typeof StartCluster> {
+  static override readonly section = 'whole_cluster';
+  static override summary =
+    'Starts a stopped cluster over SSH alone: the node first that stopped last, or all side by side';
+  static override args = stopArguments;
+  static override flags = startFlags;
+  static override stopsInOrder = true;
   // Of one request: a machine that lost its power says nothing at all, and others are to be asked.
-  timeout: 30,
-  formatter: 'table',
-  examples: ['rabbitctl -C prod start-cluster plan', 'rabbitctl -C prod start-cluster --yes'],
-  validate: (input) => checkStop('start-cluster', input),
+  static override timeout = 30;
+  static override readonly formatter = 'table';
+  static override examples = ['rabbitctl -C prod start-cluster plan', 'rabbitctl -C prod start-cluster --yes'];
+
+  override validate(): void {
+    checkStop('start-cluster', this);
+  }
+
   // All else of it is loaded when it runs.
-  run: async (context) =>
-    (await import('../upgrade/operation.js')).operation('start-cluster', context, () =>
-      stopOptionsOf('start-cluster', context.flags),
-    ),
-});
+  async run(): Promise<Result> {
+    return (await import('../upgrade/operation.js')).operation('start-cluster', this.context, () =>
+      stopOptionsOf('start-cluster', this.flags),
+    );
+  }
+}

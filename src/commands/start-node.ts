@@ -1,13 +1,18 @@
-import { command } from '../cli/command.js';
+import { BaseCommand } from '../cli/base-command.js';
 import { integer, ours, text } from '../cli/input.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'whole_cluster',
-  summary: 'Starts the broker of one node, a member or not: the service or the process of exactly that name',
-  args: { node: text('the node: rabbit@mq2') },
-  flags: { wait: ours(integer('seconds to wait until it is up', 600)) },
-  formatter: 'table',
-  examples: ['rabbitctl -C prod start-node rabbit@mq2'],
+export default class StartNode extends BaseCommand<typeof StartNode> {
+  static override readonly section = 'whole_cluster';
+  static override summary =
+    'Starts the broker of one node, a member or not: the service or the process of exactly that name';
+  static override args = { node: text('the node: rabbit@mq2') };
+  static override flags = { wait: ours(integer('seconds to wait until it is up', 600)) };
+  static override readonly formatter = 'table';
+  static override examples = ['rabbitctl -C prod start-node rabbit@mq2'];
+
   // All else of it is loaded when it runs.
-  run: async (context) => (await import('../upgrade/one-broker.js')).startNode(context),
-});
+  async run(): Promise<Result> {
+    return (await import('../upgrade/one-broker.js')).startNode(this.context);
+  }
+}

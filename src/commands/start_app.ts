@@ -1,13 +1,11 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'node_management',
-  summary: 'Starts the RabbitMQ application but leaves the runtime (Erlang VM) as it is',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  allNodes: true,
-  changes: true,
-  examples: ['rabbitctl -n rabbit@mq2 start_app'],
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class StartApp extends NodeToolCommand<typeof StartApp> {
+  static override readonly section = 'node_management';
+  static override summary = 'Starts the RabbitMQ application but leaves the runtime (Erlang VM) as it is';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override changes = true;
+  static override examples = ['rabbitctl -n rabbit@mq2 start_app'];
+}

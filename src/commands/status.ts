@@ -1,21 +1,27 @@
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { oneOf } from '../cli/input.js';
 import { gatherNodeStatus, nodeStatusJson } from '../cluster/status/node-status.js';
 import { bytesIn, nodeStatusText, type Unit } from '../cluster/status/node-status-text.js';
 import { NotOverHttp } from '../errors.js';
-import { value } from '../format/result.js';
+import { type Result, value } from '../format/result.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Shows the runtime, plugins, files, memory, alarms and listeners of a node',
-  tool: 'rabbitmqctl',
-  repeatable: true,
-  about: 'node',
-  allNodes: true,
-  timeout: 60,
-  flags: { unit: oneOf('unit of amounts', Object.keys(bytesIn) as readonly Unit[], 'gb') },
-  banner: ({ node }) => `Status of node ${node.name} ...`,
-  run: async ({ node, settings, flags, face, note }) => {
+export default class Status extends BaseCommand<typeof Status> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Shows the runtime, plugins, files, memory, alarms and listeners of a node';
+  static override readonly tool = 'rabbitmqctl';
+  static override repeatable = true;
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override timeout = 60;
+  static override flags = { unit: oneOf('unit of amounts', Object.keys(bytesIn) as readonly Unit[], 'gb') };
+  static override examples = ['rabbitctl -n rabbit@mq1 status'];
+
+  override banner(): Banner {
+    return `Status of node ${this.node.name} ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { node, settings, flags, face, note } = this.context;
     if (!settings.apiOnly.value) {
       throw new NotOverHttp('HTTP lacks the operating system, the data directories and the memory settings of a node');
     }
@@ -24,5 +30,5 @@ export default command({
     );
     const status = await gatherNodeStatus(node);
     return value(face === 'text' ? nodeStatusText(status, flags.unit) : nodeStatusJson(status));
-  },
-});
+  }
+}

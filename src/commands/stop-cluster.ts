@@ -1,25 +1,31 @@
-import { command } from '../cli/command.js';
+import { BaseCommand } from '../cli/base-command.js';
 import { stopArguments, stopFlags } from '../cli/stop-options.js';
+import type { Result } from '../format/result.js';
 import { checkStop, stopOptionsOf } from '../upgrade/asked-options.js';
 
-export default command({
-  section: 'whole_cluster',
-  summary: 'Stops all nodes in turn, and leaves on every machine in which order, for start-cluster',
-  args: stopArguments,
-  flags: stopFlags,
-  stopsInOrder: true,
+export default class StopCluster extends BaseCommand<typeof StopCluster> {
+  static override readonly section = 'whole_cluster';
+  static override summary = 'Stops all nodes in turn, and leaves on every machine in which order, for start-cluster';
+  static override args = stopArguments;
+  static override flags = stopFlags;
+  static override stopsInOrder = true;
   // Of one request: a machine that lost its power says nothing at all, and others are to be asked.
-  timeout: 30,
-  formatter: 'table',
-  examples: [
+  static override timeout = 30;
+  static override readonly formatter = 'table';
+  static override examples = [
     'rabbitctl -C prod stop-cluster plan',
     'rabbitctl -C prod stop-cluster',
     'rabbitctl -C prod start-cluster',
-  ],
-  validate: (input) => checkStop('stop-cluster', input),
+  ];
+
+  override validate(): void {
+    checkStop('stop-cluster', this);
+  }
+
   // All else of it is loaded when it runs.
-  run: async (context) =>
-    (await import('../upgrade/operation.js')).operation('stop-cluster', context, () =>
-      stopOptionsOf('stop-cluster', context.flags),
-    ),
-});
+  async run(): Promise<Result> {
+    return (await import('../upgrade/operation.js')).operation('stop-cluster', this.context, () =>
+      stopOptionsOf('stop-cluster', this.flags),
+    );
+  }
+}

@@ -1,16 +1,20 @@
-import { command } from '../cli/command.js';
+import { BaseCommand } from '../cli/base-command.js';
 import { flag, integer, ours, text } from '../cli/input.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'whole_cluster',
-  summary: 'Stops the broker of one node, a member or not, and no other broker of its machine',
-  args: { node: text('the node: rabbit@mq2') },
-  flags: {
+export default class StopNode extends BaseCommand<typeof StopNode> {
+  static override readonly section = 'whole_cluster';
+  static override summary = 'Stops the broker of one node, a member or not, and no other broker of its machine';
+  static override args = { node: text('the node: rabbit@mq2') };
+  static override flags = {
     wait: ours(integer('seconds to wait until it is down', 600)),
     'allow-unavailable-queues': ours(flag('go on although queues are not available without this node')),
-  },
-  formatter: 'table',
-  examples: ['rabbitctl -C prod stop-node rabbit@mq2 --yes'],
+  };
+  static override readonly formatter = 'table';
+  static override examples = ['rabbitctl -C prod stop-node rabbit@mq2 --yes'];
+
   // All else of it is loaded when it runs.
-  run: async (context) => (await import('../upgrade/one-broker.js')).stopNode(context),
-});
+  async run(): Promise<Result> {
+    return (await import('../upgrade/one-broker.js')).stopNode(this.context);
+  }
+}

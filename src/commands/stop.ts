@@ -1,13 +1,12 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { flag, optional, text } from '../cli/input.js';
 
-export default command({
-  section: 'node_management',
-  summary: 'Stops RabbitMQ and the runtime of the node',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  args: { pidfile: optional(text('wait for the process of this file to end')) },
-  flags: { idempotent: flag('a node that does not run is a success') },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class Stop extends NodeToolCommand<typeof Stop> {
+  static override readonly section = 'node_management';
+  static override summary = 'Stops RabbitMQ and the runtime of the node';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override args = { pidfile: optional(text('wait for the process of this file to end')) };
+  static override flags = { idempotent: flag('a node that does not run is a success') };
+  static override examples = ['rabbitctl -n rabbit@mq1 stop'];
+}

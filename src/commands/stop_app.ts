@@ -1,11 +1,9 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'node_management',
-  summary: 'Stops the RabbitMQ application, leaving the runtime (Erlang VM) running',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  examples: ['rabbitctl -n rabbit@mq2 stop_app'],
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class StopApp extends NodeToolCommand<typeof StopApp> {
+  static override readonly section = 'node_management';
+  static override summary = 'Stops the RabbitMQ application, leaving the runtime (Erlang VM) running';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override examples = ['rabbitctl -n rabbit@mq2 stop_app'];
+}

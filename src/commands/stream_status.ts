@@ -1,17 +1,19 @@
-import { command } from '../cli/command.js';
+import { BaseCommand } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/input.js';
 import { NotOverHttp } from '../errors.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Shows how far each replica of a stream is, or who tracks an offset in it',
-  tool: 'rabbitmq-streams',
-  repeatable: true,
-  formatter: 'pretty_table',
-  args: { stream: text('name of the stream') },
-  flags: { vhost, tracking: flag('the offsets that are tracked') },
-  examples: ['rabbitctl stream_status -p shop events'],
-  run: () => {
+export default class StreamStatus extends BaseCommand<typeof StreamStatus> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Shows how far each replica of a stream is, or who tracks an offset in it';
+  static override readonly tool = 'rabbitmq-streams';
+  static override repeatable = true;
+  static override readonly formatter = 'pretty_table';
+  static override args = { stream: text('name of the stream') };
+  static override flags = { vhost, tracking: flag('the offsets that are tracked') };
+  static override examples = ['rabbitctl stream_status -p shop events'];
+
+  async run(): Promise<Result> {
     throw new NotOverHttp('HTTP does not know the offsets of replicas');
-  },
-});
+  }
+}

@@ -1,10 +1,9 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'operations',
-  summary: 'Lets no new client connect to the node',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class SuspendListeners extends NodeToolCommand<typeof SuspendListeners> {
+  static override readonly section = 'operations';
+  static override summary = 'Lets no new client connect to the node';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override examples = ['rabbitctl -n rabbit@mq1 suspend_listeners'];
+}

@@ -1,21 +1,30 @@
 import { orNotFound } from '../api/is-found.js';
 import { getQueue, synchroniseQueue } from '../api/queues.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 import { has } from '../cluster/capabilities.js';
 import { declareReplicated } from '../cluster/no-mirrored-queues.js';
 import { noSuchQueue } from '../cluster/no-such-queue.js';
 import { DataError, UsageError } from '../errors.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'replication',
-  summary: 'Starts to synchronise the mirrors of a classic queue (up to 3.x)',
-  tool: 'rabbitmqctl',
-  args: { queue: text('name of the queue') },
-  flags: { vhost },
-  banner: ({ args, flags }) => `Synchronising queue '${args.queue}' in vhost '${flags.vhost}' ...`,
-  run: async ({ cluster: { api }, args: { queue: name }, flags: { vhost }, version }) => {
-    const { rabbitmq } = await version();
+export default class SyncQueue extends BaseCommand<typeof SyncQueue> {
+  static override readonly section = 'replication';
+  static override summary = 'Starts to synchronise the mirrors of a classic queue (up to 3.x)';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = { queue: text('name of the queue') };
+  static override flags = { vhost };
+  static override examples = ['rabbitctl sync_queue orders'];
+
+  override banner(): Banner {
+    return `Synchronising queue '${this.args.queue}' in vhost '${this.flags.vhost}' ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { api } = this.cluster;
+    const { queue: name } = this.args;
+    const { vhost } = this.flags;
+    const { rabbitmq } = await this.version();
     if (!has(rabbitmq, 'mirrored_queues'))
       throw new UsageError('RabbitMQ has no mirrored queues since 4.0', {
         hint: `Replicated ones: ${declareReplicated('NAME')}`,
@@ -26,5 +35,6 @@ export default command({
     // HTTP says yes to any queue.
     if (!Array.isArray(queue.slave_nodes)) throw new DataError(`queue '${name}' is not mirrored`, { exitCode: 69 });
     await synchroniseQueue(api, vhost, name);
-  },
-});
+    return nothing;
+  }
+}

@@ -1,11 +1,10 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Lists the TLS versions that the node supports',
-  tool: 'rabbitmq-diagnostics',
-  about: 'node',
-  allNodes: true,
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class TlsVersions extends NodeToolCommand<typeof TlsVersions> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Lists the TLS versions that the node supports';
+  static override readonly tool = 'rabbitmq-diagnostics';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override examples = ['rabbitctl -n rabbit@mq1 tls_versions'];
+}

@@ -1,18 +1,25 @@
 import { isFound } from '../api/is-found.js';
-import { command } from '../cli/command.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { vhost } from '../cli/input.js';
 import { okValue } from '../cli/ok-value.js';
 import { changeVhost } from '../cluster/change-vhost.js';
+import type { Result } from '../format/result.js';
 
-export default command({
-  section: 'virtual_hosts',
-  summary: 'Stops publishing a copy of each message of a virtual host to amq.rabbitmq.trace',
-  tool: 'rabbitmqctl',
-  flags: { vhost },
-  banner: ({ flags }) => `Stopping tracing for vhost "${flags.vhost}" ...`,
-  run: async ({ cluster, face, flags }) => {
+export default class TraceOff extends BaseCommand<typeof TraceOff> {
+  static override readonly section = 'virtual_hosts';
+  static override summary = 'Stops publishing a copy of each message of a virtual host to amq.rabbitmq.trace';
+  static override readonly tool = 'rabbitmqctl';
+  static override flags = { vhost };
+  static override examples = ['rabbitctl trace_off'];
+
+  override banner(): Banner {
+    return `Stopping tracing for vhost "${this.flags.vhost}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, face, flags } = this.context;
     // The real tool does not look whether there is such a virtual host.
     await isFound(changeVhost(cluster, flags.vhost, { tracing: false }));
     return okValue({ cluster, face }, `Trace disabled for vhost ${flags.vhost}`);
-  },
-});
+  }
+}

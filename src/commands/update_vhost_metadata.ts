@@ -1,26 +1,30 @@
 import { orNotFound } from '../api/is-found.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
 import { protectVhost } from '../api/vhosts.js';
-import { command } from '../cli/command.js';
-import { flag, option, text } from '../cli/input.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { option, optionalFlag, text } from '../cli/input.js';
 import { checkQueueType, defaultQueueType } from '../cli/queue-type-input.js';
 import { has } from '../cluster/capabilities.js';
 import { changeVhost } from '../cluster/change-vhost.js';
 import { NotOverHttp, UsageError } from '../errors.js';
+import { nothing, type Result } from '../format/result.js';
 
-export default command({
-  section: 'virtual_hosts',
-  summary: 'Changes description, tags, default queue type or protection of a virtual host; what is not named stays',
-  tool: 'rabbitmqctl',
-  args: { vhost: text('name of the virtual host') },
-  flags: {
+export default class UpdateVhostMetadata extends BaseCommand<typeof UpdateVhostMetadata> {
+  static override readonly section = 'virtual_hosts';
+  static override summary =
+    'Changes description, tags, default queue type or protection of a virtual host; what is not named stays';
+  static override readonly tool = 'rabbitmqctl';
+  static override args = { vhost: text('name of the virtual host') };
+  static override flags = {
     description: option('free text', 'd'),
     tags: option('tags, separated by commas'),
     'default-queue-type': defaultQueueType,
-    'protected-from-deletion': { ...flag('delete_vhost is refused, from 4.0.6 on'), missing: undefined },
-  },
-  examples: ['rabbitctl update_vhost_metadata shop --description "the web shop"'],
-  validate: ({ flags }) => {
+    'protected-from-deletion': optionalFlag('delete_vhost is refused, from 4.0.6 on'),
+  };
+  static override examples = ['rabbitctl update_vhost_metadata shop --description "the web shop"'];
+
+  override validate(): void {
+    const { flags } = this;
     const type = flags['default-queue-type'];
     checkQueueType(type);
     const given = [flags.description, flags.tags, type, flags['protected-from-deletion']];
@@ -29,11 +33,16 @@ export default command({
         hint: 'name one of --description, --tags, --default-queue-type',
       });
     }
-  },
-  banner: ({ args }) => `Updating metadata of vhost "${args.vhost}" ...`,
-  run: async ({ cluster, args, flags, version }) => {
+  }
+
+  override banner(): Banner {
+    return `Updating metadata of vhost "${this.args.vhost}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, args, flags } = this;
     const { description, tags, 'default-queue-type': type, 'protected-from-deletion': isProtected } = flags;
-    const { rabbitmq } = await version();
+    const { rabbitmq } = await this.version();
     if (!has(rabbitmq, 'vhost_metadata_over_http')) {
       throw new NotOverHttp('HTTP does not change the metadata of a virtual host in this version');
     }
@@ -54,5 +63,6 @@ export default command({
     if (isProtected !== undefined) {
       await orNotFound(protectVhost(cluster.api, args.vhost, isProtected), noSuchVhost(args.vhost));
     }
-  },
-});
+    return nothing;
+  }
+}

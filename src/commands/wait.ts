@@ -1,19 +1,21 @@
-import { command } from '../cli/command.js';
+import { NodeToolCommand } from '../cli/base-command.js';
 import { integer, optional, text } from '../cli/input.js';
 import { UsageError } from '../errors.js';
 
-export default command({
-  section: 'node_management',
-  summary: 'Waits until RabbitMQ has started on the node',
-  tool: 'rabbitmqctl',
-  about: 'node',
-  allNodes: true,
-  args: { pidfile: optional(text('file with the process of the node')) },
-  flags: { pid: integer('process of the node', undefined, 'P') },
-  validate: ({ args: { pidfile }, flags: { pid } }) => {
+export default class Wait extends NodeToolCommand<typeof Wait> {
+  static override readonly section = 'node_management';
+  static override summary = 'Waits until RabbitMQ has started on the node';
+  static override readonly tool = 'rabbitmqctl';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override args = { pidfile: optional(text('file with the process of the node')) };
+  static override flags = { pid: integer('process of the node', undefined, 'P') };
+  static override examples = ['rabbitctl -n rabbit@mq1 wait /var/lib/rabbitmq/mnesia/rabbit@mq1.pid'];
+
+  override validate(): void {
+    const { pidfile } = this.args;
+    const { pid } = this.flags;
     if (pidfile !== undefined && pid !== undefined) throw new UsageError('Cannot specify both pid and pidfile');
     if (pidfile === undefined && pid === undefined) throw new UsageError('No pid or pidfile specified');
-  },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+  }
+}

@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest';
-import { examplesOf } from '../../src/cli/example.js';
 import { commands } from '../surface/snapshot.js';
 import { broker } from './broker.js';
 import { commandLinesIn } from './example-words.js';
@@ -12,7 +11,7 @@ it.each(commands.filter(({ definition }) => definition.byOwnTool === true))(
   async ({ name, definition }) => {
     const node = await broker();
     const tool = ownTool(node.url);
-    const example = examplesOf(name, definition).find((line) => line.includes(name)) ?? '';
+    const example = definition.examples.find((line) => line.includes(name)) ?? '';
     const words = (commandLinesIn(example)[0] ?? []).map((word) => word.replace(/rabbit@\w+/, 'rabbit@mq1'));
     const { code, stderr } = await run(['--config', tool.config, '--api-only', ...words], { input: '{}' });
     expect({ words, code, stderr }).toEqual({ words, code: 69, stderr: expect.stringContaining('--api-only') });

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { calledAs } from '../../src/cli/called-as.js';
-import type { Tool } from '../../src/cli/command.js';
 import { commandsOfTool, toolsWith } from '../../src/cli/tool-commands.js';
+import type { Tool } from '../../src/cli/tools.js';
 import { tools } from '../../src/cli/tools.js';
 import { inventory } from '../surface/inventory.js';
 import { broker } from './broker.js';
@@ -86,7 +86,7 @@ describe('called by the name of a tool', () => {
   });
 
   it('grow of queues and of streams are two', async () => {
-    const load = async (name: Tool) => (await commandsOfTool(name, table).load('grow')).definition.tool;
+    const load = async (name: Tool) => (await commandsOfTool(name, table).load('grow')).tool;
     expect(await load('rabbitmq-queues')).toBe('rabbitmq-queues');
     expect(await load('rabbitmq-streams')).toBe('rabbitmq-streams');
     expect(toolsWith({ name: 'grow', summary: '', section: '', tool: 'rabbitmq-queues', valueOptions: [] })).toEqual([

@@ -240,5 +240,5 @@ it('what goes wrong is one line on stderr, which the scripts throw away', async 
 
 it('a shell that there is no script for is refused', async () => {
   expect(await run(['completion', 'tcsh'])).toMatchObject({ code: 64, stdout: '' });
-  expect(completion.definition.section).toBe('help');
+  expect(completion.section).toBe('help');
 });

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { command } from '../../src/cli/command.js';
 import { columnsOf, flag, integer, oneOf, option, ours, secret, text, verbatim, vhost } from '../../src/cli/input.js';
 import { type Input, parseInput } from '../../src/cli/parse.js';
 import { UsageError } from '../../src/errors.js';
+import { sampleCommand } from './sample-command.js';
 
-const { definition } = command({
+const definition = sampleCommand({
   section: 'policies',
   summary: 'a command of every kind of input',
   tool: 'rabbitmqctl',
@@ -18,7 +18,6 @@ const { definition } = command({
     unit: oneOf('a unit', ['gb', 'mb'], 'gb'),
     here: ours(flag('only of rabbitctl')),
   },
-  run: () => {},
 });
 
 const parse = (...words: readonly string[]): Promise<Input> => parseInput(definition, 'sample', words);
@@ -112,8 +111,8 @@ describe('refused with 64', () => {
   });
 
   it('a surplus argument, as it was typed', async () => {
-    const narrow = command({ section: 'policies', summary: 'test', args: { name: text('a name') }, run: () => {} });
-    await expect(parseInput(narrow.definition, 'narrow', ['a', 'b c', ''])).rejects.toMatchObject({
+    const narrow = sampleCommand({ section: 'policies', summary: 'test', args: { name: text('a name') } });
+    await expect(parseInput(narrow, 'narrow', ['a', 'b c', ''])).rejects.toMatchObject({
       message: 'too many arguments: "b c" ""',
       exitCode: 64,
     });
@@ -184,22 +183,20 @@ describe('for the node’s own tool', () => {
   });
 
   it('a secret is taken out of them', async () => {
-    const { definition: withSecret } = command({
+    const withSecret = sampleCommand({
       section: 'user_management',
       summary: 'test',
       args: { username: text('a name'), password: secret(text('a secret')) },
-      run: () => {},
     });
     const input = await parseInput(withSecret, 'sample', ['alice', '-q', 's3cret']);
     expect(input).toMatchObject({ forward: ['--quiet', 'alice'], secret: 's3cret' });
   });
 
   it('what is left over after the tool’s name goes as it is', async () => {
-    const { definition: open } = command({
+    const open = sampleCommand({
       section: 'whole_cluster',
       summary: 'test',
       args: { command: verbatim('a command') },
-      run: () => {},
     });
     const { args } = await parseInput(open, 'sample', [
       '-q',

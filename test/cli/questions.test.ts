@@ -1,11 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { command } from '../../src/cli/command.js';
-import { runCommand } from '../../src/cli/pipeline.js';
+import { BaseCommand } from '../../src/cli/base-command.js';
 import { Terminal } from '../../src/cli/terminal.js';
 import { value } from '../../src/format/result.js';
 import { type Broker, broker } from './broker.js';
-import { type Ran, World, type WorldOptions } from './world.js';
+import { type Ran, table, World, type WorldOptions } from './world.js';
 
 let node: Broker;
 beforeEach(async () => {
@@ -13,14 +12,14 @@ beforeEach(async () => {
 });
 
 describe('a question', () => {
-  const { definition } = command({
-    section: 'whole_cluster',
-    summary: 'asks before it does anything',
-    run: async ({ confirm }) => value((await confirm('Go on?')) ? 'done' : 'left'),
-  });
+  class AskMe extends BaseCommand {
+    async run() {
+      return value((await this.context.confirm('Go on?')) ? 'done' : 'left');
+    }
+  }
   const ask = async (argv: readonly string[], typed?: string, options?: WorldOptions): Promise<Ran> => {
     const world = new World(options);
-    const running = runCommand(definition, 'ask-me', ['--api-only', ...argv], world.outside);
+    const running = new AskMe(['--api-only', ...argv], table.config, world.outside)._run();
     if (typed !== undefined) await whenAsked(world, 'Go on?', typed);
     const code = await running;
     return { code, stdout: world.stdout, stderr: world.stderr };

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import { LoginRefused, TagNeeded } from '../../src/api/errors.js';
-import type { AnyDefinition } from '../../src/cli/command.js';
+import type { CommandClass } from '../../src/cli/base-command.js';
 import { tagForCommand } from '../../src/cli/tag-for-command.js';
 
-const queues = { section: 'queues' } as unknown as AnyDefinition;
-const wholeCluster = { section: 'whole_cluster' } as unknown as AnyDefinition;
+const queues = { section: 'queues' } as unknown as CommandClass;
+const wholeCluster = { section: 'whole_cluster' } as unknown as CommandClass;
 const refused = (tag: string, username?: string) => new TagNeeded('not so', { tag, username });
 
 it.each([

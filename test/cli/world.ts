@@ -1,11 +1,10 @@
-import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { main } from '../../src/cli/main.js';
 import type { Outside } from '../../src/cli/outside.js';
-import { sourcesOf } from '../sources.js';
+import { tableOf } from '../../src/cli/table-of-commands.js';
+import { sourceConfig } from '../sources.js';
 
-const root = join(import.meta.dirname, '../..');
-export const table = await sourcesOf(root);
+export const table = tableOf(await sourceConfig());
 
 export interface WorldOptions {
   readonly env?: Readonly<Record<string, string>>;
@@ -54,7 +53,7 @@ export class World {
   }
 
   async run(words: readonly string[]): Promise<Ran> {
-    const code = await main(words, table, this.outside);
+    const code = await main(words, table.config, this.outside);
     return { code, stdout: this.stdout, stderr: this.stderr };
   }
 }

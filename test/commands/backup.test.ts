@@ -15,7 +15,7 @@ beforeAll(() => {
 afterAll(() => rmSync(place, { recursive: true, force: true }));
 
 it('all are commands about whole clusters', () => {
-  for (const { definition } of [backup, diffDefinitions, rebalanceLeaders, restore]) {
+  for (const definition of [backup, diffDefinitions, rebalanceLeaders, restore]) {
     expect(definition.section).toBe('whole_cluster');
   }
 });

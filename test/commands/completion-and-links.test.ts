@@ -47,7 +47,7 @@ it('install-links wants a folder, and makes nothing without', async () => {
   expect(await run(['install-links'])).toMatchObject({ code: 64 });
   expect(await run(['install-links', place, '--remove', '--force'])).toMatchObject({ code: 64 });
   expect(readdirSync(place)).toEqual([]);
-  expect(Object.keys(installLinks.definition.flags ?? {})).toEqual(['force', 'remove']);
+  expect(Object.keys(installLinks.flags ?? {})).toEqual(['force', 'remove']);
 });
 
 /** Says whether all of a text can be read. PowerShell itself comes neither with Debian nor from npm. */

@@ -5,7 +5,7 @@ import encode from '../../src/commands/encode.js';
 import encryptConfValue from '../../src/commands/encrypt_conf_value.js';
 import hashPassword from '../../src/commands/hash_password.js';
 import { textOf as printed } from '../format/printing.js';
-import { runCommand } from './fakes.js';
+import { instanceOf, runCommand } from './fakes.js';
 
 const textOf = async (...given: Parameters<typeof runCommand>): Promise<string> => {
   const { result, error } = await runCommand(...given);
@@ -37,7 +37,7 @@ it('a hash has its salt in front, another one each time', async () => {
   expect(one).not.toBe(other);
   expect(await textOf(hashPassword, { secret: '' })).toContain('empty');
   const validate = (cleartext_password: string, flags = {}) =>
-    hashPassword.definition.validate?.({ args: { cleartext_password }, flags: flags as never });
+    instanceOf(hashPassword, { args: { cleartext_password }, flags: flags }).validate();
   expect(() => validate('')).toThrow('empty');
   expect(() => validate('p', { 'hashing-algorithm': 'stone' })).toThrow('not known');
 });

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { ManagementApi } from '../../src/api/management-api.js';
-import type { CommandClass } from '../../src/cli/command.js';
+import type { CommandClass } from '../../src/cli/base-command.js';
 import { CliError } from '../../src/errors.js';
 import { parseErlang } from '../../src/format/erlang-parse.js';
 import { formatterNames } from '../../src/format/formatter.js';
@@ -53,15 +53,12 @@ describe.each(formatterNames)('%s', (formatter) => {
     expect(printed).toEqual(expect.arrayContaining(['list_users', 'list_queues', 'server_version', 'list_policies']));
   });
 
-  const run = ({ definition }: CommandClass) =>
-    runCommand(
-      { definition },
-      {
-        args: valuesOf(definition.args),
-        flags: { ...valuesOf(definition.flags), vhost: '/', formatter },
-        ...{ api, face, secret: 'secret', confirm: async () => true },
-      },
-    );
+  const run = (definition: CommandClass) =>
+    runCommand(definition, {
+      args: valuesOf(definition.args),
+      flags: { ...valuesOf(definition.flags), vhost: '/', formatter },
+      ...{ api, face, secret: 'secret', confirm: async () => true },
+    });
 });
 
 function expectWellFormed(formatter: string, text: string, name: string): void {
@@ -75,7 +72,7 @@ function expectWellFormed(formatter: string, text: string, name: string): void {
 }
 
 interface Spec {
-  readonly missing?: unknown;
+  readonly default?: unknown;
   readonly required?: boolean;
   readonly parse: (word: string, name: string) => unknown;
 }
@@ -83,7 +80,7 @@ interface Spec {
 /** What is needed is made up, the rest is left out. */
 const valuesOf = (specs: Readonly<Record<string, Spec>> = {}): Readonly<Record<string, unknown>> =>
   Object.fromEntries(
-    Object.entries(specs).map(([name, spec]) => [name, spec.required === true ? madeUp(name, spec) : spec.missing]),
+    Object.entries(specs).map(([name, spec]) => [name, spec.required === true ? madeUp(name, spec) : spec.default]),
   );
 
 function madeUp(name: string, { parse }: Spec): unknown {

@@ -16,7 +16,7 @@ import { openTransport } from '../../src/api/transport.js';
 import exportDefinitions from '../../src/commands/export_definitions.js';
 import { NotOverHttp, Unavailable } from '../../src/errors.js';
 import { api, serve } from '../api/servers.js';
-import { runCommand } from './fakes.js';
+import { instanceOf, runCommand } from './fakes.js';
 
 const chunks = ['{"users":', '[]}'];
 const flags = { format: 'json' };
@@ -67,7 +67,7 @@ it.each<[string, string, (response: ServerResponse) => unknown]>([
   writeFileSync(file, 'the old one');
   const { port } = await serve((_request, response) => answer(response));
   const cluster = { api: api(openTransport, { url: `http://127.0.0.1:${port}` }) };
-  const run = (where: string) => exportDefinitions.definition.run({ cluster, args: { file: where }, flags } as never);
+  const run = (where: string) => instanceOf(exportDefinitions, { cluster, args: { file: where }, flags }).run();
   await expect(run(file)).rejects.toMatchObject({ why, exitCode: 69 });
   expect(readFileSync(file, 'utf8')).toBe('the old one');
   expect(readdirSync(place)).toEqual(['backup.json']);
@@ -98,7 +98,7 @@ it('the Erlang format is the node’s own tool’s: eval tells the term in Base6
   expect((await runCommand(exportDefinitions, { args: { file }, flags: erlang })).error).toBeInstanceOf(NotOverHttp);
   const asked: unknown[] = [];
   const own = (code: number) =>
-    exportDefinitions.definition.ownTool?.({
+    instanceOf(exportDefinitions, {
       args: { file },
       flags: erlang,
       ownTool: (options: unknown) => {
@@ -111,7 +111,7 @@ it('the Erlang format is the node’s own tool’s: eval tells the term in Base6
           },
         };
       },
-    } as never);
+    }).fallback();
   const good = own(0);
   expect(good?.kind === 'passed' && (await good.start(() => {}))).toBe(0);
   expect(asked).toEqual([{ command: 'eval', forward: [expect.stringContaining('term_to_binary')] }]);

@@ -1,5 +1,5 @@
 import type { ManagementApi, RequestOptions } from '../../src/api/management-api.js';
-import type { CommandClass } from '../../src/cli/command.js';
+import type { BaseCommand, CommandClass } from '../../src/cli/base-command.js';
 import type { OwnToolOptions } from '../../src/cli/context.js';
 import { CliError, NotFound } from '../../src/errors.js';
 import type { Result } from '../../src/format/result.js';
@@ -76,8 +76,20 @@ export interface Done {
   readonly error: CliError | undefined;
 }
 
-/** `definition.run` with everything around it made up; an error of ours is part of the outcome. */
-export async function runCommand({ definition }: Pick<CommandClass, 'definition'>, given: Given = {}): Promise<Done> {
+/** An instance of a command as `init` leaves it, in a made-up context. */
+export function instanceOf(command: CommandClass, context: Readonly<Record<string, unknown>>): BaseCommand {
+  const { args, flags, settings, cluster } = context;
+  return Object.assign(new command([], { bin: 'rabbitctl' } as never, {} as never), {
+    args,
+    flags,
+    settings,
+    cluster,
+    context,
+  });
+}
+
+/** A command's `run` with everything around it made up; an error of ours is part of the outcome. */
+export async function runCommand(command: CommandClass, given: Given = {}): Promise<Done> {
   const seen: Seen[] = [];
   const notes: string[] = [];
   const passed: (OwnToolOptions | undefined)[] = [];
@@ -128,7 +140,7 @@ export async function runCommand({ definition }: Pick<CommandClass, 'definition'
   };
   const done = { seen, notes, passed };
   try {
-    return { ...done, result: await whole((await definition.run(context as never)) ?? undefined), error: undefined };
+    return { ...done, result: await whole(await instanceOf(command, context).run()), error: undefined };
   } catch (error) {
     if (error instanceof CliError) return { ...done, result: undefined, error };
     throw error;

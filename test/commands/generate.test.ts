@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import type { CommandClass } from '../../src/cli/base-command.js';
 import type { Cluster } from '../../src/cluster/cluster.js';
 import haproxy from '../../src/commands/generate/haproxy.js';
 import nginx from '../../src/commands/generate/nginx.js';
@@ -7,6 +8,7 @@ import override from '../../src/commands/generate/systemd-override.js';
 import { type CliError, DataError } from '../../src/errors.js';
 import { run } from '../cli/world.js';
 import { clusterOf, listenersOf, three } from '../generate/clusters.js';
+import { instanceOf } from './fakes.js';
 
 const whole = clusterOf(three.flatMap(listenersOf));
 const balancer = { protocols: undefined, 'bind-address': '0.0.0.0', port: {}, 'max-connections': undefined };
@@ -16,10 +18,11 @@ const limits = {
   ...{ 'start-seconds': 3600, 'stop-seconds': 600, 'core-dumps': false },
 };
 
-async function text({ definition }: { definition: { run: unknown } }, flags: object, cluster: Cluster = whole) {
+async function text(command: CommandClass, flags: object, cluster: Cluster = whole) {
   const notes: string[] = [];
   const context = { cluster, flags, note: (line: string) => notes.push(line) };
-  const result = await (definition.run as (given: object) => Promise<{ chunks: AsyncIterable<Uint8Array> }>)(context);
+  const result = await instanceOf(command, context).run();
+  if (result.kind !== 'bytes') throw new Error(`${result.kind} instead of a file`);
   let printed = '';
   for await (const chunk of result.chunks) printed += Buffer.from(chunk).toString();
   return { printed, notes };

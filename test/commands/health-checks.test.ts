@@ -8,7 +8,7 @@ import checkProtocolListener from '../../src/commands/check_protocol_listener.js
 import checkRunning from '../../src/commands/check_running.js';
 import checkVirtualHosts from '../../src/commands/check_virtual_hosts.js';
 import { NotOverHttp } from '../../src/errors.js';
-import { runCommand } from './fakes.js';
+import { instanceOf, runCommand } from './fakes.js';
 
 const failed = (answer: Readonly<Record<string, unknown>>) =>
   new ApiRefused('failed', { status: 503, answer: { status: 'failed', ...answer } });
@@ -124,8 +124,7 @@ describe('a 503 of a health check is its answer, not an outage', () => {
 it('check_port_listener: leading zeros and a sign are the same port, words and 0 none', async () => {
   const answers = { 'GET health/checks/port-listener/5672': { status: 'ok' } };
   expect((await port('05672', answers)).error).toBeUndefined();
-  const validate = (word: string) =>
-    checkPortListener.definition.validate?.({ args: { port: word }, flags: {} as never });
+  const validate = (word: string) => instanceOf(checkPortListener, { args: { port: word }, flags: {} }).validate();
   for (const word of ['x', '0', '-5', '5x', '']) expect(() => validate(word)).toThrow('positive integer');
 });
 

@@ -10,7 +10,7 @@ import { externalTermJson } from '../../src/format/external-term.js';
 import { encodeTerm } from '../../src/format/external-term-encode.js';
 import { Dictionary, Tuple } from '../../src/format/term.js';
 import { api, bodyOf, json, serve, transports } from '../api/servers.js';
-import { requests, runCommand, type Seen } from './fakes.js';
+import { instanceOf, requests, runCommand, type Seen } from './fakes.js';
 
 let place = '';
 let file = '';
@@ -43,7 +43,7 @@ describe.each(transports)('over %s', (_name, transport) => {
       ...{ note: (line: string) => notes.push(line), signal: new AbortController().signal },
       ...{ stdin, face: 'text', version: async () => ({ rabbitmq: '4.0.5', erlang: '27.2' }) },
     };
-    return importDefinitions.definition.run(context as never);
+    return instanceOf(importDefinitions, context).run();
   };
   /** What is asked before anything is sent. */
   const greeted = ({ url }: IncomingMessage, response: ServerResponse): boolean => {
@@ -224,7 +224,7 @@ describe('whoever imports', () => {
 });
 
 it("the node's own tool is not asked: it would read a file of its own machine", async () => {
-  const own = importDefinitions.definition.ownTool?.({} as never);
+  const own = instanceOf(importDefinitions, {}).fallback();
   const started = own?.kind === 'passed' ? own.start(() => {}) : Promise.resolve(0);
   await expect(started).rejects.toMatchObject({ hint: expect.stringContaining('on-node') });
 });

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { CommandClass } from '../../src/cli/command.js';
+import type { CommandClass } from '../../src/cli/base-command.js';
 import { NotOverHttp } from '../../src/errors.js';
 import { textOf } from '../format/printing.js';
 import { type Answers, type Done, runCommand } from './fakes.js';
@@ -99,20 +99,17 @@ async function expectAnswer({ result, error }: Done, where: string): Promise<voi
   }
 }
 
-function run({ definition }: CommandClass, answers: Answers, columns?: readonly string[]): Promise<Done> {
-  const standard = (of: Readonly<Record<string, { readonly missing?: unknown }>> = {}) =>
-    Object.fromEntries(Object.entries(of).map(([name, { missing }]) => [name, missing]));
+function run(definition: CommandClass, answers: Answers, columns?: readonly string[]): Promise<Done> {
+  const standard = (of: Readonly<Record<string, { readonly default?: unknown }>> = {}) =>
+    Object.fromEntries(Object.entries(of).map(([name, spec]) => [name, spec.default]));
   const named = { username: 'ops', user: 'ops' };
   const args = { ...standard(definition.args), ...named, ...(columns && { columns }) };
-  return runCommand(
-    { definition },
-    { args, flags: { ...standard(definition.flags), vhost: '/' }, answers, apiOnly: true },
-  );
+  return runCommand(definition, { args, flags: { ...standard(definition.flags), vhost: '/' }, answers, apiOnly: true });
 }
 
 /** All columns that 4.0.5 has, asked at once; undefined where the command takes none. */
 async function supportedColumns(command: CommandClass): Promise<readonly string[] | undefined> {
-  const description: string = command.definition.args?.columns?.description ?? '';
+  const description: string = command.args?.columns?.description ?? '';
   const all = /^columns: (.*); default/.exec(description)?.[1]?.split(', ');
   if (all === undefined) return undefined;
   const given = await Promise.all(

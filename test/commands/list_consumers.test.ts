@@ -9,7 +9,7 @@ import { administrator, rowsOf, runCommand } from './fakes.js';
 
 const consumer = { queue: { name: 'q', vhost: '/' }, consumer_tag: 'ctag1', ack_required: true, prefetch_count: 10 };
 const answers = { ...administrator, 'GET consumers/%2F': [consumer] };
-const defaults = listConsumers.definition.args?.columns.missing ?? [];
+const defaults = listConsumers.args?.columns.default ?? [];
 
 it('the default columns hold a pid: the node’s own tool answers', async () => {
   expect(defaults).toContain('channel_pid');

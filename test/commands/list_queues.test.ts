@@ -6,7 +6,7 @@ import { NotOverHttp } from '../../src/errors.js';
 import { value } from '../../src/format/result.js';
 import { api, json, serve } from '../api/servers.js';
 import { textOf } from '../format/printing.js';
-import { requests, rowsOf, runCommand } from './fakes.js';
+import { instanceOf, requests, rowsOf, runCommand } from './fakes.js';
 
 const route = 'GET queues/%2F';
 const classic = { name: 'c', vhost: '/', type: 'classic', messages: 3, node: 'rabbit@mq1' };
@@ -109,12 +109,12 @@ describe('list_queues', () => {
     const { port } = await serve((_request, response) => json(response, body, 404));
     const cluster = { api: api(openTransport, { url: `http://127.0.0.1:${port}/prefix` }) };
     const columns = ['name', 'messages'];
-    const running = listQueues.definition.run({
+    const running = instanceOf(listQueues, {
       cluster,
       args: { columns },
       flags: { vhost: '/' },
       face: 'text',
-    } as never);
+    }).run();
     await expect(running).rejects.toMatchObject({ why: 'not-management', exitCode: 69 });
   });
 
@@ -145,8 +145,7 @@ describe('list_queues', () => {
   });
 
   it('an unknown column is refused before any connection', () => {
-    const check = (columns: readonly string[]) =>
-      listQueues.definition.validate?.({ args: { columns }, flags: {} as never });
+    const check = (columns: readonly string[]) => instanceOf(listQueues, { args: { columns }, flags: {} }).validate();
     expect(() => check(['name', 'mesages'])).toThrow('Info key(s) mesages are not supported');
     expect(() => check(['name', 'messages'])).not.toThrow();
   });

@@ -22,7 +22,7 @@ const operations = {
   'create-cluster': createCluster,
 };
 
-describe.each(Object.entries(operations))('%s', (name, { definition }) => {
+describe.each(Object.entries(operations))('%s', (name, definition) => {
   const state = mkdtempSync(join(tmpdir(), 'rabbitctl-operation-'));
   afterAll(() => rmSync(state, { recursive: true, force: true }));
   const here = { env: { XDG_STATE_HOME: state } };
@@ -51,7 +51,7 @@ describe.each(Object.entries(operations))('%s', (name, { definition }) => {
 
 describe.each(Object.entries({ 'stop-cluster': stopCluster, 'start-cluster': startCluster }))(
   '%s',
-  (name, { definition }) => {
+  (name, definition) => {
     const state = mkdtempSync(join(tmpdir(), 'rabbitctl-operation-'));
     afterAll(() => rmSync(state, { recursive: true, force: true }));
     const here = { env: { XDG_STATE_HOME: state } };
@@ -98,7 +98,7 @@ describe('create-cluster', () => {
 
 describe('doctor', () => {
   it('refuses an option that it does not know, before it connects', async () => {
-    expect(doctor.definition.section).toBe('whole_cluster');
+    expect(doctor.section).toBe('whole_cluster');
     const { code, stderr } = await run(['doctor', '--nonsense']);
     expect({ code, stderr }).toEqual({ code: 64, stderr: expect.stringContaining('--nonsense') });
   });

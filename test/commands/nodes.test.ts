@@ -15,7 +15,7 @@ import status from '../../src/commands/status.js';
 import stopApp from '../../src/commands/stop_app.js';
 import version from '../../src/commands/version.js';
 import { NotOverHttp, NotPermitted, Unavailable, UsageError } from '../../src/errors.js';
-import { runCommand } from './fakes.js';
+import { instanceOf, runCommand } from './fakes.js';
 
 it.each([
   ['start_app', startApp],
@@ -166,8 +166,7 @@ it('version is the node’s; --client is ours, and asks nobody', async () => {
 });
 
 describe('on-node', () => {
-  const check = (...words: readonly string[]) =>
-    onNode.definition.validate?.({ args: { command: words }, flags: {} as never });
+  const check = (...words: readonly string[]) => instanceOf(onNode, { args: { command: words }, flags: {} }).validate();
 
   it('runs RabbitMQ’s own tools only', () => {
     expect(() => check()).toThrow(UsageError);

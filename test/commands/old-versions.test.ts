@@ -13,7 +13,7 @@ import restartFederationLink from '../../src/commands/restart_federation_link.js
 import restartShovel from '../../src/commands/restart_shovel.js';
 import setUserLimits from '../../src/commands/set_user_limits.js';
 import { NotOverHttp, UsageError } from '../../src/errors.js';
-import { administrator, type Given, rowsOf, runCommand } from './fakes.js';
+import { administrator, type Given, instanceOf, rowsOf, runCommand } from './fakes.js';
 
 const rabbitmq = '3.8.9';
 /** Of a write to a path that it does not have. */
@@ -90,12 +90,12 @@ it.each([
   ],
 ])('encode, decode: the banner of %s', async (version, encrypting, decrypting) => {
   const context = { flags: {}, version: async () => ({ rabbitmq: version, erlang: '25.0' }) } as never;
-  expect(await encode.definition.banner?.(context)).toBe(encrypting);
-  expect(await decode.definition.banner?.(context)).toBe(decrypting);
+  expect(await instanceOf(encode, context).banner?.()).toBe(encrypting);
+  expect(await instanceOf(decode, context).banner?.()).toBe(decrypting);
 });
 
 it('decode: asks no node for the words of its banner either when all is given', async () => {
   const flags = { cipher: 'aes_128_cbc', hash: 'sha256', iterations: 1 };
   const version = async () => Promise.reject(new Error('nobody may be asked'));
-  expect(await decode.definition.banner?.({ flags, version } as never)).toContain('advanced.config');
+  expect(await instanceOf(decode, { flags, version }).banner?.()).toContain('advanced.config');
 });

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import type { CommandClass } from '../../src/cli/command.js';
+import type { CommandClass } from '../../src/cli/base-command.js';
 import consumeEventStream from '../../src/commands/consume_event_stream.js';
 import observer from '../../src/commands/observer.js';
 import postUpgrade from '../../src/commands/post_upgrade.js';
@@ -19,7 +19,7 @@ it.each(files.filter((file) => readFileSync(join(folder, file), 'utf8').includes
   "%s: the words go to the node's own tool, and nothing is asked over HTTP",
   async (file) => {
     const { default: command } = (await import(join(folder, file))) as { default: CommandClass };
-    expect(command.definition.tool).toBeDefined();
+    expect(command.tool).toBeDefined();
     const { passed, seen } = await runCommand(command);
     expect({ passed, seen }).toEqual({ passed: [undefined], seen: [] });
   },

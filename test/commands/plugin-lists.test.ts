@@ -10,7 +10,7 @@ import listStreamPublishers from '../../src/commands/list_stream_publishers.js';
 import listStreamTracking from '../../src/commands/list_stream_tracking.js';
 import listWebMqtt from '../../src/commands/list_web_mqtt_connections.js';
 import { DataError, NotOverHttp, UsageError } from '../../src/errors.js';
-import { administrator, rowsOf, runCommand } from './fakes.js';
+import { administrator, instanceOf, rowsOf, runCommand } from './fakes.js';
 
 const answers = {
   ...administrator,
@@ -90,12 +90,12 @@ it('tracking: offsets and writers are rows of one list', async () => {
   expect(rowsOf((await tracking({ writer: true })).result)).toEqual([['writer', 'writer', 9]]);
   expect((await tracking({}, {})).error).toBeInstanceOf(NotOverHttp);
   const both = { args: {}, flags: { offset: true, writer: true } };
-  expect(() => listStreamTracking.definition.validate?.(both as never)).toThrow(UsageError);
+  expect(() => instanceOf(listStreamTracking, both).validate()).toThrow(UsageError);
 });
 
 it('groups, and AMQP 1.0 of old versions, only the node’s own tool lists', async () => {
   for (const command of [listGroups, listGroupConsumers, listAmqp10])
     expect((await runCommand(command)).error).toBeInstanceOf(NotOverHttp);
   const nameless = { args: { columns: [] }, flags: { stream: 'events' } };
-  expect(() => listGroupConsumers.definition.validate?.(nameless as never)).toThrow(UsageError);
+  expect(() => instanceOf(listGroupConsumers, nameless).validate()).toThrow(UsageError);
 });

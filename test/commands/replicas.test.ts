@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ApiRefused } from '../../src/api/errors.js';
-import type { CommandClass } from '../../src/cli/command.js';
+import type { CommandClass } from '../../src/cli/base-command.js';
 import addMember from '../../src/commands/add_member.js';
 import cancelSyncQueue from '../../src/commands/cancel_sync_queue.js';
 import deleteMember from '../../src/commands/delete_member.js';
@@ -11,7 +11,7 @@ import shrink from '../../src/commands/shrink.js';
 import streamStatus from '../../src/commands/stream_status.js';
 import syncQueue from '../../src/commands/sync_queue.js';
 import { DataError, NotOverHttp, UsageError } from '../../src/errors.js';
-import { requests, rowsOf, runCommand } from './fakes.js';
+import { instanceOf, requests, rowsOf, runCommand } from './fakes.js';
 
 const adding = 'POST queues/quorum/%2F/q/replicas/add';
 const nodes = {
@@ -96,8 +96,8 @@ describe('quorum_status', () => {
 });
 
 it('stream_status is always answered by the own tool', () => {
-  const { definition }: Pick<CommandClass, 'definition'> = streamStatus;
-  expect(() => definition.run({} as never)).toThrow(NotOverHttp);
+  const definition = streamStatus;
+  expect(() => instanceOf(definition, {}).run()).toThrow(NotOverHttp);
 });
 
 describe.each<[string, Pick<CommandClass, 'definition'>, Record<string, string>, object]>([

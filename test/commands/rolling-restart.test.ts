@@ -7,7 +7,7 @@ import { run } from '../cli/world.js';
 
 describe('rolling-restart', () => {
   it('has nothing of an upgrade to ask', () => {
-    expect(Object.keys(command.definition.flags ?? {})).not.toContain('feature-flags');
+    expect(Object.keys(command.flags ?? {})).not.toContain('feature-flags');
   });
 
   const state = mkdtempSync(join(tmpdir(), 'rabbitctl-restart-'));

@@ -8,7 +8,7 @@ const key = '{"kty":"oct","k":"c2VjcmV0"}';
 const nowhere = 'http://127.0.0.1:1';
 
 it('both are about one node, which alone then knows the key', () => {
-  expect([addSigningKey, addUaaKey].map(({ definition }) => definition.about)).toEqual(['node', 'node']);
+  expect([addSigningKey, addUaaKey].map((definition) => definition.about)).toEqual(['node', 'node']);
 });
 
 describe.each(['add_signing_key', 'add_uaa_key'])('%s', (name) => {

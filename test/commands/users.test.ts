@@ -3,7 +3,7 @@ import addUser from '../../src/commands/add_user.js';
 import deleteUser from '../../src/commands/delete_user.js';
 import listUsers from '../../src/commands/list_users.js';
 import { DataError, NotFound } from '../../src/errors.js';
-import { requests, rowsOf, runCommand } from './fakes.js';
+import { instanceOf, requests, rowsOf, runCommand } from './fakes.js';
 
 describe('add_user', () => {
   const args = { username: 'alice', password: 's3cret' };
@@ -37,7 +37,7 @@ describe('add_user', () => {
   });
 
   it('an empty name is refused before any connection', () => {
-    expect(() => addUser.definition.validate?.({ args: { username: '', password: '' }, flags: {} as never })).toThrow(
+    expect(() => instanceOf(addUser, { args: { username: '', password: '' }, flags: {} }).validate()).toThrow(
       DataError,
     );
   });

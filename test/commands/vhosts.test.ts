@@ -4,7 +4,7 @@ import addVhost from '../../src/commands/add_vhost.js';
 import deleteVhost from '../../src/commands/delete_vhost.js';
 import listVhosts from '../../src/commands/list_vhosts.js';
 import { CheckFailed, DataError, NotFound, NotOverHttp, NotPermitted, Unavailable } from '../../src/errors.js';
-import { administrator, requests, rowsOf, runCommand } from './fakes.js';
+import { administrator, instanceOf, requests, rowsOf, runCommand } from './fakes.js';
 
 describe('add_vhost', () => {
   const me = { 'GET whoami': { name: 'ops' } };
@@ -52,7 +52,7 @@ describe('add_vhost', () => {
 
   it('refuses a queue type that does not exist', () => {
     const validate = (type: string) =>
-      addVhost.definition.validate?.({ args: { vhost: 'v' }, flags: { 'default-queue-type': type } as never });
+      instanceOf(addVhost, { args: { vhost: 'v' }, flags: { 'default-queue-type': type } }).validate();
     expect(() => validate('quorm')).toThrow(DataError);
     expect(() => validate('quorum')).not.toThrow();
   });
@@ -115,7 +115,7 @@ it('list_vhosts: columns as the real tool fills them where HTTP is silent', asyn
     ['/', false, [], 'undefined'],
     ['shop', true, ['a'], 'quorum'],
   ]);
-  expect(() => listVhosts.definition.validate?.({ args: { columns: ['nmae'] }, flags: {} })).toThrow(
+  expect(() => instanceOf(listVhosts, { args: { columns: ['nmae'] }, flags: {} }).validate()).toThrow(
     'Info key(s) nmae are not supported',
   );
 });

@@ -7,6 +7,7 @@ import { CliError, Interrupted, UsageError } from '../../src/errors.js';
 import { run } from '../cli/world.js';
 import { fakeCluster, fakeNode } from '../watch/clusters.js';
 import { record } from '../watch/records.js';
+import { instanceOf } from './fakes.js';
 
 const name = 'rabbit@mq1';
 const directory = mkdtempSync(join(tmpdir(), 'rabbitctl-watch-'));
@@ -51,7 +52,7 @@ async function watched(
           }
         : undefined,
   };
-  const result = await watch.definition.run(context as never);
+  const result = await instanceOf(watch, context).run();
   if (result?.kind !== 'passed') throw new Error('it prints by itself');
   let stdout = '';
   let code: number | CliError;

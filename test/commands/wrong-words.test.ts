@@ -1,8 +1,9 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import type { CommandClass } from '../../src/cli/command.js';
+import type { CommandClass } from '../../src/cli/base-command.js';
 import { parseInput } from '../../src/cli/parse.js';
 import { CliError } from '../../src/errors.js';
+import { instanceOf } from './fakes.js';
 
 /** What the real tools refuse before they connect, and their exit codes; 0 where they go on. */
 const seen: readonly (readonly [code: number, ...argv: string[]])[] = [
@@ -97,11 +98,11 @@ it.each(seen)('%i: %s %s %s %s', async (code, name, ...words) => {
   const { default: command } = (await import(join(import.meta.dirname, '../../src/commands', file))) as {
     default: CommandClass;
   };
-  const { definition } = command;
+  const definition = command;
   const refused = await parseInput(definition, name as string, words as string[]).then(
     ({ args, flags }) => {
       try {
-        definition.validate?.({ args, flags });
+        instanceOf(definition, { args, flags }).validate();
         return 0;
       } catch (error) {
         return codeOf(error);

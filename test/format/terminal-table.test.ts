@@ -168,7 +168,7 @@ test.each([0, undefined])('a terminal that does not know its width is one of 80 
     stderr,
     signal: new AbortController().signal,
   };
-  const { definition } = ListVhosts;
+  const definition = ListVhosts;
   const input = await parseInput(definition, 'list_vhosts', []);
   const plan = await outputPlan(definition, input, outside);
   await plan.print(list(['name'], [['x'.repeat(100)]]), {});

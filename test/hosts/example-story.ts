@@ -1,4 +1,3 @@
-import { examplesOf } from '../../src/cli/example.js';
 import { commands } from '../surface/snapshot.js';
 
 // Which examples of help are run on hosts, and why the others are only parsed (test/cli/examples.test.ts).
@@ -98,7 +97,7 @@ export const examples: readonly Told[] = [
 function linesOf(name: string): readonly string[] {
   const found = commands.find((each) => each.name === name);
   if (found === undefined) throw new Error(`there is no ${name}`);
-  return examplesOf(name, found.definition);
+  return found.definition.examples;
 }
 
 function reasonOf(name: string): string {

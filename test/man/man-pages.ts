@@ -1,5 +1,5 @@
 import { globalFlags } from '../../src/cli/global-flags.js';
-import { type HelpPage, helpPage, optionLine } from '../../src/cli/help.js';
+import { type HelpPage, helpPage, optionLine } from '../../src/cli/help-page.js';
 import type { Flag } from '../../src/cli/input.js';
 import { sections } from '../../src/cli/sections.js';
 import type { TableOfCommands } from '../../src/cli/table-of-commands.js';
@@ -10,8 +10,8 @@ import { bold, section, tagged, text } from './roff.js';
 export async function manPages(table: TableOfCommands): Promise<ReadonlyMap<string, string>> {
   const pages = new Map([['rabbitctl.1', mainPage(table)]]);
   for (const name of table.names) {
-    const page = helpPage(name, (await table.load(name)).definition);
-    pages.set(`${pageName(name)}.1`, commandPage(name, page, table.version));
+    const page = helpPage(name, await table.load(name));
+    pages.set(`${pageName(name)}.1`, commandPage(name, page, table.config.version));
   }
   return pages;
 }
@@ -23,14 +23,14 @@ const title = (name: string, version: string): string =>
   `.TH ${name.toUpperCase().replaceAll('-', '\\-')} 1 "" "rabbitctl ${version}" "rabbitctl"\n.nh\n`;
 
 function mainPage(table: TableOfCommands): string {
-  const options = Object.entries<Flag<unknown>>(globalFlags).filter(([, spec]) => spec.hidden !== true);
+  const options = Object.entries<Flag>(globalFlags).filter(([, spec]) => spec.hidden !== true);
   const commands = Object.entries(sections).flatMap(([name, heading]) => {
     const found = table.names.flatMap((each) => table.describe(each) ?? []).filter((each) => each.section === name);
     if (found.length === 0) return [];
     return [`.SS ${text(heading)}\n${found.map((each) => tagged(bold(each.name), `${each.summary}.`)).join('')}`];
   });
   return [
-    title('rabbitctl', table.version),
+    title('rabbitctl', table.config.version),
     section('NAME', `rabbitctl \\- ${text("RabbitMQ's rabbitmqctl for people who run clusters")}\n`),
     section('SYNOPSIS', `${bold('rabbitctl')} [${bold('--node')} NODE] [${bold('--cluster')} CLUSTER] COMMAND ...\n`),
     section(

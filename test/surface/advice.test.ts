@@ -1,7 +1,7 @@
 import ts from 'typescript';
 import { describe, expect, it } from 'vitest';
 import { commandToType, type Options } from '../../src/advice.js';
-import { commandLine } from '../../src/cli/argv.js';
+import { commandLine } from '../../src/cli/bridge.js';
 import { wantsNode } from '../../src/cli/connect.js';
 import { parseInput } from '../../src/cli/parse.js';
 import { allFlags } from '../../src/cli/specs.js';
@@ -40,7 +40,7 @@ describe('every line that a message advises is one that its command takes', () =
 /** As the command itself does when the line is typed. */
 async function parse(name: string, words: readonly string[], options: Advised['options']): Promise<void> {
   expect(table.names).toContain(name);
-  const { definition } = await table.load(name);
+  const definition = await table.load(name);
   const specs = allFlags(definition);
   const given = Object.entries(options).map(([key, value]) => {
     expect(Object.keys(specs)).toContain(key);

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { command } from '../../src/cli/command.js';
 import { globalFlags } from '../../src/cli/global-flags.js';
 import { type Flag, flag, option } from '../../src/cli/input.js';
 import { parseInput } from '../../src/cli/parse.js';
 import { allFlags } from '../../src/cli/specs.js';
+import { sampleCommand } from '../cli/sample-command.js';
 import { inventory, type Known, type KnownOption } from './inventory.js';
 import { commands } from './snapshot.js';
 
-const globals: Readonly<Record<string, Flag<unknown>>> = globalFlags;
+const globals: Readonly<Record<string, Flag>> = globalFlags;
 
 /** Where our argument has another name: it is only seen in usage lines. */
 const renamed: Readonly<Record<string, string>> = {
@@ -43,7 +43,7 @@ describe.each(commands.filter(({ definition }) => definition.tool !== undefined)
       .map(({ name, required, repeatable = false }) => ({ name: renamed[name] ?? name, required, repeatable }));
     if (columnsUnnamed.includes(ours.name)) wanted?.push({ name: 'columns', required: false, repeatable: true });
     expect(
-      ours.args.map(([name, spec]) => ({ name, required: spec.required, repeatable: spec.multiple ?? false })),
+      ours.args.map(([name, spec]) => ({ name, required: spec.required ?? false, repeatable: spec.multiple ?? false })),
     ).toEqual(wanted);
   });
 
@@ -83,7 +83,7 @@ it('an option of any command of the tools would beat a global one of the same na
   const shadowed: string[] = [];
   for (const { name, id = name, options } of inventory) {
     const flags = Object.fromEntries(options.map((each) => [each.flag.slice(2), asDeclared(each)]));
-    const { definition } = command({ section: 'node_management', summary: 'test', flags, run: () => {} });
+    const definition = sampleCommand({ section: 'node_management', summary: 'test', flags });
     for (const { flag: long, short, type } of options) {
       for (const spelling of short === undefined ? [long] : [long, short]) {
         const input = await parseInput(definition, id, type === 'boolean' ? [spelling] : [spelling, 'its own']);
@@ -95,8 +95,8 @@ it('an option of any command of the tools would beat a global one of the same na
   expect(shadowed).toEqual([]);
 });
 
-const asDeclared = ({ short, type }: KnownOption): Flag<unknown> =>
-  type === 'boolean' ? flag('its own', short?.slice(1)) : option('its own', short?.slice(1));
+const asDeclared = ({ short, type }: KnownOption): Flag =>
+  type === 'boolean' ? flag('its own', short?.slice(1) as never) : option('its own', short?.slice(1) as never);
 
 it('no global of ours has a letter that a command of the inventory gives a value to, but those of the tools', () => {
   const theirs = new Set(['n', 't', 'p', 'q', 's', 'l', '?']);
@@ -111,8 +111,8 @@ const shape = ({ short, type, negation }: KnownOption) => ({
   negation: negation !== undefined,
 });
 
-const shapeOf = (spec: Flag<unknown>) => ({
+const shapeOf = (spec: Flag) => ({
   letter: spec.char === undefined ? undefined : `-${spec.char}`,
   boolean: spec.type === 'boolean',
-  negation: spec.negatable === true,
+  negation: spec.type === 'boolean' && spec.allowNo,
 });

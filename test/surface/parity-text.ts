@@ -49,7 +49,9 @@ const rowsOf = ({ rows }: Recorded): readonly RecordedRow[] =>
   );
 
 const toolsAlone = new Set(
-  commands.filter(({ definition }) => /=>\s*ownTool\(/.test(String(definition.run))).map(({ name }) => name),
+  commands
+    .filter(({ definition }) => /^async run\(\)\s*\{\s*return this\.ownTool\(/.test(String(definition.prototype.run)))
+    .map(({ name }) => name),
 );
 
 function totals(run: Recorded): readonly (string | number)[] {

@@ -1,4 +1,5 @@
-import { type HelpPage, helpPage, optionsHelp } from '../../src/cli/help.js';
+import { RabbitHelp } from '../../src/cli/help.js';
+import { type HelpPage, helpPage } from '../../src/cli/help-page.js';
 import { sections } from '../../src/cli/sections.js';
 import type { TableOfCommands } from '../../src/cli/table-of-commands.js';
 import { examples } from '../hosts/example-story.js';
@@ -12,12 +13,12 @@ export async function referencePages(table: TableOfCommands): Promise<ReadonlyMa
     if (names.length === 0) continue;
     const page = `${section.replaceAll('_', '-')}.md`;
     const blocks = [`# ${title}`, made];
-    for (const name of names) blocks.push(commandText(name, helpPage(name, (await table.load(name)).definition)));
+    for (const name of names) blocks.push(commandText(name, helpPage(name, await table.load(name))));
     pages.set(page, `${blocks.join('\n\n')}\n`);
     const links = names.map((name) => `[${name}](${page}#${anchor(name)})`);
     contents.push(`**[${title}](${page})**: ${links.join(', ')}`);
   }
-  const options = `## Options of every command\n\n\`\`\`\n${optionsHelp().trimEnd()}\n\`\`\``;
+  const options = `## Options of every command\n\n\`\`\`\n${new RabbitHelp(table.config).ofGlobalOptions().trimEnd()}\n\`\`\``;
   pages.set('README.md', `${['# Commands', made, ...contents, options, examplesText()].join('\n\n')}\n`);
   return pages;
 }

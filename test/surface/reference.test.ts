@@ -2,7 +2,8 @@ import { readdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { sourcesOf } from '../sources.js';
+import { tableOf } from '../../src/cli/table-of-commands.js';
+import { sourceConfig } from '../sources.js';
 import { differencesText } from './differences-text.js';
 import { parityText } from './parity-text.js';
 import { referencePages } from './reference-text.js';
@@ -10,13 +11,13 @@ import { referencePages } from './reference-text.js';
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 
 test('docs/reference says what the declarations say (npm run docs)', async () => {
-  const pages = await referencePages(await sourcesOf(root));
+  const pages = await referencePages(tableOf(await sourceConfig()));
   for (const [name, text] of pages) expect(await readFile(`${root}/docs/reference/${name}`, 'utf8')).toBe(text);
   expect((await readdir(`${root}/docs/reference`)).toSorted()).toEqual([...pages.keys()].toSorted());
 });
 
 test('what a guide names of docs/ is there', async () => {
-  const pages = await referencePages(await sourcesOf(root));
+  const pages = await referencePages(tableOf(await sourceConfig()));
   const named = [...pages.values()].flatMap((text) =>
     [...text.matchAll(/^Guide: \[.*\]\((.*)\)$/gm)].map((match) => match[1]),
   );

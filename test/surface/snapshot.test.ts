@@ -1,8 +1,7 @@
 import { expect, it } from 'vitest';
-import { overview } from '../../src/cli/help.js';
 import { sections } from '../../src/cli/sections.js';
 import * as errors from '../../src/errors.js';
-import { commands, helpTexts, inputs, table, tree } from './snapshot.js';
+import { commands, help, helpTexts, inputs, table, tree } from './snapshot.js';
 
 it('the tree of commands', async () => {
   await expect(tree()).toMatchFileSnapshot('snapshots/commands.txt');
@@ -24,7 +23,7 @@ it('exit codes of the error classes', async () => {
 });
 
 it('every command stands in a section of the overview, once', () => {
-  const lines = overview(table).split('\n');
+  const lines = help.overview(table).split('\n');
   for (const { name, definition } of commands) {
     expect(Object.keys(sections)).toContain(definition.section);
     expect(lines.filter((line) => line.trim().startsWith(`${name}  `))).toHaveLength(1);

@@ -1,20 +1,21 @@
-import { optionsHelp } from '../../src/cli/help.js';
-import { commandHelp } from '../../src/cli/help-screen.js';
+import { RabbitHelp } from '../../src/cli/help.js';
 import type { Argument, Flag } from '../../src/cli/input.js';
 import { sections } from '../../src/cli/sections.js';
-import { sourcesOf } from '../sources.js';
-import { root } from './source-imports.js';
+import { tableOf } from '../../src/cli/table-of-commands.js';
+import { sourceConfig } from '../sources.js';
 
-export const table = await sourcesOf(root);
+export const table = tableOf(await sourceConfig());
+
+export const help = new RabbitHelp(table.config);
 
 export const commands = await Promise.all(
   table.names.map(async (name) => {
-    const { definition } = await table.load(name);
+    const definition = await table.load(name);
     return {
       name,
       definition,
-      args: Object.entries((definition.args ?? {}) as Readonly<Record<string, Argument<unknown>>>),
-      flags: Object.entries((definition.flags ?? {}) as Readonly<Record<string, Flag<unknown>>>),
+      args: Object.entries(definition.args),
+      flags: Object.entries(definition.flags),
     };
   }),
 );
@@ -46,23 +47,23 @@ export function inputs(): string {
 
 /** What `help COMMAND` prints, and `help options`. */
 export function helpTexts(): string {
-  const texts = commands.map(({ name, definition }) => `$ rabbitctl help ${name}\n${commandHelp(name, definition)}`);
-  return [`$ rabbitctl help options\n${optionsHelp()}`, ...texts].join('\n');
+  const texts = commands.map(({ name, definition }) => `$ rabbitctl help ${name}\n${help.ofCommand(name, definition)}`);
+  return [`$ rabbitctl help options\n${help.ofGlobalOptions()}`, ...texts].join('\n');
 }
 
-function argumentLine([name, spec]: readonly [string, Argument<unknown>]): string {
+function argumentLine([name, spec]: readonly [string, Argument]): string {
   const words = [spec.required ? 'required' : 'optional', spec.multiple && 'multiple', spec.secret && 'secret'];
   return `   ${name} ${words.filter(Boolean).join(' ')}`;
 }
 
-function flagLine([name, spec]: readonly [string, Flag<unknown>]): string {
+function flagLine([name, spec]: readonly [string, Flag]): string {
   const words = [
     spec.char && `-${spec.char}`,
-    spec.type,
-    spec.negatable && `--no-${name}`,
+    spec.type === 'option' ? 'value' : spec.type,
+    spec.type === 'boolean' && spec.allowNo && `--no-${name}`,
     spec.ours && 'ours',
-    spec.options?.join('|'),
-    spec.missing !== undefined && `default ${JSON.stringify(spec.missing)}`,
+    spec.choices?.join('|'),
+    spec.default !== undefined && `default ${JSON.stringify(spec.default)}`,
   ];
   return `   --${name} ${words.filter(Boolean).join(' ')}`;
 }

@@ -3,7 +3,7 @@ import { rollingFlags, upgradeFlags } from '../../src/cli/rolling-options.js';
 import { fixedOptionsIn } from '../../src/upgrade/changed-options.js';
 
 const missing: object = Object.fromEntries(
-  Object.entries({ ...rollingFlags, ...upgradeFlags }).map(([name, spec]) => [name, spec.missing]),
+  Object.entries({ ...rollingFlags, ...upgradeFlags }).map(([name, spec]) => [name, spec.default]),
 );
 
 it('resume tells of no option where none was given', () => {

@@ -1,12 +1,12 @@
-import { commandLine } from '../argv.js';
-import type { AnyDefinition } from '../command.js';
+import type { CommandClass } from '../base-command.js';
+import { commandLine } from '../bridge.js';
 import { globalFlags } from '../global-flags.js';
 import type { Flag } from '../input.js';
 import type { Outside } from '../outside.js';
-import { allFlags, argumentsOf, type Flags, ownFlags } from '../specs.js';
-import { dashed } from '../spelling.js';
+import { allFlags, type Flags, ownFlags } from '../specs.js';
 import type { TableOfCommands } from '../table-of-commands.js';
 import { shownName } from '../usage.js';
+import { dashed } from '../value-options.js';
 import { beginningWith, type Candidate, type Candidates, noCandidates } from './candidates.js';
 import { type Given, given } from './given.js';
 import { sourceOfArgument, sourceOfFlag } from './sources.js';
@@ -28,8 +28,8 @@ export async function complete(
     return { found: options ? [...found, { word: 'options', description: 'what every command takes' }] : found };
   }
   if (!table.names.includes(name)) return commandNames(`${name} `, typed, table);
-  const { definition } = await table.load(name);
-  return ofCommand(name, definition, argv, typed, outside);
+  const command = await table.load(name);
+  return ofCommand(name, command, argv, typed, outside);
 }
 
 function beforeCommand(
@@ -59,20 +59,20 @@ function commandNames(prefix: string, typed: string, table: TableOfCommands): Ca
 
 function ofCommand(
   name: string,
-  definition: AnyDefinition,
+  command: CommandClass,
   argv: readonly string[],
   typed: string,
   outside: Outside,
 ): Promise<Candidates> | Candidates {
-  const specs = allFlags(definition);
-  const args = Object.entries(argumentsOf(definition));
+  const specs = allFlags(command);
+  const args = Object.entries(command.args);
   const parsed = given(
     argv,
     specs,
     args.some(([, spec]) => spec.verbatim === true),
   );
   if (parsed.pending !== undefined) return flagValue(parsed.pending, '', typed, parsed, outside, specs);
-  if (typed.startsWith('-') && !parsed.onlyWords) return option(typed, parsed, specs, ownFlags(definition), outside);
+  if (typed.startsWith('-') && !parsed.onlyWords) return option(typed, parsed, specs, ownFlags(command), outside);
   const last = args.at(-1);
   const next = args[parsed.words.length] ?? (last?.[1].multiple === true ? last : undefined);
   if (next === undefined) return noCandidates;
@@ -101,7 +101,7 @@ function option(
   if (!typed.startsWith('--no-')) return { found: found.filter(({ word }) => word !== '--vhost' || 'vhost' in own) };
   return beginningWith(
     typed,
-    names.filter((name) => specs[name]?.negatable === true).map((name) => `--no-${name}`),
+    names.filter((name) => specs[name]?.type === 'boolean' && specs[name].allowNo).map((name) => `--no-${name}`),
   );
 }
 
@@ -111,10 +111,10 @@ async function flagValue(
   typed: string,
   parsed: Given,
   outside: Outside,
-  specs: Readonly<Record<string, Flag<unknown>>> = globalFlags,
+  specs: Readonly<Record<string, Flag>> = globalFlags,
 ): Promise<Candidates> {
   const spec = specs[flag];
-  if (spec === undefined || spec.type !== 'value') return noCandidates;
+  if (spec === undefined || spec.type !== 'option') return noCandidates;
   const { found, files } = await candidatesOf(sourceOfFlag(flag, spec, parsed.flags), typed, {
     parsed,
     outside,

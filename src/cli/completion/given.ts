@@ -1,6 +1,5 @@
 import type { Flag } from '../input.js';
-import { dashed } from '../spelling.js';
-import { separated, takesNextWord, valueOptionsOf } from '../value-options.js';
+import { dashed, separated, takesNextWord, valueOptionsOf } from '../value-options.js';
 
 /** What stands on an unfinished command line: read without complaint, for it may not be right yet. */
 export interface Given {
@@ -14,11 +13,7 @@ export interface Given {
 }
 
 /** The words of a command line up to the cursor, without the command's name. */
-export function given(
-  argv: readonly string[],
-  specs: Readonly<Record<string, Flag<unknown>>>,
-  untilFirstWord = false,
-): Given {
+export function given(argv: readonly string[], specs: Readonly<Record<string, Flag>>, untilFirstWord = false): Given {
   const valueOptions = valueOptionsOf(specs);
   const letters = new Map(Object.entries(specs).map(([name, { char }]) => [`-${char}`, name]));
   const nameOf = (option: string): string => letters.get(option) ?? option.replace(/^--(no-)?/, '');

@@ -20,8 +20,8 @@ const formatters = words(
 );
 
 /** Of an option's value: what its declaration lists, else what its name says, with what is `given` beside it. */
-export function sourceOfFlag(name: string, { options }: Flag<unknown>, given: ReadonlyMap<string, string>): Source {
-  if (options !== undefined) return { from: 'words', words: options };
+export function sourceOfFlag(name: string, { choices }: Flag, given: ReadonlyMap<string, string>): Source {
+  if (choices !== undefined) return { from: 'words', words: choices };
   if (name === 'destination') return names(given.get('destination-type') === 'exchange' ? 'exchange' : 'queue');
   return ofFlag[name] ?? nowhere;
 }
@@ -30,10 +30,10 @@ export function sourceOfFlag(name: string, { options }: Flag<unknown>, given: Re
 export function sourceOfArgument(
   command: string,
   name: string,
-  { options }: Argument<unknown>,
+  { choices }: Argument,
   before: readonly string[],
 ): Source {
-  if (options !== undefined) return { from: 'words', words: options };
+  if (choices !== undefined) return { from: 'words', words: choices };
   // `on-node -- rabbitmqctl …`: what that takes is its own affair.
   if (command === 'on-node') return before.length === 0 ? tools : nowhere;
   return (name === 'name' ? ofName[command] : ofArgument[name]) ?? nowhere;

@@ -1,19 +1,21 @@
 import { balancerFlags } from '../../cli/balancer-options.js';
-import { command } from '../../cli/command.js';
+import { BaseCommand } from '../../cli/base-command.js';
+import type { Result } from '../../format/result.js';
 
-export default command({
-  section: 'whole_cluster',
-  summary: "Prints a configuration of HAProxy for the cluster's nodes and listeners",
-  flags: balancerFlags,
-  examples: [
+export default class GenerateHaproxy extends BaseCommand<typeof GenerateHaproxy> {
+  static override readonly section = 'whole_cluster';
+  static override summary = "Prints a configuration of HAProxy for the cluster's nodes and listeners";
+  static override flags = balancerFlags;
+  static override examples = [
     'rabbitctl -C prod generate haproxy > haproxy.cfg',
     'rabbitctl -C prod generate haproxy --protocols amqp,amqps --port amqp=5673 --max-connections 5000',
-  ],
-  run: async (context) => {
+  ];
+
+  async run(): Promise<Result> {
     const [{ runBalancer }, { haproxy }] = await Promise.all([
       import('../../generate/run-balancer.js'),
       import('../../generate/haproxy.js'),
     ]);
-    return runBalancer(context, haproxy);
-  },
-});
+    return runBalancer(this.context, haproxy);
+  }
+}

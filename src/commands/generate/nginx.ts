@@ -1,19 +1,21 @@
 import { balancerFlags } from '../../cli/balancer-options.js';
-import { command } from '../../cli/command.js';
+import { BaseCommand } from '../../cli/base-command.js';
+import type { Result } from '../../format/result.js';
 
-export default command({
-  section: 'whole_cluster',
-  summary: "Prints a stream block of nginx for the cluster's nodes and listeners",
-  flags: balancerFlags,
-  examples: [
+export default class GenerateNginx extends BaseCommand<typeof GenerateNginx> {
+  static override readonly section = 'whole_cluster';
+  static override summary = "Prints a stream block of nginx for the cluster's nodes and listeners";
+  static override flags = balancerFlags;
+  static override examples = [
     'rabbitctl -C prod generate nginx > rabbitmq.conf',
     'rabbitctl -C prod generate nginx --protocols amqp,mqtt --bind-address 10.0.0.10',
-  ],
-  run: async (context) => {
+  ];
+
+  async run(): Promise<Result> {
     const [{ runBalancer }, { nginx }] = await Promise.all([
       import('../../generate/run-balancer.js'),
       import('../../generate/nginx.js'),
     ]);
-    return runBalancer(context, nginx);
-  },
-});
+    return runBalancer(this.context, nginx);
+  }
+}

@@ -1,23 +1,27 @@
-import { command } from '../../cli/command.js';
+import { BaseCommand } from '../../cli/base-command.js';
 import { duration } from '../../cli/duration-input.js';
-import { type Flag, flag, option, ours } from '../../cli/input.js';
+import { flag, option, ours, withDefault } from '../../cli/input.js';
+import type { Result } from '../../format/result.js';
 
-const withDefault = (description: string, missing: string): Flag<string> =>
-  ours({ ...option(`${description}; default ${missing}`), parse: (word: string) => word, missing });
+const setting = (description: string, value: string) =>
+  ours(withDefault(option(`${description}; default ${value}`), value));
 
-export default command({
-  section: 'whole_cluster',
-  summary: 'Prints a configuration of Prometheus that asks every node for its metrics',
-  flags: {
-    job: withDefault('name of the job', 'rabbitmq'),
+export default class GeneratePrometheus extends BaseCommand<typeof GeneratePrometheus> {
+  static override readonly section = 'whole_cluster';
+  static override summary = 'Prints a configuration of Prometheus that asks every node for its metrics';
+  static override flags = {
+    job: setting('name of the job', 'rabbitmq'),
     interval: duration('time between two questions: 30s, 1m; default 15s', 15_000),
-    path: withDefault('where the metrics are: /metrics/per-object, /metrics/detailed', '/metrics'),
+    path: setting('where the metrics are: /metrics/per-object, /metrics/detailed', '/metrics'),
     tls: ours(flag('the TLS listeners, where there are both')),
     'ca-file': ours(option("PEM file of the CA that signed the nodes' certificates, on Prometheus' machine")),
-  },
-  examples: [
+  };
+  static override examples = [
     'rabbitctl -C prod generate prometheus > prometheus.yml',
     'rabbitctl -C prod generate prometheus --interval 30s --path /metrics/per-object',
-  ],
-  run: async (context) => (await import('../../generate/run-prometheus.js')).runPrometheus(context),
-});
+  ];
+
+  async run(): Promise<Result> {
+    return (await import('../../generate/run-prometheus.js')).runPrometheus(this.context);
+  }
+}

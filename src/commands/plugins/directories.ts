@@ -1,14 +1,16 @@
-import { command } from '../../cli/command.js';
+import { NodeToolCommand } from '../../cli/base-command.js';
 import { askedWhere, checkWhere } from '../../cli/plugins-input.js';
 
-export default command({
-  section: 'observability_and_health_checks',
-  summary: 'Shows where the node has its plugins, and the file of those that are enabled',
-  tool: 'rabbitmq-plugins',
-  about: 'node',
-  allNodes: true,
-  flags: askedWhere,
-  validate: ({ flags }) => checkWhere(flags),
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class PluginsDirectories extends NodeToolCommand<typeof PluginsDirectories> {
+  static override readonly section = 'observability_and_health_checks';
+  static override summary = 'Shows where the node has its plugins, and the file of those that are enabled';
+  static override readonly tool = 'rabbitmq-plugins';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override flags = askedWhere;
+  static override examples = ['rabbitctl -n rabbit@mq1 plugins directories'];
+
+  override validate(): void {
+    checkWhere(this.flags);
+  }
+}

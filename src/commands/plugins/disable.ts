@@ -1,24 +1,25 @@
-import { command } from '../../cli/command.js';
+import { NodeToolCommand } from '../../cli/base-command.js';
 import { flag, words } from '../../cli/input.js';
 import { changedWhere, checkWhere, checkWhich } from '../../cli/plugins-input.js';
 
-export default command({
-  section: 'plugin_management',
-  summary: 'Disables plugins on the node, and what needs them',
-  tool: 'rabbitmq-plugins',
-  toolFormatter: 'plugins',
-  about: 'node',
-  allNodes: true,
-  changes: true,
-  args: { plugin: words('names of plugins; none with --all') },
-  flags: {
+export default class PluginsDisable extends NodeToolCommand<typeof PluginsDisable> {
+  static override readonly section = 'plugin_management';
+  static override summary = 'Disables plugins on the node, and what needs them';
+  static override readonly tool = 'rabbitmq-plugins';
+  static override readonly toolFormatter = 'plugins';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override changes = true;
+  static override args = { plugin: words('names of plugins; none with --all') };
+  static override flags = {
     ...changedWhere,
     all: flag('every plugin'),
-  },
-  validate: ({ args: { plugin }, flags }) => {
-    checkWhich(plugin, flags.all);
-    checkWhere(flags);
-  },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+  };
+  static override examples = ['rabbitctl -n rabbit@mq1 plugins disable rabbitmq_shovel'];
+
+  override validate(): void {
+    const { plugin } = this.args;
+    checkWhich(plugin, this.flags.all);
+    checkWhere(this.flags);
+  }
+}

@@ -1,18 +1,20 @@
-import { command } from '../../cli/command.js';
+import { NodeToolCommand } from '../../cli/base-command.js';
 import { words } from '../../cli/input.js';
 import { changedWhere, checkWhere } from '../../cli/plugins-input.js';
 
-export default command({
-  section: 'plugin_management',
-  summary: 'Enables exactly these plugins on the node, and disables all others',
-  tool: 'rabbitmq-plugins',
-  toolFormatter: 'plugins',
-  about: 'node',
-  allNodes: true,
-  changes: true,
-  args: { plugin: words('names of plugins; none disables all') },
-  flags: changedWhere,
-  validate: ({ flags }) => checkWhere(flags),
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class PluginsSet extends NodeToolCommand<typeof PluginsSet> {
+  static override readonly section = 'plugin_management';
+  static override summary = 'Enables exactly these plugins on the node, and disables all others';
+  static override readonly tool = 'rabbitmq-plugins';
+  static override readonly toolFormatter = 'plugins';
+  static override readonly about = 'node';
+  static override allNodes = true;
+  static override changes = true;
+  static override args = { plugin: words('names of plugins; none disables all') };
+  static override flags = changedWhere;
+  static override examples = ['rabbitctl -n rabbit@mq1 plugins set rabbitmq_management rabbitmq_shovel'];
+
+  override validate(): void {
+    checkWhere(this.flags);
+  }
+}

@@ -1,17 +1,16 @@
-import { command } from '../../cli/command.js';
+import { NodeToolCommand } from '../../cli/base-command.js';
 import { flag, option, text } from '../../cli/input.js';
 
-export default command({
-  section: 'cluster_management',
-  summary: 'Adds replicas of streams on a node: of all, or of those with an even number; since 4.2.3',
-  tool: 'rabbitmq-streams',
-  formatter: 'table',
-  args: { node: text('node that gets the replicas'), strategy: text('all or even') },
-  flags: {
+export default class StreamsGrow extends NodeToolCommand<typeof StreamsGrow> {
+  static override readonly section = 'cluster_management';
+  static override summary = 'Adds replicas of streams on a node: of all, or of those with an even number; since 4.2.3';
+  static override readonly tool = 'rabbitmq-streams';
+  static override readonly formatter = 'table';
+  static override args = { node: text('node that gets the replicas'), strategy: text('all or even') };
+  static override flags = {
     'vhost-pattern': option('only in virtual hosts that match'),
     'queue-pattern': option('only streams that match'),
     'errors-only': flag('only what failed'),
-  },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+  };
+  static override examples = ['rabbitctl streams grow rabbit@mq3 all'];
+}

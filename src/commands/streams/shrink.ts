@@ -1,13 +1,12 @@
-import { command } from '../../cli/command.js';
+import { NodeToolCommand } from '../../cli/base-command.js';
 import { flag, text } from '../../cli/input.js';
 
-export default command({
-  section: 'cluster_management',
-  summary: 'Takes the replicas of streams from a node; since 4.2.3',
-  tool: 'rabbitmq-streams',
-  formatter: 'table',
-  args: { node: text('node that loses its replicas') },
-  flags: { 'errors-only': flag('only what failed') },
-  byOwnTool: true,
-  run: ({ ownTool }) => ownTool(),
-});
+export default class StreamsShrink extends NodeToolCommand<typeof StreamsShrink> {
+  static override readonly section = 'cluster_management';
+  static override summary = 'Takes the replicas of streams from a node; since 4.2.3';
+  static override readonly tool = 'rabbitmq-streams';
+  static override readonly formatter = 'table';
+  static override args = { node: text('node that loses its replicas') };
+  static override flags = { 'errors-only': flag('only what failed') };
+  static override examples = ['rabbitctl streams shrink rabbit@mq3'];
+}

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { commandLine } from '../../src/cli/argv.js';
+import { commandLine } from '../../src/cli/bridge.js';
 import { table } from './world.js';
 
 const rows: readonly (readonly [string, string | undefined, string])[] = [

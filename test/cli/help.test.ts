@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { guidePlace } from '../../src/cli/guide-place.js';
 import { guideOf } from '../../src/cli/guides.js';
-import { commandHelp } from '../../src/cli/help-screen.js';
+import { RabbitHelp } from '../../src/cli/help.js';
 import { commandsOfTool } from '../../src/cli/tool-commands.js';
 import { tools } from '../../src/cli/tools.js';
 import { commands, table } from '../surface/snapshot.js';
@@ -12,46 +12,33 @@ import { root } from '../surface/source-imports.js';
 import { commandLinesIn } from './example-words.js';
 import { run } from './world.js';
 
-const screen = (rows: number, columns = 80) => ({ rows: () => rows, columns: () => columns });
-const helpOf = (name: string, rows?: number) => {
+const onTerminal = (columns: number) => new RabbitHelp(table.config, { isTTY: true, columns });
+const helpOf = (name: string, help = new RabbitHelp(table.config)) => {
   const found = commands.find((each) => each.name === name);
   if (found === undefined) throw new Error(`there is no ${name}`);
-  return commandHelp(name, found.definition, rows === undefined ? undefined : screen(rows));
+  return help.ofCommand(name, found.definition);
 };
 
-describe('on a terminal of 80×24', () => {
-  it.each(commands)('help of $name and the prompt behind it fit', ({ name, definition }) => {
-    const lines = commandHelp(name, definition, screen(24)).trimEnd().split('\n');
-    expect(lines.length).toBeLessThanOrEqual(23);
-    expect(lines.filter((line) => line.length > 80)).toEqual([]);
-    const text = lines.join('\n');
-    for (const part of [/^Usage: rabbitctl\s/m, /^Needs:\n {3}\S/m, /^Examples?:\n {3}\S/m, /^Guide: \S/m]) {
-      expect(text).toMatch(part);
-    }
-    for (const key of Object.keys(definition.args ?? {})) expect(text).toContain(`\n   ${key.toUpperCase()} `);
-    // Whatever is left out can be found.
-    const isWhole = commandHelp(name, definition).replaceAll(/\s+/g, '') === text.replaceAll(/ \\\n|\s+/g, '');
-    expect(lines.at(-1)?.startsWith('More') || lines.at(-2)?.startsWith('More')).toBe(!isWhole);
+describe('on a terminal', () => {
+  it.each(commands)('help of $name fits 80 columns and names every argument and option', ({ name, args, flags }) => {
+    const text = helpOf(name, onTerminal(80));
+    expect(text.split('\n').filter((line) => line.length > 80)).toEqual([]);
+    expect(text).toMatch(/\nUSAGE\n {2}rabbitctl\s.*\nNEEDS\n {2}\S.*\nEXAMPLES\n {2}\S.*\nGUIDE\n {2}\S/s);
+    for (const [key] of args) expect(text).toContain(`\n  ${key.toUpperCase()}`);
+    for (const [key] of flags) expect(text).toMatch(new RegExp(`\\n {2}(-., )?--(no-)?${key}\\s`));
   });
 
-  it('the options stay that are used most, and others are named', () => {
-    expect(helpOf('rolling-upgrade', 24)).toMatch(/ --to VALUE .* --canary VALUE .*\nMore \(--hook.*--all\n$/s);
-    expect(helpOf('list_queues', 24)).toContain(
-      '\nMore (--sort, --filter, --limit): rabbitctl help list_queues --all\n',
-    );
+  it.each([30, 40, 80])('the lists of commands and options fit %i columns', (columns) => {
+    const help = onTerminal(columns);
+    const lines = (help.overview(table) + help.ofGlobalOptions()).split('\n');
+    expect(lines.filter((line) => line.length > columns)).toEqual([]);
   });
 
-  it('an example that is broken is the same to a shell', () => {
-    const [, line = ''] = /^Examples:\n(.*)\nGuide/ms.exec(helpOf('publish_message', 30)) ?? [];
+  it('a folded example is the same to a shell', () => {
+    const [, line = ''] = /^EXAMPLES\n(.*)\nGUIDE/ms.exec(helpOf('publish_message', onTerminal(80))) ?? [];
     expect(line).toContain(' \\\n');
     expect(commandLinesIn(line.replaceAll('\\\n', ' ')).flat()).toContain('{"delivery_mode":2}');
   });
-});
-
-it('a taller terminal is used, and one that has room for all shows all', () => {
-  const rows = [24, 40, 60, 100].map((height) => helpOf('rolling-upgrade', height).split('\n').length - 1);
-  expect(rows).toEqual(rows.toSorted((a, b) => a - b));
-  expect(helpOf('rolling-upgrade', 100)).toBe(helpOf('rolling-upgrade'));
 });
 
 describe('all of it', () => {
@@ -62,13 +49,8 @@ describe('all of it', () => {
     ['list_queues', '--help', '--all'],
     ['help', 'list_queues', '--all'],
   ])('%s %s %s %s', async (...words) => {
-    const { code, stdout } = await run(words, { terminal: true });
+    const { code, stdout } = await run(words);
     expect({ code, stdout }).toEqual({ code: 0, stdout: words.includes('plugins') ? all : helpOf('list_queues') });
-  });
-
-  it('stands in a pipe, and not on a terminal', async () => {
-    expect((await run(['list_queues', '--help'])).stdout).toBe(helpOf('list_queues'));
-    expect((await run(['list_queues', '--help'], { terminal: true })).stdout).toBe(helpOf('list_queues', 24));
   });
 
   it('--all means nothing where no help is asked for', async () => {
@@ -84,7 +66,9 @@ describe('commands of two words', () => {
   it.each([[['help', 'plugins']], [['plugins', '--help']]])('%j lists them', async (words) => {
     const { code, stdout, stderr } = await run(words);
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
-    expect(stdout).toMatch(/^Usage: rabbitctl plugins COMMAND .*\n {3}plugins is_enabled {3}.*\n {3}plugins list /s);
+    expect(stdout).toMatch(
+      /^USAGE\n {2}rabbitctl plugins COMMAND .*\n {2}plugins is_enabled {3}.*\n {2}plugins list /s,
+    );
   });
 
   it.each([
@@ -108,21 +92,20 @@ describe('called by the name of a tool', () => {
     process.argv[1] = program;
   });
 
-  it.each(tools)('%s shows commands that it has, on one screen', async (tool) => {
+  it.each(tools)('%s shows commands that it has', async (tool) => {
     process.argv[1] = linkTo(program, tool);
     const known = commandsOfTool(tool, table);
     for (const name of known.names) {
       const whole = table.names.includes(name) ? name : `${tool.replace('rabbitmq-', '')} ${name}`;
-      const text = commandHelp(whole, (await known.load(name)).definition, screen(24));
+      const text = helpOf(whole);
       expect(text).not.toMatch(/^ +rabbitctl /m);
-      expect(text.replaceAll(/ \\\n\s*|\s+/g, ' ')).toMatch(new RegExp(`Examples?: .*${tool} (-n \\S+ )?${name}( |$)`));
-      expect(text.trimEnd().split('\n').length).toBeLessThanOrEqual(23);
+      expect(text.replaceAll(/ \\\n\s*|\s+/g, ' ')).toMatch(new RegExp(`EXAMPLES .*${tool} (-n \\S+ )?${name}( |$)`));
     }
   });
 
   it('rabbitmq-plugins enable keeps the name of the plugin', () => {
     process.argv[1] = linkTo(program, 'rabbitmq-plugins');
-    expect(helpOf('plugins enable')).toContain('\n   rabbitmq-plugins -n rabbit@mq1 enable rabbitmq_shovel\n');
+    expect(helpOf('plugins enable')).toContain('\n  rabbitmq-plugins -n rabbit@mq1 enable rabbitmq_shovel\n');
   });
 });
 

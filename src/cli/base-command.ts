@@ -1,0 +1,213 @@
+import { Command, type Config } from '@oclif/core';
+import { adviseAlong } from '../advice.js';
+import type { Cluster, Node, NodeVersion } from '../cluster/cluster.js';
+import type { Settings } from '../cluster/settings.js';
+import { Interrupted } from '../errors.js';
+import type { Passed, Result } from '../format/result.js';
+import { adviceRoute } from './advice-route.js';
+import { connect } from './connect.js';
+import type { Context, OwnToolOptions } from './context.js';
+import { reportFailure } from './failure.js';
+import { type GlobalFlags, globalFlags } from './global-flags.js';
+import { untilHungUp } from './hang-up.js';
+import type { Values } from './input.js';
+import { checkManyNodes } from './many-nodes.js';
+import { outputPlan } from './output-plan.js';
+import type { Outside } from './outside.js';
+import { type Input, parseInput } from './parse.js';
+import { Run } from './run.js';
+import type { Section } from './sections.js';
+import type { Arguments, Flags } from './specs.js';
+import { tagForCommand } from './tag-for-command.js';
+import { Terminal } from './terminal.js';
+import type { Tool } from './tools.js';
+
+/** The class of a command, with its statics. */
+export type CommandClass = Omit<typeof BaseCommand, 'prototype'> &
+  (new (
+    argv: string[],
+    config: Config,
+    outside: Outside,
+  ) => BaseCommand);
+
+export type Banner = string | readonly string[] | undefined;
+
+interface Declared {
+  readonly args: object;
+  readonly flags: object;
+}
+
+type FlagsOf<T extends Declared> = Values<T['flags']> & GlobalFlags;
+
+/** The base of every command. A command declares its input and returns data; this class parses, connects and prints. */
+export abstract class BaseCommand<T extends Declared = Declared> extends Command {
+  static override baseFlags: Flags = globalFlags;
+  static override args: Arguments = {};
+  static override flags: Flags = {};
+  declare static summary: string;
+  declare static examples: string[];
+  declare static section: Section;
+  /** The node tool that has this command. Commands that only rabbitctl has name none. */
+  static tool?: Tool;
+  /** The command is about `this.node`, and no other node answers for it. */
+  static about?: 'node';
+  /** Takes --all-nodes, --nodes and --parallel: `run` is called once for each of those members. */
+  static allNodes = false;
+  /** Takes --all-nodes but changes the node, so the user must name a node otherwise. */
+  static changes = false;
+  /** Returns rows, and takes --sort, --filter and --limit. */
+  static lists = false;
+  /** Only reads, so a node tool may repeat it after any failure. */
+  static repeatable = false;
+  /** Only the node tool can answer. */
+  static byOwnTool = false;
+  /** After Ctrl-C, SIGTERM or SIGHUP its connections stay open for 30 seconds, so that it can stop in order. */
+  static stopsInOrder = false;
+  /** Treats a closed terminal as Ctrl-C, and still writes its files. */
+  static outlivesTerminal = false;
+  /** May change the user that rabbitctl logs in as; stderr then says how to log in from now on. */
+  static mayEndLogin = false;
+  /** `run` handles --dry-run itself. Other commands print only their banner. */
+  static showsDryRun = false;
+  static formatter?: 'table' | 'pretty_table' | 'string' | 'encrypted_conf_value';
+  /** An extra formatter that only this command's node tool has. */
+  static toolFormatter?: 'plugins' | 'msacc';
+  /** The default of --timeout, in seconds. */
+  static timeout?: number;
+
+  /** `init` sets these. `validate` and `withoutSettings` run before `settings` and `cluster` exist. */
+  args!: Values<T['args']>;
+  flags!: FlagsOf<T>;
+  settings!: Settings;
+  cluster!: Cluster;
+  /** The above, and the node, the terminal and the environment: for the functions that `run` calls. */
+  context!: Context<Values<T['args']>, Values<T['flags']>>;
+
+  readonly #class = this.constructor as CommandClass;
+  readonly #name = (this.id ?? '').replace(':', ' ');
+  #outside: Outside;
+  #input: Input | undefined;
+  /** Undefined when the user asked for help. */
+  #run: Run | undefined;
+
+  constructor(argv: string[], config: Config, outside: Outside) {
+    super(argv, config);
+    this.#outside = outside;
+  }
+
+  abstract override run(): Promise<Result>;
+
+  /** Refuses a wrong command line before any connection. Throws UsageError or DataError. */
+  validate(): void {}
+
+  /** The first lines on stdout, as rabbitmqctl prints them. Without this method the node tool prints its own. */
+  banner?(): Banner | Promise<Banner>;
+
+  /** The answer when HTTP cannot give one. By default the node tool gets the same words. */
+  fallback(): Result {
+    return this.ownTool();
+  }
+
+  /** True skips the config file and the environment, so that a mistake there cannot stop this command. */
+  withoutSettings(): boolean {
+    return false;
+  }
+
+  /** Reports a failure on stdout, for a monitoring program. Undefined leaves it to stderr. */
+  failureOnStdout?(error: unknown): Promise<{ readonly line: string; readonly exitCode: number } | undefined>;
+
+  /** Only for commands with `about = 'node'`. */
+  get node(): Node {
+    return this.context.node;
+  }
+
+  /** The version of the node that answers; asked once. */
+  readonly version = (): Promise<NodeVersion> => this.context.version();
+
+  /** Gives the same words to the node tool. */
+  readonly ownTool = (options?: OwnToolOptions): Passed => this.context.ownTool(options);
+
+  /** oclif's life cycle, which here also prints the Result. Resolves to the exit code, and never exits the process. */
+  override async _run<Code = number>(): Promise<Code> {
+    const { outlivesTerminal, stopsInOrder } = this.#class;
+    const hangUp = outlivesTerminal || stopsInOrder ? untilHungUp(this.#outside) : undefined;
+    this.#outside = hangUp?.outside ?? this.#outside;
+    try {
+      await this.init();
+      return (await (this.#run?.execute() ?? this.#showHelp())) as Code;
+    } catch (error) {
+      return (await this.catch(error)) as Code;
+    } finally {
+      await this.finally();
+      hangUp?.leave();
+    }
+  }
+
+  /** Parses the command line and reads the settings. Opens no connection yet. */
+  protected override async init(): Promise<void> {
+    const [command, name, outside] = [this.#class, this.#name, this.#outside];
+    const input = await parseInput(command, name, this.argv);
+    this.#input = input;
+    Object.assign(this, { args: input.args, flags: input.flags });
+    if (input.flags.help) return;
+    const terminal = new Terminal(outside);
+    const plan = await outputPlan(command, input, outside);
+    checkManyNodes(command, input.flags);
+    this.validate();
+    const { cluster, settings } = await connect(command, name, input, outside, terminal, this.withoutSettings());
+    Object.assign(this, { cluster, settings });
+    adviseAlong(adviceRoute(input.flags, settings));
+    // With --all-nodes `run` is called for several nodes at once, so each call gets an instance of its own.
+    const instance = (context: BaseCommand['context']): BaseCommand =>
+      Object.assign(new command(this.argv, this.config, outside), {
+        args: this.args,
+        flags: this.flags,
+        cluster,
+        settings,
+        context,
+      });
+    this.#run = new Run({ command, name, input, outside, terminal, cluster, settings, plan, instance });
+  }
+
+  /** Prints the error and returns its exit code. */
+  protected override async catch(thrown: unknown): Promise<number> {
+    const outside = this.#outside;
+    // After Ctrl-C every failure is the interruption. An Interrupted of a command says more, so it stays.
+    const isInterruption = outside.signal.aborted && !(thrown instanceof Interrupted);
+    const cause = isInterruption ? new Interrupted('interrupted', { cause: thrown }) : thrown;
+    const error = await tagForCommand(cause, this.#name, this.#class);
+    const onStdout = this.#input && (await this.failureOnStdout?.(error));
+    if (onStdout !== undefined) {
+      outside.stdout.write(`${onStdout.line}\n`);
+      return onStdout.exitCode;
+    }
+    const node = this.#run && this.settings.nodeGiven ? this.settings.nodes[0].name.value : undefined;
+    return reportFailure(error, this.#input, outside, this.argv, node);
+  }
+
+  protected override async finally(): Promise<void> {
+    adviseAlong();
+  }
+
+  async #showHelp(): Promise<number> {
+    const { RabbitHelp } = await import('./help.js');
+    const { stdout } = this.#outside;
+    stdout.write(new RabbitHelp(this.config, stdout).ofCommand(this.#name, this.#class));
+    return 0;
+  }
+}
+
+/** A command that only reads and returns rows. */
+export abstract class ListCommand<T extends Declared> extends BaseCommand<T> {
+  static override lists = true;
+  static override repeatable = true;
+}
+
+/** A command that HTTP cannot answer: the node tool gets the same words. */
+export abstract class NodeToolCommand<T extends Declared> extends BaseCommand<T> {
+  static override byOwnTool = true;
+
+  async run(): Promise<Result> {
+    return this.ownTool();
+  }
+}

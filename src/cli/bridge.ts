@@ -1,0 +1,118 @@
+// Rewrites a command line with the habits of rabbitmqctl into one that oclif reads.
+import { UsageError } from '../errors.js';
+import { globalFlags } from './global-flags.js';
+import type { Flags } from './specs.js';
+import type { TableOfCommands } from './table-of-commands.js';
+import { dashed, separated, takesNextWord, valueOptionsOf } from './value-options.js';
+
+export interface CommandLine {
+  /** The word that should be a command; undefined when the line has only options. */
+  readonly name: string | undefined;
+  readonly argv: readonly string[];
+  /** How many words precede the name. */
+  readonly before: number;
+}
+
+/** Takes the command's name out of the line. Options may precede it, and may separate the two words of `plugins list`. */
+export function commandLine(argv: readonly string[], table: TableOfCommands): CommandLine {
+  const first = firstWord(argv, table);
+  if (!isTopic(first.name, table)) return first;
+  const second = firstWord(first.argv, table);
+  const both = `${first.name} ${second.name ?? ''}`;
+  return table.names.includes(both) ? { ...second, name: both } : first;
+}
+
+/** True for `plugins` of `plugins list`. */
+export const isTopic = (name: string | undefined, { names }: TableOfCommands): boolean =>
+  names.some((known) => known.startsWith(`${name} `));
+
+function firstWord(argv: readonly string[], table: TableOfCommands): CommandLine {
+  let taking = globalValueOptions;
+  let at = 0;
+  while (/^-./s.test(argv[at] ?? '')) {
+    const word = dashed(argv[at++] ?? '');
+    if (word === '--') break;
+    // The option of a single command may precede the name, too.
+    if (taking === globalValueOptions && !isGlobal(word))
+      taking = new Set([...taking, ...table.names.flatMap((name) => table.describe(name)?.valueOptions ?? [])]);
+    if (takesNextWord(word, taking)) at++;
+  }
+  return { name: argv[at], argv: argv.toSpliced(at, 1), before: Math.min(at, argv.length) };
+}
+
+const globalValueOptions = valueOptionsOf(globalFlags);
+
+/** True for an option that every command takes, or for a group of such letters. */
+export const isGlobal = (word: string): boolean =>
+  separated(word, globalValueOptions).every((option) => nameOf(option, globalFlags) !== undefined);
+
+export interface Bridged {
+  /** One word an option, in oclif's spelling. An option that lacks its value is the last word of a line by itself. */
+  readonly options: readonly string[];
+  readonly args: readonly string[];
+  /** Options that the command lacks. oclif would parse their values as arguments and could show a password in the error. */
+  readonly unknown: readonly string[];
+}
+
+/** Respells the words after the command's name. `verbatim`: options end at the first argument. Throws UsageError. */
+export function forOclif(argv: readonly string[], flags: Flags, verbatim = false): Bridged {
+  const rest = [...argv];
+  // By name: of a repeated option the last one counts.
+  const options = new Map<string, string>();
+  const args: string[] = [];
+  const unknown = new Set<string>();
+  let lacksValue: string | undefined;
+  for (let word = rest.shift(); word !== undefined && word !== '--'; word = rest.shift()) {
+    if (!/^-./s.test(word) || /^-\d+(\.\d+)?$/.test(word)) {
+      args.push(word);
+      if (verbatim) break;
+      continue;
+    }
+    for (const [option, inline] of optionsIn(dashed(word), flags)) {
+      const name = nameOf(option, flags);
+      if (name === undefined) unknown.add(dashed(word));
+      else if (flags[name]?.type === 'boolean') options.set(name, switchWord(name, option, inline));
+      else {
+        const value = inline ?? rest.shift();
+        const isOption = inline === undefined && !flags[name]?.dashed && nameOf(value ?? '', flags) !== undefined;
+        if (value === undefined || isOption) lacksValue ??= `--${name}`;
+        else options.set(name, `--${name}=${value.replace(/^-/, '\0-')}`);
+      }
+    }
+  }
+  if (lacksValue !== undefined) return { options: [lacksValue], args: [], unknown: [...unknown] };
+  return { options: [...options.values()], args: [...args, ...rest], unknown: [...unknown] };
+}
+
+/** oclif takes the value `-name` for the option `-n`, so the bridge puts NUL before it, which no real argument contains. */
+export const unescaped = (value: string): string => value.replace(/^\0/, '');
+
+/** `--vhost=a` holds one option with its value; `-qpa` and `-qp=a` hold `-q`, and `-p` with its value. */
+function optionsIn(word: string, flags: Flags): readonly (readonly [option: string, value?: string | undefined])[] {
+  if (word === '-h' && nameOf(word, flags) === undefined) return [['--help']];
+  if (word.startsWith('--')) return [[word.replace(/=.*/s, ''), /=(.*)/s.exec(word)?.[1]]];
+  const letters = word
+    .slice(1)
+    .split('')
+    .map((letter) => `-${letter}`);
+  const taking = valueOptionsOf(flags);
+  const count = letters.findIndex((letter) => taking.has(letter)) + 1 || letters.length;
+  const value = count < letters.length ? word.slice(count + 1).replace(/^=/, '') : undefined;
+  return letters.slice(0, count).map((letter) => [letter, taking.has(letter) ? value : undefined]);
+}
+
+/** The flag that `-p`, `--vhost` or `--no-color` means. */
+const nameOf = (option: string, flags: Flags): string | undefined =>
+  Object.entries(flags).find(
+    ([name, flag]) =>
+      option === `--${name}` ||
+      (flag.char !== undefined && option === `-${flag.char}`) ||
+      (flag.type === 'boolean' && flag.allowNo && option === `--no-${name}`),
+  )?.[0];
+
+/** `--online=false` becomes `--no-online`. */
+function switchWord(name: string, option: string, value = 'true'): string {
+  if (option === `--no-${name}` || value === 'false') return `--no-${name}`;
+  if (value === 'true') return `--${name}`;
+  throw new UsageError(`--${name} is either given or not: it takes no "${value}"`);
+}

@@ -1,0 +1,12 @@
+import { BaseCommand, type CommandClass } from '../../src/cli/base-command.js';
+import { nothing } from '../../src/format/result.js';
+// oclif's parser takes its exit codes from the Config that was loaded last.
+import './world.js';
+
+/** A command that does nothing, with these statics. */
+export function sampleCommand(statics: Partial<CommandClass>): CommandClass {
+  class Sample extends BaseCommand {
+    run = async () => nothing;
+  }
+  return Object.assign(Sample, statics);
+}
