@@ -23,10 +23,10 @@ export const listFlags: Readonly<Record<keyof ListOptions, Flag>> = {
   filter: ours(
     parsedOption(
       "only rows for which this holds, such as 'messages>1000': = != > >= < <=, and ~ for a regular expression",
-      condition,
+      parseFilter,
     ),
   ),
-  limit: ours(parsedOption('at most so many rows', count)),
+  limit: ours(parsedOption('at most so many rows', parseLimit)),
 };
 
 /**
@@ -105,7 +105,7 @@ const comparisons: Readonly<Record<string, (order: number) => boolean>> = {
 };
 
 /** `messages>1000` as a test of cells. Throws UsageError. */
-function condition(text: string): Condition {
+export function parseFilter(text: string): Condition {
   const [, column = '', operator = '', typed = ''] = /^\s*([\w-]+)\s*(==?|!=|>=?|<=?|~)\s*(.*?)\s*$/s.exec(text) ?? [];
   if (column === '')
     throw new UsageError(`--filter takes a column, one of = != > >= < <= ~ and a value, not "${text}"`, {
@@ -139,7 +139,7 @@ function regularExpression(text: string): RegExp {
   }
 }
 
-function count(word: string): number {
+export function parseLimit(word: string): number {
   if (!/^\d+$/.test(word)) throw new UsageError(`--limit takes a number of rows, not "${word}"`);
   return Number(word);
 }

@@ -5,7 +5,7 @@ import { instanceOf } from '../commands/fakes.js';
 import { commands, table } from '../surface/snapshot.js';
 import { commandLinesIn } from './example-words.js';
 
-describe.each(commands)('$name', ({ name, definition }) => {
+describe.each(commands)('$name', ({ definition }) => {
   it.each(definition.examples)('%s', async (example) => {
     // A shell has it from a variable.
     const lines = commandLinesIn(example.replace('"$ENCRYPTED"', `'{encrypted,<<"rZ8y">>}'`));

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { type Condition, listed, listFlags } from '../../src/cli/list-options.js';
+import { listed, parseFilter, parseLimit } from '../../src/cli/list-options.js';
 import { UsageError } from '../../src/errors.js';
 import { nothing, type Result, type Row } from '../../src/format/result.js';
 import { Atom, Float } from '../../src/format/term.js';
@@ -13,7 +13,7 @@ const rows: readonly Row[] = [
   ['c', new Float(3.5), new Atom('')],
 ];
 const list: Result = { kind: 'rows', columns: ['name', 'messages', 'state'], rows, streamed: true };
-const filter = (text: string) => listFlags.filter.parse(text, 'filter') as Condition;
+const filter = (text: string) => parseFilter(text);
 
 async function names(options: Parameters<typeof listed>[1]): Promise<string> {
   const result = await listed(list, options);
@@ -73,9 +73,7 @@ it('filters first, then sorts, then cuts, also rows that come some at a time', a
   expect(result).toMatchObject({ rows: [['a', 3, { name: 'running' }]], streamed: true });
 });
 
-it.each(['-1', 'some', '1.5', ''])('--limit %j is none', (word) =>
-  expect(() => listFlags.limit.parse(word, 'limit')).toThrow(UsageError),
-);
+it.each(['-1', 'some', '1.5', ''])('--limit %j is none', (word) => expect(() => parseLimit(word)).toThrow(UsageError));
 
 it('what is no list of rows has nothing to sort', async () => {
   expect(await listed(nothing, {})).toBe(nothing);

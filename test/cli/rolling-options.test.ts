@@ -1,8 +1,11 @@
 import { expect, it } from 'vitest';
-import { rollingArguments, rollingFlags, upgradeFlags } from '../../src/cli/rolling-options.js';
+import { parseInput } from '../../src/cli/parse.js';
+import RollingUpgrade from '../../src/commands/rolling-upgrade.js';
 import { UsageError } from '../../src/errors.js';
 
-const hook = (word: string) => rollingFlags['hook-before'].parse(word, 'hook-before');
+const parse = (word: string) => parseInput(RollingUpgrade, 'rolling-upgrade', [word]);
+const parsed = async (word: string, name: string) => (await parse(`--${name}=${word}`)).flags[name];
+const hook = (word: string) => parsed(word, 'hook-before');
 
 it.each([
   ['/opt/check node', ['/opt/check', 'node']],
@@ -10,8 +13,8 @@ it.each([
   ['/opt/x --name=\'a b\'c ""', ['/opt/x', '--name=a bc', '']],
   ['["/opt/check","a b","c"]', ['/opt/check', 'a b', 'c']],
   [' [ "/opt/check" ]', ['/opt/check']],
-])('a program and its arguments: %s', (word, argv) => {
-  expect(hook(word)).toEqual(argv);
+])('a program and its arguments: %s', async (word, argv) => {
+  expect(await hook(word)).toEqual(argv);
 });
 
 it.each([
@@ -20,37 +23,34 @@ it.each([
   ['["/opt/check"', 'not a JSON array'],
   ['["/opt/check", 1]', 'not an array of words'],
   ['[]', 'not an array of words'],
-])('refuses %s', (word, said) => {
-  expect(() => hook(word)).toThrow(UsageError);
-  expect(() => hook(word)).toThrow(said);
+])('refuses %s', async (word, said) => {
+  await expect(hook(word)).rejects.toThrow(UsageError);
+  await expect(hook(word)).rejects.toThrow(said);
 });
 
-it('names are separated by commas', () => {
-  expect(rollingFlags.nodes.parse('rabbit@mq1, rabbit@mq2,', 'nodes')).toEqual(['rabbit@mq1', 'rabbit@mq2']);
+it('names are separated by commas', async () => {
+  expect(await parsed('rabbit@mq1, rabbit@mq2,', 'nodes')).toEqual(['rabbit@mq1', 'rabbit@mq2']);
 });
 
-it('times go by state', () => {
-  const times = (word: string) => rollingFlags['state-timeout'].parse(word, 'state-timeout');
-  expect(times('install=900, await-boot=1800')).toEqual({ install: 900, 'await-boot': 1800 });
+it('times go by state', async () => {
+  const times = (word: string) => parsed(word, 'state-timeout');
+  expect(await times('install=900, await-boot=1800')).toEqual({ install: 900, 'await-boot': 1800 });
   for (const word of ['install', 'install=', 'install=1m', 'install=-1']) {
-    expect(() => times(word)).toThrow(UsageError);
+    await expect(times(word)).rejects.toThrow(UsageError);
   }
 });
 
 it.each([
-  [() => rollingFlags.canary.parse('0', 'canary'), '--canary is at least 1, not 0'],
-  [() => rollingFlags.soak.parse('-1', 'soak'), '--soak is at least 0, not -1'],
-  [() => upgradeFlags['parallel-stage'].parse('0', 'parallel-stage'), '--parallel-stage is at least 1, not 0'],
-])('numbers have their least', (parse, said) => {
-  expect(parse).toThrow(said);
+  [() => parsed('0', 'canary'), '--canary is at least 1, not 0'],
+  [() => parsed('-1', 'soak'), '--soak is at least 0, not -1'],
+  [() => parsed('0', 'parallel-stage'), '--parallel-stage is at least 1, not 0'],
+])('numbers have their least', async (parse, said) => {
+  await expect(parse).rejects.toThrow(said);
 });
 
-it('a sub-form that there is not is refused with those that there are', () => {
-  const parse = () => rollingArguments.action.parse('rezume', 'action');
-  expect(() => parse()).toThrow('there is no rezume here');
-  try {
-    parse();
-  } catch (error) {
-    expect((error as UsageError).hint).toContain('plan, run, status, resume, abort, history');
-  }
+it('a sub-form that there is not is refused with those that there are', async () => {
+  await expect(parse('rezume')).rejects.toMatchObject({
+    message: 'there is no rezume here',
+    hint: expect.stringContaining('plan, run, status, resume, abort, history'),
+  });
 });

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { ManagementApi } from '../../src/api/management-api.js';
 import type { CommandClass } from '../../src/cli/base-command.js';
+import type { Arguments, Flags } from '../../src/cli/specs.js';
 import { CliError } from '../../src/errors.js';
 import { parseErlang } from '../../src/format/erlang-parse.js';
 import { formatterNames } from '../../src/format/formatter.js';
@@ -45,7 +46,8 @@ describe.each(formatterNames)('%s', (formatter) => {
     for (const [name, command] of commands) {
       // A defect of a command is thrown here; errors for people are part of the outcome.
       const { result } = await run(command);
-      if (result === undefined || result.kind === 'passed' || result.kind === 'perNode') continue;
+      if (result === undefined || result.kind === 'nothing' || result.kind === 'passed' || result.kind === 'perNode')
+        continue;
       expectWellFormed(formatter, await textOf(result, formatter), name);
       printed.push(name);
     }
@@ -53,10 +55,10 @@ describe.each(formatterNames)('%s', (formatter) => {
     expect(printed).toEqual(expect.arrayContaining(['list_users', 'list_queues', 'server_version', 'list_policies']));
   });
 
-  const run = (definition: CommandClass) =>
+  const run = async (definition: CommandClass) =>
     runCommand(definition, {
-      args: valuesOf(definition.args),
-      flags: { ...valuesOf(definition.flags), vhost: '/', formatter },
+      args: await valuesOf(definition.args),
+      flags: { ...(await valuesOf(definition.flags)), vhost: '/', formatter },
       ...{ api, face, secret: 'secret', confirm: async () => true },
     });
 });
@@ -71,22 +73,18 @@ function expectWellFormed(formatter: string, text: string, name: string): void {
   if (formatter === 'erlang') expect(() => parseErlang(text), `${name}: ${text}`).not.toThrow();
 }
 
-interface Spec {
-  readonly default?: unknown;
-  readonly required?: boolean;
-  readonly parse: (word: string, name: string) => unknown;
+/** Required arguments are made up, the rest keeps its default. */
+async function valuesOf(specs: Arguments | Flags): Promise<Readonly<Record<string, unknown>>> {
+  const values: Record<string, unknown> = {};
+  for (const [name, spec] of Object.entries(specs))
+    values[name] = spec.required ? await madeUp(name, spec) : spec.default;
+  return values;
 }
 
-/** What is needed is made up, the rest is left out. */
-const valuesOf = (specs: Readonly<Record<string, Spec>> = {}): Readonly<Record<string, unknown>> =>
-  Object.fromEntries(
-    Object.entries(specs).map(([name, spec]) => [name, spec.required === true ? madeUp(name, spec) : spec.default]),
-  );
-
-function madeUp(name: string, { parse }: Spec): unknown {
+async function madeUp(name: string, spec: Arguments[string]): Promise<unknown> {
   for (const word of ['ops', '1', '{}']) {
     try {
-      return parse(word, name);
+      return await spec.parse(word, {} as never, { ...spec, name });
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
     }
