@@ -1,26 +1,10 @@
 #!/usr/bin/env node
-// Runs the build in dist/, compiled as V8 kept it from earlier runs: that halves what a command takes to begin.
-// CommonJS, for Node 20 keeps no ES modules so, and loading one costs more than this file.
+// Runs the build in dist/. This file is CommonJS, because Node starts it faster than an ES module.
 'use strict';
-const { dirname, join } = require('node:path');
-const { CompiledScript } = require('./compiled-script.js');
 
-const dist = join(__dirname, '..', 'dist');
-/** Each file runs once, whoever asks for it. */
-const loaded = new Map();
-const { start, table } = load(join(dist, 'rabbitctl.cjs'));
-start(table).then((command) => {
-  for (const { script } of loaded.values()) script.keep(command);
-});
+require('./compile-cache.js').enableCompileCache();
 
-function load(file) {
-  if (!loaded.has(file)) {
-    const found = { script: new CompiledScript(file), exports: undefined };
-    loaded.set(file, found);
-    // The parts ask for each other and for Node's own modules.
-    found.exports = found.script.run((name) =>
-      name.startsWith('.') ? load(join(dirname(file), name)) : require(name),
-    );
-  }
-  return loaded.get(file).exports;
-}
+// undici parses HTTP in WebAssembly. Node 20 optimises the parser after one response and delays its exit by 60 ms for that.
+if (process.versions.node.startsWith('20.')) require('node:v8').setFlagsFromString('--wasm-tiering-budget=1000000000');
+
+require('../dist/rabbitctl.cjs').run();

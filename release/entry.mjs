@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { bundle, outside } from './bundle.mjs';
+import { bundle } from './bundle.mjs';
 
 /** `list_queues`, `plugins/list`: the files of all commands, sorted by the commands' names. */
 const commandFiles = (root) =>
@@ -22,53 +22,23 @@ export async function summariesOf(root, info) {
       (file) => `summaryOf('${nameOf(file)}', require('./src/commands/${file}.ts').default.definition)`,
     );
     const entry = `import { summaryOf } from './src/cli/summary.js';\nexport const summaries = [${lines.join(',\n')}];`;
-    const plugins = [outside('ssh2', 'ssh2')];
-    await bundle(root, { entry, outfile: join(directory, 'summaries.cjs'), info, plugins });
+    await bundle(root, { entry, outfile: join(directory, 'summaries.cjs'), info });
     return createRequire(import.meta.url)(join(directory, 'summaries.cjs')).summaries;
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
 }
 
-/** For `entryOf`: what a script that is loaded gives, and what one that is run does. */
-export const toLoad = 'export { main, start, table };';
-export const toRun = `const { abandoned } = require('./src/api/abandoned.ts');
-start(table).then(() => {
-  if (abandoned.connects > 0) process.exit();
-});`;
-
-/** TypeScript in which `main`, `start` and the `table` of all commands, which it has inside, are there for the line `last`. */
-export function entryOf(root, info, commands, last) {
-  const cases = commandFiles(root).map(
-    (file) => `case '${nameOf(file)}': return require('./src/commands/${file}.ts');`,
-  );
-  return entry(info, commands, `const load = (name) => { switch (name) { ${cases.join(' ')} } };`, last);
-}
-
-/** For `bundleInParts`. */
-export function entriesOf(root, info, commands) {
-  const files = commandFiles(root);
-  // In two lines, or esbuild looks for the files.
-  const load = `const load = (name) => {
-  const file = './commands/' + name.replace(' ', '.') + '.cjs';
-  return require(file);
-};`;
-  return {
-    all: entryOf(root, info, commands, toLoad),
-    main: entry(info, commands, load, toLoad),
-    commands: files.map((file) => ({ in: `./src/commands/${file}.ts`, out: file.replace('/', '.') })),
-  };
-}
-
-function entry({ version }, commands, load, last) {
-  const names = commands.map(({ name }) => name).join();
-  // JSON.parse of one string: a sixth of the time that V8 takes for the object written out.
-  const summaries = `() => JSON.parse(${JSON.stringify(JSON.stringify(commands))})`;
-  return `const { main } = require('./src/cli/main.ts');
-const { tableOf } = require('./src/cli/manifest.ts');
-const { start } = require('./src/cli/start.ts');
-${load}
-const table = tableOf({ version: '${version}', names: '${names}'.split(','), summaries: ${summaries} }, load);
-${last}
+/** Resolves to the TypeScript text of the bundle's entry point. It exports `run`, which starts the program. */
+export async function entryOf(root, info) {
+  const commands = await summariesOf(root, info);
+  const loaders = commandFiles(root).map((file) => `'${nameOf(file)}': () => require('./src/commands/${file}.ts')`);
+  return `import { tableOf } from './src/cli/manifest.ts';
+import { start } from './src/cli/start.ts';
+export { main } from './src/cli/main.ts';
+const loaders = { ${loaders.join(', ')} };
+const manifest = { version: '${info.version}', names: Object.keys(loaders), summaries: () => ${JSON.stringify(commands)} };
+export const table = tableOf(manifest, (name) => loaders[name]());
+export const run = () => start(table);
 `;
 }

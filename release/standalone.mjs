@@ -1,5 +1,5 @@
 // npm run build:standalone: dist/rabbitctl-linux-x64 and -arm64, each one file that needs neither Node nor Erlang.
-// esbuild makes one script of src/, bun keeps it compiled behind its own runtime. `-- x64` builds that one alone.
+// esbuild bundles first, because bun replaces an import of undici by its own incomplete version. `-- x64` builds that one alone.
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
@@ -8,8 +8,7 @@ import { buildInfo } from './build-info.mjs';
 import { bunRuntime } from './bun-runtime.mjs';
 import { bundle } from './bundle.mjs';
 import { command } from './child.mjs';
-import { entryOf, summariesOf, toRun } from './entry.mjs';
-import { withHugePages } from './huge-pages.mjs';
+import { entryOf } from './entry.mjs';
 import { licencesOf } from './licences.mjs';
 
 /** In the order in which they are built when none is named. */
@@ -20,10 +19,10 @@ export async function buildStandalone(root, directory, wanted = architectures) {
   const work = mkdtempSync(join(tmpdir(), 'rabbitctl-standalone-'));
   try {
     const info = buildInfo(root);
-    const entry = entryOf(root, info, await summariesOf(root, info), toRun);
-    const packages = await bundle(root, { entry, outfile: join(work, 'rabbitctl.cjs'), info });
+    const entry = `${await entryOf(root, info)}run();`;
+    const files = await bundle(root, { entry, outfile: join(work, 'rabbitctl.cjs'), info });
     mkdirSync(directory, { recursive: true });
-    writeFileSync(join(directory, 'licences.txt'), licencesOf(root, packages));
+    writeFileSync(join(directory, 'licences.txt'), licencesOf(root, files));
     const paths = [];
     for (const architecture of wanted) paths.push(await compile(root, work, directory, architecture));
     return paths;
@@ -46,10 +45,8 @@ async function compile(root, work, directory, architecture) {
   ];
   // A .env or bunfig.toml of the directory that it happens to be called in is none of its business.
   const quiet = ['--no-compile-autoload-dotenv', '--no-compile-autoload-bunfig'];
-  const bun = await bunRuntime(root, architecture);
-  const runtime = architecture === 'x64' ? withHugePages(bun, join(work, 'bun')) : bun;
-  const around = `--compile-executable-path=${runtime}`;
-  await command(`${root}/node_modules/.bin/bun`, [...argv, ...quiet, around, '--outfile', name], {
+  const runtime = `--compile-executable-path=${await bunRuntime(root, architecture)}`;
+  await command(`${root}/node_modules/.bin/bun`, [...argv, ...quiet, runtime, '--outfile', name], {
     cwd: work,
     stdio: ['ignore', 'ignore', 'inherit'],
   });

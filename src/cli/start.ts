@@ -1,73 +1,72 @@
+import { isatty } from 'node:tty';
 import { fileError } from '../file-error.js';
-import { commandLine } from './argv.js';
 import { calledAs } from './called-as.js';
 import { main } from './main.js';
 import type { Outside } from './outside.js';
 import { ownProgram } from './own-program.js';
-import { StandardStreams } from './standard-streams.js';
 import type { TableOfCommands } from './table-of-commands.js';
 
-/**
- * The process around `main`: signals, closed pipes and the exit code. Never calls process.exit, which would cut piped output.
- * Resolves to the command that ran, whose functions are compiled by now: `help`, `__complete` and `none` among them.
- */
-export async function start(table: TableOfCommands): Promise<string> {
+/** Runs `main` in this process: handles signals, closed pipes and the exit code. process.exit would cut piped output. */
+export async function start(table: TableOfCommands): Promise<void> {
+  const outputError = catchWriteErrors();
+  const tool = calledAs();
+  if (tool !== undefined && process.env.RABBITCTL_ASKS !== undefined) return refuseRecursion();
   const interruption = new AbortController();
   const onSignal = () => interruption.abort();
   process.once('SIGINT', onSignal).once('SIGTERM', onSignal);
-  const tool = calledAs();
-  // Started by ourselves as a node's own tool (ssh/tool-script.ts): to ask for that again would have no end.
-  if (tool !== undefined && process.env.RABBITCTL_ASKS !== undefined) return refuseOurselves();
   process.env.RABBITCTL_PROGRAM = ownProgram();
   const commands = tool === undefined ? table : (await import('./tool-commands.js')).commandsOfTool(tool, table);
   const words = process.argv.slice(2);
-  const streams = new StandardStreams();
-  // A reader that has seen enough (`| head -1`) is no error. Results are told of a full disk when they are written, help is not.
-  let unwritten: Error | undefined;
-  streams.stdout.on('error', (error: Error & { readonly code?: string }) => {
-    if (error.code !== 'EPIPE' && error.code !== 'ECONNRESET') unwritten = error;
-  });
-  process.exitCode = await main(words, commands, outsideOf(streams, interruption.signal));
-  // Node tells of it in the next round.
-  await new Promise((next) => setImmediate(next));
-  if (unwritten !== undefined && process.exitCode === 0) {
+  const { outside, closeStdin } = outsideOfProcess(interruption.signal);
+  process.exitCode = await main(words, commands, outside);
+  // Printing a result reports a full disk itself; printing help does not.
+  const error = await outputError();
+  if (error !== undefined && process.exitCode === 0) {
     const { reportFailure } = await import('./failure.js');
-    const error = fileError(unwritten, 'the output', 'write');
-    process.exitCode = await reportFailure(error, undefined, outsideOf(streams, interruption.signal), words);
+    process.exitCode = await reportFailure(fileError(error, 'the output', 'write'), undefined, outside, words);
   }
-  streams.close();
+  closeStdin();
   process.off('SIGINT', onSignal).off('SIGTERM', onSignal);
-  // A name that the system still looks up would hold the prompt for seconds, and even process.exit waits for that.
-  const looksUp = process.getActiveResourcesInfo().includes('GetAddrInfoReqWrap');
-  if (words[0] === '__complete') setTimeout(() => process.kill(process.pid, 'SIGKILL'), looksUp ? 0 : 100).unref();
-  return whatRan(words, commands);
+  if (words[0] === '__complete') endCompletion();
 }
 
-/** Not `...streams`, which would open stdin. */
-function outsideOf(streams: StandardStreams, signal: AbortSignal): Outside {
-  const { stdout, stderr, stdinIsTerminal } = streams;
-  return {
+/** Keeps failed writes from crashing the process. The returned function resolves to the error of stdout, if it had one. */
+function catchWriteErrors(): () => Promise<Error | undefined> {
+  let failure: Error | undefined;
+  process.stderr.on('error', () => {});
+  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+    // A reader that has seen enough (`| head -1`) is no error.
+    if (error.code !== 'EPIPE' && error.code !== 'ECONNRESET') failure ??= error;
+  });
+  // A stream emits its error in the next turn of the event loop.
+  return () => new Promise((resolve) => setImmediate(() => resolve(failure)));
+}
+
+/** stdin opens on first use. It must then be closed, or a pipe that its writer keeps open keeps the process alive. */
+function outsideOfProcess(signal: AbortSignal): { readonly outside: Outside; closeStdin(): void } {
+  let stdin: Outside['stdin'] | undefined;
+  const outside: Outside = {
     env: process.env,
     get stdin() {
-      return streams.stdin;
+      stdin ??= process.stdin;
+      return stdin;
     },
-    stdinIsTerminal,
-    stdout,
-    stderr,
+    stdinIsTerminal: isatty(0),
+    stdout: process.stdout,
+    stderr: process.stderr,
     signal,
   };
+  return { outside, closeStdin: () => stdin?.destroy() };
 }
 
-function whatRan(words: readonly string[], table: TableOfCommands): string {
-  if (words[0] === '__complete') return words[0];
-  const { name = '' } = commandLine(words, table);
-  if (words.includes('--help')) return 'help';
-  return name === 'help' || table.names.includes(name) ? name : 'none';
+/** A pending DNS lookup would hold the shell's prompt for seconds, and even process.exit waits for it. */
+function endCompletion(): void {
+  const looksUp = process.getActiveResourcesInfo().includes('GetAddrInfoReqWrap');
+  setTimeout(() => process.kill(process.pid, 'SIGKILL'), looksUp ? 0 : 100).unref();
 }
 
-/** In the words of the script that started us, which are read as such. */
-function refuseOurselves(): string {
-  process.stderr.on('error', () => {}).write('rabbitctl-cannot: rabbitmq-missing\n');
+/** rabbitctl called a node tool that is a link to rabbitctl. The line is the one that ssh/tool-script.ts prints for a missing tool. */
+function refuseRecursion(): void {
+  process.stderr.write('rabbitctl-cannot: rabbitmq-missing\n');
   process.exitCode = 69;
-  return 'none';
 }

@@ -62,21 +62,14 @@ withLab('trixie', 'releases', (lab: () => Lab) => {
     expect(ran).toMatchObject({ code: 0, stderr: '', stdout: expect.stringMatching(/^\d/) });
   });
 
-  test('standalone: its allocator asks for huge pages', async () => {
-    const env = { ...outside(), MIMALLOC_VERBOSE: '1' };
-    expect((await tryRun([built.standalone, '--version'], { env })).stderr).toContain("option 'allow_thp': 1");
-  });
-
-  test('the npm package installs, and its second run finds itself compiled', async () => {
+  test('the npm package installs and works over HTTP and SSH', async () => {
     const prefix = join(place, 'global');
     const install = ['npm', 'install', '--global', '--prefix', prefix, '--no-audit', '--no-fund', '--prefer-offline'];
     await run([...install, built.npm], { deadline: 240 });
     const program = join(prefix, 'bin', 'rabbitctl');
-    for (const _ of ['compiles', 'finds']) {
-      expect(await runAs(program, 'list_users')).toMatchObject({ code: 0, stdout: expect.stringContaining('guest') });
-      const onNode = await runAs(program, 'on-node', '-n', node(), '--', 'rabbitmqctl', 'version');
-      expect(onNode).toMatchObject({ code: 0, stdout: `${lab().version}\n` });
-    }
+    expect(await runAs(program, 'list_users')).toMatchObject({ code: 0, stdout: expect.stringContaining('guest') });
+    const onNode = await runAs(program, 'on-node', '-n', node(), '--', 'rabbitmqctl', 'version');
+    expect(onNode).toMatchObject({ code: 0, stdout: `${lab().version}\n` });
     expect((await runAs(program, 'version', '--client')).stdout).toMatch(client);
   });
 

@@ -1,0 +1,38 @@
+'use strict';
+const { existsSync, mkdirSync, statSync } = require('node:fs');
+const nodeModule = require('node:module');
+const { join } = require('node:path');
+
+/** Turns on the compile cache of Node 22.8 and later. */
+function enableCompileCache() {
+  if (nodeModule.enableCompileCache === undefined || process.env.NODE_DISABLE_COMPILE_CACHE) return;
+  const directory = cacheDirectory(process.env);
+  if (directory !== undefined) nodeModule.enableCompileCache(directory);
+}
+
+/**
+ * Creates and returns `$XDG_CACHE_HOME/rabbitctl/compiled`. Node runs the code in it, so its default under /tmp is not safe.
+ * Returns undefined if another user owns a directory on that path (as with sudo) or can write to it.
+ */
+function cacheDirectory({ XDG_CACHE_HOME, HOME }) {
+  let path = XDG_CACHE_HOME || HOME;
+  if (!process.getuid || !path?.startsWith('/')) return undefined;
+  try {
+    if (!isPrivate(path)) return undefined;
+    for (const name of [...(XDG_CACHE_HOME ? [] : ['.cache']), 'rabbitctl', 'compiled']) {
+      path = join(path, name);
+      if (!existsSync(path)) mkdirSync(path, { mode: 0o700 });
+      if (!isPrivate(path)) return undefined;
+    }
+    return path;
+  } catch {
+    return undefined;
+  }
+}
+
+function isPrivate(directory) {
+  const { uid, mode } = statSync(directory);
+  return uid === process.getuid() && (mode & 0o022) === 0;
+}
+
+module.exports = { cacheDirectory, enableCompileCache };
