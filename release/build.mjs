@@ -12,6 +12,8 @@ const beside = ['ssh2'];
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const dist = `${root}/dist`;
+// npm packs files with the modes that they have, and builds after file-modes.mjs has run.
+process.umask(0o022);
 mkdirSync(dist, { recursive: true });
 
 const info = buildInfo(root);

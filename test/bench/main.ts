@@ -1,5 +1,6 @@
 // npm run bench: the npm release and the executable beside RabbitMQ's own tool and rabbitmqadmin v2, on three hosts of Debian
 // forky. Prints tables of medians and ratios. `-- --queues 10,10000 --connections 10 --rows REGEXP` for a part; needs what `npm test` needs.
+// `-- --goals` measures only the rows that have a speed goal.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,11 +10,12 @@ import { findLab, upLab } from '../lab/lab.js';
 import { root } from '../surface/source-imports.js';
 import { openConnections } from './connections.js';
 import { floorOf } from './floor.js';
+import { hasGoal, tableOfGoals } from './goals.js';
 import { prepareHost } from './measure.js';
 import { Programs } from './programs.js';
 import { fillWithQueues } from './queues.js';
 import { fixedRows, rowsWithConnections, rowsWithQueues } from './rows.js';
-import { type Row, sideBySide } from './side-by-side.js';
+import { type Measured, type Row, sideBySide } from './side-by-side.js';
 import { machine, tableOf } from './table.js';
 
 const { values } = parseArgs({
@@ -21,6 +23,7 @@ const { values } = parseArgs({
     queues: { type: 'string', default: '10,10000,100000' },
     connections: { type: 'string', default: '10,1000' },
     rows: { type: 'string', default: '' },
+    goals: { type: 'boolean', default: false },
     prefix: { type: 'string', default: 'bench' },
   },
 });
@@ -29,6 +32,7 @@ for (const script of ['build', 'build:standalone']) {
   await run(['npm', '--prefix', root, 'run', script, ...(script === 'build' ? [] : ['--', 'x64'])]);
 }
 const home = mkdtempSync(join(tmpdir(), 'rabbitctl-bench-'));
+const measured: Measured[] = [];
 const found = findLab(values.prefix);
 const lab = found ?? (await upLab({ suite: 'forky', hosts: 3, prefix: values.prefix, tls: false }));
 try {
@@ -46,18 +50,25 @@ try {
     await measure(rows).finally(end);
   }
   for (const queues of [first ?? 10, ...more]) {
+    const rows = wanted(rowsWithQueues(programs, queues));
+    if (rows.length === 0) continue;
     await fillWithQueues(lab, queues);
-    await measure(rowsWithQueues(programs, queues));
+    await measure(rows);
   }
+  process.stdout.write(tableOfGoals(measured));
 } finally {
   rmSync(home, { recursive: true, force: true });
   if (found === undefined) await lab.down();
 }
 
 function wanted(rows: readonly Row[]): readonly Row[] {
-  return rows.filter(({ name }) => new RegExp(values.rows).test(name));
+  return rows.filter(({ name }) => new RegExp(values.rows).test(name) && (!values.goals || hasGoal(name)));
 }
 
 async function measure(rows: readonly Row[]): Promise<void> {
-  for (const row of wanted(rows)) process.stdout.write(`${tableOf(await sideBySide(row))}\n`);
+  for (const row of wanted(rows)) {
+    const result = await sideBySide(row);
+    measured.push(result);
+    process.stdout.write(`${tableOf(result)}\n`);
+  }
 }

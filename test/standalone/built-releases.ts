@@ -27,9 +27,13 @@ export async function committedSources(place: string): Promise<string> {
 /** All that can be released, built as README says in a clone of `repository` in `place`, by somebody who has that umask. */
 export async function buildReleases(repository: string, place: string, umask: string): Promise<Releases> {
   const clone = await cloneOf(repository, place, umask);
+  return { npm: await pack(clone, place, umask), ...(await buildDebian(clone, umask, 'x64')) };
+}
+
+/** Builds the npm package of `clone` and resolves to its tarball in `place`. */
+export async function pack(clone: string, place: string, umask: string): Promise<string> {
   const output = await run(as(umask, ['npm', 'pack', '--pack-destination', place, clone]), { deadline: 240 });
-  const tarball = output.trim().split('\n').at(-1) ?? '';
-  return { npm: join(place, tarball), ...(await buildDebian(clone, umask, 'x64')) };
+  return join(place, output.trim().split('\n').at(-1) ?? '');
 }
 
 /** The Debian package and the executable that is in it. */
