@@ -1,7 +1,5 @@
 #!/usr/bin/env -S node --import tsx
-import { dirname } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { start } from '../src/cli/start.ts';
+import { sourceConfig } from '../test/sources.ts';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
-const [{ sourcesOf }, { start }] = await Promise.all([import('../test/sources.ts'), import('../src/cli/start.ts')]);
-await start(await sourcesOf(root));
+await start(await sourceConfig());

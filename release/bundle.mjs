@@ -18,8 +18,15 @@ export async function bundle(root, { entry, outfile, info, beside = [] }) {
     keepNames: true,
     // licences.txt has the full texts.
     legalComments: 'none',
-    // bun would replace __dirname and __filename by the directory of the build.
-    define: { RABBITCTL_BUILD: JSON.stringify(info), 'import.meta.url': '""', __dirname: '""', __filename: '""' },
+    define: {
+      RABBITCTL_BUILD: JSON.stringify(info),
+      // oclif's check of the Node version reads ../package.json, which is not oclif's own beside a bundle.
+      'process.env.OCLIF_DISABLE_ENGINE_WARNING': '"true"',
+      // bun would replace these by the directory of the build.
+      __dirname: '""',
+      __filename: '""',
+      'import.meta.url': '"file:///"',
+    },
     // require() spares the start of Node's ES module loader.
     supported: { 'dynamic-import': false },
     // The native parts of ssh2 are optional. oclif asks for typescript only to load commands from sources.

@@ -1,44 +1,46 @@
-// The text of what is bundled, made of the files in src/commands.
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { bundle } from './bundle.mjs';
 
-/** `list_queues`, `plugins/list`: the files of all commands, sorted by the commands' names. */
-const commandFiles = (root) =>
-  readdirSync(`${root}/src/commands`, { recursive: true, encoding: 'utf8' })
-    .filter((file) => file.endsWith('.ts'))
-    .map((file) => file.replace(/\.ts$/, ''))
-    .sort((one, other) => (nameOf(one) < nameOf(other) ? -1 : 1));
+/**
+ * Resolves to the TypeScript text of the bundle's entry point. Its `run` starts the program; the parity tests call `main`
+ * with `builtConfig()`.
+ */
+export async function entryOf(root, info) {
+  const { pjson, manifest } = await describeSources(root, info);
+  // V8 reads JSON faster than the same object as source code.
+  const json = JSON.stringify(JSON.stringify({ pjson, manifest }));
+  return `import { loadConfig } from './src/cli/oclif-config.ts';
+import { start } from './src/cli/start.ts';
+export { main } from './src/cli/main.ts';
+${commandImporter(root)}
+export const builtConfig = () => loadConfig({ ...JSON.parse(${json}), importCommand });
+export const run = async () => start(await builtConfig());
+`;
+}
 
-const nameOf = (file) => file.replace('/', ' ');
-
-/** Resolves to what the bundle knows of each command without running its part: `CommandSummary[]`. */
-export async function summariesOf(root, info) {
-  const directory = mkdtempSync(join(tmpdir(), 'rabbitctl-summaries-'));
+/** Runs manifest.ts. A temporary bundle loads all commands faster than tsx does. */
+async function describeSources(root, info) {
+  const directory = mkdtempSync(join(tmpdir(), 'rabbitctl-manifest-'));
   try {
-    const lines = commandFiles(root).map(
-      (file) => `summaryOf('${nameOf(file)}', require('./src/commands/${file}.ts').default.definition)`,
-    );
-    const entry = `import { summaryOf } from './src/cli/summary.js';\nexport const summaries = [${lines.join(',\n')}];`;
-    await bundle(root, { entry, outfile: join(directory, 'summaries.cjs'), info });
-    return createRequire(import.meta.url)(join(directory, 'summaries.cjs')).summaries;
+    const outfile = join(directory, 'manifest.cjs');
+    const entry = `export { describeProgram } from './release/manifest.ts';\nexport ${commandImporter(root)}`;
+    await bundle(root, { entry, outfile, info });
+    const { describeProgram, importCommand } = createRequire(import.meta.url)(outfile);
+    return await describeProgram(root, importCommand);
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
 }
 
-/** Resolves to the TypeScript text of the bundle's entry point. It exports `run`, which starts the program. */
-export async function entryOf(root, info) {
-  const commands = await summariesOf(root, info);
-  const loaders = commandFiles(root).map((file) => `'${nameOf(file)}': () => require('./src/commands/${file}.ts')`);
-  return `import { tableOf } from './src/cli/manifest.ts';
-import { start } from './src/cli/start.ts';
-export { main } from './src/cli/main.ts';
-const loaders = { ${loaders.join(', ')} };
-const manifest = { version: '${info.version}', names: Object.keys(loaders), summaries: () => ${JSON.stringify(commands)} };
-export const table = tableOf(manifest, (name) => loaders[name]());
-export const run = () => start(table);
-`;
+/** The text of the function `importCommand`, with one `import()` for each file in src/commands. */
+function commandImporter(root) {
+  const cases = readdirSync(`${root}/src/commands`, { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.ts'))
+    .map((file) => file.slice(0, -'.ts'.length).split(/[/\\]/))
+    .map((parts) => `case '${parts.join(':')}': return import('./src/commands/${parts.join('/')}.ts');`)
+    .sort();
+  return `function importCommand(id) { switch (id) {\n${cases.join('\n')}\n} }`;
 }

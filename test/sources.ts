@@ -1,28 +1,16 @@
-import { readdir, readFile } from 'node:fs/promises';
-import type { CommandClass } from '../src/cli/command.js';
-import { summaryOf } from '../src/cli/summary.js';
-import type { TableOfCommands } from '../src/cli/table-of-commands.js';
+import { dirname } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { Config } from '@oclif/core';
+import { describeProgram } from '../release/manifest.js';
+import { loadConfig } from '../src/cli/oclif-config.js';
 
-/** The commands as they stand in src/commands: for bin/dev.mjs and for tests, no build needed. */
-export async function sourcesOf(root: string): Promise<TableOfCommands> {
-  const files = (await readdir(`${root}/src/commands`, { recursive: true })).filter((file) => file.endsWith('.ts'));
-  const { version } = JSON.parse(await readFile(`${root}/package.json`, 'utf8')) as { version: string };
-  const loaded = new Map<string, CommandClass>();
-  for (const file of files) {
-    const { default: found } = (await import(`${root}/src/commands/${file}`)) as { default: CommandClass };
-    loaded.set(file.replace(/\.ts$/, '').replace('/', ' '), found);
-  }
-  return {
-    version,
-    names: [...loaded.keys()].toSorted(),
-    describe: (name) => {
-      const found = loaded.get(name);
-      return found === undefined ? undefined : summaryOf(name, found.definition);
-    },
-    load: async (name) => {
-      const found = loaded.get(name);
-      if (found === undefined) throw new Error(`no command ${name}`);
-      return found;
-    },
-  };
+const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const importCommand = (id: string) => import(`${root}/src/commands/${id.replaceAll(':', '/')}.ts`);
+
+let config: Promise<Config> | undefined;
+
+/** oclif's Config with the commands in src/commands, for bin/dev.mjs and for tests. Needs no build. */
+export function sourceConfig(): Promise<Config> {
+  config ??= describeProgram(root, importCommand).then(loadConfig);
+  return config;
 }

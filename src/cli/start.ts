@@ -1,24 +1,22 @@
 import { isatty } from 'node:tty';
+import type { Config } from '@oclif/core';
 import { fileError } from '../file-error.js';
 import { calledAs } from './called-as.js';
 import { main } from './main.js';
 import type { Outside } from './outside.js';
 import { ownProgram } from './own-program.js';
-import type { TableOfCommands } from './table-of-commands.js';
 
 /** Runs `main` in this process: handles signals, closed pipes and the exit code. process.exit would cut piped output. */
-export async function start(table: TableOfCommands): Promise<void> {
+export async function start(config: Config): Promise<void> {
   const outputError = catchWriteErrors();
-  const tool = calledAs();
-  if (tool !== undefined && process.env.RABBITCTL_ASKS !== undefined) return refuseRecursion();
+  if (calledAs() !== undefined && process.env.RABBITCTL_ASKS !== undefined) return refuseRecursion();
   const interruption = new AbortController();
   const onSignal = () => interruption.abort();
   process.once('SIGINT', onSignal).once('SIGTERM', onSignal);
   process.env.RABBITCTL_PROGRAM = ownProgram();
-  const commands = tool === undefined ? table : (await import('./tool-commands.js')).commandsOfTool(tool, table);
   const words = process.argv.slice(2);
   const { outside, closeStdin } = outsideOfProcess(interruption.signal);
-  process.exitCode = await main(words, commands, outside);
+  process.exitCode = await main(words, config, outside);
   // Printing a result reports a full disk itself; printing help does not.
   const error = await outputError();
   if (error !== undefined && process.exitCode === 0) {
@@ -34,6 +32,8 @@ export async function start(table: TableOfCommands): Promise<void> {
 function catchWriteErrors(): () => Promise<Error | undefined> {
   let failure: Error | undefined;
   process.stderr.on('error', () => {});
+  // @oclif/core adds a listener that throws every error but EPIPE.
+  process.stdout.removeAllListeners('error');
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     // A reader that has seen enough (`| head -1`) is no error.
     if (error.code !== 'EPIPE' && error.code !== 'ECONNRESET') failure ??= error;

@@ -1,7 +1,7 @@
 import { createRequire } from 'node:module';
 import { Readable, Writable } from 'node:stream';
+import type { Config } from '@oclif/core';
 import type { main as Main } from '../../src/cli/main.js';
-import type { TableOfCommands } from '../../src/cli/table-of-commands.js';
 import { tryRun } from '../lab/child-process.js';
 import type { Lab } from '../lab/lab.js';
 import { program, programArgv } from '../program.js';
@@ -19,9 +19,9 @@ export function runOurs(lab: Lab, node: string, argv: readonly string[], stdin =
 /** The same by its own entry point in this process: a fraction of the time that a new one takes to begin. */
 export async function runOursHere(lab: Lab, node: string, argv: readonly string[]): Promise<Answer> {
   built ??= loadBuilt();
-  const { main, table } = await built;
+  const { main, config } = await built;
   const [stdout, stderr] = [new Kept(), new Kept()];
-  const code = await main([...argv], table, {
+  const code = await main([...argv], config, {
     ...{ env: environment(lab, node), stdin: Readable.from([]), stdout, stderr },
     signal: AbortSignal.timeout(120_000),
   });
@@ -36,10 +36,13 @@ const environment = (lab: Lab, node: string) => ({
   RABBITMQ_NODENAME: node,
 });
 
-let built: Promise<{ readonly main: typeof Main; readonly table: TableOfCommands }> | undefined;
+let built: Promise<{ readonly main: typeof Main; readonly config: Config }> | undefined;
 
 /** As `bin/run.js` begins. */
-const loadBuilt = async () => createRequire(import.meta.url)('../../dist/rabbitctl.cjs');
+async function loadBuilt() {
+  const { main, builtConfig } = createRequire(import.meta.url)('../../dist/rabbitctl.cjs');
+  return { main, config: await builtConfig() };
+}
 
 class Kept extends Writable {
   readonly #chunks: Buffer[] = [];
