@@ -28,6 +28,7 @@ const maxWorkers = process.env.RABBITCTL_LABS === undefined ? 3 : 1;
 
 export default defineConfig({
   test: {
+    setupFiles: ['test/without-colour-settings.ts'],
     reporters: ['default', './test/count-reporter.ts'],
     // One group of all projects, so that no worker waits for the last file of a project; `LongestFirst` says in which order they run.
     maxWorkers,

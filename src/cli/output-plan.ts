@@ -1,3 +1,4 @@
+import { wantsColour } from '../format/colours.js';
 import { isMachineReadable, requireFormatter } from '../format/formatter.js';
 import type { Result } from '../format/result.js';
 import { askedFormatter } from './asked-formatter.js';
@@ -32,7 +33,10 @@ export async function outputPlan(command: CommandClass, input: Input, outside: O
     tableHeaders: flags['table-headers'] && !flags.silent,
     padToHeader: flags['pad-to-header'],
     forPeople: terminal && asked === undefined,
-    colour: terminal && !outside.env.NO_COLOR && outside.env.TERM !== 'dumb' && flags.color,
+    colour: {
+      stdout: wantsColour(outside.stdout, outside.env, flags.color),
+      stderr: wantsColour(outside.stderr, outside.env, flags.color),
+    },
     width: outside.stdout.columns || 80,
   };
   const streams = { stdout: outside.stdout, stderr: outside.stderr };

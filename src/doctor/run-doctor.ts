@@ -1,5 +1,6 @@
 import type { Cluster } from '../cluster/cluster.js';
 import type { Settings } from '../cluster/settings.js';
+import type { StreamColours } from '../format/colours.js';
 import type { Result } from '../format/result.js';
 import { visibleJson } from '../format/visible.js';
 import { examine } from './examine.js';
@@ -12,19 +13,18 @@ export interface AskedDoctor {
   readonly settings: Settings;
   readonly args: { readonly nodes: readonly string[] };
   readonly face: 'text' | 'json' | 'erlang';
-  readonly onTerminal: boolean;
-  readonly colour: boolean;
+  readonly colour: StreamColours;
 }
 
 /** Looks, prints, and ends with 0, or 69 where something does not work. */
-export function runDoctor({ cluster, settings, args, face, onTerminal, colour }: AskedDoctor): Result {
+export function runDoctor({ cluster, settings, args, face, colour }: AskedDoctor): Result {
   return {
     kind: 'passed',
     verbatim: true,
     start: async (sink) => {
       const nodes = await examine(cluster, settings, args.nodes);
       const json = () => visibleJson(JSON.stringify({ version: 1, nodes: nodes.map(nodeJson) }, null, 2));
-      await sink('stdout', Buffer.from(`${face === 'json' ? json() : treeText(nodes, colour && onTerminal)}\n`));
+      await sink('stdout', Buffer.from(`${face === 'json' ? json() : treeText(nodes, colour.stdout)}\n`));
       return nodes.some((node) => firstFailure(node) !== undefined) ? 69 : 0;
     },
   };

@@ -1,5 +1,5 @@
+import { type Paint, painter } from '../format/colours.js';
 import { visible } from '../format/visible.js';
-import { type Paint, painter } from '../upgrade/progress/paint.js';
 import { type Examined, firstFailure, type Item } from './item.js';
 
 /** For people: each node's tree, and the first thing in it that does not work. */

@@ -1,6 +1,6 @@
 import { CliError } from '../errors.js';
+import { type Paint, painter } from './colours.js';
 import { jsonText } from './json-value.js';
-import { type Paint, paintOf } from './paint.js';
 import type { Properties } from './term.js';
 import { visibleLines } from './visible.js';
 
@@ -19,7 +19,7 @@ export interface ErrorOptions {
 export function errorText(error: unknown, options: ErrorOptions): string {
   const facts = factsOf(error, options);
   if (options.json) return `${jsonText({ result: 'error', ...facts, ...detailsOf(error) })}\n`;
-  return prose(facts, paintOf(options.colour), options.terminal ? visibleLines : (text) => text);
+  return prose(facts, painter(options.colour), options.terminal ? visibleLines : (text) => text);
 }
 
 /** A bug of ours, whatever else was thrown. */
@@ -55,14 +55,14 @@ const bugHint = ({ stack }: ErrorOptions): string =>
 function prose({ message, hint, stack }: Facts, paint: Paint, safe: (text: string) => string): string {
   // A silent check says no by its exit code alone.
   if (message === '') return '';
-  const lines = [`${paint.error('Error:')} ${safe(message)}`];
+  const lines = [`${paint('Error:', 'bad')} ${safe(message)}`];
   if (hint !== undefined)
     lines.push(
       ...safe(hint)
         .split('\n')
         .map((line) => `  ${line}`),
     );
-  if (stack !== undefined) lines.push(paint.faint(safe(stack)));
+  if (stack !== undefined) lines.push(paint(safe(stack), 'faint'));
   return `${lines.join('\n')}\n`;
 }
 

@@ -1,6 +1,6 @@
 import { Defect, UsageError } from '../errors.js';
 import { nearest } from '../nearest.js';
-import type { Paint } from './paint.js';
+import type { Paint } from './colours.js';
 import type { Row, Rows } from './result.js';
 import type { Term } from './term.js';
 

@@ -7,7 +7,7 @@ export interface Outlet {
   /** The reader has gone (`| head`): what is written from now on is dropped. */
   readonly closed: boolean;
   readonly gone: Promise<void>;
-  /** Only a terminal may be sent colours. */
+  /** The stream is a terminal, not a pipe or a file. */
   readonly terminal: boolean;
 }
 

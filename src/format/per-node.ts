@@ -1,10 +1,10 @@
+import { painter } from './colours.js';
 import { displayWidth } from './display-width.js';
 import { errorText, exitCodeOf } from './error-text.js';
 import { isJson } from './formatter.js';
 import { jsonText } from './json-value.js';
 import { linesTo, memory } from './node-outlets.js';
-import type { Outlet, Outlets } from './outlet.js';
-import { paintOf } from './paint.js';
+import type { Outlets } from './outlet.js';
 import type { PrintOptions } from './print.js';
 import type { PerNode, Result } from './result.js';
 import { visibleJson, visibleLines } from './visible.js';
@@ -32,8 +32,8 @@ type Options = PrintOptions & Pick<PerNode, 'parallel'>;
 /** Each line with its node before it. Nodes alternate by whole lines, in the order in which they come. */
 async function printLines(nodes: Entry[], options: Options, outlets: Outlets, print: Print): Promise<number[]> {
   const widest = options.forPeople ? Math.max(0, ...nodes.map(([node]) => displayWidth(node))) : 0;
-  const onStdout = prefixes(outlets.stdout, widest, options);
-  const onStderr = prefixes(outlets.stderr, widest, options);
+  const onStdout = prefixes(widest, options.colour.stdout && outlets.stdout.terminal);
+  const onStderr = prefixes(widest, options.colour.stderr);
   const width = options.width - widest - 2;
   return sideBySide(nodes, options, async ([node, ask]) => {
     const stdout = linesTo(outlets.stdout, onStdout(node));
@@ -65,9 +65,10 @@ function summary(failed: readonly (readonly [string, number])[], all: number, { 
   return `${message}: ${failed.map(([node, code]) => `${node} (exit code ${code})`).join(', ')}\n`;
 }
 
-function prefixes({ terminal }: Outlet, widest: number, { colour }: PrintOptions) {
-  const paint = paintOf(colour && terminal);
-  return (node: string): string => `${paint.label(`${node}:`)}${' '.repeat(Math.max(0, widest - displayWidth(node)))} `;
+function prefixes(widest: number, colour: boolean) {
+  const paint = painter(colour);
+  return (node: string): string =>
+    `${paint(`${node}:`, 'label')}${' '.repeat(Math.max(0, widest - displayWidth(node)))} `;
 }
 
 /** A node that cannot be reached is one more line, and does not keep the others from theirs. */
@@ -76,7 +77,7 @@ async function printNode(ask: Entry[1], options: PrintOptions, outlets: Outlets,
     return await print(await ask(), options, outlets);
   } catch (error) {
     const { terminal } = outlets.stderr;
-    await outlets.stderr.write(errorText(error, { json: false, colour: options.colour && terminal, terminal }));
+    await outlets.stderr.write(errorText(error, { json: false, colour: options.colour.stderr, terminal }));
     return exitCodeOf(error);
   }
 }

@@ -36,7 +36,7 @@ const cell = (value: Term): string => visible(tableCell(value));
 const rowsPerPiece = 250;
 
 function box(columns: readonly string[], cells: readonly string[][], { paint }: FormatOptions): string {
-  const head = columns.map((column) => paint.title(visible(column)));
+  const head = columns.map((column) => paint(visible(column), 'title'));
   const pieces: Piece[] = [];
   for (let start = 0; start < cells.length; start += rowsPerPiece) {
     const rows = cells.slice(start, start + rowsPerPiece);

@@ -1,6 +1,6 @@
+import { painter, type StreamColours } from './colours.js';
 import { type FormatOptions, type Formatter, isJson, isMachineReadable, loadFormatter } from './formatter.js';
 import { type Outlet, type Outlets, type OutStream, outlet } from './outlet.js';
-import { paintOf } from './paint.js';
 import { pass } from './pass.js';
 import type { Result, Rows } from './result.js';
 import { screenCopy } from './screen-copy.js';
@@ -19,7 +19,8 @@ export interface PrintOptions {
   readonly node?: string;
   /** stdout is a terminal, and nobody asked for a formatter. */
   readonly forPeople: boolean;
-  readonly colour: boolean;
+  /** Scripts parse a piped stdout: the formatters leave it plain even if colour is forced. */
+  readonly colour: StreamColours;
   readonly width: number;
 }
 
@@ -112,5 +113,5 @@ async function formatterFor(options: PrintOptions, { terminal }: Outlet): Promis
 
 const formatOptions = (options: PrintOptions, { terminal }: Outlet): FormatOptions => ({
   ...options,
-  paint: paintOf(options.colour && terminal),
+  paint: painter(options.colour.stdout && terminal),
 });

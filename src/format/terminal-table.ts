@@ -1,4 +1,5 @@
-import { displayWidth, shorten } from './display-width.js';
+import Table from 'cli-table3';
+import { displayWidth, isNarrow, shorten } from './display-width.js';
 import { type FormatOptions, type Formatter, type Heading, isJson, type RowFormatter } from './formatter.js';
 import type { Row } from './result.js';
 import { keysAndValues } from './rows-of-value.js';
@@ -41,7 +42,7 @@ function formatRows({ columns }: Heading, options: FormatOptions): RowFormatter 
     },
     end() {
       if (rows.length > 0) return draw(columns, rows, options);
-      return options.silent ? '' : `${options.paint.faint('(none)')}\n`;
+      return options.silent ? '' : `${options.paint('(none)', 'faint')}\n`;
     },
   };
 }
@@ -60,7 +61,14 @@ function draw(names: readonly string[], rows: readonly Row[], options: FormatOpt
   const columns = names.map((name, index) => column(name, index, rows, headed));
   narrow(columns, options.width);
   const lines = rows.map((_, row) => line(columns, ({ cells }) => cells[row] ?? ''));
-  if (headed) lines.unshift(line(columns, ({ title }) => title, options.paint.title));
+  if (headed)
+    lines.unshift(
+      line(
+        columns,
+        ({ title }) => title,
+        (title) => options.paint(title, 'title'),
+      ),
+    );
   return lines.map((text) => `${text}\n`).join('');
 }
 
@@ -91,14 +99,34 @@ function narrow(columns: readonly Column[], width: number): void {
   }
 }
 
+/** cli-table3 needs quadratic time in the number of rows, so it draws each row as a table with fixed column widths. */
 function line(columns: readonly Column[], text: (column: Column) => string, paint = (cell: string) => cell): string {
-  const cells = columns.map((column, index) => {
-    const cell = shorten(text(column), column.width);
-    const blank = ' '.repeat(Math.max(0, column.width - displayWidth(cell)));
-    if (column.numeric) return blank + paint(cell);
-    return paint(cell) + (index === columns.length - 1 ? '' : blank);
+  const cells = columns.map((column) => shorten(text(column), column.width));
+  const row = new Table({
+    ...borderless,
+    colWidths: columns.map(({ width }, index) => width + gap.length + widthError(cells[index] ?? '')),
+    colAligns: columns.map(({ numeric }) => (numeric ? 'right' : 'left')),
   });
-  return cells.join(gap);
+  row.push(cells.map(paint));
+  return row.toString().trimEnd();
+}
+
+const borderless: Table.TableConstructorOptions = {
+  chars: {
+    ...{ top: '', 'top-left': '', 'top-mid': '', 'top-right': '' },
+    ...{ left: '', middle: '', right: '' },
+    ...{ bottom: '', 'bottom-left': '', 'bottom-mid': '', 'bottom-right': '' },
+  },
+  style: { head: [], border: [], 'padding-left': 0, 'padding-right': gap.length },
+};
+
+/** The columns that cli-table3 counts too many. It gives the marks of Thai or Hebrew a column each, and would cut such names. */
+function widthError(text: string): number {
+  if (isNarrow(text)) return 0;
+  const probe = new Table(borderless);
+  probe.push([text]);
+  probe.toString();
+  return (probe.options.colWidths[0] ?? 0) - gap.length - displayWidth(text);
 }
 
 /** Sizes where the name says bytes, digits alone where the number is a name and not an amount, else thousands apart. */

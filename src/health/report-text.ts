@@ -1,6 +1,6 @@
+import { type Paint, painter } from '../format/colours.js';
 import { visible } from '../format/visible.js';
 import { type Grouped, grouped } from '../upgrade/progress/grouped.js';
-import { type Paint, painter } from '../upgrade/progress/paint.js';
 import { counted, paragraph } from '../upgrade/progress/words.js';
 import { runText } from './about-run.js';
 import type { Finding, NotChecked } from './finding.js';

@@ -2,6 +2,7 @@ import type { Cluster } from '../cluster/cluster.js';
 import { type Given, type ThresholdName, thresholdNames, thresholdOf } from '../cluster/health-thresholds.js';
 import type { Settings } from '../cluster/settings.js';
 import { ConfigError, UsageError } from '../errors.js';
+import type { StreamColours } from '../format/colours.js';
 import type { Result } from '../format/result.js';
 import { visibleJson, visibleLines } from '../format/visible.js';
 import { nearest } from '../nearest.js';
@@ -21,13 +22,12 @@ export interface AskedHealth {
     readonly nagios: boolean;
   };
   readonly face: 'text' | 'json' | 'erlang';
-  readonly onTerminal: boolean;
-  readonly colour: boolean;
+  readonly colour: StreamColours;
 }
 
 /** Looks, prints, and ends with 0, 1 or 2. Throws UsageError and ConfigError for checks that there are not. */
 export function runHealth(asked: AskedHealth): Result {
-  const { cluster, settings, flags, face, onTerminal, colour } = asked;
+  const { cluster, settings, flags, face, colour } = asked;
   const options = { limits: limitsOf(asked), skip: skippedBy(asked), apiOnly: settings.apiOnly.value };
   return {
     kind: 'passed',
@@ -37,7 +37,7 @@ export function runHealth(asked: AskedHealth): Result {
       const report = await takeHealth(cluster, options);
       if (flags.nagios) await print(visibleLines(nagiosLine(report, options.limits)));
       else if (face === 'json') await print(visibleJson(JSON.stringify(reportJson(report), null, 2)));
-      else await print(reportText(report, colour && onTerminal));
+      else await print(reportText(report, colour.stdout));
       return exitCodeOf[report.level];
     },
   };

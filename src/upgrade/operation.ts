@@ -1,5 +1,6 @@
 import { commandToType } from '../advice.js';
 import type { Cluster } from '../cluster/cluster.js';
+import type { StreamColours } from '../format/colours.js';
 import { shorten } from '../format/display-width.js';
 import type { Result, Sink } from '../format/result.js';
 import { visible, visibleLines } from '../format/visible.js';
@@ -32,7 +33,7 @@ export interface Asked {
   readonly signal: AbortSignal;
   readonly face: 'text' | 'json' | 'erlang';
   readonly interactive: boolean;
-  readonly colour: boolean;
+  readonly colour: StreamColours;
   readonly screen: { columns(): number; rows(): number } | undefined;
   readonly env: Readonly<Record<string, string | undefined>>;
   confirm(question: string): Promise<boolean>;
@@ -118,7 +119,7 @@ export function consoleOf(kind: RunKind, asked: Asked, sink: Sink): Console {
       rows: () => screen?.rows() ?? 24,
     },
     look: {
-      colour: colour && screen !== undefined,
+      colour: colour.stderr,
       visible,
       shorten,
       commands: {

@@ -1,3 +1,4 @@
+import { painter } from '../format/colours.js';
 import { displayWidth, isNarrow } from '../format/display-width.js';
 import type { Size } from './screen-lines.js';
 import type { Line, Tone } from './segments.js';
@@ -45,33 +46,20 @@ export class Frame {
     return place + text + (to > after.length ? '\x1b[K' : '');
   }
 
+  /** Paints neighbouring cells of one tone together. */
   #painted(cells: readonly Cell[]): string {
-    let text = '';
-    let tone: Tone = 'plain';
+    const runs: { text: string; tone: Tone }[] = [];
     for (const cell of cells) {
-      if (cell.tone !== tone) text += this.#tone(cell.tone);
-      tone = cell.tone;
-      text += cell.text;
+      const last = runs.at(-1);
+      if (last?.tone === cell.tone) last.text += cell.text;
+      else runs.push({ ...cell });
     }
-    return tone === 'plain' ? text : text + this.#tone('plain');
-  }
-
-  #tone(tone: Tone): string {
-    const code = codes[tone];
-    const shown = this.colour || ['title', 'chosen', 'plain'].includes(tone) ? code : '';
-    return `\x1b[0${shown}m`;
+    return runs.map(({ text, tone }) => painter(this.colour || colourless.includes(tone))(text, tone)).join('');
   }
 }
 
-const codes: Readonly<Record<Tone, string>> = {
-  plain: '',
-  faint: ';2',
-  good: ';32',
-  warn: ';33',
-  bad: ';31',
-  title: ';1',
-  chosen: ';7',
-};
+/** Bold and reverse video stay when colours are off: they show the titles and the selection. */
+const colourless: readonly Tone[] = ['title', 'chosen'];
 
 const isSame = (one: Cell | undefined, other: Cell | undefined): boolean =>
   one?.text === other?.text && (one?.tone === other?.tone || (one?.text === ' ' && bare(one) && bare(other)));

@@ -1,5 +1,6 @@
 import type { Cluster } from '../cluster/cluster.js';
 import { Interrupted } from '../errors.js';
+import type { StreamColours } from '../format/colours.js';
 import type { Result, Sink } from '../format/result.js';
 import { onAbort } from '../on-abort.js';
 import { systemClock } from '../upgrade/clock.js';
@@ -16,7 +17,7 @@ export interface AskedWatch {
   readonly cluster: Cluster;
   readonly flags: WatchFlags;
   readonly face: 'text' | 'json' | 'erlang';
-  readonly colour: boolean;
+  readonly colour: StreamColours;
   readonly signal: AbortSignal;
   fullScreen(events: CanvasEvents): Promise<Taken | undefined>;
   note(line: string): void;
@@ -147,7 +148,9 @@ class Watch {
     const { colour, flags } = this.#asked;
     const { replay: file, speed } = flags;
     this.#view = new LiveView(canvas, {
-      ...{ clock: systemClock, colour, replay: file === undefined ? undefined : { file, speed: speed ?? 1 } },
+      clock: systemClock,
+      colour: colour.stdout,
+      replay: file === undefined ? undefined : { file, speed: speed ?? 1 },
       sort: (by) => {
         this.#sampler.sort = by;
       },

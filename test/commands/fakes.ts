@@ -54,6 +54,7 @@ export interface Given {
   readonly apiOnly?: boolean;
   /** What the config file says of health. */
   readonly health?: object;
+  readonly colour?: { readonly stdout: boolean; readonly stderr: boolean };
   readonly interactive?: boolean;
   readonly rabbitmq?: string;
   /** Why it cannot be had. */
@@ -125,6 +126,7 @@ export async function runCommand(command: CommandClass, given: Given = {}): Prom
     face: given.face ?? 'text',
     interactive: given.interactive ?? false,
     onTerminal: false,
+    colour: given.colour ?? { stdout: false, stderr: false },
     announced: false,
     version,
     ownTool: (options?: OwnToolOptions): Result => {

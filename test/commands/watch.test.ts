@@ -38,7 +38,7 @@ async function watched(
       report: undefined,
       ...flags,
     },
-    ...{ cluster: fakeCluster([fakeNode(name, [name])]), face: 'text', colour: true, signal },
+    ...{ cluster: fakeCluster([fakeNode(name, [name])]), face: 'text', colour: { stdout: true, stderr: true }, signal },
     note: (line: string) => notes.push(line),
     fullScreen: async (events: Events) =>
       terminal
@@ -87,7 +87,7 @@ test('in a pipe a line of JSON an interval', async () => {
 test('on a terminal it is drawn until q, and the terminal is given back', async () => {
   const { stdout, drawn, code, closed } = await watched({}, { terminal: true, keys: ['?', '?', 's', '\t', 'q'] });
   expect({ stdout, code, closed }).toEqual({ stdout: '', code: 0, closed: 1 });
-  expect(drawn[0]).toMatch(/^\x1b\[0m\x1b\[2J\x1b\[1;1H\x1b\[0;1mlab/);
+  expect(drawn[0]).toMatch(/^\x1b\[0m\x1b\[2J\x1b\[1;1H\x1b\[1mlab/);
   expect(drawn.join('')).toContain('this help, and back');
 });
 

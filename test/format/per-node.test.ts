@@ -134,7 +134,7 @@ describe('as text', () => {
     const streams = { ...capture(true) };
     const piped = capture(false);
     const results = perNode({ a: says('x\n', 0, 'e\n'), long: says('y\n') });
-    const how = options('string', { forPeople: true, colour: true });
+    const how = options('string', { forPeople: true, colour: { stdout: true, stderr: false } });
     await print(results, how, { stdout: streams.stdout, stderr: piped.stderr });
     expect(streams.out()).toBe('\x1b[36ma:\x1b[39m    x\n\x1b[36mlong:\x1b[39m y\n');
     expect(piped.err()).toBe('a:    e\n');

@@ -40,7 +40,9 @@ test('an empty list', async () => {
 });
 
 test('a bold header on terminals only', async () => {
-  expect(await textOf(status, 'pretty_table', { colour: true })).toContain('│ \x1b[1mNode Name\x1b[22m │');
+  expect(await textOf(status, 'pretty_table', { colour: { stdout: true, stderr: false } })).toContain(
+    '│ \x1b[1mNode Name\x1b[22m │',
+  );
   expect(await textOf(status, 'pretty_table')).not.toContain('\x1b');
 });
 

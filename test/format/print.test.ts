@@ -190,8 +190,8 @@ describe('no terminal codes in a pipe', () => {
   describe.each(formatterNames)('%s', (formatter) => {
     test.each(results)('%s', async (_, result) => {
       const streams = capture(false);
-      // Even where colour was asked for by mistake.
-      await print(result, options(formatter, { colour: true, forPeople: true }), streams);
+      // Even with forced colour.
+      await print(result, options(formatter, { colour: { stdout: true, stderr: false }, forPeople: true }), streams);
       expect(streams.out() + streams.err()).not.toContain('\x1b');
     });
   });

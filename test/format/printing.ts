@@ -13,7 +13,7 @@ export function options(formatter: string, changed: Partial<PrintOptions> = {}):
     otp: 25,
     node: 'rabbit@a',
     forPeople: false,
-    colour: false,
+    colour: { stdout: false, stderr: false },
     width: 80,
     ...changed,
   };
@@ -42,7 +42,7 @@ function remembering(isTTY: boolean) {
 
 /** Prints, and gives back all that can be seen of it. */
 export async function printed(result: Result, how: PrintOptions) {
-  const streams = capture(how.forPeople || how.colour);
+  const streams = capture(how.forPeople || how.colour.stdout);
   const code = await print(result, how, streams);
   return { code, out: streams.out(), err: streams.err() };
 }

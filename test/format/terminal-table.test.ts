@@ -69,8 +69,23 @@ test('a column with a word in it is text', async () => {
 
 test('header: bold in colour, absent when silent', async () => {
   const small = list(['a', 'n'], [['x', 1]]);
-  expect(await textOf(small, 'table', { ...people, colour: true })).toBe('\x1b[1ma\x1b[22m  \x1b[1mn\x1b[22m\nx  1\n');
+  expect(await textOf(small, 'table', { ...people, colour: { stdout: true, stderr: false } })).toBe(
+    '\x1b[1ma\x1b[22m  \x1b[1mn\x1b[22m\nx  1\n',
+  );
   expect(await textOf(small, 'table', { ...people, silent: true })).toBe('x  1\n');
+});
+
+test.each(['น้ำดื่ม', 'שָׁלוֹם', '©', awkward.emoji, awkward.combining, ''])(
+  'the name "%s" stays whole and aligned',
+  async (name) => {
+    expect(await textOf(list(['name', 'n'], [[name, 1]]), 'table', { ...people, silent: true })).toBe(`${name}  1\n`);
+  },
+);
+
+test('the last of 10,000 rows sets the width of the first', async () => {
+  const rows = Array.from({ length: 10_000 }, (_, index) => [index + 1]);
+  const lines = (await textOf(list(['n'], rows), 'table', people)).split('\n');
+  expect([lines[1], lines[10_000]]).toEqual(['     1', '10,000']);
 });
 
 test('an empty list says so', async () => {
@@ -125,7 +140,7 @@ describe('a formatter that was asked for', () => {
 
   async function on(terminal: boolean, result: Result, formatter: string): Promise<string> {
     const streams = capture(terminal);
-    await print(result, options(formatter, { colour: terminal }), streams);
+    await print(result, options(formatter, { colour: { stdout: terminal, stderr: terminal } }), streams);
     return streams.out();
   }
 

@@ -21,8 +21,8 @@ test('only what differs is sent', () => {
 
 test('colours only where they are wanted; bold and reverse are none', () => {
   const tones: readonly Line[] = [[segment('a', 'bad'), segment('b', 'title'), segment('c', 'chosen')]];
-  expect(new Frame(true).update(tones, size)).toContain('\x1b[0;31ma\x1b[0;1mb\x1b[0;7mc\x1b[0m');
-  expect(new Frame(false).update(tones, size)).toContain('\x1b[0ma\x1b[0;1mb\x1b[0;7mc\x1b[0m');
+  expect(new Frame(true).update(tones, size)).toContain('\x1b[31ma\x1b[39m\x1b[1mb\x1b[22m\x1b[7mc\x1b[27m');
+  expect(new Frame(false).update(tones, size)).toContain('Ha\x1b[1mb\x1b[22m\x1b[7mc\x1b[27m');
 });
 
 test('whatever comes after whatever: the screen is as if it were drawn anew', () => {

@@ -1,7 +1,7 @@
+import type { Paint } from '../../format/colours.js';
 import type { Outcome } from '../event.js';
 import type { Activity, Board, NodeRow } from './board.js';
 import type { Tone } from './event-text.js';
-import type { Paint } from './paint.js';
 import type { Look } from './renderer.js';
 import { stopwatch } from './time-text.js';
 import { runTitle, stateWords } from './words.js';

@@ -1,7 +1,7 @@
+import type { Paint } from '../../format/colours.js';
 import type { RunEvent } from '../event.js';
 import type { Board } from './board.js';
 import { eventText } from './event-text.js';
-import type { Paint } from './paint.js';
 import type { Look } from './renderer.js';
 import { clockTime } from './time-text.js';
 

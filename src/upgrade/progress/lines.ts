@@ -1,8 +1,8 @@
+import { painter } from '../../format/colours.js';
 import type { RunEvent } from '../event.js';
 import { Board } from './board.js';
 import { endedText } from './ended-text.js';
 import { eventLines, harmless } from './event-lines.js';
-import { painter } from './paint.js';
 import type { Look, Renderer, Screen } from './renderer.js';
 import { clockTime } from './time-text.js';
 import { counted } from './words.js';

@@ -1,10 +1,10 @@
+import { type Paint, painter } from '../../format/colours.js';
 import type { Clock } from '../clock.js';
 import type { RunEvent } from '../event.js';
 import { Board } from './board.js';
 import { boardLines } from './board-lines.js';
 import { endedTextBelowNodes } from './ended-text.js';
 import { eventLines, harmless } from './event-lines.js';
-import { type Paint, painter } from './paint.js';
 import type { Look, Renderer, Screen } from './renderer.js';
 
 /** ms: between two frames at least, and at most while time is shown that goes on. */
