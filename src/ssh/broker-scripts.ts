@@ -70,6 +70,14 @@ runs_alone() {
 
 look_at_service() { facts=$(systemctl show -p ActiveState -p Result -p MainPID -p FragmentPath "$service" 2>/dev/null); }
 
+# Whether service $1 runs a broker whose open files name another node. Stopping it would stop that node, whatever its settings say.
+runs_other_node() {
+  for other in $other_pids; do
+    grep -q "/$1\\$" "/proc/$other/cgroup" 2>/dev/null && [ "$(systemctl show -p MainPID --value "$1")" != 0 ] && return
+  done
+  return 1
+}
+
 # The service that would start this node: by its own environment, else by the settings of the machine.
 service_for() {
   [ -d /run/systemd/system ] || return
@@ -77,6 +85,7 @@ service_for() {
   instances=$(systemctl list-units --all --plain --no-legend '*rabbit*@*.service' 2>/dev/null | cut -d' ' -f1)
   for service in $(printf '%s\\n' rabbitmq-server.service $written $instances | awk '!seen[$0]++'); do
     [ "$(systemctl show -p LoadState --value "$service")" != not-found ] || continue
+    runs_other_node "$service" && continue
     files=$(systemctl show -p EnvironmentFiles --value "$service" | sed 's/ (ignore_errors=.*//')
     name=$({ systemctl show -p Environment --value "$service" | tr ' ' '\\n'; [ -z "$files" ] || cat $files 2>/dev/null; } | sed -n 's/^RABBITMQ_NODENAME=//p' | tail -1 | tr -d "\\"'")
     if means_node "\${name:-$(name_in_settings)}"; then echo "$service"; return; fi
@@ -94,14 +103,16 @@ ran_since() {
 stopped_service() {
   [ -f "$record.service" ] && ! ran_since "$record.service" || return
   was=$(cat "$record.service")
-  [ "$(systemctl show -p LoadState --value "$was")" = not-found ] || echo "$was"
+  [ "$(systemctl show -p LoadState --value "$was")" = not-found ] || runs_other_node "$was" || echo "$was"
 }
 
 # Sets pid (of a running broker), service and its facts (of systemd), others (the names of other brokers that run here), and
 # runner: systemd, itself, container, or nothing where neither a process nor a service nor a record of its start is this node.
 find_broker() {
-  pid='' service='' runner='' facts='' others=''
-  for one in $(runtimes); do if is_node "$one"; then pid=$one; else others="$others \${open:-$one}"; fi; done
+  pid='' service='' runner='' facts='' others='' other_pids=''
+  for one in $(runtimes); do
+    if is_node "$one"; then pid=$one; else others="$others \${open:-$one}" other_pids="$other_pids \${open:+$one}"; fi
+  done
   if [ -n "$pid" ]; then
     find_service_of "$pid"
     if [ -n "$service" ]; then runner=systemd

@@ -116,6 +116,29 @@ it('a service that runs two brokers is not stopped for one of them', () => {
   expect(found('rabbit@mq1', processes, { [service]: { MainPID: '60' } })).toBe('itself|70| other@mq1');
 });
 
+it.each(['rabbit@$(hostname)', 'rabbit@mq2'])(
+  'a service with NODENAME=%s that runs another broker is not this node',
+  (name) => {
+    const service = 'rabbitmq-server.service';
+    const services = { [service]: { MainPID: '70', Environment: `RABBITMQ_NODENAME=${name}` } };
+    expect(found('rabbit@mq2', { 70: beam('rabbit@mq1', { service }) }, services)).toBe('|| rabbit@mq1');
+  },
+);
+
+it('a service that ran the node and now runs another broker is not this node', () => {
+  const service = 'two.service';
+  mkdirSync(join(place, 'records'));
+  writeFileSync(join(place, 'records', 'old@mq1.service'), `${service}\n`);
+  expect(found('old@mq1', { 70: beam('new@mq1', { service }) }, { [service]: { MainPID: '70' } })).toBe('|| new@mq1');
+});
+
+it('a stopped service is found beside a broker that a container runs under the same service name', () => {
+  const service = 'rabbitmq-server.service';
+  expect(found('rabbit@mq1', { 70: beam('two@box', { service }) }, { [service]: { MainPID: '0' } })).toBe(
+    `systemd||${service} two@box`,
+  );
+});
+
 it('a supervisor that is a service is not stopped for the broker that it runs', () => {
   const service = 'supervisor.service';
   const processes = { 60: { exe: '/usr/bin/python3.11', service }, 70: beam('rabbit@mq1', { above: 60, service }) };
