@@ -24,9 +24,9 @@ describe('a login that is given up', () => {
   let key: string;
   const servers: (ssh2.Server | TcpServer)[] = [];
   const hosts: Host[] = [];
-
   beforeAll(async () => {
     directory = await mkdtemp(join(tmpdir(), 'rabbitctl-giving-up-'));
+    process.env.TMPDIR = directory; // keeps our control sockets apart from those of other test files
     for (const name of ['key', 'locked', 'locked too']) {
       const passphrase = name === 'key' ? '' : 'open sesame';
       execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', passphrase, '-f', join(directory, name)]);
@@ -242,10 +242,9 @@ describe('a login that is given up', () => {
   });
 
   it('leaves no master of the system’s ssh', async () => {
-    const before = (await readdir(tmpdir())).filter((name) => name.startsWith('rabbitctl-ssh-'));
     const port = await silent();
     await closing(await bySsh(port));
     expect(await eventually(() => processesWith(`-p ${port}`).length === 0)).toBe(true);
-    expect((await readdir(tmpdir())).filter((name) => name.startsWith('rabbitctl-ssh-'))).toEqual(before);
+    expect((await readdir(tmpdir())).filter((name) => name.startsWith('rabbitctl-ssh-'))).toEqual([]);
   });
 });
