@@ -1,5 +1,6 @@
 import type { Cluster, Node, NodeVersion } from '../cluster/cluster.js';
 import type { Settings } from '../cluster/settings.js';
+import { type StreamColours, wantsColour } from '../format/colours.js';
 import type { Passed } from '../format/result.js';
 import type { CommandClass } from './base-command.js';
 import { connectElsewhere } from './connect.js';
@@ -35,8 +36,8 @@ export interface Context<Args, Flags> {
   /** Takes the whole terminal, if stdout is one; lines for stderr wait until it is given back. */
   fullScreen(events: FullScreenEvents): Promise<FullScreen | undefined>;
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Colour is wanted on a terminal. */
-  readonly colour: boolean;
+  /** Which streams get colours. */
+  readonly colour: StreamColours;
   /** The version of the node that answers; asked once. */
   version(): Promise<NodeVersion>;
   /**
@@ -130,7 +131,10 @@ export function createContext(
     screen: screenOf(outside),
     fullScreen: (events) => terminal.fullScreen(events),
     env: outside.env,
-    colour: !outside.env.NO_COLOR && outside.env.TERM !== 'dumb' && input.flags.color,
+    colour: {
+      stdout: wantsColour(outside.stdout, outside.env, input.flags.color),
+      stderr: wantsColour(outside.stderr, outside.env, input.flags.color),
+    },
     version: () => (node ?? cluster).version(),
     otherCluster: (asked) => connectElsewhere(command, name, input, outside, terminal, asked),
     ownTool: (options = {}): Passed => ({

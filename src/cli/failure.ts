@@ -1,5 +1,6 @@
 import { CheckFailed, CliError, DataError, NoSuchUser } from '../errors.js';
 import { untoldFileError } from '../file-error.js';
+import { wantsColour } from '../format/colours.js';
 import { askedFormatter } from './asked-formatter.js';
 import type { Outside } from './outside.js';
 import type { Input } from './parse.js';
@@ -19,11 +20,7 @@ export async function reportFailure(
   const error = untoldFileError(thrown) ?? thrown;
   const { errorText } = await import('../format/error-text.js');
   const json = input === undefined ? namesJson(argv) : wantsJson(input);
-  const colour =
-    outside.stderr.isTTY === true &&
-    !outside.env.NO_COLOR &&
-    outside.env.TERM !== 'dumb' &&
-    input?.flags.color !== false;
+  const colour = wantsColour(outside.stderr, outside.env, input?.flags.color ?? !argv.includes('--no-color'));
   outside.stderr.write(
     errorText(error, {
       json,

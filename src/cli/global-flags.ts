@@ -38,7 +38,7 @@ export const globalFlags = {
   'accept-new-host-keys': ours(optionalFlag('add unknown SSH host keys to known_hosts')),
   'api-only': ours(optionalFlag('HTTP alone: run nothing on the machines')),
   json: ours(flag('short for --formatter json')),
-  color: ours({ ...flag('no colours on a terminal'), default: true }),
+  color: ours({ ...flag('no colours'), default: true }),
   yes: ours(flag('answer yes to every question')),
   debug: ours(flag('print requests and remote commands to stderr')),
   printer: ignored(),
