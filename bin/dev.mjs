@@ -1,4 +1,5 @@
 #!/usr/bin/env -S node --import tsx
+import '../src/cli/default-home.ts';
 import { start } from '../src/cli/start.ts';
 import { sourceConfig } from '../test/sources.ts';
 

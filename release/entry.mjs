@@ -12,7 +12,8 @@ export async function entryOf(root, info) {
   const { pjson, manifest } = await describeSources(root, info);
   // V8 reads JSON faster than the same object as source code.
   const json = JSON.stringify(JSON.stringify({ pjson, manifest }));
-  return `import { loadConfig } from './src/cli/oclif-config.ts';
+  return `import './src/cli/default-home.ts';
+import { loadConfig } from './src/cli/oclif-config.ts';
 import { start } from './src/cli/start.ts';
 export { main } from './src/cli/main.ts';
 ${commandImporter(root)}

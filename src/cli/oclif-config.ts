@@ -56,8 +56,8 @@ export async function loadConfig({ pjson, manifest, importCommand }: Program): P
   const plugin = new ImportingPlugin(root, pjson, importCommand);
   await plugin.load();
   plugin.useManifest(manifest);
-  // Without HOME or SHELL oclif looks the user up, which throws for a user without an entry in /etc/passwd.
-  const defaults = { HOME: root, SHELL: 'unknown', RABBITCTL_DISABLE_THEME: 'true' };
+  // Without SHELL oclif looks the user up, which throws for a user without an entry in /etc/passwd.
+  const defaults = { SHELL: 'unknown', RABBITCTL_DISABLE_THEME: 'true' };
   return withDefaultVariables(defaults, () => Config.load({ root, plugins: new Map([[plugin.name, plugin]]) }));
 }
 
