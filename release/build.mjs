@@ -7,8 +7,8 @@ import { bundle } from './bundle.mjs';
 import { entryOf } from './entry.mjs';
 import { licencesOf } from './licences.mjs';
 
-/** Node parses a whole file before it runs it, so large libraries that few commands need get their own files. */
-const beside = ['ssh2'];
+/** Node parses a whole file before it runs it, so large libraries that not every command needs get their own files. */
+const beside = ['ssh2', 'undici'];
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const dist = `${root}/dist`;
@@ -20,7 +20,11 @@ const info = buildInfo(root);
 const files = await Promise.all([
   bundle(root, { entry: await entryOf(root, info), outfile: `${dist}/rabbitctl.cjs`, info, beside }),
   ...beside.map((name) =>
-    bundle(root, { entry: `module.exports = require('${name}');`, outfile: `${dist}/${name}.cjs`, info }),
+    bundle(root, {
+      entry: `module.exports = require('./release/libraries/${name}.cjs');`,
+      outfile: `${dist}/${name}.cjs`,
+      info,
+    }),
   ),
 ]);
 writeFileSync(`${dist}/licences.txt`, licencesOf(root, files.flat()));

@@ -14,6 +14,8 @@ export async function bundle(root, { entry, outfile, info, beside = [] }) {
     target: 'node20',
     format: 'cjs',
     minify: true,
+    // Node prints the whole source line of an uncaught error.
+    lineLimit: 500,
     // Errors take their names from their classes.
     keepNames: true,
     // licences.txt has the full texts.

@@ -28,7 +28,7 @@ describe.skipIf(process.env.RABBITCTL_BIN)('the npm package', { timeout }, () =>
     await smokeTest(fromTarball, process.execPath);
     expect(readdirSync(fromTarball).filter((name) => !name.startsWith('.'))).toEqual(['rabbitctl']);
     const licences = readFileSync(join(fromTarball, 'rabbitctl/dist/licences.txt'), 'utf8');
-    for (const name of ['@oclif/core', 'ssh2', 'smol-toml']) expect(licences).toContain(`\n${name} `);
+    for (const name of ['@oclif/core', 'ssh2', 'undici']) expect(licences).toContain(`\n${name} `);
   });
 
   it('works when installed from a git URL', async () => {
