@@ -98,7 +98,7 @@ function list(help: Pick<Help, 'renderList'>, width: number, rows: HelpPage['opt
   const multiline = rows.some(([name]) => name.length + 20 > width);
   return help.renderList(
     rows.map(([name, text]) => [name.trim(), text]),
-    { indentation: 2, multiline },
+    { indentation: 4, multiline },
   );
 }
 

@@ -139,6 +139,7 @@ function regularExpression(text: string): RegExp {
   }
 }
 
+/** The value of --limit. Throws UsageError. */
 export function parseLimit(word: string): number {
   if (!/^\d+$/.test(word)) throw new UsageError(`--limit takes a number of rows, not "${word}"`);
   return Number(word);

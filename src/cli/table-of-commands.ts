@@ -27,6 +27,7 @@ export interface TableOfCommands {
   load(name: string): Promise<CommandClass>;
 }
 
+/** All commands of the Config. oclif's id of `plugins list` is `plugins:list`. */
 export function tableOf(config: Config): TableOfCommands {
   const idOf = (name: string) => name.replace(' ', ':');
   return {

@@ -29,10 +29,10 @@ describe('called by the name of a tool', () => {
     const plugins = join(place, 'rabbitmq-plugins');
     expect(await called(plugins, 'list', '--help')).toMatchObject({
       code: 0,
-      stdout: expect.stringContaining('\nUsage: rabbitmq-plugins list '),
+      stdout: expect.stringContaining('\nUSAGE\n  rabbitmq-plugins list '),
     });
     const help = await called(plugins, 'help');
-    expect(help.stdout).toMatch(/^Usage: rabbitmq-plugins /);
+    expect(help.stdout).toMatch(/^USAGE\n {2}rabbitmq-plugins /);
     expect(help.stdout).toMatch(/^ {3}is_enabled /m);
     expect(help.stdout).not.toContain('list_queues');
     const other = await called(plugins, 'list_queues');

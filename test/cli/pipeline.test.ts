@@ -177,13 +177,13 @@ describe('help', () => {
   ])('%j', async (words) => {
     const { code, stdout, stderr } = await run(words);
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
-    expect(stdout).toContain(`Usage: rabbitctl ${words.find((word) => word.includes('_'))} `);
+    expect(stdout).toContain(`USAGE\n  rabbitctl ${words.find((word) => word.includes('_'))} `);
   });
 
   it.each([[['help']], [['--help']], [['-h']], [['-?']]])('%j lists all commands', async (words) => {
     const { code, stdout } = await run(words);
     expect(code).toBe(0);
-    expect(stdout).toContain('   list_queues ');
+    expect(stdout).toContain('\n  list_queues ');
   });
 
   it('of an unknown command suggests one', async () => {
@@ -193,7 +193,7 @@ describe('help', () => {
   it('without a command the usage goes to stderr with 64', async () => {
     const { code, stdout, stderr } = await run(['-q']);
     expect({ code, stdout }).toEqual({ code: 64, stdout: '' });
-    expect(stderr).toContain('   list_queues ');
+    expect(stderr).toContain('\n  list_queues ');
   });
 
   it('--version is ours', async () => {

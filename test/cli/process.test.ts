@@ -80,7 +80,7 @@ describe('the command line', () => {
       ['list_qeues'],
       /^Error: Command 'list_qeues' not found\.\n {2}Did you mean 'list_queues'\?\n$/,
     ],
-    ['no command', [], /^Usage: rabbitctl .*\n[\s\S]* list_queues /],
+    ['no command', [], /^USAGE\n {2}rabbitctl .*\n[\s\S]* list_queues /],
     [
       'an unknown flag',
       ['list_queues', '--vhots', 'x'],
@@ -118,7 +118,7 @@ describe('the command line', () => {
 
   it('--version and help', async () => {
     expect(await runTool(tool, ['--version'])).toMatchObject({ code: 0, stdout: expect.stringMatching(/^\d+\.\d+/) });
-    expect((await runTool(tool, ['help', 'list_queues'])).stdout).toContain('Usage: rabbitctl list_queues ');
+    expect((await runTool(tool, ['help', 'list_queues'])).stdout).toContain('USAGE\n  rabbitctl list_queues ');
   });
 });
 

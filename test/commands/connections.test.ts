@@ -3,7 +3,7 @@ import closeAllConnections from '../../src/commands/close_all_connections.js';
 import closeAllUserConnections from '../../src/commands/close_all_user_connections.js';
 import closeConnection from '../../src/commands/close_connection.js';
 import { DataError, NotOverHttp } from '../../src/errors.js';
-import { requests, runCommand } from './fakes.js';
+import { instanceOf, requests, runCommand } from './fakes.js';
 
 const first = { name: '10.0.0.1:1 -> 10.0.0.9:5672', vhost: '/', user: 'ann', node: 'rabbit@mq1' };
 const second = { name: '10.0.0.1:2 -> 10.0.0.9:5672', vhost: 'shop', user: 'ann', node: 'rabbit@mq2' };
@@ -69,13 +69,13 @@ describe('closing connections', () => {
   );
 
   it('refuses what cannot be counted', () => {
-    const { validate } = closeAllConnections.definition;
+    const validate = (input: Record<string, unknown>) => instanceOf(closeAllConnections, input).validate();
     const given = (over: Partial<typeof flags>) => ({
       args: { explanation: 'x' },
       flags: { vhost: '/', ...flags, ...over },
     });
-    expect(() => validate?.(given({ limit: -1 }))).toThrow(DataError);
-    expect(() => validate?.(given({ 'per-connection-delay': -1 }))).toThrow(DataError);
+    expect(() => validate(given({ limit: -1 }))).toThrow(DataError);
+    expect(() => validate(given({ 'per-connection-delay': -1 }))).toThrow(DataError);
   });
 });
 

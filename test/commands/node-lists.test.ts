@@ -5,13 +5,13 @@ import listAttempts from '../../src/commands/list_node_auth_attempt_stats.js';
 import listUnresponsive from '../../src/commands/list_unresponsive_queues.js';
 import reset from '../../src/commands/reset_node_auth_attempt_metrics.js';
 import { NotOverHttp, UsageError } from '../../src/errors.js';
-import { requests, rowsOf, runCommand } from './fakes.js';
+import { instanceOf, requests, rowsOf, runCommand } from './fakes.js';
 
 it('what Erlang supports, and whether a queue answers, only the node’s own tool says', async () => {
   for (const command of [listCiphers, listHashes, listUnresponsive])
     expect((await runCommand(command)).error).toBeInstanceOf(NotOverHttp);
-  const { validate } = listUnresponsive.definition;
-  expect(() => validate?.({ args: { columns: ['nonsense'] } } as never)).toThrow(UsageError);
+  const validate = (input: Record<string, unknown>) => instanceOf(listUnresponsive, input).validate();
+  expect(() => validate({ args: { columns: ['nonsense'] } } as never)).toThrow(UsageError);
 });
 
 const counts = { protocol: 'http', auth_attempts: 3, auth_attempts_failed: 1, auth_attempts_succeeded: 2 };

@@ -9,13 +9,11 @@ import remoteShell from '../../src/commands/remote_shell.js';
 import { NotOverHttp } from '../../src/errors.js';
 import { requests, runCommand } from './fakes.js';
 
-/** In a declaration whose command does nothing here. */
-const plain = 'run: ({ ownTool }) => ownTool(),';
-
 const folder = join(import.meta.dirname, '../../src/commands');
 const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.ts'));
 
-it.each(files.filter((file) => readFileSync(join(folder, file), 'utf8').includes(plain)))(
+// These inherit `run` from NodeToolCommand.
+it.each(files.filter((file) => !readFileSync(join(folder, file), 'utf8').includes('async run(')))(
   "%s: the words go to the node's own tool, and nothing is asked over HTTP",
   async (file) => {
     const { default: command } = (await import(join(folder, file))) as { default: CommandClass };

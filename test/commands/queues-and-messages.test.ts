@@ -97,8 +97,8 @@ describe('deleting by pattern', () => {
     expect(asked[0]).not.toContain('\u001b');
   });
 
-  it('takes no empty pattern', () => {
-    expect(() => pattern.parse('', 'pattern')).toThrow(UsageError);
+  it('takes no empty pattern', async () => {
+    await expect(pattern.parse('', {} as never, { name: 'pattern' } as never)).rejects.toThrow(UsageError);
   });
 
   it('shows twenty at most in its question', async () => {

@@ -11,7 +11,7 @@ import shrink from '../../src/commands/shrink.js';
 import streamStatus from '../../src/commands/stream_status.js';
 import syncQueue from '../../src/commands/sync_queue.js';
 import { DataError, NotOverHttp, UsageError } from '../../src/errors.js';
-import { instanceOf, requests, rowsOf, runCommand } from './fakes.js';
+import { requests, rowsOf, runCommand } from './fakes.js';
 
 const adding = 'POST queues/quorum/%2F/q/replicas/add';
 const nodes = {
@@ -95,12 +95,11 @@ describe('quorum_status', () => {
   });
 });
 
-it('stream_status is always answered by the own tool', () => {
-  const definition = streamStatus;
-  expect(() => instanceOf(definition, {}).run()).toThrow(NotOverHttp);
+it('stream_status is always answered by the own tool', async () => {
+  expect((await runCommand(streamStatus)).error).toBeInstanceOf(NotOverHttp);
 });
 
-describe.each<[string, Pick<CommandClass, 'definition'>, Record<string, string>, object]>([
+describe.each<[string, CommandClass, Record<string, string>, object]>([
   [
     ...(['POST queues/quorum/replicas/on/rabbit%40mq2/grow', grow] as const),
     { node: 'rabbit@mq2', strategy: 'even' },

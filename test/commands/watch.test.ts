@@ -22,7 +22,7 @@ interface Events {
 /** What is printed, what is drawn, and how it ends. `keys` are typed one after the other, one a picture. */
 async function watched(
   flags: object,
-  { keys = [] as readonly string[], terminal = false, signal = new AbortController().signal } = {},
+  { keys = [] as readonly string[], terminal = false, signal = new AbortController().signal, onOutput = () => {} } = {},
 ) {
   const drawn: string[] = [];
   const notes: string[] = [];
@@ -59,6 +59,7 @@ async function watched(
   try {
     code = await result.start((_, chunk) => {
       stdout += Buffer.from(chunk).toString();
+      onOutput();
     });
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
@@ -96,9 +97,11 @@ test('Ctrl-C there ends with 130; so does a signal, and what was seen is kept', 
   expect(code).toBeInstanceOf(Interrupted);
   expect(closed).toBe(1);
   const controller = new AbortController();
-  setTimeout(() => controller.abort(), 300);
   const [file, report] = [join(directory, 'one.ndjson'), join(directory, 'one.html')];
-  const interrupted = await watched({ record: file, report }, { signal: controller.signal });
+  const interrupted = await watched(
+    { record: file, report },
+    { signal: controller.signal, onOutput: () => controller.abort() },
+  );
   expect(interrupted.code).toBeInstanceOf(Interrupted);
   expect(interrupted.notes).toEqual([`The report is in ${report}`]);
   expect(readFileSync(file, 'utf8')).toBe(interrupted.stdout);

@@ -115,7 +115,7 @@ function optionsOf(node: ts.ObjectLiteralExpression): Advised['options'] {
 function stringsOf(file: string): readonly { readonly place: string; readonly text: string }[] {
   const found: { readonly place: string; readonly text: string }[] = [];
   const visit = (node: ts.Node): void => {
-    if (ts.isPropertyAssignment(node) && ts.isIdentifier(node.name) && node.name.text === 'examples') return;
+    if (ts.isPropertyDeclaration(node) && ts.isIdentifier(node.name) && node.name.text === 'examples') return;
     if (ts.isStringLiteralLike(node) || ts.isTemplateExpression(node))
       found.push({ place: placeOf(file, node), text: node.getText() });
     ts.forEachChild(node, visit);

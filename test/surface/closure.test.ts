@@ -2,19 +2,19 @@ import { expect, it } from 'vitest';
 import { closure, importsOfSources } from './source-imports.js';
 
 const sources = importsOfSources();
-const heavy = ['ssh2', 'cli-table3', 'smol-toml'];
+const heavy = ['undici', 'ssh2', 'cli-table3', 'smol-toml'];
 
 /** Packages that are loaded before a command runs. */
 const packagesWith = (...entries: readonly string[]): readonly string[] =>
   [...closure(entries, sources)].filter((target) => !/^(src\/|node:)/.test(target)).toSorted();
 
-/** What the bundle runs before it looks for a command: release/entry.mjs. */
-const start = ['src/cli/main.ts', 'src/cli/manifest.ts', 'src/cli/start.ts'];
+/** What the bundle runs before it looks for a command. */
+const start = ['src/cli/main.ts', 'src/cli/oclif-config.ts', 'src/cli/start.ts'];
 
 it.each(['list_queues', 'list_users', 'join_cluster', 'cluster_status'])(
-  '%s: no library is loaded before it asks',
+  '%s: only oclif and chalk are loaded before it asks',
   (name) => {
-    expect(packagesWith(...start, `src/commands/${name}.ts`)).toEqual([]);
+    expect(packagesWith(...start, `src/commands/${name}.ts`)).toEqual(['@oclif/core', 'chalk']);
   },
 );
 

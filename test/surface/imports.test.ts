@@ -37,22 +37,31 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'stopwatch.ts',
   ],
   health: [
-    ...['cluster/', 'api/', 'ssh/', 'errors.ts', 'nearest.ts', 'format/result.ts', 'format/visible.ts'],
+    ...[
+      'cluster/',
+      'api/',
+      'ssh/',
+      'errors.ts',
+      'nearest.ts',
+      'format/result.ts',
+      'format/visible.ts',
+      'format/colours.ts',
+    ],
     ...['upgrade/health/', 'upgrade/checks/', 'upgrade/progress/', 'upgrade/tables/'],
   ],
   doctor: [
-    ...['cluster/', 'api/', 'ssh/', 'errors.ts', 'format/result.ts', 'format/visible.ts'],
+    ...['cluster/', 'api/', 'ssh/', 'errors.ts', 'format/result.ts', 'format/visible.ts', 'format/colours.ts'],
     ...['upgrade/health/', 'upgrade/progress/', 'upgrade/tables/'],
   ],
   watch: [
     ...['cluster/', 'api/', 'errors.ts', 'file-error.ts'],
-    ...['format/result.ts', 'format/visible.ts', 'format/display-width.ts'],
+    ...['format/result.ts', 'format/visible.ts', 'format/colours.ts', 'format/display-width.ts'],
     ...['upgrade/clock.ts', 'upgrade/checks/check.ts', 'upgrade/progress/', 'stopwatch.ts'],
   ],
   generate: ['cluster/', 'api/', 'errors.ts', 'format/result.ts', 'format/visible.ts'],
   upgrade: [
     ...['cluster/', 'api/', 'ssh/', 'errors.ts', 'file-error.ts', 'items.ts', 'make-folder.ts', 'nearest.ts'],
-    ...['format/result.ts', 'format/visible.ts', 'format/display-width.ts'],
+    ...['format/result.ts', 'format/visible.ts', 'format/colours.ts', 'format/display-width.ts'],
   ],
   api: ['errors.ts', 'items.ts', 'nearest.ts', 'stopwatch.ts'],
   ssh: ['format/result.ts', 'format/visible.ts', 'errors.ts', 'items.ts', 'make-folder.ts', 'nearest.ts'],
@@ -67,7 +76,10 @@ const forAll = ['advice.ts', 'on-abort.ts'];
 /** Each library has its place; one that is not here is a new dependency, which needs a reason in ARCHITECTURE.md. */
 const homes: Readonly<Record<string, readonly string[]>> = {
   ssh2: ['src/ssh/connection.ts', 'src/ssh/one-key.ts'],
-  'cli-table3': ['src/format/pretty_table.ts'],
+  '@oclif/core': ['src/cli/'],
+  undici: ['src/api/'],
+  chalk: ['src/format/colours.ts'],
+  'cli-table3': ['src/format/pretty_table.ts', 'src/format/terminal-table.ts'],
   'smol-toml': ['src/cluster/toml.ts'],
 };
 
@@ -101,7 +113,8 @@ it('each library is imported where it lives, and nowhere else', () => {
   const used: Record<string, string[]> = {};
   for (const [file, imports] of sources) {
     for (const { target } of imports.filter(({ target }) => !/^(src\/|node:)/.test(target))) {
-      used[target] = [...new Set([...(used[target] ?? []), file])];
+      const home = homes[target]?.find((place) => file.startsWith(place)) ?? file;
+      used[target] = [...new Set([...(used[target] ?? []), home])];
     }
   }
   expect(used).toEqual(homes);
