@@ -4,33 +4,24 @@ import { explainRefusal } from './answer-errors.js';
 import type { ApiSettings } from './api-settings.js';
 import { Authorization, basic } from './authorization.js';
 import { decompressed, readText } from './body.js';
-import { bunConnector } from './bun-line.js';
-import { connector } from './connection.js';
 import { type Limit, limitTo, notEvenConnected } from './deadline.js';
-import { address, parseEndpoint } from './endpoint.js';
+import { address, type Endpoint, parseEndpoint } from './endpoint.js';
 import { ApiUnavailable, LoginRefused } from './errors.js';
 import { cutShort, explainBody, explainExchange, notJson } from './exchange-errors.js';
+import { type HttpAnswer, type HttpRequest, header } from './http-message.js';
 import { parseJson, printJson } from './json.js';
 import { listItems } from './list-items.js';
 import type { ManagementApi, Method, Path, RequestOptions } from './management-api.js';
-import { type HttpProxy, parseProxy } from './proxy.js';
 import { checkPath, queryString } from './request-target.js';
+import type { Transport } from './transport.js';
 import { type Faults, wholeObject } from './whole-object.js';
-import {
-  type Endpoint,
-  header,
-  type OpenTransport,
-  type Transport,
-  type WireAnswer,
-  type WireRequest,
-} from './wire.js';
 
 /**
  * The Management HTTP API at `settings.url`. Connects with the first request; `close` gives up what is under way.
- * Throws ConfigError when url or user name cannot be used. `openTransport` is for tests.
+ * Throws ConfigError when url or user name cannot be used.
  */
-export function openApi(settings: ApiSettings, openTransport?: OpenTransport): ManagementApi {
-  return new Client(settings, openTransport);
+export function openApi(settings: ApiSettings): ManagementApi {
+  return new Client(settings);
 }
 
 class Client implements ManagementApi {
@@ -38,10 +29,7 @@ class Client implements ManagementApi {
   readonly #endpoint: Endpoint;
   readonly #settings: ApiSettings;
   readonly #authorization: Authorization;
-  /** Plain HTTP is sent to a proxy as it would be to the node, with the whole address; for TLS it opens a line. */
-  readonly #plainProxy: HttpProxy | undefined;
-  readonly #openTransport: OpenTransport | undefined;
-  readonly #closing = new AbortController();
+  #closed = false;
   #transport: Promise<Transport> | undefined;
   #hasAnswered = false;
   /** There was a connection at some time: a request may have left. */
@@ -51,12 +39,10 @@ class Client implements ManagementApi {
     this.#tellOpened = resolve;
   });
 
-  constructor(settings: ApiSettings, openTransport: OpenTransport | undefined) {
+  constructor(settings: ApiSettings) {
     this.#settings = settings;
-    this.#openTransport = openTransport;
     this.#authorization = new Authorization(settings);
     this.#endpoint = parseEndpoint(settings.url);
-    this.#plainProxy = this.#endpoint.secure || !settings.proxy ? undefined : parseProxy(settings.proxy);
     this.url = this.#endpoint.origin + this.#endpoint.prefix;
     if (settings.token === undefined && settings.username.includes(':')) {
       throw new ConfigError(`user "${settings.username}" cannot log in over HTTP: the name has a colon`);
@@ -85,9 +71,9 @@ class Client implements ManagementApi {
   }
 
   async close(): Promise<void> {
-    // Without a reason a DOMException would be made for it.
-    this.#closing.abort('closed');
-    await (await this.#transport)?.close();
+    this.#closed = true;
+    const transport = await this.#transport?.catch(() => undefined);
+    await transport?.close();
   }
 
   async *#receive(method: Method, path: Path, options: RequestOptions): AsyncGenerator<Uint8Array, void> {
@@ -112,14 +98,18 @@ class Client implements ManagementApi {
   ): AsyncGenerator<Uint8Array, void> {
     const shown = `${method} ${this.#shown(path, options)}`;
     const request = this.#prepare(method, path, options, authorization);
+    // Loading undici does not count against the server's time.
+    this.#transport ??= this.#open();
+    const transport = await this.#transport;
     const elapsed = stopwatch();
     const what = `${shown} at ${address(this.#endpoint)}`;
     const limit = limitTo(options.deadline ?? this.#settings.deadline, options.signal, what);
     const stopWaiting = this.#waitFor(method, options, limit);
-    let answer: WireAnswer | undefined;
+    let answer: HttpAnswer | undefined;
     let outcome = 'given up';
     try {
-      answer = await limit.race(this.#send({ ...request, signal: limit.signal }));
+      answer = await this.#send(transport, { ...request, signal: limit.signal });
+      this.#hasAnswered = true;
       stopWaiting();
       outcome = String(answer.status);
       const body = decompressed(answer);
@@ -142,19 +132,16 @@ class Client implements ManagementApi {
     path: Path,
     { body, chunks, query, headers }: RequestOptions,
     authorization: string,
-  ): Omit<WireRequest, 'signal'> {
-    const proxy = this.#plainProxy;
+  ): Omit<HttpRequest, 'signal'> {
     return {
       method,
-      target: `${proxy ? this.#endpoint.origin : ''}${this.#endpoint.prefix}/api/${path}${queryString(query)}`,
+      target: `${this.#endpoint.prefix}/api/${path}${queryString(query)}`,
       headers: {
         ...headers,
-        host: new URL(this.#endpoint.origin).host,
         // RabbitMQ answers 406 to any narrower wish on routes that answer with nothing.
         accept: '*/*',
         'accept-encoding': 'gzip, br',
         authorization,
-        ...(proxy?.authorization && { 'proxy-authorization': proxy.authorization }),
         // RabbitMQ answers 415 to some requests without it, even to some that have no body.
         'content-type': 'application/json',
       },
@@ -162,36 +149,24 @@ class Client implements ManagementApi {
     };
   }
 
-  async #send(request: WireRequest): Promise<WireAnswer> {
-    this.#transport ??= this.#open();
-    const transport = await this.#transport;
+  async #send(transport: Transport, request: HttpRequest): Promise<HttpAnswer> {
+    if (this.#closed) throw new Error('closed');
     try {
-      return await this.#noted(transport.send(request));
+      return await transport.send(request);
     } catch (error) {
       const mayRepeat = request.method === 'GET' && this.#hasAnswered && !request.signal.aborted;
       if (!mayRepeat || error instanceof CliError) throw error;
-      // A connection kept from an earlier request may have died unnoticed; to read twice harms nobody.
-      return await this.#noted(transport.send(request));
+      // A connection kept from an earlier request may have died unnoticed. Only a read is safe to repeat.
+      return await transport.send(request);
     }
   }
 
-  async #noted(sending: Promise<WireAnswer>): Promise<WireAnswer> {
-    const answer = await sending;
-    this.#hasAnswered = true;
-    return answer;
-  }
-
   async #open(): Promise<Transport> {
-    const open = this.#openTransport ?? (await import('./transport.js')).openTransport;
-    const connect = connector(this.#endpoint, this.#settings, this.#closing.signal);
-    const noted = async <Connection>(connecting: Promise<Connection>): Promise<Connection> => {
-      const connection = await connecting;
-      this.#connected ||= connection !== undefined;
-      if (connection !== undefined) this.#tellOpened();
-      return connection;
-    };
-    const line = () => noted(bunConnector(this.#endpoint, this.#settings, this.#closing.signal)());
-    return open(this.#endpoint, () => noted(connect()), line);
+    const { Transport } = await import('./transport.js');
+    return new Transport(this.#endpoint, this.#settings, () => {
+      this.#connected = true;
+      this.#tellOpened();
+    });
   }
 
   /**
@@ -219,15 +194,15 @@ class Client implements ManagementApi {
     };
   }
 
-  #explain(error: unknown, limit: Limit, answer: WireAnswer | undefined): Error {
+  #explain(error: unknown, limit: Limit, answer: HttpAnswer | undefined): Error {
     if (limit.signal.aborted) return this.#connected ? limit.signal.reason : notEvenConnected(limit.signal.reason);
-    if (this.#closing.signal.aborted) return new Interrupted(`${this.url} was closed while a request was under way`);
+    if (this.#closed) return new Interrupted(`${this.url} was closed while a request was under way`);
     return answer === undefined
       ? explainExchange(error, this.#endpoint, this.#settings)
       : explainBody(error, this.#endpoint);
   }
 
-  async #refusal(answer: WireAnswer, text: string, path: Path, request: string, { login }: RequestOptions) {
+  async #refusal(answer: HttpAnswer, text: string, path: Path, request: string, { login }: RequestOptions) {
     const { credentialsGiven } = login ? { credentialsGiven: true } : this.#settings;
     const username = login?.username ?? (this.#settings.token ? undefined : this.#settings.username);
     const where = address(this.#endpoint);

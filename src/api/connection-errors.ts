@@ -1,9 +1,8 @@
 import { commandOnMachine } from '../advice.js';
 import { CliError } from '../errors.js';
 import type { LineSettings } from './api-settings.js';
-import { address } from './endpoint.js';
+import { address, type Endpoint } from './endpoint.js';
 import { ApiUnavailable, type WhyUnavailable } from './errors.js';
-import type { Endpoint } from './wire.js';
 
 /** Why there is no connection, for the person who must act. Our own errors, the tunnel's for example, pass unchanged. */
 export function explainConnection(error: unknown, endpoint: Endpoint, settings: LineSettings): Error {

@@ -1,16 +1,17 @@
+import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { CliError } from '../errors.js';
 import { onAbort } from '../on-abort.js';
 import type { LineSettings } from './api-settings.js';
 import { explainConnection } from './connection-errors.js';
-import { address } from './endpoint.js';
+import { address, type Endpoint } from './endpoint.js';
 import { ApiUnavailable } from './errors.js';
-import { connectThrough, type HttpProxy, noProxy, parseProxy } from './proxy.js';
+import { type HttpProxy, noProxy, parseProxy } from './proxy.js';
+import { connectThrough } from './proxy-tunnel.js';
 import type { Securing } from './tls.js';
-import type { Endpoint } from './wire.js';
 
 /**
- * How to get a connection on which HTTP can be spoken at once: TCP, a proxy or the tunnel, then TLS where the URL says https.
+ * Returns the function that opens undici's connections: TCP, a proxy or the tunnel, then TLS where the URL says https.
  * The function throws ApiUnavailable (`reached` is false), ConfigError (PEM files), and what the tunnel throws.
  * `closing` gives up whatever is under way.
  */
@@ -18,7 +19,7 @@ export function connector(endpoint: Endpoint, settings: LineSettings, closing: A
   const deadline = settings.connectDeadline ?? 10_000;
   return async () => {
     try {
-      // Before there is a line: while files are read nobody would hear that it breaks.
+      // Read the PEM files first: an open connection would have no error listener meanwhile.
       const secured = endpoint.secure ? await tls(endpoint, settings) : undefined;
       // Opening a tunnel may ask for a passphrase and has deadlines of its own: our clock starts after it.
       const tunnel = await settings.connect?.(endpoint.host, endpoint.port);
@@ -37,8 +38,8 @@ export function connector(endpoint: Endpoint, settings: LineSettings, closing: A
       if (closing.aborted) giveUp();
       // Not even begun: bun looks a name up while everything else stands still.
       attempt.signal.throwIfAborted();
-      const line = tunnel ? likeSocket(tunnel) : await reach(endpoint, settings.proxy, attempt.signal);
-      // Neither TLS nor node:http notices that a line was over before it was theirs.
+      const line = tunnel ?? (await reach(endpoint, settings.proxy, attempt.signal));
+      // On a closed connection TLS would wait, and undici would connect again without end.
       if (line.destroyed) throw closed();
       if (secured) return await secured(line, attempt.signal);
       attempt.signal.throwIfAborted();
@@ -101,7 +102,6 @@ async function toProxy({ endpoint: proxy }: HttpProxy, target: Endpoint, signal:
 }
 
 async function tcp(endpoint: Endpoint, signal: AbortSignal): Promise<Duplex> {
-  const { connect } = await import('node:net');
   const socket = connect({
     host: endpoint.host,
     port: endpoint.port,
@@ -119,13 +119,6 @@ async function tcp(endpoint: Endpoint, signal: AbortSignal): Promise<Duplex> {
 async function tls(endpoint: Endpoint, settings: LineSettings): Promise<Securing> {
   const { securing } = await import('./tls.js');
   return securing(endpoint, settings);
-}
-
-/** HTTP clients call these on their sockets; the channel of an SSH connection has none of them. */
-function likeSocket(duplex: Duplex): Duplex {
-  const nothing = () => duplex;
-  const missing = ['setKeepAlive', 'setNoDelay', 'setTimeout', 'ref', 'unref'].filter((name) => !(name in duplex));
-  return Object.assign(duplex, Object.fromEntries(missing.map((name) => [name, nothing])));
 }
 
 function closed(): Error {

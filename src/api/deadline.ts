@@ -6,8 +6,6 @@ import { NoConnectionInTime } from './errors.js';
 export interface Limit {
   /** Aborts with one of our errors as reason. */
   readonly signal: AbortSignal;
-  /** The promise, or the reason of the signal if that is earlier. */
-  race<T>(promise: Promise<T>): Promise<T>;
   /** Aborts before the deadline. */
   giveUp(reason: CliError): void;
   /** To be called in any case: the clock stops. */
@@ -29,7 +27,6 @@ export function limitTo(deadline: number | undefined, outer: AbortSignal | undef
   if (outer?.aborted) pass();
   return {
     signal,
-    race: (promise) => Promise.race([promise, aborted(signal)]),
     giveUp: (reason) => controller.abort(reason),
     end() {
       clearTimeout(timer);
@@ -43,13 +40,6 @@ export function notEvenConnected(reason: Error): Error {
   if (!(reason instanceof TimedOut)) return reason;
   const hint = 'the machine is off, or a firewall drops the packets';
   return new NoConnectionInTime(reason.message.replace(/^no answer/, 'no connection, so no answer'), { hint });
-}
-
-function aborted(signal: AbortSignal): Promise<never> {
-  return new Promise((_resolve, reject) => {
-    if (signal.aborted) reject(signal.reason);
-    onAbort(signal, () => reject(signal.reason));
-  });
 }
 
 function ours(reason: unknown, what: string): CliError {

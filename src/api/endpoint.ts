@@ -1,6 +1,17 @@
 import { ConfigError } from '../errors.js';
-import type { Endpoint } from './wire.js';
 import { withoutLogin } from './without-login.js';
+
+/** The address of an HTTP server. */
+export interface Endpoint {
+  readonly secure: boolean;
+  /** Without the brackets of an IPv6 address. */
+  readonly host: string;
+  readonly port: number;
+  /** `https://mq1:15671`. */
+  readonly origin: string;
+  /** `/prefix` or empty. */
+  readonly prefix: string;
+}
 
 /** Reads `https://mq1:15671/prefix`. Throws ConfigError, which never repeats a password in the URL. */
 export function parseEndpoint(text: string): Endpoint {
@@ -16,14 +27,19 @@ export function parseEndpoint(text: string): Endpoint {
     });
   }
   if (url.protocol !== 'http:' && url.protocol !== 'https:') throw notAnAddress(text);
+  // People paste what their browser or a script shows.
+  return { ...serverOf(url), prefix: url.pathname.replace(/\/+$/, '').replace(/\/api$/, '') };
+}
+
+/** The server that the URL names, without its path. */
+export function serverOf(url: URL): Endpoint {
   const secure = url.protocol === 'https:';
   return {
     secure,
     host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
     port: url.port === '' ? (secure ? 443 : 80) : Number(url.port),
     origin: url.origin,
-    // People paste what their browser or a script shows.
-    prefix: url.pathname.replace(/\/+$/, '').replace(/\/api$/, ''),
+    prefix: '',
   };
 }
 

@@ -1,18 +1,20 @@
 import { CliError } from '../errors.js';
 import type { LineSettings } from './api-settings.js';
 import { tlsProblem } from './connection-errors.js';
-import { address } from './endpoint.js';
+import { address, type Endpoint } from './endpoint.js';
 import { ApiUnavailable } from './errors.js';
-import type { Endpoint } from './wire.js';
 
 /** Why there was a connection but no answer. The request may have had its effect. */
 export function explainExchange(error: unknown, endpoint: Endpoint, settings: LineSettings): Error {
   if (error instanceof CliError) return error;
   const where = address(endpoint);
-  const { code, rawPacket } = (error ?? {}) as Record<string, unknown>;
+  const { code, name, data } = (error ?? {}) as Record<string, unknown>;
   const codeText = typeof code === 'string' ? code : '';
-  if (codeText === 'HPE_HEADER_OVERFLOW') return tooManyHeaders(error, endpoint);
-  if (/^HPE_/.test(codeText)) return notHttp(error, asText(rawPacket), endpoint);
+  if (codeText === 'UND_ERR_HEADERS_OVERFLOW') return tooManyHeaders(error, endpoint);
+  // undici reports any fault in the headers behind Content-Length as a wrong length.
+  if (name === 'HTTPParserError' || codeText === 'UND_ERR_RES_CONTENT_LENGTH_MISMATCH') {
+    return notHttp(typeof data === 'string' ? data : '', endpoint);
+  }
   if (/SSL|TLS/.test(codeText)) {
     const { text, hint } = tlsProblem(error, endpoint, settings);
     return new ApiUnavailable('tls', text, { reached: true, hint, cause: error });
@@ -51,9 +53,10 @@ export function beginning(text: string): string {
   return line.length > 80 ? `${line.slice(0, 80)}…` : line;
 }
 
-function notHttp(error: unknown, text: string, endpoint: Endpoint): ApiUnavailable {
+function notHttp(text: string, endpoint: Endpoint): ApiUnavailable {
   const where = address(endpoint);
-  const facts = { reached: true, cause: error };
+  // No cause: undici's error holds the received bytes, and a server may echo the login.
+  const facts = { reached: true };
   if (text.startsWith(tlsAlert)) {
     return new ApiUnavailable('not-management', `${where} speaks TLS, not plain HTTP`, {
       ...facts,
@@ -77,11 +80,6 @@ function tooManyHeaders(cause: unknown, endpoint: Endpoint): ApiUnavailable {
 
 /** The first byte of a TLS record that holds an alert. */
 const tlsAlert = '\u0015';
-
-function asText(data: unknown): string {
-  if (typeof data === 'string') return data;
-  return data instanceof Uint8Array ? Buffer.from(data).toString('latin1') : '';
-}
 
 /** A body that is no JSON; one that begins as JSON does was cut short. */
 export function notJson(endpoint: Endpoint, text: string, request: string): ApiUnavailable {

@@ -1,10 +1,7 @@
-import type { Duplex } from 'node:stream';
 import { ConfigError } from '../errors.js';
-import { onAbort } from '../on-abort.js';
 import { basic } from './authorization.js';
-import { address } from './endpoint.js';
+import { address, type Endpoint, serverOf } from './endpoint.js';
 import { ApiUnavailable } from './errors.js';
-import type { Endpoint } from './wire.js';
 import { withoutLogin } from './without-login.js';
 
 /** An HTTP proxy that stands between. */
@@ -26,15 +23,8 @@ export function parseProxy(text: string): HttpProxy {
         : 'it looks like http://proxy:3128; SOCKS is not spoken here, --tunnel goes through SSH instead',
     });
   }
-  const secure = url.protocol === 'https:';
   return {
-    endpoint: {
-      secure,
-      host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
-      port: url.port === '' ? (secure ? 443 : 80) : Number(url.port),
-      origin: url.origin,
-      prefix: '',
-    },
+    endpoint: serverOf(url),
     authorization: url.username === '' ? undefined : basic(decoded(url.username), decoded(url.password)),
   };
 }
@@ -48,24 +38,6 @@ const decoded = (text: string): string =>
       return signs;
     }
   });
-
-/**
- * Has the proxy at the other end of the line connect it to the target (RFC 9110, CONNECT); TLS can be spoken on it then.
- * Throws ApiUnavailable: nothing was sent to the target.
- */
-export async function connectThrough(
-  line: Duplex,
-  { endpoint, authorization }: HttpProxy,
-  target: Endpoint,
-  signal: AbortSignal,
-): Promise<void> {
-  const where = address(target);
-  const login = authorization === undefined ? '' : `Proxy-Authorization: ${authorization}\r\n`;
-  line.write(`CONNECT ${where} HTTP/1.1\r\nHost: ${where}\r\n${login}\r\n`);
-  const status = statusIn(await headOf(line, signal));
-  if (status !== undefined && status >= 200 && status < 300) return;
-  throw noWay(endpoint, where, status);
-}
 
 /** The error for a proxy that wants to know who we are, which it says with 407. */
 export function proxyWantsLogin(proxy: string): ApiUnavailable {
@@ -86,7 +58,8 @@ export function noProxy(proxy: Endpoint, target: Endpoint, cause: unknown): ApiU
   });
 }
 
-function noWay(proxy: Endpoint, where: string, status: number | undefined): ApiUnavailable {
+/** The error for a proxy that refuses CONNECT; `status` is undefined when its answer is not HTTP. */
+export function proxyRefused(proxy: Endpoint, where: string, status: number | undefined): ApiUnavailable {
   if (status === 407) return proxyWantsLogin(address(proxy));
   const how = status === undefined ? 'it does not speak HTTP' : `HTTP ${status}`;
   return new ApiUnavailable('unreachable', `the proxy ${address(proxy)} does not connect to ${where}: ${how}`, {
@@ -96,43 +69,3 @@ function noWay(proxy: Endpoint, where: string, status: number | undefined): ApiU
 }
 
 const aroundIt = (host: string): string => `NO_PROXY=${host} goes around it, and so does --tunnel`;
-
-const longestHead = 65_536;
-
-/** What the proxy says before the line is the target's; what comes behind stays on the line. */
-function headOf(line: Duplex, signal: AbortSignal): Promise<string> {
-  return new Promise((resolve, reject) => {
-    let seen = Buffer.alloc(0);
-    const finish = (error?: unknown) => {
-      line.off('readable', read);
-      line.off('close', closed);
-      line.off('error', finish);
-      signal.removeEventListener('abort', stop);
-      if (error === undefined) resolve(seen.toString('latin1'));
-      else reject(error);
-    };
-    const stop = () => finish(signal.reason);
-    const closed = () => finish(new Error('the connection was closed'));
-    const read = () => {
-      for (let chunk = line.read(); chunk !== null; chunk = line.read()) {
-        seen = Buffer.concat([seen, chunk]);
-        const end = seen.indexOf('\r\n\r\n');
-        if (end === -1 && seen.length < longestHead) continue;
-        const rest = seen.subarray(end === -1 ? seen.length : end + 4);
-        seen = seen.subarray(0, seen.length - rest.length);
-        finish();
-        if (rest.length > 0) line.unshift(rest);
-        return;
-      }
-    };
-    line.on('readable', read);
-    line.once('close', closed);
-    line.once('error', finish);
-    onAbort(signal, stop);
-  });
-}
-
-function statusIn(head: string): number | undefined {
-  const status = /^HTTP\/1\.\d (\d{3})\b/.exec(head)?.[1];
-  return status === undefined ? undefined : Number(status);
-}

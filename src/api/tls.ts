@@ -12,7 +12,7 @@ import {
 import { ConfigError } from '../errors.js';
 import type { LineSettings } from './api-settings.js';
 import { established } from './connection.js';
-import type { Endpoint } from './wire.js';
+import type { Endpoint } from './endpoint.js';
 
 /** Rejects with what node:tls throws, with the server's certificate as `certificate`; the line is closed then. */
 export type Securing = (line: Duplex, signal: AbortSignal) => Promise<Duplex>;

@@ -1,131 +1,143 @@
+import type { Socket } from 'node:net';
+import { type Duplex, Readable } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
+import { type buildConnector, type Dispatcher, Pool } from 'undici';
 import { onAbort } from '../on-abort.js';
-import { exchange } from './exchange.js';
-import { brokenOff, type Line, lineOf } from './line.js';
-import { connectionsAtOnce, idleConnectionLife, type OpenTransport, type Transport } from './wire.js';
+import type { LineSettings } from './api-settings.js';
+import { connector } from './connection.js';
+import type { Endpoint } from './endpoint.js';
+import type { HttpAnswer, HttpRequest } from './http-message.js';
+import { type HttpProxy, parseProxy } from './proxy.js';
 
-/**
- * HTTP/1.1 on lines of our own: node:http takes 5 ms to load in Node and 8 in bun, of some 20 that a command has. What is
- * sent in pieces goes by node:http all the same, which knows how to wait for a slow reader.
- */
-export const openTransport: OpenTransport = (endpoint, connect, connectLine) => {
-  const lines = new Lines(async () => (await connectLine?.()) ?? lineOf(await connect()));
-  const queue = new Queue();
-  let streaming: Promise<Transport> | undefined;
-  return {
-    async send(wire) {
-      if (typeof wire.body === 'object') {
-        streaming ??= import('./streaming-transport.js').then(({ openStreaming }) => openStreaming(endpoint, connect));
-        const transport = await streaming;
-        wire.signal.throwIfAborted();
-        return transport.send(wire);
-      }
-      await queue.turn(wire.signal);
-      let line: Line;
-      try {
-        line = await lines.take(wire.signal);
-      } catch (error) {
-        queue.next();
-        throw error;
-      }
-      return exchange(line, wire, (reusable) => {
-        if (reusable > 0) lines.keep(line, reusable);
-        else lines.forget(line);
-        queue.next();
-      });
-    },
-    async close() {
-      lines.close();
-      await (await streaming)?.close();
-    },
-  };
+/** Enough for a command that asks many things at once, few enough for a busy node. */
+export const connectionsAtOnce = 8;
+
+/** ms: far below the 60 s after which RabbitMQ hangs up, so that a request seldom meets a closing connection. */
+const idleConnectionLife = 4_000;
+
+const poolOptions: Pool.Options = {
+  connections: connectionsAtOnce,
+  keepAliveTimeout: idleConnectionLife,
+  keepAliveMaxTimeout: idleConnectionLife,
+  keepAliveTimeoutThreshold: 1_000,
+  maxHeaderSize: 16 * 1024,
+  // The signal of each request carries its deadline.
+  headersTimeout: 0,
+  bodyTimeout: 0,
 };
 
-/** The lines to one endpoint; those that nobody uses are kept for a short while. */
-class Lines {
-  readonly #connect: () => Promise<Line>;
-  readonly #open = new Set<Line>();
-  readonly #idle: { readonly line: Line; readonly timer: NodeJS.Timeout }[] = [];
-  #closed = false;
+/** Sends requests to one server with undici, and never repeats one. Import this file on demand: undici is slow to load. */
+export class Transport {
+  readonly #pool: Pool;
+  readonly #origin: string;
+  /** A proxy forwards plain HTTP request by request. For TLS, the connector asks the proxy for a tunnel instead. */
+  readonly #forwardProxy: HttpProxy | undefined;
+  readonly #closing = new AbortController();
+  readonly #sockets = new Set<Duplex>();
 
-  constructor(connect: () => Promise<Line>) {
-    this.#connect = connect;
+  /** Calls `onConnect` for each new connection, before a request leaves on it. */
+  constructor(endpoint: Endpoint, settings: LineSettings, onConnect?: () => void) {
+    this.#origin = endpoint.origin;
+    this.#forwardProxy = endpoint.secure || !settings.proxy ? undefined : parseProxy(settings.proxy);
+    const open = connector(endpoint, settings, this.#closing.signal);
+    const connect: buildConnector.connector = (_options, done) => {
+      open().then(
+        (socket) => {
+          this.#sockets.add(socket.once('close', () => this.#sockets.delete(socket)));
+          onConnect?.();
+          // undici's types ask for a Socket, but any Duplex works.
+          done(null, socket as Socket);
+        },
+        (error: Error) => done(error, null),
+      );
+    };
+    this.#pool = new Pool(endpoint.origin, { ...poolOptions, connect });
   }
 
-  /** Rejects with the signal's reason: nothing is connected for a request that was given up. */
-  async take(signal: AbortSignal): Promise<Line> {
-    signal.throwIfAborted();
-    for (;;) {
-      const kept = this.#idle.pop();
-      if (kept === undefined) break;
-      clearTimeout(kept.timer);
-      if (kept.line.destroyed) continue;
-      kept.line.setIdle(false);
-      return kept.line;
-    }
-    if (this.#closed) throw brokenOff();
-    const line = await this.#connect();
-    this.#open.add(line);
-    if (!this.#closed && !signal.aborted) return line;
-    this.keep(line, idleConnectionLife);
-    throw signal.aborted ? signal.reason : brokenOff();
-  }
-
-  keep(line: Line, life: number): void {
-    if (this.#closed || line.destroyed) {
-      this.forget(line);
-      return;
-    }
-    // Whatever a server says unasked, or that it hangs up: the line is of no use any more.
-    line.listen({ data: () => this.forget(line), over: () => this.forget(line) });
-    line.resume();
-    line.setIdle(true);
-    const timer = setTimeout(() => this.forget(line), Math.min(life, idleConnectionLife));
-    timer.unref();
-    this.#idle.push({ line, timer });
-  }
-
-  forget(line: Line): void {
-    this.#open.delete(line);
-    const index = this.#idle.findIndex((kept) => kept.line === line);
-    if (index !== -1) clearTimeout(this.#idle.splice(index, 1)[0]?.timer);
-    line.destroy();
-  }
-
-  close(): void {
-    this.#closed = true;
-    for (const line of this.#open) this.forget(line);
-  }
-}
-
-/** Lets so many requests go at once as there may be connections. */
-class Queue {
-  #free = connectionsAtOnce;
-  readonly #waiting: (() => void)[] = [];
-
-  /** Rejects with the signal's reason, and whoever stands behind moves up. */
-  async turn(signal: AbortSignal): Promise<void> {
-    signal.throwIfAborted();
-    if (this.#free > 0) {
-      this.#free--;
-      return;
-    }
-    await new Promise<void>((resolve, reject) => {
-      const go = () => {
-        signal.removeEventListener('abort', leave);
-        resolve();
-      };
-      const leave = () => {
-        this.#waiting.splice(this.#waiting.indexOf(go), 1);
-        reject(signal.reason);
-      };
-      this.#waiting.push(go);
-      onAbort(signal, leave);
+  /** Rejects with the reason of the signal, an error of the connector, or an error of undici. */
+  async send(request: HttpRequest): Promise<HttpAnswer> {
+    // undici frees a connection one turn of the event loop after an answer. An earlier request would open a second one.
+    await setImmediate();
+    request.signal.throwIfAborted();
+    return new Promise((resolve, reject) => {
+      this.#pool.dispatch(this.#options(request), answerHandler(request.signal, resolve, reject));
     });
   }
 
-  next(): void {
-    const first = this.#waiting.shift();
-    if (first === undefined) this.#free++;
-    else first();
+  /** Ends all requests, connections and attempts to connect. */
+  async close(): Promise<void> {
+    const reason = new Error('closed');
+    this.#closing.abort(reason);
+    await this.#pool.destroy(reason);
+    // The pool forgets a client that failed to connect, although that client goes on to serve waiting requests.
+    for (const socket of this.#sockets) socket.destroy(reason);
   }
+
+  #options({ method, target, headers, body }: HttpRequest): Dispatcher.DispatchOptions {
+    const proxy = this.#forwardProxy;
+    const bytes = typeof body === 'string' ? Buffer.from(body) : undefined;
+    // Only with an iterable does undici notice an answer that comes before the body has left, and drop that connection.
+    const pieces: unknown = bytes ? [bytes] : body;
+    return {
+      method,
+      path: proxy ? this.#origin + target : target,
+      headers: {
+        ...headers,
+        ...(bytes && { 'content-length': String(bytes.length) }),
+        ...(proxy?.authorization && { 'proxy-authorization': proxy.authorization }),
+      },
+      // undici documents iterables as bodies, but its types omit them.
+      body: (pieces ?? null) as Readable | null,
+    };
+  }
+}
+
+/**
+ * Turns undici's events into an answer whose body is a stream. undici's own `request()` also pauses behind the last byte of a
+ * body; if the server then closes the idle connection, a slow reader gets an error instead of the complete answer.
+ */
+function answerHandler(
+  signal: AbortSignal,
+  resolve: (answer: HttpAnswer) => void,
+  reject: (error: Error) => void,
+): Dispatcher.DispatchHandler {
+  let running: Dispatcher.DispatchController | undefined;
+  let bytesLeft = Number.POSITIVE_INFINITY;
+  const body = new Readable({
+    highWaterMark: 256 * 1024,
+    read: () => running?.resume(),
+    destroy(error, done) {
+      running?.abort(error ?? new Error('the reader stopped'));
+      done(error);
+    },
+  }).on('error', reject);
+  const abort = () => body.destroy(signal.reason);
+  const finish = () => {
+    running = undefined;
+    signal.removeEventListener('abort', abort);
+  };
+  onAbort(signal, abort);
+  return {
+    onRequestStart(controller) {
+      signal.throwIfAborted();
+      running = controller;
+    },
+    onResponseStart(_controller, status, headers) {
+      if (status < 200) return;
+      bytesLeft = Number(headers['content-length'] ?? bytesLeft);
+      resolve({ status, headers, body });
+    },
+    onResponseData(controller, chunk) {
+      bytesLeft -= chunk.length;
+      if (!body.push(chunk) && bytesLeft > 0) controller.pause();
+    },
+    onResponseEnd() {
+      finish();
+      body.push(null);
+    },
+    onResponseError(_controller, error) {
+      finish();
+      body.destroy(error);
+    },
+  };
 }

@@ -2,13 +2,11 @@ import { Interrupted, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 import { stopwatch } from '../stopwatch.js';
 import type { LineSettings } from './api-settings.js';
 import { decompressed, readText } from './body.js';
-import { connector } from './connection.js';
 import { limitTo } from './deadline.js';
+import { serverOf } from './endpoint.js';
 import { NoTokenNow } from './errors.js';
 import { explainBody, explainExchange } from './exchange-errors.js';
 import { parseJson } from './json.js';
-import { parseProxy } from './proxy.js';
-import type { Endpoint } from './wire.js';
 
 /** One request to a server that is no broker: a form to POST, or a document to GET. */
 export interface WebRequest extends LineSettings {
@@ -49,13 +47,13 @@ export async function webExchange(request: WebRequest): Promise<WebAnswer> {
 }
 
 async function exchange(request: WebRequest, method: 'GET' | 'POST', shown: string): Promise<WebAnswer> {
-  const endpoint = endpointOf(request.url);
+  const endpoint = serverOf(new URL(request.url));
+  const { Transport } = await import('./transport.js');
+  const transport = new Transport(endpoint, request);
   const limit = limitTo(30_000, request.signal, shown);
-  const open = (await import('./transport.js')).openTransport;
-  const transport = open(endpoint, connector(endpoint, request, limit.signal));
   try {
-    const answer = await limit
-      .race(transport.send({ ...wire(request, method, endpoint), signal: limit.signal }))
+    const answer = await transport
+      .send({ ...prepare(request), method, signal: limit.signal })
       .catch((error: unknown) => {
         throw limit.signal.aborted ? limit.signal.reason : explainExchange(error, endpoint, request);
       });
@@ -69,28 +67,17 @@ async function exchange(request: WebRequest, method: 'GET' | 'POST', shown: stri
   }
 }
 
-function wire({ url, form, authorization, proxy }: WebRequest, method: 'GET' | 'POST', endpoint: Endpoint) {
-  const { pathname, search, origin, host } = new URL(url);
-  const through = proxy === undefined || endpoint.secure ? undefined : parseProxy(proxy);
+function prepare({ url, form, authorization }: WebRequest) {
+  const { pathname, search } = new URL(url);
   return {
-    method,
-    target: `${through ? origin : ''}${pathname}${search}`,
+    target: pathname + search,
     headers: {
-      host,
       accept: 'application/json',
       ...(form && { 'content-type': 'application/x-www-form-urlencoded' }),
       ...(authorization && { authorization }),
-      ...(through?.authorization && { 'proxy-authorization': through.authorization }),
     },
     body: form && new URLSearchParams(form).toString(),
   };
-}
-
-function endpointOf(text: string): Endpoint {
-  const { protocol, hostname, port, origin } = new URL(text);
-  const secure = protocol === 'https:';
-  const host = hostname.replace(/^\[(.*)\]$/, '$1');
-  return { secure, host, port: Number(port || (secure ? 443 : 80)), origin, prefix: '' };
 }
 
 function objectIn(text: string): Readonly<Record<string, unknown>> {

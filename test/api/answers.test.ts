@@ -2,18 +2,18 @@ import { describe, expect, test } from 'vitest';
 import { AccessRefused, ApiRefused, ApiUnavailable, LoginRefused } from '../../src/api/errors.js';
 import { path } from '../../src/api/management-api.js';
 import { CheckFailed, DataError, NotFound, NotPermitted, Unavailable } from '../../src/errors.js';
-import { api, failure, serve, transports } from './servers.js';
+import { api, failure, serve } from './servers.js';
 
 const page = '<!DOCTYPE html>\n<html><head><title>nginx</title></head></html>';
 const jsonType = { 'content-type': 'application/json' };
 
-describe.each(transports)('answers over %s', (_name, transport) => {
+describe('answers', () => {
   async function refused(status: number, body: unknown, settings = {}, route = path`users/${'u'}`, headers = {}) {
     const { port } = await serve((_request, response) => {
       const text = typeof body === 'string' ? body : JSON.stringify(body);
       response.writeHead(status, { ...(typeof body === 'string' ? {} : jsonType), ...headers }).end(text);
     });
-    const management = api(transport, { url: `http://127.0.0.1:${port}`, ...settings });
+    const management = api({ url: `http://127.0.0.1:${port}`, ...settings });
     const error = await failure(management.request('PUT', route, { body: {} }));
     return { error, where: `127.0.0.1:${port}` };
   }

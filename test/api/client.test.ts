@@ -2,16 +2,16 @@ import { describe, expect, test } from 'vitest';
 import { openApi } from '../../src/api/client.js';
 import { path } from '../../src/api/management-api.js';
 import { ConfigError, NotOverHttp, NotPermitted } from '../../src/errors.js';
-import { api, bodyOf, failure, json, noSecretIn, password, serve, transports } from './servers.js';
+import { api, bodyOf, failure, json, noSecretIn, password, serve } from './servers.js';
 
-describe.each(transports)('client over %s', (_name, transport) => {
+describe('client', () => {
   test('asks below /api/ and the prefix, with holes and queries encoded', async () => {
     const seen: string[] = [];
     const { port } = await serve((request, response) => {
       seen.push(`${request.method} ${request.url}`);
       json(response, []);
     });
-    const management = api(transport, { url: `http://127.0.0.1:${port}/rabbit/` });
+    const management = api({ url: `http://127.0.0.1:${port}/rabbit/` });
     await management.request('GET', path`queues/${'/'}`, {
       query: { columns: 'name,message_stats.ack', use_regex: true, page: 1, name: 'ä b&c', missing: undefined },
     });
@@ -30,7 +30,7 @@ describe.each(transports)('client over %s', (_name, transport) => {
       json(response, {});
     });
     let asked = 0;
-    const management = api(transport, {
+    const management = api({
       url: `http://127.0.0.1:${port}`,
       username: 'öps',
       password: async () => {
@@ -45,7 +45,7 @@ describe.each(transports)('client over %s', (_name, transport) => {
   });
 
   test('throws what fetching the password throws', async () => {
-    const management = api(transport, {
+    const management = api({
       url: 'http://127.0.0.1:1',
       password: () => Promise.reject(new NotPermitted('no terminal to ask on')),
     });
@@ -61,7 +61,7 @@ describe.each(transports)('client over %s', (_name, transport) => {
       seen.push([request.method, request.headers['content-type'], await bodyOf(request)]);
       response.writeHead(request.method === 'PUT' ? 201 : 204).end();
     });
-    const management = api(transport, { url: `http://127.0.0.1:${port}` });
+    const management = api({ url: `http://127.0.0.1:${port}` });
     expect(await management.request('PUT', path`vhosts/${'v'}`, { body: { description: 'ä "x"' } })).toBeUndefined();
     expect(await management.request('PUT', path`vhosts/${'v'}`)).toBeUndefined();
     expect(await management.request('POST', path`rebalance/queues`)).toBeUndefined();
@@ -82,7 +82,7 @@ describe.each(transports)('client over %s', (_name, transport) => {
       sent = await bodyOf(request);
       response.end('{"arguments":{"x-max-length":9007199254740993,"text":"1234567890123456789"},"n":1.5}');
     });
-    const management = api(transport, { url: `http://127.0.0.1:${port}` });
+    const management = api({ url: `http://127.0.0.1:${port}` });
     const answer = await management.request('POST', path`x`, { body: { big: 9007199254740993n, small: 1 } });
     expect(answer).toEqual({ arguments: { 'x-max-length': 9007199254740993n, text: '1234567890123456789' }, n: 1.5 });
     expect(sent).toBe('{"big":9007199254740993,"small":1}');
@@ -90,7 +90,7 @@ describe.each(transports)('client over %s', (_name, transport) => {
 
   test('keeps one connection for requests in a row, and opens a few for many at once', async () => {
     const server = await serve((_request, response) => setTimeout(() => json(response, {}), 5));
-    const management = api(transport, { url: `http://127.0.0.1:${server.port}` });
+    const management = api({ url: `http://127.0.0.1:${server.port}` });
     for (let count = 0; count < 5; count++) await management.request('GET', path`overview`);
     expect(server.connections()).toBe(1);
     const answers = await Promise.all(Array.from({ length: 60 }, () => management.request('GET', path`overview`)));
@@ -99,7 +99,7 @@ describe.each(transports)('client over %s', (_name, transport) => {
   });
 
   test('speaks to an IPv6 address', async () => {
-    const management = api(transport, { url: 'http://[::1]:1' });
+    const management = api({ url: 'http://[::1]:1' });
     expect(await failure(management.request('GET', path`overview`))).toMatchObject({
       message: expect.stringContaining('[::1]:1'),
     });
@@ -110,7 +110,7 @@ describe.each(transports)('client over %s', (_name, transport) => {
     const { port, stop } = await serve((request, response) =>
       json(response, {}, request.url?.endsWith('x') ? 404 : 200),
     );
-    const management = api(transport, { url: `http://127.0.0.1:${port}`, debug: (line) => lines.push(line) });
+    const management = api({ url: `http://127.0.0.1:${port}`, debug: (line) => lines.push(line) });
     await management.request('GET', path`overview`, { query: { columns: 'node' } });
     await failure(management.request('GET', path`x`));
     await management.request('GET', path`auth/hash_password/${password}`);
@@ -127,7 +127,7 @@ describe.each(transports)('client over %s', (_name, transport) => {
   });
 
   test('never sends a name that the server would resolve to another path', async () => {
-    const management = api(transport, { url: 'http://127.0.0.1:1' });
+    const management = api({ url: 'http://127.0.0.1:1' });
     for (const method of ['GET', 'PUT', 'POST', 'DELETE'] as const) {
       for (const way of [path`queues/${'.'}`, path`queues/${'%2F'}/${'..'}`]) {
         expect(await failure(management.request(method, way))).toBeInstanceOf(NotOverHttp);
@@ -143,7 +143,7 @@ describe.each(transports)('client over %s', (_name, transport) => {
 
   test('close gives up what is under way', async () => {
     const { port } = await serve(() => {});
-    const management = api(transport, { url: `http://127.0.0.1:${port}` });
+    const management = api({ url: `http://127.0.0.1:${port}` });
     const failing = failure(management.request('GET', path`overview`));
     setTimeout(() => void management.close(), 50);
     expect(await failing).toMatchObject({ name: 'Interrupted' });

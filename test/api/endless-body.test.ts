@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { path } from '../../src/api/management-api.js';
-import { openTransport } from '../../src/api/transport.js';
 import { Interrupted } from '../../src/errors.js';
 import { api, failure, serveRaw } from './servers.js';
 import { Tunnel } from './tunnel.js';
@@ -17,8 +16,8 @@ async function begun(way: 'directly' | 'tunnel' | 'in pieces') {
   const tunnel = new Tunnel(port);
   const management =
     way === 'tunnel'
-      ? api(openTransport, { url: 'http://mq1:15672', connect: tunnel.connect })
-      : api(openTransport, { url: `http://127.0.0.1:${port}` });
+      ? api({ url: 'http://mq1:15672', connect: tunnel.connect })
+      : api({ url: `http://127.0.0.1:${port}` });
   const pieces = async function* () {
     yield Buffer.from('{}');
   };
@@ -40,6 +39,6 @@ test.each(['directly', 'tunnel', 'in pieces'] as const)('our own close is not it
 
 test('a tunnel that breaks is not its end', async () => {
   const { tunnel, error } = await begun('tunnel');
-  tunnel.streams[0]?.destroy();
+  tunnel.streams[0]?.destroy(new Error('the SSH connection broke'));
   expect(await error).toMatchObject({ why: 'cut', reached: true });
 });

@@ -3,16 +3,16 @@ import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { path } from '../../src/api/management-api.js';
 import { Interrupted, TimedOut } from '../../src/errors.js';
-import { api, failure, json, serve, serveRaw, transports } from './servers.js';
+import { api, failure, json, serve, serveRaw } from './servers.js';
 
 const head = (...headers: string[]) =>
   ['HTTP/1.1 200 OK', 'content-type: application/json', ...headers, '', ''].join('\r\n');
 
-describe.each(transports)('faults over %s', (_name, transport) => {
+describe('faults', () => {
   /** What a request ends with at a server that does this with every connection once data has come. */
   async function at(onData: (socket: Socket) => void, method: 'GET' | 'PUT' = 'GET') {
     const server = await serveRaw((socket) => socket.once('data', () => onData(socket)));
-    const management = api(transport, { url: `http://127.0.0.1:${server.port}` });
+    const management = api({ url: `http://127.0.0.1:${server.port}` });
     return {
       error: await failure(management.request(method, path`overview`)),
       server,
@@ -21,23 +21,23 @@ describe.each(transports)('faults over %s', (_name, transport) => {
   }
 
   test('nothing listens', async () => {
-    const error = await failure(api(transport, { url: 'http://127.0.0.1:1' }).request('GET', path`overview`));
+    const error = await failure(api({ url: 'http://127.0.0.1:1' }).request('GET', path`overview`));
     expect(error).toMatchObject({ why: 'refused', reached: false, message: 'nothing listens on 127.0.0.1:1' });
     expect(error.hint).toContain('rabbitmq-plugins enable rabbitmq_management');
   });
 
   test('localhost, where several addresses refuse', async () => {
-    const error = await failure(api(transport, { url: 'http://localhost:1' }).request('GET', path`overview`));
+    const error = await failure(api({ url: 'http://localhost:1' }).request('GET', path`overview`));
     expect(error).toMatchObject({ why: 'refused', reached: false });
   });
 
   test('the name does not resolve', async () => {
-    const error = await failure(api(transport, { url: 'http://mq1.invalid:15672' }).request('GET', path`overview`));
+    const error = await failure(api({ url: 'http://mq1.invalid:15672' }).request('GET', path`overview`));
     expect(error).toMatchObject({ why: 'name', reached: false, message: expect.stringContaining('mq1.invalid') });
   });
 
   test('every request gets the failure of a connection that several wait for', async () => {
-    const management = api(transport, { url: 'http://127.0.0.1:1' });
+    const management = api({ url: 'http://127.0.0.1:1' });
     const errors = await Promise.all([1, 2, 3].map(() => failure(management.request('GET', path`overview`))));
     expect(errors.map((error) => error.why)).toEqual(['refused', 'refused', 'refused']);
   });
@@ -104,13 +104,13 @@ describe.each(transports)('faults over %s', (_name, transport) => {
         if (begin) response.writeHead(200, { 'content-length': '10' }).write('{');
       });
       const url = `http://127.0.0.1:${port}`;
-      const error = await failure(api(transport, { url, deadline: 80 }).request('GET', path`overview`));
+      const error = await failure(api({ url, deadline: 80 }).request('GET', path`overview`));
       expect(error).toBeInstanceOf(TimedOut);
       expect(error).toMatchObject({
         message: `no answer to GET /api/overview at 127.0.0.1:${port} within 0.08 s`,
         exitCode: 75,
       });
-      const sooner = api(transport, { url, deadline: 60_000 }).request('GET', path`overview`, { deadline: 50 });
+      const sooner = api({ url, deadline: 60_000 }).request('GET', path`overview`, { deadline: 50 });
       expect(await failure(sooner)).toBeInstanceOf(TimedOut);
     }
   });
@@ -119,7 +119,7 @@ describe.each(transports)('faults over %s', (_name, transport) => {
     const mute = await serve(() => {});
     const url = `http://127.0.0.1:${mute.port}`;
     const limits = { deadline: 5_000, patience: 80 };
-    const waiting = failure(api(transport, { url }).request('GET', path`overview`, limits));
+    const waiting = failure(api({ url }).request('GET', path`overview`, limits));
     expect(await waiting).toMatchObject({
       why: 'timeout',
       reached: true,
@@ -127,7 +127,7 @@ describe.each(transports)('faults over %s', (_name, transport) => {
     });
     const connect = () => new Promise<never>(() => {});
     for (const method of ['GET', 'PUT'] as const) {
-      const error = await failure(api(transport, { url, connect }).request(method, path`overview`, limits));
+      const error = await failure(api({ url, connect }).request(method, path`overview`, limits));
       expect(error).toMatchObject({ why: 'timeout', reached: false });
     }
   });
@@ -137,14 +137,14 @@ describe.each(transports)('faults over %s', (_name, transport) => {
       if (request.method === 'GET') response.writeHead(200).write('{');
       setTimeout(() => response.end(request.method === 'GET' ? '}' : ''), 200);
     });
-    const management = api(transport, { url: `http://127.0.0.1:${port}` });
+    const management = api({ url: `http://127.0.0.1:${port}` });
     expect(await management.request('GET', path`overview`, { patience: 100 })).toEqual({});
     expect(await management.request('PUT', path`overview`, { patience: 100 })).toBeUndefined();
   });
 
   test('the caller gives up: its own error, or Interrupted', async () => {
     const { port } = await serve(() => {});
-    const management = api(transport, { url: `http://127.0.0.1:${port}` });
+    const management = api({ url: `http://127.0.0.1:${port}` });
     const stop = new AbortController();
     const failing = failure(management.request('GET', path`overview`, { signal: stop.signal }));
     stop.abort();
@@ -163,7 +163,7 @@ describe.each(transports)('faults over %s', (_name, transport) => {
     const { port } = await serve((request, response) => {
       if (request.url === '/api/fast') json(response, {});
     });
-    const management = api(transport, { url: `http://127.0.0.1:${port}`, deadline: 2_000 });
+    const management = api({ url: `http://127.0.0.1:${port}`, deadline: 2_000 });
     const slow = failure(management.request('GET', path`slow`, { deadline: 400 }));
     expect(await management.request('GET', path`fast`)).toEqual({});
     expect(await slow).toBeInstanceOf(TimedOut);
@@ -182,7 +182,7 @@ describe.each(transports)('faults over %s', (_name, transport) => {
           else socket.write(`${head('content-length: 2')}{}`);
         });
       });
-      const management = api(transport, { url: `http://127.0.0.1:${server.port}` });
+      const management = api({ url: `http://127.0.0.1:${server.port}` });
       await management.request('GET', path`overview`);
       return { management, seen };
     }

@@ -5,7 +5,7 @@ import { listItems } from '../../src/api/list-items.js';
 import { path } from '../../src/api/management-api.js';
 import { NotFound, Unavailable } from '../../src/errors.js';
 import { begun, collected } from '../../src/items.js';
-import { api, json, serve, transports } from './servers.js';
+import { api, json, serve } from './servers.js';
 
 const faults = {
   notJson: (text: string) => new Error(`not JSON: ${text}`),
@@ -72,7 +72,7 @@ describe('listItems', () => {
   });
 });
 
-describe.each(transports)('items over %s', (_name, transport) => {
+describe('items', () => {
   test('a million rows, in a part of their memory', async () => {
     const rows = 1_000_000;
     const some = Buffer.from(`,${Array.from({ length: 1000 }, (_, at) => `{"name":"queue ${at}","messages":${at}}`)}`);
@@ -81,7 +81,7 @@ describe.each(transports)('items over %s', (_name, transport) => {
       for (let sent = 0; sent < rows; sent += 1000) if (!response.write(some)) await once(response, 'drain');
       response.end(']');
     });
-    const management = api(transport, { url: `http://127.0.0.1:${port}` });
+    const management = api({ url: `http://127.0.0.1:${port}` });
     const start = process.memoryUsage().rss;
     let [count, most] = [0, 0];
     for await (const items of itemsOf(management, path`queues`)) {
@@ -98,7 +98,7 @@ describe.each(transports)('items over %s', (_name, transport) => {
         ? json(response, { name: 'ops' })
         : json(response, { error: 'Object Not Found', reason: 'Not Found' }, 404),
     );
-    const management = api(transport, { url: `http://127.0.0.1:${port}` });
+    const management = api({ url: `http://127.0.0.1:${port}` });
     await expect(begun(itemsOf(management, path`queues/none`))).rejects.toBeInstanceOf(NotFound);
     expect(await collected(await begunOrNone(management, itemsOf(management, path`queues/none`)))).toEqual([]);
   });
@@ -107,8 +107,7 @@ describe.each(transports)('items over %s', (_name, transport) => {
     const { port } = await serve((_request, response) => response.end('[{"name":"a"},{"name":"b"},{"na'));
     const seen: unknown[] = [];
     const reading = (async () => {
-      for await (const items of itemsOf(api(transport, { url: `http://127.0.0.1:${port}` }), path`queues`))
-        seen.push(...items);
+      for await (const items of itemsOf(api({ url: `http://127.0.0.1:${port}` }), path`queues`)) seen.push(...items);
     })();
     await expect(reading).rejects.toBeInstanceOf(Unavailable);
     expect(seen).toEqual([{ name: 'a' }, { name: 'b' }]);

@@ -4,7 +4,7 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { path } from '../../src/api/management-api.js';
 import { parseProxy } from '../../src/api/proxy.js';
 import { Authority } from './certificates.js';
-import { api, failure, json, noSecretIn, password, serve, serveRaw, serveSecurely, transports } from './servers.js';
+import { api, failure, json, noSecretIn, password, serve, serveRaw, serveSecurely } from './servers.js';
 
 const authority = new Authority();
 const good = authority.issue('good', 'DNS:mq1.internal');
@@ -46,16 +46,16 @@ async function proxy(login?: string) {
   return { url, seen, stop: () => server.close() };
 }
 
-describe.each(transports)('through a proxy over %s', (_name, transport) => {
+describe('through a proxy', () => {
   test('TLS: it opens a line, on which the node itself is verified', async () => {
     const node = await serveSecurely(good, (_request, response) => json(response, { node: 'mq1' }));
     const { url, seen, stop } = await proxy();
     const settings = { url: `https://mq1.internal:${node.port}`, ca: authority.ca, proxy: url };
-    const management = api(transport, settings);
+    const management = api(settings);
     expect(await management.request('GET', path`overview`)).toEqual({ node: 'mq1' });
     expect(await management.request('GET', path`overview`)).toEqual({ node: 'mq1' });
     expect(seen).toEqual([`CONNECT mq1.internal:${node.port}`]);
-    const other = api(transport, { ...settings, url: `https://mq2.internal:${node.port}` });
+    const other = api({ ...settings, url: `https://mq2.internal:${node.port}` });
     expect((await failure(other.request('GET', path`overview`))).message).toContain('is for mq1.internal, not for mq2');
     stop();
   });
@@ -63,7 +63,7 @@ describe.each(transports)('through a proxy over %s', (_name, transport) => {
   test('plain HTTP: it is given the whole address', async () => {
     const node = await serve((request, response) => json(response, { url: request.url, host: request.headers.host }));
     const { url, seen, stop } = await proxy();
-    const management = api(transport, { url: `http://mq1.internal:${node.port}/rabbit`, proxy: url });
+    const management = api({ url: `http://mq1.internal:${node.port}/rabbit`, proxy: url });
     const host = `mq1.internal:${node.port}`;
     expect(await management.request('GET', path`queues/${'/'}`)).toEqual({ url: '/rabbit/api/queues/%2F', host });
     expect(seen).toEqual([`GET http://${host}/rabbit/api/queues/%2F`]);
@@ -75,7 +75,7 @@ describe.each(transports)('through a proxy over %s', (_name, transport) => {
     const plain = await serve((request, response) => json(response, request.headers['proxy-authorization'] ?? {}));
     const { url, stop } = await proxy(`me@corp:${password}`);
     const ask = (at: string, through: string) =>
-      api(transport, { url: at, ca: authority.ca, proxy: through }).request('GET', path`overview`);
+      api({ url: at, ca: authority.ca, proxy: through }).request('GET', path`overview`);
     const [secureUrl, plainUrl] = [`https://mq1.internal:${secure.port}`, `http://mq1.internal:${plain.port}`];
     expect(await ask(secureUrl, url)).toEqual({});
     await ask(plainUrl, url);
@@ -101,7 +101,7 @@ describe.each(transports)('through a proxy over %s', (_name, transport) => {
       [at(silent.port), /^no connection to mq1\.internal:1 within 0\.2 s$/],
     ] as const) {
       const settings = { url: 'https://mq1.internal:1', proxy: through, connectDeadline: 200 };
-      const error = await failure(api(transport, settings).request('GET', path`overview`));
+      const error = await failure(api(settings).request('GET', path`overview`));
       expect(error).toMatchObject({ reached: false });
       expect(error.message).toMatch(says);
     }

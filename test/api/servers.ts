@@ -6,10 +6,6 @@ import { afterEach, expect } from 'vitest';
 import type { ApiSettings } from '../../src/api/api-settings.js';
 import { openApi } from '../../src/api/client.js';
 import type { ManagementApi } from '../../src/api/management-api.js';
-import { openTransport } from '../../src/api/transport.js';
-import type { OpenTransport } from '../../src/api/wire.js';
-
-export const transports: readonly (readonly [string, OpenTransport])[] = [['lines of our own', openTransport]];
 
 export const password = 'sec-ret/Pass=word';
 const encoded = Buffer.from(`ops:${password}`).toString('base64');
@@ -67,14 +63,8 @@ async function serving(server: Server | RawServer): Promise<Serving> {
 }
 
 /** An API with the user ops, closed when the test ends. */
-export function api(
-  transport: OpenTransport,
-  settings: Partial<ApiSettings> & { readonly url: string },
-): ManagementApi {
-  const opened = openApi(
-    { username: 'ops', password: async () => password, credentialsGiven: true, ...settings },
-    transport,
-  );
+export function api(settings: Partial<ApiSettings> & { readonly url: string }): ManagementApi {
+  const opened = openApi({ username: 'ops', password: async () => password, credentialsGiven: true, ...settings });
   toClose.push(() => opened.close());
   return opened;
 }

@@ -4,7 +4,7 @@ import { createGzip, gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { path } from '../../src/api/management-api.js';
 import { NotPermitted, TimedOut } from '../../src/errors.js';
-import { api, failure, json, serve, serveRaw, transports } from './servers.js';
+import { api, failure, json, serve, serveRaw } from './servers.js';
 
 const megabyte = 1_000_000;
 const piece = Buffer.alloc(100_000, '{"name":"a \\"queue\\"}"}\n,');
@@ -30,7 +30,7 @@ async function lengthOf(body: AsyncIterable<Uint8Array>, onChunk: () => void = (
   return length;
 }
 
-describe.each(transports)('stream over %s', (_name, transport) => {
+describe('stream', () => {
   test.each(['plain', 'gzip'])('300 MB, %s, in a part of that memory', async (encoding) => {
     const { port } = await serve((_request, response) => {
       if (encoding === 'plain') return write(response, 300 * megabyte);
@@ -39,7 +39,7 @@ describe.each(transports)('stream over %s', (_name, transport) => {
       gzip.pipe(response);
       return write(gzip, 300 * megabyte);
     });
-    const management = api(transport, { url: `http://127.0.0.1:${port}` });
+    const management = api({ url: `http://127.0.0.1:${port}` });
     const start = process.memoryUsage().rss;
     let most = 0;
     const length = await lengthOf(management.stream('GET', path`definitions`), () => {
@@ -57,7 +57,7 @@ describe.each(transports)('stream over %s', (_name, transport) => {
         written = bytes;
       }).catch(() => {}),
     );
-    const management = api(transport, { url: `http://127.0.0.1:${port}` });
+    const management = api({ url: `http://127.0.0.1:${port}` });
     for await (const _chunk of management.stream('GET', path`definitions`)) {
       await new Promise((resolve) => setTimeout(resolve, 300));
       break;
@@ -68,7 +68,7 @@ describe.each(transports)('stream over %s', (_name, transport) => {
 
   test('a reader that stops early ends the connection', async () => {
     const { port, sockets } = await serve((_request, response) => write(response, 100 * megabyte).catch(() => {}));
-    const management = api(transport, { url: `http://127.0.0.1:${port}` });
+    const management = api({ url: `http://127.0.0.1:${port}` });
     for await (const _chunk of management.stream('GET', path`definitions`)) break;
     const [busy] = sockets;
     await expect.poll(() => busy === undefined || busy.destroyed).toBe(true);
@@ -77,7 +77,7 @@ describe.each(transports)('stream over %s', (_name, transport) => {
   test('looks at the status before the first chunk', async () => {
     const reason = { error: 'not_authorised', reason: 'Not administrator user' };
     const { port } = await serve((_request, response) => json(response, reason, 401));
-    const management = api(transport, { url: `http://127.0.0.1:${port}` });
+    const management = api({ url: `http://127.0.0.1:${port}` });
     expect(await failure(lengthOf(management.stream('GET', path`definitions`)))).toBeInstanceOf(NotPermitted);
   });
 
@@ -92,7 +92,7 @@ describe.each(transports)('stream over %s', (_name, transport) => {
       if (framing === 'gzip') response.end(gzipSync(Buffer.alloc(megabyte, '{')).subarray(0, 500));
       else response.write(begin + piece, () => setTimeout(() => response.destroy(), 20));
     });
-    const management = api(transport, { url: `http://127.0.0.1:${port}` });
+    const management = api({ url: `http://127.0.0.1:${port}` });
     let length = 0;
     const reading = (async () => {
       for await (const chunk of management.stream('GET', path`definitions`)) length += chunk.length;
@@ -112,7 +112,7 @@ describe.each(transports)('stream over %s', (_name, transport) => {
       response.end();
     });
     const chunks: string[] = [];
-    const management = api(transport, { url: `http://127.0.0.1:${port}` });
+    const management = api({ url: `http://127.0.0.1:${port}` });
     const reading = (async () => {
       for await (const chunk of management.stream('GET', path`definitions`)) chunks.push(Buffer.from(chunk).toString());
     })();
@@ -162,7 +162,7 @@ describe.each(transports)('stream over %s', (_name, transport) => {
     const { port } = await serveRaw((socket) =>
       socket.once('data', () => socket.end('HTTP/1.0 200 OK\r\n\r\n{"a":1}')),
     );
-    const management = api(transport, { url: `http://127.0.0.1:${port}` });
+    const management = api({ url: `http://127.0.0.1:${port}` });
     expect(await management.request('GET', path`definitions`)).toEqual({ a: 1 });
   });
 
@@ -180,7 +180,7 @@ describe.each(transports)('stream over %s', (_name, transport) => {
       response.setHeader('content-encoding', encoding);
       response.end(bytes[encoding as keyof typeof bytes]());
     });
-    const management = api(transport, { url: `http://127.0.0.1:${port}` });
+    const management = api({ url: `http://127.0.0.1:${port}` });
     for (let count = 0; count < 2; count++) {
       expect(await management.request('GET', path`overview`)).toEqual({ name: 'ü'.repeat(1000) });
     }
@@ -191,7 +191,7 @@ describe.each(transports)('stream over %s', (_name, transport) => {
     const { port } = await serve((_request, response) => {
       response.write(begin);
     });
-    const management = api(transport, { url: `http://127.0.0.1:${port}` });
+    const management = api({ url: `http://127.0.0.1:${port}` });
     const error = await failure(lengthOf(management.stream('GET', path`definitions`, { deadline: 100 })));
     expect(error).toBeInstanceOf(TimedOut);
   });

@@ -2,7 +2,7 @@ import type { readFile } from 'node:fs/promises';
 import { afterAll, describe, expect, test, vi } from 'vitest';
 import { path } from '../../src/api/management-api.js';
 import { Authority } from './certificates.js';
-import { api, failure, serveRaw, transports } from './servers.js';
+import { api, failure, serveRaw } from './servers.js';
 import { Tunnel } from './tunnel.js';
 
 // A disk that takes its time: an NFS home, or a busy machine.
@@ -18,9 +18,9 @@ vi.mock('node:fs/promises', async (original) => {
 const authority = new Authority();
 afterAll(() => authority.remove());
 
-describe.each(transports)('while PEM files are read, over %s', (_name, transport) => {
+describe('while PEM files are read', () => {
   const ask = (settings: { readonly url: string; readonly [setting: string]: unknown }) =>
-    failure(api(transport, { ca: authority.ca, connectDeadline: 5_000, ...settings }).request('GET', path`overview`));
+    failure(api({ ca: authority.ca, connectDeadline: 5_000, ...settings }).request('GET', path`overview`));
 
   test.each(['resets', 'ends'])('no line is open that the far side %s', async (how) => {
     const { port, connections } = await serveRaw((socket) => {

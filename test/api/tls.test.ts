@@ -3,7 +3,7 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { path } from '../../src/api/management-api.js';
 import { ConfigError } from '../../src/errors.js';
 import { Authority } from './certificates.js';
-import { api, failure, json, serve, serveRaw, serveSecurely, transports } from './servers.js';
+import { api, failure, json, serve, serveRaw, serveSecurely } from './servers.js';
 import { Tunnel } from './tunnel.js';
 
 const authority = new Authority();
@@ -14,16 +14,16 @@ afterAll(() => {
   stranger.remove();
 });
 
-describe.each(transports)('TLS over %s', (_name, transport) => {
+describe('TLS', () => {
   const ask = async (settings: { url: string; [setting: string]: unknown }) =>
-    api(transport, settings).request('GET', path`overview`);
+    api(settings).request('GET', path`overview`);
 
   test('a certificate for the name or the address, by our authority', async () => {
     const { port, connections } = await serveSecurely(good, (_request, response) => json(response, { node: 'a' }));
     for (const host of ['localhost', '127.0.0.1']) {
       expect(await ask({ url: `https://${host}:${port}`, ca: authority.ca })).toEqual({ node: 'a' });
     }
-    const management = api(transport, { url: `https://localhost:${port}`, ca: authority.ca });
+    const management = api({ url: `https://localhost:${port}`, ca: authority.ca });
     for (let count = 0; count < 3; count++) await management.request('GET', path`overview`);
     expect(connections()).toBe(3);
   });

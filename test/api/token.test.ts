@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { path } from '../../src/api/management-api.js';
-import { api, bodyOf, failure, json, noSecretIn, password, serve, transports } from './servers.js';
+import { api, bodyOf, failure, json, noSecretIn, password, serve } from './servers.js';
 
 /** A server that takes one token, which can change; 401 as RabbitMQ says it for any other. */
 async function brokerWith(taken: { token: string }) {
@@ -14,7 +14,7 @@ async function brokerWith(taken: { token: string }) {
   return { url: `http://127.0.0.1:${port}`, seen };
 }
 
-describe.each(transports)('a bearer token over %s', (_name, transport) => {
+describe('a bearer token', () => {
   const withTokens = (url: string, tokens: string[], debug?: (line: string) => void) => {
     const asked: (string | undefined)[] = [];
     const token = async (refused?: string) => {
@@ -22,7 +22,7 @@ describe.each(transports)('a bearer token over %s', (_name, transport) => {
       return (tokens.length > 1 ? tokens.shift() : tokens[0]) ?? '';
     };
     const settings = { url, username: '', token, ...(debug && { debug }) };
-    return { management: api(transport, settings), asked };
+    return { management: api(settings), asked };
   };
 
   test('is sent in the place of user and password, fetched once', async () => {
@@ -71,7 +71,7 @@ describe.each(transports)('a bearer token over %s', (_name, transport) => {
       if (typeof next === 'string') return next;
       throw next;
     };
-    const management = api(transport, { url, username: '', token });
+    const management = api({ url, username: '', token });
     const ask = () => management.request('GET', path`whoami`);
     await expect(ask()).rejects.toThrow('first away');
     expect(await ask()).toEqual({ name: 'me' });

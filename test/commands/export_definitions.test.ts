@@ -12,7 +12,6 @@ import type { ServerResponse } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { openTransport } from '../../src/api/transport.js';
 import exportDefinitions from '../../src/commands/export_definitions.js';
 import { NotOverHttp, Unavailable } from '../../src/errors.js';
 import { api, serve } from '../api/servers.js';
@@ -66,7 +65,7 @@ it.each<[string, string, (response: ServerResponse) => unknown]>([
 ])('keeps the old file for %s', async (_what, why, answer) => {
   writeFileSync(file, 'the old one');
   const { port } = await serve((_request, response) => answer(response));
-  const cluster = { api: api(openTransport, { url: `http://127.0.0.1:${port}` }) };
+  const cluster = { api: api({ url: `http://127.0.0.1:${port}` }) };
   const run = (where: string) => instanceOf(exportDefinitions, { cluster, args: { file: where }, flags }).run();
   await expect(run(file)).rejects.toMatchObject({ why, exitCode: 69 });
   expect(readFileSync(file, 'utf8')).toBe('the old one');

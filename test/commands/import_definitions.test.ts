@@ -9,7 +9,7 @@ import { DataError, NotPermitted } from '../../src/errors.js';
 import { externalTermJson } from '../../src/format/external-term.js';
 import { encodeTerm } from '../../src/format/external-term-encode.js';
 import { Dictionary, Tuple } from '../../src/format/term.js';
-import { api, bodyOf, json, serve, transports } from '../api/servers.js';
+import { api, bodyOf, json, serve } from '../api/servers.js';
 import { instanceOf, requests, runCommand, type Seen } from './fakes.js';
 
 let place = '';
@@ -22,7 +22,7 @@ afterEach(() => rmSync(place, { recursive: true, force: true }));
 
 const definitions = `{"users":[],"x":"ü${'y'.repeat(200_000)}"}`;
 
-describe.each(transports)('over %s', (_name, transport) => {
+describe('over HTTP', () => {
   const notes: string[] = [];
   beforeEach(() => void notes.splice(0));
   interface From {
@@ -37,7 +37,7 @@ describe.each(transports)('over %s', (_name, transport) => {
       if (from.stdin !== undefined) yield from.stdin;
     };
     const context = {
-      cluster: { api: api(transport, { url }) },
+      cluster: { api: api({ url }) },
       args: { file: from.file },
       flags: { format: from.format ?? 'json', verify: from.verify ?? false, 'dry-run': from.dry ?? false },
       ...{ note: (line: string) => notes.push(line), signal: new AbortController().signal },

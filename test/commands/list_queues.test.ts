@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { parseJson } from '../../src/api/json.js';
-import { openTransport } from '../../src/api/transport.js';
 import listQueues from '../../src/commands/list_queues.js';
 import { NotOverHttp } from '../../src/errors.js';
 import { value } from '../../src/format/result.js';
@@ -107,7 +106,7 @@ describe('list_queues', () => {
     ['a gateway', { message: 'no Route matched with those values' }],
   ])('404 for everything, by %s, is no empty list', async (_, body) => {
     const { port } = await serve((_request, response) => json(response, body, 404));
-    const cluster = { api: api(openTransport, { url: `http://127.0.0.1:${port}/prefix` }) };
+    const cluster = { api: api({ url: `http://127.0.0.1:${port}/prefix` }) };
     const columns = ['name', 'messages'];
     const running = instanceOf(listQueues, {
       cluster,

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 import { AccessRefused } from '../../src/api/errors.js';
 import { path } from '../../src/api/management-api.js';
-import { openTransport } from '../../src/api/transport.js';
 import closeConnection from '../../src/commands/close_connection.js';
 import drain from '../../src/commands/drain.js';
 import exportDefinitions from '../../src/commands/export_definitions.js';
@@ -89,7 +88,7 @@ it('trap 9: names of connections contain blanks and "->", and a / in a virtual h
     seen.push(request.url?.replace(/\?.*/, ''));
     response.writeHead(204).end();
   });
-  const real = api(openTransport, { url: `http://127.0.0.1:${port}` });
+  const real = api({ url: `http://127.0.0.1:${port}` });
   const args = { connection_pid: '10.0.0.1:1 -> [::1]:5672', explanation: 'x' };
   await runCommand(closeConnection, { args, api: real });
   await runCommand(purgeQueue, { args: { queue: 'a/b %' }, flags: { vhost: '/' }, api: real });
@@ -136,7 +135,7 @@ it('trap 13: Content-Type is mandatory on some routes: it is sent always, withou
     if (request.headers['content-type'] !== 'application/json') return json(response, { error: 'x' }, 415);
     response.writeHead(204).end();
   });
-  const real = api(openTransport, { url: `http://127.0.0.1:${port}` });
+  const real = api({ url: `http://127.0.0.1:${port}` });
   await real.request('PUT', path`feature-flags/${'f'}/enable`);
   await real.request('POST', path`rebalance/queues`, {});
   await real.request('DELETE', path`queues/quorum/${'v'}/${'q'}/replicas/delete`, { body: { node: 'n' } });

@@ -2,8 +2,7 @@ import type { ServerResponse } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { path } from '../../src/api/management-api.js';
-import { openTransport } from '../../src/api/transport.js';
-import { connectionsAtOnce } from '../../src/api/wire.js';
+import { connectionsAtOnce } from '../../src/api/transport.js';
 import { Interrupted } from '../../src/errors.js';
 import { api, failure, serve, serveRaw } from './servers.js';
 import { Tunnel } from './tunnel.js';
@@ -12,7 +11,7 @@ test('a line is given up before the server does, when the server says how long i
   const { port, connections } = await serve((_, response) => {
     response.setHeader('keep-alive', 'timeout=2').end('{}');
   });
-  const management = api(openTransport, { url: `http://127.0.0.1:${port}` });
+  const management = api({ url: `http://127.0.0.1:${port}` });
   await management.request('GET', path`overview`);
   await management.request('GET', path`overview`);
   expect(connections()).toBe(1);
@@ -29,7 +28,7 @@ test('a line whose request has not left is not used for the next one', async () 
       socket.write('HTTP/1.1 403 Forbidden\r\ncontent-length: 2\r\n\r\n{}');
     });
   });
-  const management = api(openTransport, { url: `http://127.0.0.1:${port}` });
+  const management = api({ url: `http://127.0.0.1:${port}` });
   const body = 'x'.repeat(20_000_000);
   for (const count of [1, 2]) {
     expect(await failure(management.request('PUT', path`definitions`, { body }))).toMatchObject({
@@ -43,30 +42,28 @@ test('a line whose request has not left is not used for the next one', async () 
 async function oneTooMany() {
   const held: ServerResponse[] = [];
   const asked: (string | undefined)[] = [];
-  const { port, sockets } = await serve(({ url }, response) => {
+  const { port } = await serve(({ url }, response) => {
     asked.push(url);
     if (url === '/api/vhosts') response.end('{}');
     else held.push(response);
   });
   const tunnel = new Tunnel(port);
-  const management = api(openTransport, { url: 'http://mq1:15672', connect: tunnel.connect });
+  const management = api({ url: 'http://mq1:15672', connect: tunnel.connect });
   const busy = Array.from({ length: connectionsAtOnce }, () => management.request('GET', path`overview`));
   await expect.poll(() => held.length).toBe(connectionsAtOnce);
   const stop = new AbortController();
   const waiting = failure(management.request('GET', path`users`, { signal: stop.signal }));
   await sleep(20);
-  return { management, tunnel, sockets, held, asked, busy, stop, waiting };
+  return { management, tunnel, held, asked, busy, stop, waiting };
 }
 
-test.each(['close', 'keep-alive'])('given up while it waits for its turn it needs no line: %s', async (connection) => {
-  const { management, tunnel, sockets, held, asked, busy, stop, waiting } = await oneTooMany();
+test.each(['close', 'keep-alive'])('a request that is aborted in the queue is never sent: %s', async (connection) => {
+  const { management, held, asked, busy, stop, waiting } = await oneTooMany();
   stop.abort();
   expect(await waiting).toBeInstanceOf(Interrupted);
   for (const response of held) response.setHeader('connection', connection).end('{}');
   await Promise.all(busy);
   await sleep(50);
-  expect(tunnel.opened).toHaveLength(connectionsAtOnce);
-  expect(sockets.size).toBe(connection === 'close' ? 0 : connectionsAtOnce);
   // Its turn is not lost: the next ones go.
   await Promise.all(busy.map(() => management.request('GET', path`vhosts`)));
   expect(asked).not.toContain('/api/users');
@@ -88,7 +85,7 @@ test('a line whose request is given up while it is made is the next one’s', as
     await sleep(100);
     return tunnel.connect(host, at);
   };
-  const management = api(openTransport, { url: 'http://mq1:15672', connect });
+  const management = api({ url: 'http://mq1:15672', connect });
   const signal = AbortSignal.timeout(30);
   await failure(management.request('GET', path`overview`, { signal }));
   await expect.poll(() => tunnel.streams.length, { timeout: 10_000 }).toBe(1);
@@ -99,7 +96,7 @@ test('a line whose request is given up while it is made is the next one’s', as
 
 test.each(['text', 'pieces'])('given up before it is sent it needs no line: %s', async (kind) => {
   const tunnel = new Tunnel(1);
-  const management = api(openTransport, { url: 'http://mq1:15672', connect: tunnel.connect });
+  const management = api({ url: 'http://mq1:15672', connect: tunnel.connect });
   const pieces = kind === 'pieces' ? { chunks: async function* () {} } : { body: {} };
   const signal = AbortSignal.abort();
   expect(await failure(management.request('POST', path`definitions`, { ...pieces, signal }))).toBeInstanceOf(
@@ -107,4 +104,22 @@ test.each(['text', 'pieces'])('given up before it is sent it needs no line: %s',
   );
   await sleep(20);
   expect(tunnel.opened).toEqual([]);
+});
+
+test('waiting requests go on after failed connections, and close ends them', async () => {
+  let asked = 0;
+  const { port, sockets } = await serve(() => asked++);
+  const tunnel = new Tunnel(port);
+  let attempts = 0;
+  const connect: Tunnel['connect'] = async (host, at) => {
+    if (++attempts > connectionsAtOnce) return tunnel.connect(host, at);
+    await sleep(50);
+    throw new Error('refused');
+  };
+  const management = api({ url: 'http://mq1:15672', connect });
+  const failures = Array.from({ length: 30 }, () => failure(management.request('GET', path`overview`)));
+  await expect.poll(() => asked, { timeout: 10_000 }).toBe(connectionsAtOnce);
+  await management.close();
+  await Promise.all(failures);
+  await expect.poll(() => sockets.size).toBe(0);
 });
