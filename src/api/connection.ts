@@ -6,13 +6,14 @@ import type { LineSettings } from './api-settings.js';
 import { explainConnection } from './connection-errors.js';
 import { address, type Endpoint } from './endpoint.js';
 import { ApiUnavailable } from './errors.js';
+import { notHttp } from './exchange-errors.js';
 import { type HttpProxy, noProxy, parseProxy } from './proxy.js';
 import { connectThrough } from './proxy-tunnel.js';
 import type { Securing } from './tls.js';
 
 /**
  * Returns the function that opens undici's connections: TCP, a proxy or the tunnel, then TLS where the URL says https.
- * The function throws ApiUnavailable (`reached` is false), ConfigError (PEM files), and what the tunnel throws.
+ * The function throws ApiUnavailable, ConfigError (PEM files), and what the tunnel throws.
  * `closing` gives up whatever is under way.
  */
 export function connector(endpoint: Endpoint, settings: LineSettings, closing: AbortSignal): () => Promise<Duplex> {
@@ -23,7 +24,12 @@ export function connector(endpoint: Endpoint, settings: LineSettings, closing: A
       const secured = endpoint.secure ? await tls(endpoint, settings) : undefined;
       // Opening a tunnel may ask for a passphrase and has deadlines of its own: our clock starts after it.
       const tunnel = await settings.connect?.(endpoint.host, endpoint.port);
-      return await withinDeadline(tunnel, secured);
+      const socket = await withinDeadline(tunnel, secured);
+      if (socket.readableLength === 0) return socket;
+      // The server spoke first. undici would drop such a connection and open the next one, without end.
+      const greeting = String(socket.read());
+      socket.destroy();
+      throw notHttp(greeting, endpoint);
     } catch (error) {
       throw explainConnection(error, endpoint, settings);
     }

@@ -53,7 +53,8 @@ export function beginning(text: string): string {
   return line.length > 80 ? `${line.slice(0, 80)}…` : line;
 }
 
-function notHttp(text: string, endpoint: Endpoint): ApiUnavailable {
+/** The error for a server that sent `text` instead of an HTTP answer. */
+export function notHttp(text: string, endpoint: Endpoint): ApiUnavailable {
   const where = address(endpoint);
   // No cause: undici's error holds the received bytes, and a server may echo the login.
   const facts = { reached: true };

@@ -62,7 +62,8 @@ function broker(uploads: string[] = [], gzip = false): RequestListener {
       else response.end(definitions);
     } else if (request.url?.startsWith('/api/overview')) {
       json(response, { node: 'rabbit@localhost', rabbitmq_version: '4.0.5', listeners: [] });
-    } else json(response, []);
+    } else if (request.url === '/api/whoami') json(response, { name: 'ops', tags: ['administrator'] });
+    else json(response, []);
   };
 }
 
@@ -100,14 +101,12 @@ describe.each(noSshd ? ['direct', 'proxy'] : ['direct', 'proxy', 'ssh2', 'openss
     expect(forwarder.seen.splice(0).length > 0).toBe(route === 'proxy');
   });
 
-  test.each(
-    [
-      [{ server_name: 'mq1.internal' }, 'an authority that is not known here'],
-      [{ ...identified, server_name: 'mq2.internal' }, 'is for mq1.internal, not for mq2.internal'],
-      [{ ...identified, tls_min_version: 'TLSv1.3' }, 'speaks no TLS as new as TLSv1.3'],
-      [trusted, 'client certificate'],
-    ].map(([api, says]) => ({ api: api as object, says: says as string })),
-  )('TLS fails: $says', async ({ api, says }) => {
+  test.each([
+    ['an authority that is not known here', { cert: client.certFile, key: client.keyFile }],
+    ['is for mq1.internal, not for mq2.internal', { ...identified, server_name: 'mq2.internal' }],
+    ['speaks no TLS as new as TLSv1.3', { ...identified, tls_min_version: 'TLSv1.3' }],
+    ['client certificate', trusted],
+  ])('TLS fails: %s', async (says, api) => {
     const { port } = await serveSecurely({ ...mutualTls, maxVersion: 'TLSv1.2' }, broker());
     const result = await run(['list_users'], { url: `https://127.0.0.1:${port}`, ...api }, route);
     forwarder.seen.length = 0;

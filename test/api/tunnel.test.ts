@@ -76,6 +76,12 @@ describe('the tunnel', () => {
     expect(performance.now() - started).toBeLessThan(2_000);
   });
 
+  test('a greeting that arrives before the request is not HTTP', async () => {
+    const connect = async () => new PassThrough().end('SSH-2.0-OpenSSH');
+    const error = await failure(api({ url: 'http://mq1:15672', connect }).request('GET', path`overview`));
+    expect(error.message).toBe('mq1:15672 does not speak HTTP; it says: SSH-2.0-OpenSSH');
+  });
+
   test('ends in the middle of an answer', async () => {
     const { port } = await serveRaw((socket) =>
       socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\n{')),
