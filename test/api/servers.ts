@@ -6,6 +6,8 @@ import { afterEach, expect } from 'vitest';
 import type { ApiSettings } from '../../src/api/api-settings.js';
 import { openApi } from '../../src/api/client.js';
 import type { ManagementApi } from '../../src/api/management-api.js';
+// Loads undici now, so that no test measures the time of loading it.
+import '../../src/api/transport.js';
 
 export const password = 'sec-ret/Pass=word';
 const encoded = Buffer.from(`ops:${password}`).toString('base64');
