@@ -33,7 +33,7 @@ describe('called by the name of a tool', () => {
     });
     const help = await called(plugins, 'help');
     expect(help.stdout).toMatch(/^USAGE\n {2}rabbitmq-plugins /);
-    expect(help.stdout).toMatch(/^ {3}is_enabled /m);
+    expect(help.stdout).toMatch(/^ {2}is_enabled /m);
     expect(help.stdout).not.toContain('list_queues');
     const other = await called(plugins, 'list_queues');
     expect(other).toMatchObject({

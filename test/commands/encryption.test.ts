@@ -17,7 +17,7 @@ it.each(['3.8.9', '3.10.8'])('%s: what is encrypted here is read here again', as
   const value = await textOf(encode, { args: { value: '{a,<<"b">>}' }, secret, rabbitmq });
   expect(await textOf(decode, { args: { value }, secret, rabbitmq })).toBe('{a,<<"b">>}');
   const { result } = await runCommand(encryptConfValue, { args: { value: '"a b"' }, secret, rabbitmq });
-  const { formatter = '' } = encryptConfValue.definition;
+  const { formatter = '' } = encryptConfValue;
   const line = result === undefined ? '' : (await printed(result, formatter)).trimEnd();
   expect(line).toMatch(/^encrypted:[A-Za-z0-9+/]+=*$/);
   expect(await textOf(decryptConfValue, { args: { value: line }, secret, rabbitmq })).toBe('"a b"');
