@@ -62,7 +62,7 @@ describe('called by the name of a tool', () => {
     });
     expect(await called(join(place, 'rabbitmq-upgrade'))).toMatchObject({
       code: 64,
-      stderr: expect.stringContaining('Usage: rabbitmq-upgrade '),
+      stderr: expect.stringContaining('USAGE\n  rabbitmq-upgrade '),
     });
     const node = await broker({ 'GET users': [{ name: 'alice', tags: [] }] });
     expect(await called(join(place, 'rabbitmqctl'), '--url', node.url, '-q', 'list_users')).toMatchObject({

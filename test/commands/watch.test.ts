@@ -69,7 +69,7 @@ async function watched(
 }
 
 test('in a pipe a line of JSON an interval', async () => {
-  const { stdout, code, drawn } = await watched({ for: 500 });
+  const { stdout, code, drawn } = await watched({ for: 2000 });
   const records = stdout
     .trimEnd()
     .split('\n')
