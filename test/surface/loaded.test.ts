@@ -21,7 +21,12 @@ it('list_queues over HTTP loads no SSH', async () => {
   );
   const run = await recorded(['--url', `http://127.0.0.1:${server.port}`, 'list_queues', '--quiet']);
   expect(run).toMatchObject({ stdout: 'name\tmessages\nq\t3\n', stderr: '', code: 0 });
-  expect(run.files).toEqual(['compile-cache.js', 'rabbitctl.cjs', 'run.js']);
+  expect(run.files).not.toContain('ssh2.cjs');
+});
+
+it('help loads neither undici nor ssh2', async () => {
+  const run = await recorded(['list_queues', '--help']);
+  expect(run).toMatchObject({ code: 0, files: ['compile-cache.js', 'rabbitctl.cjs', 'run.js'] });
 });
 
 it('join_cluster over SSH loads ssh2', async () => {
