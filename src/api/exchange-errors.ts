@@ -8,12 +8,19 @@ import { ApiUnavailable } from './errors.js';
 export function explainExchange(error: unknown, endpoint: Endpoint, settings: LineSettings): Error {
   if (error instanceof CliError) return error;
   const where = address(endpoint);
-  const { code, name, data } = (error ?? {}) as Record<string, unknown>;
+  const { code, name, message, data } = (error ?? {}) as Record<string, unknown>;
   const codeText = typeof code === 'string' ? code : '';
   if (codeText === 'UND_ERR_HEADERS_OVERFLOW') return tooManyHeaders(error, endpoint);
   // undici reports any fault in the headers behind Content-Length as a wrong length.
   if (name === 'HTTPParserError' || codeText === 'UND_ERR_RES_CONTENT_LENGTH_MISMATCH') {
     return notHttp(typeof data === 'string' ? data : '', endpoint);
+  }
+  if (codeText === 'UND_ERR_SOCKET' && message === 'bad response') {
+    return new ApiUnavailable('cut', `${where} sent an answer that no request asked for, such as 100 Continue`, {
+      reached: true,
+      hint: 'check the proxy or load balancer in front of the node',
+      cause: error,
+    });
   }
   if (/SSL|TLS/.test(codeText)) {
     const { text, hint } = tlsProblem(error, endpoint, settings);

@@ -47,7 +47,7 @@ export const isGlobal = (word: string): boolean =>
   separated(word, globalValueOptions).every((option) => nameOf(option, globalFlags) !== undefined);
 
 export interface Bridged {
-  /** One word an option, in oclif's spelling. An option that lacks its value is the last word of a line by itself. */
+  /** One word an option, in oclif's spelling. An option that lacks its value comes alone, so that oclif reports it. */
   readonly options: readonly string[];
   readonly args: readonly string[];
   /** Options that the command lacks. oclif would parse their values as arguments and could show a password in the error. */
@@ -71,8 +71,11 @@ export function forOclif(argv: readonly string[], flags: Flags, verbatim = false
     for (const [option, inline] of optionsIn(dashed(word), flags)) {
       const name = nameOf(option, flags);
       if (name === undefined) unknown.add(dashed(word));
-      else if (flags[name]?.type === 'boolean') options.set(name, switchWord(name, option, inline));
-      else {
+      else if (flags[name]?.type === 'boolean') {
+        const spelled = switchWord(name, option, inline);
+        if (nameOf(spelled, flags) === undefined) unknown.add(spelled);
+        else options.set(name, spelled);
+      } else {
         const value = inline ?? rest.shift();
         const isOption = inline === undefined && !flags[name]?.dashed && nameOf(value ?? '', flags) !== undefined;
         if (value === undefined || isOption) lacksValue ??= `--${name}`;

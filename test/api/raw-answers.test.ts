@@ -85,3 +85,10 @@ describe.each([
     expect(received).toBe(size);
   });
 });
+
+test('names an unsolicited 100 Continue, and does not blame the node', async () => {
+  expect(await failure(ask(`HTTP/1.1 100 Continue\r\n\r\n${sized}`))).toMatchObject({
+    message: expect.stringContaining('such as 100 Continue'),
+    reached: true,
+  });
+});

@@ -53,6 +53,7 @@ describe('habits of rabbitmqctl that oclif lacks', () => {
     ['list_users a', 64, 'too many arguments: "a"'],
     ['list_users -n', 64, 'Flag --node expects a value'],
     ['list_users --toString', 64, 'invalid options for this command: --toString'],
+    ['list_users --help=false', 64, 'invalid options for this command: --no-help'],
     ['list_users -t soon', 64, '--timeout takes a whole number, not "soon"'],
     ['export_definitions - --format xml', 65, '--format takes json or erlang, not "xml"'],
     ['list_qeues', 64, "Did you mean 'list_queues'?"],
