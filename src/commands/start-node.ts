@@ -1,5 +1,6 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { integer, ours, text } from '../cli/input.js';
+import { ownCommandFlags } from '../cli/node-operation-options.js';
 import type { Result } from '../format/result.js';
 
 export default class StartNode extends BaseCommand<typeof StartNode> {
@@ -7,7 +8,11 @@ export default class StartNode extends BaseCommand<typeof StartNode> {
   static override summary =
     'Starts the broker of one node, a member or not: the service or the process of exactly that name';
   static override args = { node: text('the node: rabbit@mq2') };
-  static override flags = { wait: ours(integer('seconds to wait until it is up', 600)) };
+  static override flags = {
+    wait: ours(integer('seconds to wait until it is up', 600)),
+    'start-command': ownCommandFlags['start-command'],
+    'commands-on': ownCommandFlags['commands-on'],
+  };
   static override readonly formatter = 'table';
   static override examples = ['rabbitctl -C prod start-node rabbit@mq2'];
 

@@ -1,5 +1,6 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { flag, integer, ours, text } from '../cli/input.js';
+import { ownCommandFlags } from '../cli/node-operation-options.js';
 import type { Result } from '../format/result.js';
 
 export default class StopNode extends BaseCommand<typeof StopNode> {
@@ -9,6 +10,8 @@ export default class StopNode extends BaseCommand<typeof StopNode> {
   static override flags = {
     wait: ours(integer('seconds to wait until it is down', 600)),
     'allow-unavailable-queues': ours(flag('go on although queues are not available without this node')),
+    'stop-command': ownCommandFlags['stop-command'],
+    'commands-on': ownCommandFlags['commands-on'],
   };
   static override readonly formatter = 'table';
   static override examples = ['rabbitctl -C prod stop-node rabbit@mq2 --yes'];

@@ -1,4 +1,4 @@
-import { commandOnMachine, commandToType } from '../advice.js';
+import { commandToType } from '../advice.js';
 import { ApiUnavailable } from '../api/errors.js';
 import { NotPermitted } from '../errors.js';
 import { listed } from '../upgrade/checks/check.js';
@@ -53,7 +53,7 @@ function findingOf(of: NodeAnswers, nodes: readonly NodeAnswers[], waiting: read
       ...finding,
       message: `does not answer: ${why}`,
       advice: [
-        `Does it run? ${commandOnMachine(of.name, ['systemctl', 'status', 'rabbitmq-server'])}`,
+        `Does it run? ${commandToType('doctor', [of.name])}`,
         ...(of.problem?.hint === undefined ? [] : [of.problem.hint]),
       ].join('\n'),
     };

@@ -52,7 +52,7 @@ const alarmWords: Readonly<Record<Alarm['resource'], (node: string) => Pick<Find
   }),
   file_descriptors: () => ({
     message: 'has no file descriptors left: it takes no new connections',
-    advice: 'Close connections, or raise LimitNOFILE of rabbitmq-server.service and restart the node.',
+    advice: 'Close connections, or raise LimitNOFILE of the service that runs this node and restart the node.',
   }),
 };
 
@@ -70,7 +70,7 @@ function measured(row: ClusterNode, limits: Limits): readonly Finding[] {
     })),
     ...over('file-descriptors', row, percent(open, may), limits, ({ value, than }) => ({
       message: `uses ${value} % of its file descriptors (${than})`,
-      advice: 'Close connections that nobody needs, or raise LimitNOFILE of rabbitmq-server.service.',
+      advice: 'Close unused connections, or raise LimitNOFILE of the service that runs this node.',
     })),
   ];
 }

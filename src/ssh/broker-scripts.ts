@@ -78,6 +78,13 @@ runs_other_node() {
   return 1
 }
 
+# Prints the variables that $service sets, a line each. Those of its environment files come last, and win.
+service_environment() {
+  [ -n "$service" ] || return 0
+  systemctl show -p Environment --value "$service" | tr ' ' '\\n' | sed 's/^"//'
+  for file in $(systemctl show -p EnvironmentFiles --value "$service" | sed 's/ (ignore_errors=.*//'); do awk 1 "$file" 2>/dev/null; done
+}
+
 # The service that would start this node: by its own environment, else by the settings of the machine.
 service_for() {
   [ -d /run/systemd/system ] || return
@@ -86,8 +93,7 @@ service_for() {
   for service in $(printf '%s\\n' rabbitmq-server.service $written $instances | awk '!seen[$0]++'); do
     [ "$(systemctl show -p LoadState --value "$service")" != not-found ] || continue
     runs_other_node "$service" && continue
-    files=$(systemctl show -p EnvironmentFiles --value "$service" | sed 's/ (ignore_errors=.*//')
-    name=$({ systemctl show -p Environment --value "$service" | tr ' ' '\\n'; [ -z "$files" ] || cat $files 2>/dev/null; } | sed -n 's/^RABBITMQ_NODENAME=//p' | tail -1 | tr -d "\\"'")
+    name=$(service_environment | sed -n 's/^RABBITMQ_NODENAME=//p' | tail -1 | tr -d "\\"'")
     if means_node "\${name:-$(name_in_settings)}"; then echo "$service"; return; fi
   done
 }

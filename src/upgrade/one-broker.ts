@@ -4,7 +4,7 @@ import type { Cluster, Node } from '../cluster/cluster.js';
 import { CheckFailed, Interrupted, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 import type { Result } from '../format/result.js';
 import type { BrokerProbe } from '../ssh/broker-service.js';
-import { nothingAsked, runOptionsOf } from './asked-options.js';
+import { type AskedOptions, nothingAsked, runOptionsOf } from './asked-options.js';
 import { brokerFindings } from './checks/broker.js';
 import { listed, queueName } from './checks/check.js';
 import { systemClock } from './clock.js';
@@ -24,7 +24,10 @@ import { reasonInLog } from './tables/boot-failures.js';
 export interface AskedOfBroker {
   readonly cluster: Cluster;
   readonly args: { readonly node: string };
-  readonly flags: { readonly wait: number; readonly 'allow-unavailable-queues'?: boolean };
+  readonly flags: Pick<AskedOptions, 'start-command' | 'stop-command' | 'commands-on'> & {
+    readonly wait: number;
+    readonly 'allow-unavailable-queues'?: boolean;
+  };
   readonly signal: AbortSignal;
   readonly face: 'text' | 'json' | 'erlang';
   note(line: string): void;
@@ -33,7 +36,7 @@ export interface AskedOfBroker {
 
 /** Starts the broker of one node, a member or not. Throws CheckFailed with the end of its log when it does not come up. */
 export async function startNode(asked: AskedOfBroker): Promise<Result> {
-  const { member, probe } = await findBroker(asked, mayStartBeside);
+  const { member, probe } = await findBroker(asked, 'start');
   if (!isDown(probe)) {
     if (await applicationRuns(member)) return outcome(asked, member, probe, 'runs', 'it ran already');
     throw new CheckFailed(`the runtime of ${member.name} runs, and RabbitMQ in it is stopped or starting`, {
@@ -57,7 +60,7 @@ export async function startNode(asked: AskedOfBroker): Promise<Result> {
 
 /** Stops the broker of one node, a member or not, and no other one of its machine. */
 export async function stopNode(asked: AskedOfBroker): Promise<Result> {
-  const { member, probe } = await findBroker(asked);
+  const { member, probe } = await findBroker(asked, 'stop');
   if (isDown(probe)) return outcome(asked, member, probe, 'stopped', 'it was stopped already');
   if (asked.flags['allow-unavailable-queues'] !== true) await demandSpare(member);
   if (!(await asked.confirm(`Stop ${member.name}, ${runnerOf(probe)} on ${member.node.host.name}?`))) {
@@ -74,18 +77,23 @@ export async function stopNode(asked: AskedOfBroker): Promise<Result> {
 }
 
 /**
- * The broker on its machine. Throws Locked while a run has the cluster, unless `mayBeside` allows it, and CheckFailed where it
+ * The broker on its machine. Throws Locked while a run has the cluster, unless that run allows this start, and CheckFailed where it
  * cannot be told which process it is.
  */
 async function findBroker(
-  { cluster, args, note }: AskedOfBroker,
-  mayBeside: typeof mayStartBeside = () => false,
+  { cluster, args, flags, note }: AskedOfBroker,
+  what: 'start' | 'stop',
 ): Promise<{ member: Member; probe: BrokerProbe }> {
   const name = fullName(
     args.node,
     cluster.nodes.map((node: Node) => node.name),
   );
-  const options = runOptionsOf('restart-node', { ...nothingAsked, nodes: [name] });
+  const command = flags[`${what}-command`];
+  const where = flags['commands-on'] ?? 'node';
+  // A restart needs three commands. Only the given one runs here.
+  const unused = { 'start-command': [], 'stop-command': [], 'version-command': [] };
+  const commands = command && { ...unused, [`${what}-command`]: command, 'commands-on': where };
+  const options = runOptionsOf('restart-node', { ...nothingAsked, nodes: [name], ...commands });
   const [member] = await openOutsiders(cluster, [name], options);
   if (member === undefined) throw new CheckFailed(`${name} is not to be found`);
   // A cluster that is down, or a node that is in none, shows no lock.
@@ -98,9 +106,10 @@ async function findBroker(
       return undefined;
     },
   );
-  if (held !== undefined && !mayBeside(held, name)) throw lockedBy(held);
+  if (held !== undefined && !(what === 'start' && mayStartBeside(held, name))) throw lockedBy(held);
   const probe = await member.service.probe();
-  const blocker = brokerFindings({ name, machine: member.node.host.name, probe }, options, '').find(
+  const way = `Give the command that ${what}s it: ${what === 'start' ? commandToType('start-node', [name], { 'start-command': 'COMMAND' }) : commandToType('stop-node', [name], { 'stop-command': 'COMMAND' })}`;
+  const blocker = brokerFindings({ name, machine: member.node.host.name, probe }, options, way).find(
     ({ level }) => level === 'blocker',
   );
   if (blocker !== undefined) throw new CheckFailed(`${name}: ${blocker.message.trim()}`, { node: name });
@@ -119,13 +128,15 @@ async function demandSpare(member: Member): Promise<void> {
   });
 }
 
-/** Runs on the machine, and goes on there when this process ends. */
+/** Runs the start or stop. Unless it is the operator's own command, it goes on on the machine when this process ends. */
 async function job(
   { flags, signal, note }: AskedOfBroker,
-  { launcher, name }: Member,
+  member: Member,
   what: 'start' | 'stop',
   argv: readonly string[],
 ): Promise<void> {
+  const { launcher, name } = member;
+  const isOwnCommand = flags[`${what}-command`] !== undefined;
   const unit = `rabbitctl-${what}-node-${name.replace(/[^A-Za-z0-9.-]/g, '_')}`;
   const ended = systemClock.now() + flags.wait * 1000;
   if ((await launcher.state(unit)).state !== 'running') {
@@ -134,11 +145,16 @@ async function job(
   }
   note(`${name} is being ${what === 'start' ? 'started' : 'stopped'}`);
   let now = await launcher.state(unit);
-  while (now.state === 'running') {
+  const isReached = what === 'start' ? startWatcher(member) : async () => isDown(await member.service.probe());
+  // The operator's command may return early, as `rabbitmq-server -detached` does.
+  while (now.state === 'running' || (isOwnCommand && now.code === 0 && !(await isReached()))) {
     if (systemClock.now() > ended) {
       throw new TimedOut(`${name} is still being ${what === 'start' ? 'started' : 'stopped'} after ${flags.wait} s`, {
         node: name,
-        hint: `That goes on by itself.${what === 'start' ? ` It may be waiting for other members: ${commandToType('start-cluster')}` : ''}`,
+        hint:
+          isOwnCommand && now.state === 'running'
+            ? `The --${what}-command has not returned. It must not stay in the foreground.`
+            : `That goes on by itself.${what === 'start' ? ` It may be waiting for other members: ${commandToType('start-cluster')}` : ''}`,
       });
     }
     await systemClock.sleep(500, signal).catch((error: unknown) => {
@@ -154,6 +170,26 @@ async function job(
     throw new CheckFailed(`${name} could not be ${what === 'start' ? 'started' : 'stopped'}`, { node: name, hint });
 }
 
+/** How long a machine may show no broker after the start command has returned, in ms. */
+const longestAbsence = 30_000;
+
+/** Returns a check of whether RabbitMQ is up. The check throws CheckFailed when the broker's process stays absent. */
+function startWatcher(member: Member): () => Promise<boolean> {
+  let absentSince: number | undefined;
+  return async () => {
+    if (!isDown(await member.service.probe())) {
+      absentSince = undefined;
+      return applicationRuns(member);
+    }
+    absentSince ??= systemClock.now();
+    if (systemClock.now() - absentSince < longestAbsence) return false;
+    throw new CheckFailed(`${member.name} could not be started`, {
+      node: member.name,
+      hint: 'The --start-command succeeded, but no broker of this name runs.',
+    });
+  };
+}
+
 const runnerOf = ({ unit }: BrokerProbe): string => unit ?? 'which is not run by systemd,';
 
 function outcome(
@@ -163,8 +199,9 @@ function outcome(
   state: 'runs' | 'stopped',
   said: string,
 ): Result {
-  const { unit, runner = 'systemd' } = probe;
-  if (face === 'json') return text(`${printJson({ version: 1, node: name, state, runner, ...(unit && { unit }) })}\n`);
+  const { unit, runner } = probe;
+  if (face === 'json')
+    return text(`${printJson({ version: 1, node: name, state, ...(runner && { runner }), ...(unit && { unit }) })}\n`);
   return text(`${name}: ${said}${unit === undefined ? '' : ` (${unit})`}\n`);
 }
 

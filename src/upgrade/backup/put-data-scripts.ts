@@ -1,5 +1,6 @@
 import { rabbitmqRuns } from '../../ssh/as-rabbitmq.js';
 import { findBroker, recordDirectory } from '../../ssh/broker-scripts.js';
+import { belongsToNode } from './node-files.js';
 
 /** Where packages keep a node's data. Scripts are given it as $1. */
 export const dataHome = '/var/lib/rabbitmq';
@@ -50,18 +51,19 @@ data=$new/var/lib/rabbitmq/mnesia
 `);
 
 // Where another node has its data beside these, only what bears the name of this one is moved.
-const move = rabbitmqRuns(`
+const move = rabbitmqRuns(`${belongsToNode}
 node=$4 new=$1/rabbitctl-$2.new others=
 cd "$1" || exit
 for path in mnesia/*@*; do
-  case \${path#mnesia/} in "$node" | "$node"[-.]* | '*@*') ;; *) others=yes ;; esac
+  [ ! -e "$path" ] || belongs_to_node "$path" || others=yes
 done
 count=1; while [ -e "rabbitctl-$2.before-$count" ]; do count=$((count + 1)); done
 before=rabbitctl-$2.before-$count new=$new/var/lib/rabbitmq/mnesia
 if [ -n "$others" ]; then
   mkdir -m 700 "$before" || exit
-  for path in mnesia/"$node" mnesia/"$node"[-.]*; do [ ! -e "$path" ] || mv "$path" "$before/" || exit; done
-  for path in "$new/$node" "$new/$node"[-.]* "$new"/rabbitctl-restored-*; do [ ! -e "$path" ] || mv -f "$path" mnesia/ || exit; done
+  for path in mnesia/*; do ! belongs_to_node "$path" || mv "$path" "$before/" || exit; done
+  for path in "$new"/*; do ! belongs_to_node "$path" || mv -f "$path" mnesia/ || exit; done
+  mv -f "$new"/rabbitctl-restored-* mnesia/ || exit
 else
   [ ! -e mnesia ] || mv mnesia "$before" || exit
   mv "$new" mnesia || exit
@@ -93,9 +95,12 @@ ${move}
 `;
 
 /** The data of node $3 are those of the sum $2; a broker that started has written since. */
-export const hasScript = `
-mark=$1/mnesia/rabbitctl-restored-$2
-[ -e "$mark" ] && [ -z "$(find "$1/mnesia/$3" "$1/mnesia/$3"[-.]* -newer "$mark" -type f -print -quit 2>/dev/null)" ]
+export const hasScript = `${belongsToNode}
+mark=$1/mnesia/rabbitctl-restored-$2 node=$3
+[ -e "$mark" ] || exit
+for path in "$1"/mnesia/*; do
+  ! belongs_to_node "$path" || [ -z "$(find "$path" -newer "$mark" -type f -print -quit 2>/dev/null)" ] || exit
+done
 `;
 
 /** What was kept by this try and earlier ones, a line each. */
@@ -103,10 +108,12 @@ export const keptScript = 'ls -d -- "$1/rabbitctl-$2".before-* 2>/dev/null; true
 
 /** Says why the data of node $2 are not where packages have them; nothing where they are. A mount of its own cannot be moved away. */
 export const placeScript = `
-home=$1
-sed -n "s/^export \\(RABBITMQ_MNESIA_\\(BASE\\|DIR\\)=.*\\)/\\1/p" "${recordDirectory}/$2" 2>/dev/null
+home=$1 node=$2
+${findBroker}
+find_broker
+[ -n "$service" ] || sed -n "s/^export \\(RABBITMQ_MNESIA_\\(BASE\\|DIR\\)=.*\\)/\\1/p" "${recordDirectory}/$2" 2>/dev/null
 grep -E '^ *(export +)?(RABBITMQ_)?MNESIA_(BASE|DIR)=' /etc/rabbitmq/rabbitmq-env.conf 2>/dev/null
-systemctl show -p Environment --value rabbitmq-server.service 2>/dev/null | tr ' ' '\\n' | grep -E '^RABBITMQ_MNESIA_(BASE|DIR)='
+service_environment | grep -E '^RABBITMQ_MNESIA_(BASE|DIR)='
 if [ -L "$home/mnesia" ]; then echo "$home/mnesia is a link"; fi
 if [ -d "$home/mnesia" ] && [ "$(stat -c %d "$home")" != "$(stat -c %d "$home/mnesia")" ]; then echo "$home/mnesia is a file system of its own"; fi
 exit 0

@@ -5,6 +5,7 @@ import { writingFile } from '../../file-error.js';
 import { makeFolder } from '../../make-folder.js';
 import { asRootArgv } from '../../ssh/as-root.js';
 import { dataFile } from '../backup/manifest.js';
+import { belongsToNode } from '../backup/node-files.js';
 import { notSound, readData } from '../backup/proof.js';
 import { dropDataCopy, hasDataCopy, keepData, prepareDataCopy, wantsDataCopy } from '../data-copy.js';
 import type { NodeContext } from '../node-context.js';
@@ -62,10 +63,10 @@ function tarOf({ kind, withSecrets = false }: RunOptions): readonly string[] {
 }
 
 // $1 is the node: of others of the same machine, which may run, the data are left out.
-const tarScript = `
+const tarScript = `${belongsToNode}
 node=$1; shift
 for path in /var/lib/rabbitmq/mnesia/*@*; do
-  case \${path##*/} in "$node" | "$node"[-.]* | '*@*') ;; *) set -- "--exclude=\${path#/}" "$@" ;; esac
+  [ ! -e "$path" ] || belongs_to_node "$path" || set -- "--exclude=\${path#/}" "$@"
 done
 exec tar "$@"
 `;

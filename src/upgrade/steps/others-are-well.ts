@@ -45,7 +45,7 @@ export function silent(name: string, error: unknown, views: readonly NodeView[] 
       })
     : new Unavailable(`${name} does not answer over HTTP: ${error.message}`, {
         ...facts,
-        hint: `Does it run? ${commandOnMachine(name, ['systemctl', 'status', 'rabbitmq-server'])}`,
+        hint: `Does it run? ${commandToType('doctor', [name])}`,
       });
 }
 

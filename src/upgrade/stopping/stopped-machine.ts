@@ -1,7 +1,7 @@
 import { CheckFailed } from '../../errors.js';
 import { runAsRabbitmq } from '../../ssh/as-rabbitmq.js';
 import { runAsRoot } from '../../ssh/as-root.js';
-import { recordDirectory } from '../../ssh/broker-scripts.js';
+import { findBroker } from '../../ssh/broker-scripts.js';
 import type { AskedMember } from '../member.js';
 import { readStopRecord, type StopRecord, stopRecordFile } from './stop-record.js';
 
@@ -47,11 +47,15 @@ const namesIn = (text = ''): readonly string[] => [
   ...new Set([...text.matchAll(/[0-9A-Za-z_-]+@[0-9A-Za-z._:-]+/g)].map(([name]) => name)),
 ];
 
-// $1 is the node, $2 our own file. Where its data are the settings tell, or how a broker was started that is no service.
+// $1 is the node, $2 our own file. The settings, the node's service or the record of its start name the data directory.
 const stoppedScript = `
+node=$1
+${findBroker}
+find_broker
 conf=/etc/rabbitmq/rabbitmq-env.conf
-[ ! -f "${recordDirectory}/$1" ] || conf=${recordDirectory}/$1
-set_in() { sed -n "s/^ *\\\\(export \\\\)\\\\{0,1\\\\}\\\\(RABBITMQ_\\\\)\\\\{0,1\\\\}$1=//p" "$conf" 2>/dev/null | tail -1 | tr -d "\\"'"; }
+[ -n "$service" ] || [ ! -f "$record" ] || conf=$record
+settings=$(cat "$conf" 2>/dev/null; echo; service_environment)
+set_in() { printf '%s\\n' "$settings" | sed -n "s/^ *\\\\(export \\\\)\\\\{0,1\\\\}\\\\(RABBITMQ_\\\\)\\\\{0,1\\\\}$1=//p" | tail -1 | tr -d "\\"'"; }
 base=$(set_in MNESIA_BASE) data=$(set_in MNESIA_DIR)
 data=\${data:-\${base:-/var/lib/rabbitmq/mnesia}/$1}
 told() { [ ! -r "$2" ] || echo "$1 $(tr -d '\\n' < "$2")"; }

@@ -124,7 +124,7 @@ const scripts: readonly (readonly [string, Program])[] = [
       return { ms: 2000, output: () => ({ stdout: 'archive' }) };
     },
   ],
-  ['journalctl -u rabbitmq-server', () => ({ stdout: 'BOOT FAILED\n' })],
+  ['journalctl -u "$service"', () => ({ stdout: 'BOOT FAILED\n' })],
   [
     'touch -c -h -d "@$2" mnesia',
     (_world, node, [copy = '', time]) => {
