@@ -120,7 +120,7 @@ test('a broker that hangs when its peers have given it up', async () => {
   expect(told(report)).toEqual([
     'critical running rabbit@mq3: is down, as the others see it, and hangs: its port takes connections and nothing answers',
   ]);
-  expect(report.findings[0]?.advice).toContain('--signal=KILL');
+  expect(report.findings[0]?.advice).toContain('--signal=KILL --pidfile /var/lib/rabbitmq/mnesia/rabbit@mq3.pid');
 });
 
 test('one that is held up by nobody who is known; one whose packets are dropped does not hang', async () => {

@@ -8,6 +8,8 @@ import { printInLoginShells, quietLoginShells } from '../lab/printing-shell.js';
 import { withLab } from '../lab/with-lab.js';
 import { clusterOfTwo } from './cluster-of-two.js';
 import { Operator } from './operator.js';
+import { runningMembers } from './states.js';
+import { takesAll } from './takes-all.js';
 
 withLab('trixie', 'a login shell that prints', (lab) => {
   let hosts: readonly LabHost[] = [];
@@ -63,5 +65,33 @@ withLab('trixie', 'a login shell that prints', (lab) => {
         expect(execFileSync('tar', ['tzf', archive], { encoding: 'utf8' })).toContain('etc/rabbitmq/enabled_plugins');
       }
     });
+  });
+
+  test.runIf(takesAll)('does not get into the cookie that add-node --sync-cookie copies', async () => {
+    const [newcomer, member] = lab().hosts as readonly [LabHost, LabHost];
+    const cookie = '/var/lib/rabbitmq/.erlang.cookie';
+    const operator = new Operator(lab(), { hosts: lab().hosts });
+    operators.set('all hosts', operator);
+    await printInLoginShells([newcomer]);
+    try {
+      await newcomer.killBroker();
+      await newcomer.run(['sh', '-c', `printf ANOTHERCOOKIE > ${cookie}`]);
+      await newcomer.startBroker();
+      const { code, stdout, stderr } = await operator.run(
+        '-n',
+        member.node,
+        'add-node',
+        newcomer.node,
+        '--sync-cookie',
+        '--yes',
+      );
+      expect(code, stdout + stderr).toBe(0);
+      const cookieOf = async (host: LabHost) => (await host.run(['cat', cookie])).stdout.trim();
+      expect(await cookieOf(newcomer)).toBe(await cookieOf(member));
+      expect(await runningMembers(member)).toContain(newcomer.node);
+    } finally {
+      await quietLoginShells([newcomer]);
+      await lab().reset();
+    }
   });
 });

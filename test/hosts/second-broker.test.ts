@@ -1,16 +1,31 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { hangingAdvice } from '../../src/health/hanging.js';
+import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
-import { removeSecondBroker, second, secondPorts, startSecondBroker } from '../lab/second-broker.js';
+import {
+  removeSecondBroker,
+  second,
+  secondPorts,
+  secondStartArgv,
+  secondUnit,
+  startSecondBroker,
+} from '../lab/second-broker.js';
+import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
 import { expectDone } from '../upgrade-hosts/run-with-fault.js';
 import { withTraffic } from '../upgrade-hosts/traffic-through.js';
 import { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
+import { asAdministrator } from './as-administrator.js';
 import { ensureCluster, runningMembers, toolSays } from './states.js';
+import { takesAll } from './takes-all.js';
 
-/** Two members on one machine, of which systemd runs one: each operation stops and starts the one that is meant, and no other. */
-withLab('trixie', 'a second broker on one machine', (lab) => {
+withLab('trixie', 'a second broker on one machine', (lab) => twoBrokers(lab, false));
+if (takesAll) withLab('trixie', 'two services on one machine', (lab) => twoBrokers(lab, true));
+
+/** Two members on one machine, of which systemd runs one or both: each operation stops and starts the one that is meant, and no other. */
+function twoBrokers(lab: () => Lab, asService: boolean): void {
   let [one, two] = [] as unknown as [LabHost, LabHost];
   let operator: UpgradeOperator;
   let node: string;
@@ -20,7 +35,7 @@ withLab('trixie', 'a second broker on one machine', (lab) => {
     if (!first || !other) throw new Error('two hosts are needed');
     [one, two] = [first, other];
     await ensureCluster(one, two);
-    node = await startSecondBroker(two);
+    node = await startSecondBroker(two, { asService });
     operator = new UpgradeOperator(lab());
     const url = `http://${two.address}:${secondPorts.management}`;
     const entry = `\n[clusters.lab.node."${node}"]\napi = { url = "${url}" }\nssh = { host = "${two.address}" }\n`;
@@ -54,6 +69,20 @@ withLab('trixie', 'a second broker on one machine', (lab) => {
     );
   };
 
+  /** Publishes messages before `work` and expects them afterwards. The HTTP API answers once the queue has confirmed. */
+  const withConfirmedMessages = async (queue: string, work: () => Promise<void>) => {
+    const ask = asAdministrator(lab(), one);
+    const messages = ['a', 'b', 'c'].map((payload) => ({ payload }));
+    await ask('PUT', `queues/%2F/${queue}`, { durable: true, arguments: { 'x-queue-type': 'quorum' } });
+    for (const { payload } of messages) {
+      const message = { routing_key: queue, payload, payload_encoding: 'string', properties: { delivery_mode: 2 } };
+      expect(await ask('POST', 'exchanges/%2F/amq.default/publish', message)).toEqual({ routed: true });
+    }
+    await work();
+    const all = { count: 10, ackmode: 'ack_requeue_false', encoding: 'auto' };
+    expect(await ask('POST', `queues/%2F/${queue}/get`, all)).toMatchObject(messages);
+  };
+
   test('restart-node: another process of exactly that node, with the ports that it had', async () => {
     const before = await brokers();
     await withTraffic({ ...lab(), hosts: [one, two] }, false, async () =>
@@ -78,19 +107,50 @@ withLab('trixie', 'a second broker on one machine', (lab) => {
     });
   });
 
+  test.runIf(takesAll && !asService)(
+    'killed as health advises, without a record: given commands start and stop it',
+    async () => {
+      const neighbour = { 'rabbit@': (await brokers())['rabbit@'] };
+      const [advised = 'false'] = /pkill .*/.exec(hangingAdvice(node)) ?? [];
+      expect(await two.run(['sh', '-c', advised])).toMatchObject({ code: 0 });
+      await until(`${node} to end`, async () => Object.keys(await brokers()).length === 1);
+      expect(await brokers()).toEqual(neighbour);
+      await two.run(['rm', '-f', `/var/lib/rabbitctl/brokers/${node}`]);
+      expect(await command('start-node', node)).toMatchObject({
+        code: 69,
+        stderr: expect.stringContaining('--start-command'),
+      });
+      expect(await command('start-node', node, '--start-command', 'false')).toMatchObject({ code: 69 });
+      const start = JSON.stringify(['sudo', ...secondStartArgv]);
+      expect(await command('start-node', node, '--start-command', start)).toMatchObject({ code: 0 });
+      expect(await second(two, 'list_vhosts')).toMatchObject({ code: 0 });
+      const stop = JSON.stringify(['ssh', '-F', lab().sshConfigFile, two.name, 'sudo rabbitmqctl -n {node} stop']);
+      const options = ['--stop-command', stop, '--commands-on', 'local', '--allow-unavailable-queues', '--yes'];
+      const stopped = await command('stop-node', node, ...options);
+      expect(stopped.code, stopped.stderr).toBe(0);
+      expect(await brokers()).toEqual(neighbour);
+      expect(await command('start-node', node, '--start-command', start)).toMatchObject({ code: 0 });
+    },
+  );
+
   test('stop-cluster and start-cluster: both are stopped, and both are started as they were', async () => {
-    expectDone(await command('stop-cluster', '--yes'));
-    expect(await brokers()).toEqual({});
-    expectDone(await command('start-cluster', '--yes'));
+    await withConfirmedMessages('outlives-stop', async () => {
+      expectDone(await command('stop-cluster', '--yes'));
+      expect(await brokers()).toEqual({});
+      expectDone(await command('start-cluster', '--yes'));
+    });
+    expect((await two.run(['systemctl', 'is-active', secondUnit])).code === 0).toBe(asService);
     expect(await runningMembers(one)).toEqual([one.node, two.node, node].toSorted());
     expect((await two.run(['systemctl', 'is-active', 'rabbitmq-server'])).stdout.trim()).toBe('active');
   });
 
   test('remove-node: it is stopped, and the member beside it serves on', async () => {
     const before = await brokers();
-    expectDone(await command('remove-node', node, '--yes'));
+    await withConfirmedMessages('outlives-removal', async () =>
+      expectDone(await command('remove-node', node, '--yes')),
+    );
     expect(await brokers()).toEqual({ 'rabbit@': before['rabbit@'] });
     expect(await runningMembers(one)).toEqual([one.node, two.node].toSorted());
     expect(await toolSays(one, 'list_global_parameters', '--quiet')).not.toContain('rabbitctl_');
   });
-});
+}

@@ -7,15 +7,35 @@ export const secondPorts = { amqp: 5673, management: 15673 } as const;
 /** `rabbit_2@mq3`. */
 export const secondNode = ({ name }: LabHost): string => `rabbit_2@${name}`;
 
-/** Starts a second broker on a host by hand, as people do who have several on one machine: systemd does not know it. */
-export async function startSecondBroker(host: LabHost): Promise<string> {
+const settings = [
+  ...['RABBITMQ_NODENAME=rabbit_2', `RABBITMQ_NODE_PORT=${secondPorts.amqp}`],
+  `RABBITMQ_SERVER_START_ARGS=-rabbitmq_management listener [{port,${secondPorts.management}}]`,
+];
+
+/** Starts the second broker without systemd; needs root. */
+export const secondStartArgv = ['env', '--chdir=/', ...settings, 'rabbitmq-server', '-detached'];
+
+export const secondUnit = 'rabbitmq-second.service';
+
+const serviceScript = `
+cat > /etc/systemd/system/${secondUnit} <<'END'
+[Service]
+Type=notify
+NotifyAccess=all
+User=rabbitmq
+WorkingDirectory=/var/lib/rabbitmq
+TimeoutStartSec=600
+Environment=${settings.map((setting) => `"${setting}"`).join(' ')}
+ExecStart=/usr/lib/rabbitmq/bin/rabbitmq-server
+END
+systemctl daemon-reload && systemctl start ${secondUnit}
+`;
+
+/** Starts a second broker on a host: by hand, or as a service of its own. */
+export async function startSecondBroker(host: LabHost, { asService = false } = {}): Promise<string> {
   const node = secondNode(host);
   await removeSecondBroker(host);
-  const settings = [
-    ...['RABBITMQ_NODENAME=rabbit_2', `RABBITMQ_NODE_PORT=${secondPorts.amqp}`],
-    `RABBITMQ_SERVER_START_ARGS=-rabbitmq_management listener [{port,${secondPorts.management}}]`,
-  ];
-  const started = await host.run(['env', '--chdir=/', ...settings, 'rabbitmq-server', '-detached']);
+  const started = await host.run(asService ? ['sh', '-c', serviceScript] : secondStartArgv);
   if (started.code !== 0) throw new Error(`${node} is not started: ${started.stderr}`);
   await until(`${node} to run`, async () => (await second(host, 'await_startup')).code === 0);
   return node;
@@ -34,6 +54,10 @@ const removeScript = `
 for pid in $(pgrep -x beam.smp); do
   if ls -l "/proc/$pid/fd" | grep -qF "/$1"; then kill -KILL "$pid"; fi
 done
+if [ -e /etc/systemd/system/${secondUnit} ]; then
+  systemctl stop ${secondUnit}; systemctl reset-failed ${secondUnit}
+  rm /etc/systemd/system/${secondUnit}; systemctl daemon-reload
+fi
 data=/var/lib/rabbitmq/mnesia/$1
-rm -rf "$data" "$data"-* "$data".pid "/var/lib/rabbitctl/brokers/$1"
+rm -rf "$data" "$data"-* "$data".pid "/var/lib/rabbitctl/brokers/$1" "/var/lib/rabbitctl/brokers/$1.service"
 `;

@@ -47,3 +47,13 @@ it("the program's own words and codes are an answer", async () => {
 it('the argv is the same for output that is too large to be collected', () => {
   expect(asRootArgv(['tar', '-c']).slice(-3)).toEqual(['rabbitctl', 'tar', '-c']);
 });
+
+it('a sudo that prints warnings and its list of rights changes neither stdout nor the exit code', async () => {
+  const host = machine();
+  const warning = 'echo "sudo: unable to resolve host mq1" >&2';
+  program(
+    'sudo',
+    `${warning}; [ "$2" != -l ] || { echo "$4"; exit 0; }; shift 2; "$@"; code=$?; ${warning}; exit $code`,
+  );
+  expect(await runAsRoot(host, ['sh', '-c', 'printf own; exit 69'])).toMatchObject({ stdout: 'own', code: 69 });
+});

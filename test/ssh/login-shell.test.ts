@@ -28,7 +28,9 @@ describe.skipIf(noSshd)(`only the command’s own output${noSshd ? `: skipped, $
 
   beforeAll(async () => {
     scratch = await Scratch.create();
-    const [plain, guarded] = [await scratch.start('plain'), await scratch.start('guarded', [forced])];
+    await writeFile(scratch.path('notice'), 'Authorised use only\n');
+    const notice = `Banner ${scratch.path('notice')}`;
+    const [plain, guarded] = [await scratch.start('plain', [notice]), await scratch.start('guarded', [notice, forced])];
     const banner = `echo Last login: Monday\necho warning >&2\ntrap 'echo Goodbye; echo Goodbye >&2' EXIT\n`;
     for (const { directory } of [plain, guarded]) await writeFile(`${directory}/.bashrc`, banner);
     const known = [scratch.path('plain.known'), scratch.path('guarded.known')];

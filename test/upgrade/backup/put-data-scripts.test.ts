@@ -14,7 +14,7 @@ import {
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { appendScript, hasScript, putScript } from '../../../src/upgrade/backup/put-data-scripts.js';
+import { appendScript, hasScript, placeScript, putScript } from '../../../src/upgrade/backup/put-data-scripts.js';
 
 /** The scripts themselves, with a systemd and a list of processes that say what the test wants, and nobody else to become. */
 let [place, home, archive, sum] = ['', '', Buffer.alloc(0), ''];
@@ -136,4 +136,44 @@ it('leaves the data of another node of the machine where they are, while that ru
   expect([inside(`mnesia/${node}`), inside('mnesia/rabbit_2@here')]).toEqual(['then', 'today']);
   expect(inside(`rabbitctl-${short()}.before-1/${node}`)).toBe('today');
   expect(run(hasScript, [sum, node]).status).toBe(0);
+});
+
+it.each(['-b', '.example'])(
+  'spares the node whose name adds %s, also when an older backup holds its data',
+  (suffix) => {
+    const names = [node, `${node}-plugins-expand`, `${node}${suffix}`, `${node}${suffix}-plugins-expand`];
+    for (const [text, base] of Object.entries({ today: home, old: join(place, 'then/var/lib/rabbitmq') })) {
+      for (const name of names) {
+        mkdirSync(join(base, 'mnesia', name));
+        writeFileSync(join(base, 'mnesia', name, 'data'), text);
+      }
+    }
+    archive = execFileSync('tar', ['-C', join(place, 'then'), '-czf', '-', 'var']);
+    sum = createHash('sha256').update(archive).digest('hex');
+    send();
+    expect(put().status).toBe(0);
+    expect(names.map((name) => inside(`mnesia/${name}`))).toEqual(['old', 'old', 'today', 'today']);
+    const writeLater = (name: string) => execFileSync('touch', ['-d', '1 hour', join(home, 'mnesia', name, 'data')]);
+    writeLater(`${node}${suffix}`);
+    expect(run(hasScript, [sum, node]).status).toBe(0);
+    writeLater(node);
+    expect(run(hasScript, [sum, node]).status).toBe(1);
+  },
+);
+
+it('reads the place of the data from the service of that node', () => {
+  writeFileSync(join(place, 'systemd/system/two.service'), 'ExecStart=rabbitmq-server');
+  writeFileSync(join(place, 'two.env'), 'RABBITMQ_MNESIA_DIR=/srv/two');
+  program(
+    'systemctl',
+    `case "$3 $5" in
+  'Environment rabbitmq-server.service') echo RABBITMQ_NODENAME=one@mq1 RABBITMQ_MNESIA_BASE=/srv/one ;;
+  'Environment two.service') echo RABBITMQ_NODENAME=two@mq1 ;;
+  'EnvironmentFiles two.service') echo '${place}/two.env (ignore_errors=no)' ;;
+esac`,
+  );
+  expect(['one@mq1', 'two@mq1'].map((name) => run(placeScript, [name]).stdout.toString())).toEqual([
+    'RABBITMQ_MNESIA_BASE=/srv/one\n',
+    'RABBITMQ_MNESIA_DIR=/srv/two\n',
+  ]);
 });
