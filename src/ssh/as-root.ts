@@ -1,5 +1,6 @@
 import { type CliError, NotPermitted, Unavailable } from '../errors.js';
 import type { Host, Output, RunOptions } from './host.js';
+import { runPastSudo, sudoMarks } from './sudo-output.js';
 
 /**
  * Runs a program as root: as it is when the login is root's, else through `sudo -n`. Its exit code is an answer.
@@ -15,20 +16,20 @@ export async function runScript(
   argv: readonly string[],
   options: RunOptions,
 ): Promise<Output> {
-  const output = await host.run(['sh', '-c', script, 'rabbitctl', ...argv], options);
+  const output = await runPastSudo(host, ['sh', '-c', script, 'rabbitctl', ...argv], options);
   const complaint = output.stderr.trim().split('\n').at(-1) ?? '';
   if (output.code === cannot && complaint.startsWith(word)) throw refused(host.name, complaint, argv[0] ?? '');
   return output;
 }
 
-/** The argv that does so, for output that is too large to be collected. */
+/** The argv that does so, for output that is too large to be collected. Run it with `runPastSudo`. */
 export const asRootArgv = (argv: readonly string[]): string[] => ['sh', '-c', asRootScript, 'rabbitctl', ...argv];
 
 const word = 'rabbitctl-cannot:';
 const cannot = 69;
 
 /** LANG before sudo, whose messages are read here; what sudo refuses is told apart from what the program says by asking first. */
-export const asRootScript = `
+export const asRootScript = `${sudoMarks}
 cannot() { echo "${word} $*" >&2; exit ${cannot}; }
 cd / || exit
 unset LC_ALL LC_MESSAGES LANGUAGE
@@ -37,6 +38,7 @@ PATH=$PATH:/usr/sbin:/sbin; export PATH
 [ "$(id -u)" = 0 ] && exec "$@"
 command -v sudo >/dev/null 2>&1 || cannot sudo-missing
 said=$(sudo -n -l -- "$1" 2>&1 >/dev/null) || cannot "\${said:-sudo does not allow $1}"
+sudo_prints && sudo_marked root "$@"
 exec sudo -n -- "$@"
 `;
 

@@ -2,6 +2,7 @@ import { CheckFailed, type CliError, NotPermitted, Unavailable } from '../errors
 import type { Passed, Sink } from '../format/result.js';
 import type { Host, Output, RunOptions } from './host.js';
 import { commandName } from './redact.js';
+import { runPastSudo } from './sudo-output.js';
 import { parseToolJson } from './tool-json.js';
 import { scriptFailed, scriptWord, startComplaint, toolScript } from './tool-script.js';
 
@@ -25,7 +26,7 @@ export async function runTool(
   args: readonly string[],
   { sudo, ...options }: ToolOptions = {},
 ): Promise<Output> {
-  const output = await host.run(toolArgv(tool, args, sudo), options);
+  const output = await runPastSudo(host, toolArgv(tool, args, sudo), options);
   const complaint = complaintIn(output.stderr, output.code);
   if (complaint !== undefined) throw notStarted(host.name, tool, complaint);
   return output;
@@ -43,7 +44,7 @@ export function passTool(host: Host, tool: string, args: readonly string[], opti
         await checkStart(host, tool, args, options);
         return (await host.run(toolArgv(tool, args, sudo), rest)).code;
       }
-      const { code } = await host.run(toolArgv(tool, args, sudo), { ...rest, onOutput });
+      const { code } = await runPastSudo(host, toolArgv(tool, args, sudo), { ...rest, onOutput });
       const complaint = complaintIn(held.text, code);
       if (complaint !== undefined) throw notStarted(host.name, tool, complaint);
       await held.release();

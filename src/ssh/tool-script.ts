@@ -1,4 +1,5 @@
 import { becomeRabbitmq } from './become-rabbitmq.js';
+import { sudoMarks } from './sudo-output.js';
 
 /** What our script says, on stderr, when the tool could not be started. Its exit code is then `scriptFailed`. */
 export const scriptWord = 'rabbitctl-cannot:';
@@ -18,7 +19,7 @@ export const scriptFailed = 69;
  * Links of ours by the names of the tools are passed over: asked as the node's own tool we would ask for that again, and so on.
  * What was started here and is us all the same, by way of a wrapper, is told by RABBITCTL_ASKS, and refuses (start.ts).
  */
-export const toolScript = `${becomeRabbitmq}
+export const toolScript = `${becomeRabbitmq}${sudoMarks}
 mode=$1 tool=$2; shift 2
 check=; [ "$mode" = "\${mode#check }" ] || check=1; mode=\${mode#check }
 cannot() { echo "${scriptWord} $*" >&2; exit ${scriptFailed}; }
@@ -76,6 +77,7 @@ if [ -n "$check" ]; then
   { sudo -n -v && sudo -n -l -u rabbitmq -- "$path" "$@"; } >/dev/null 2>&1 && exit 0
   exec sudo -n -u rabbitmq -- "$path" --version
 fi
+sudo_prints -u rabbitmq && sudo_marked rabbitmq env \${long:+RABBITMQ_USE_LONGNAME=true} \${node:+"RABBITMQ_NODENAME=$node"} "$path" "$@"
 [ -z "$long$node" ] || exec sudo -n -u rabbitmq \${long:+RABBITMQ_USE_LONGNAME=true} \${node:+"RABBITMQ_NODENAME=$node"} "$path" "$@"
 exec sudo -n -u rabbitmq -- "$path" "$@"
 `;

@@ -1,12 +1,14 @@
 import type { LabHost } from './lab-host.js';
 
-/** The login shell of the user `ops` prints before a command, and has a trap that prints at its end; sudo gives its lecture each time. */
+/** The login shell of the user `ops` prints before a command, and has a trap that prints at its end; sudo prints before and after it, too. */
 const printScript = `
 [ -e ~ops/.bashrc.quiet ] || cp ~ops/.bashrc ~ops/.bashrc.quiet
 echo 'echo "Last login: Monday"; echo "Disk is nearly full" >&2' > /etc/profile.d/printing.sh
 { echo '. /etc/profile.d/printing.sh'; echo "trap 'echo Goodbye' EXIT"; cat ~ops/.bashrc.quiet; } > ~ops/.bashrc
-echo 'Defaults lecture=always' > /etc/sudoers.d/lecture`;
-const quietScript = 'mv ~ops/.bashrc.quiet ~ops/.bashrc; rm /etc/profile.d/printing.sh /etc/sudoers.d/lecture';
+echo 'Defaults lecture=always' > /etc/sudoers.d/lecture
+echo 'session optional pam_exec.so stdout /bin/echo This session is recorded' >> /etc/pam.d/sudo`;
+const quietScript =
+  'mv ~ops/.bashrc.quiet ~ops/.bashrc; rm /etc/profile.d/printing.sh /etc/sudoers.d/lecture; sed -i /pam_exec/d /etc/pam.d/sudo';
 
 export const printInLoginShells = (hosts: readonly LabHost[]): Promise<void> => onAll(hosts, printScript);
 

@@ -1,5 +1,6 @@
 import { CheckFailed } from '../../errors.js';
 import { asRootArgv, runAsRoot } from '../../ssh/as-root.js';
+import { runPastSudo } from '../../ssh/sudo-output.js';
 import type { AskedMember } from '../member.js';
 import type { ConfigurationFile } from './manifest.js';
 
@@ -38,7 +39,7 @@ export async function archiveOfFiles({ node, name }: AskedMember, paths: readonl
   const pieces: Uint8Array[] = [];
   let said = '';
   const argv = ['tar', '-C', '/', '-czhf', '-', '--', ...paths.map((path) => path.replace(/^\/+/, ''))];
-  const { code } = await node.host.run(asRootArgv(argv), {
+  const { code } = await runPastSudo(node.host, asRootArgv(argv), {
     deadline: 120_000,
     onOutput: (stream, chunk) => {
       if (stream === 'stdout') pieces.push(Buffer.from(chunk));

@@ -4,6 +4,7 @@ import { CheckFailed, DataError } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makeFolder } from '../../make-folder.js';
 import { asRootArgv } from '../../ssh/as-root.js';
+import { runPastSudo } from '../../ssh/sudo-output.js';
 import { dataFile } from '../backup/manifest.js';
 import { belongsToNode } from '../backup/node-files.js';
 import { notSound, readData } from '../backup/proof.js';
@@ -108,7 +109,8 @@ async function copyTo(file: string, context: NodeContext): Promise<void> {
   let said = '';
   try {
     const { code } = await engine.stopwatch.waiting(() =>
-      member.node.host.run(
+      runPastSudo(
+        member.node.host,
         asRootArgv(['sh', '-c', tarScript, 'rabbitctl', member.name, ...tarOf(engine.plan.options)]),
         {
           deadline: timeout * 1000,
