@@ -13,7 +13,7 @@ const withHosts = [
 const withOwnProcess = [
   'test/release/**/*.test.ts',
   'test/ssh/**/*.test.ts',
-  ...['api', 'cli', 'upgrade'].flatMap((folder) =>
+  ...['api', 'cli', 'operations'].flatMap((folder) =>
     testsIn(`test/${folder}`).filter((file) => /\b(vi|process)\./.test(readFileSync(file, 'utf8'))),
   ),
 ];

@@ -3,9 +3,9 @@ import { adviseAlong, commandOnMachine, commandToType } from '../src/advice.js';
 import { adviceRoute } from '../src/cli/advice-route.js';
 import type { GlobalFlags } from '../src/cli/global-flags.js';
 import { globalFlags } from '../src/cli/global-flags.js';
-import { emptyConfig } from '../src/cluster/config.js';
-import { emptyLayer } from '../src/cluster/layer.js';
-import { resolveSettings } from '../src/cluster/settings.js';
+import { emptyConfig } from '../src/config/config.js';
+import { emptyLayer } from '../src/config/layer.js';
+import { resolveSettings } from '../src/config/settings.js';
 
 afterEach(() => adviseAlong());
 

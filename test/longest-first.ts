@@ -22,7 +22,7 @@ const projects = ['unit-alone', 'unit', 'hosts', 'upgrade'];
 
 /** Longest first. */
 const longest = [
-  'upgrade/simulation/rolling.test.ts',
+  'operations/simulation/rolling.test.ts',
   'upgrade-hosts/mirrored-release.test.ts',
   'upgrade-hosts/khepri-release.test.ts',
   'upgrade-hosts/refusals.test.ts',

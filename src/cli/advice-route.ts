@@ -1,7 +1,7 @@
 import type { Route } from '../advice.js';
-import { isLoopback } from '../cluster/node-name.js';
-import type { Settings } from '../cluster/settings.js';
-import { splitUrl } from '../cluster/url.js';
+import { isLoopback } from '../config/node-name.js';
+import type { Settings } from '../config/settings.js';
+import { splitUrl } from '../config/url.js';
 import { UsageError } from '../errors.js';
 import type { GlobalFlags } from './global-flags.js';
 

@@ -1,7 +1,7 @@
 import { Command, type Config } from '@oclif/core';
 import { adviseAlong } from '../advice.js';
 import type { Cluster, Node, NodeVersion } from '../cluster/cluster.js';
-import type { Settings } from '../cluster/settings.js';
+import type { Settings } from '../config/settings.js';
 import { Interrupted } from '../errors.js';
 import type { Passed, Result } from '../format/result.js';
 import { adviceRoute } from './advice-route.js';

@@ -1,10 +1,10 @@
 import type { Cluster } from '../cluster/cluster.js';
-import { emptyConfig } from '../cluster/config.js';
-import { readConfig } from '../cluster/config-file.js';
-import { thisMachine } from '../cluster/machine.js';
 import { openCluster } from '../cluster/open.js';
-import type { SettingsFlags } from '../cluster/outer-layers.js';
-import { resolveSettings, type Settings } from '../cluster/settings.js';
+import { emptyConfig } from '../config/config.js';
+import { readConfig } from '../config/config-file.js';
+import { thisMachine } from '../config/machine.js';
+import type { SettingsFlags } from '../config/outer-layers.js';
+import { resolveSettings, type Settings } from '../config/settings.js';
 import { UsageError } from '../errors.js';
 import { onAbort } from '../on-abort.js';
 import type { CommandClass } from './base-command.js';

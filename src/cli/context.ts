@@ -1,5 +1,5 @@
 import type { Cluster, Node, NodeVersion } from '../cluster/cluster.js';
-import type { Settings } from '../cluster/settings.js';
+import type { Settings } from '../config/settings.js';
 import { type StreamColours, wantsColour } from '../format/colours.js';
 import type { Passed } from '../format/result.js';
 import type { CommandClass } from './base-command.js';

@@ -5,7 +5,7 @@ import {
   thresholdNames,
   thresholds,
   wrongThreshold,
-} from '../cluster/health-thresholds.js';
+} from '../config/health-thresholds.js';
 import { UsageError } from '../errors.js';
 import { type OptionFlag, ours, parsedOption } from './input.js';
 

@@ -1,4 +1,4 @@
-import type { Settings } from '../cluster/settings.js';
+import type { Settings } from '../config/settings.js';
 import { NotOverHttp } from '../errors.js';
 
 /**

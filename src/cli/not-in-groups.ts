@@ -1,4 +1,4 @@
-import type { Settings } from '../cluster/settings.js';
+import type { Settings } from '../config/settings.js';
 import { NotOverHttp } from '../errors.js';
 
 /** These show that the real tool gets some lists piece by piece, of each queue or connection: a list of lists. */

@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream';
-import type { Machine } from '../cluster/node-name.js';
+import type { Machine } from '../config/node-name.js';
 import type { OutStream } from '../format/outlet.js';
 
 /** The process as the pipeline sees it: tests hand in another one. */

@@ -1,6 +1,6 @@
 import type { Node } from '../cluster/cluster.js';
 import { isServerError } from '../cluster/http-cannot-answer.js';
-import type { Settings } from '../cluster/settings.js';
+import type { Settings } from '../config/settings.js';
 import { CliError, DataError, NotOverHttp, NotPermitted, Unavailable } from '../errors.js';
 import type { Passed } from '../format/result.js';
 import type { CommandClass } from './base-command.js';

@@ -1,5 +1,5 @@
 import type { Node } from '../cluster/cluster.js';
-import { hostOf } from '../cluster/node-name.js';
+import { hostOf } from '../config/node-name.js';
 import type { Passed } from '../format/result.js';
 import type { RunOptions } from '../ssh/host.js';
 

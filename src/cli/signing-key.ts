@@ -1,7 +1,7 @@
 import { text as textOf } from 'node:stream/consumers';
 import { commandToType } from '../advice.js';
 import type { Node } from '../cluster/cluster.js';
-import { hostOf } from '../cluster/node-name.js';
+import { hostOf } from '../config/node-name.js';
 import { CheckFailed, DataError, UsageError } from '../errors.js';
 import { type Result, silence } from '../format/result.js';
 import type { Context } from './context.js';

@@ -1,15 +1,15 @@
 import type { ManagementApi } from '../api/management-api.js';
+import { shortHost } from '../config/node-name.js';
+import type { NodeSettings } from '../config/node-settings.js';
+import type { Surroundings } from '../config/surroundings.js';
 import type { Host } from '../ssh/host.js';
 import { apiOnlyHost } from './api-only-host.js';
 import { askVersion } from './ask-version.js';
 import type { Node, NodeVersion } from './cluster.js';
 import { apiOpener, hostOfNode, type Logins } from './connections.js';
 import { httpCannotAnswer } from './http-cannot-answer.js';
-import { shortHost } from './node-name.js';
-import type { NodeSettings } from './node-settings.js';
 import { ownListeners, ownName, ownVersion } from './own-facts.js';
 import { PinnedApi } from './pinned-api.js';
-import type { Surroundings } from './surroundings.js';
 
 /** What all nodes of a run have in common. */
 export interface RunShared extends Logins {

@@ -1,13 +1,13 @@
 import type { ApiSettings } from '../api/api-settings.js';
 import type { ManagementApi } from '../api/management-api.js';
+import type { NodeSettings, SshChoice } from '../config/node-settings.js';
+import type { Passwords } from '../config/passwords.js';
+import type { Surroundings } from '../config/surroundings.js';
+import type { Tokens } from '../config/tokens.js';
 import type { Host } from '../ssh/host.js';
 import type { SshSettings } from '../ssh/ssh-settings.js';
 import { lazyApi } from './lazy-api.js';
 import { lazyHost } from './lazy-host.js';
-import type { NodeSettings, SshChoice } from './node-settings.js';
-import type { Passwords } from './passwords.js';
-import type { Surroundings } from './surroundings.js';
-import type { Tokens } from './tokens.js';
 
 // The two clients are loaded where they are first used: a command over HTTP never loads SSH, and the other way round.
 

@@ -2,12 +2,12 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import type { ManagementApi } from '../api/management-api.js';
 import { allNames, type Names, namesBeginning } from '../api/names.js';
+import type { NodeSettings } from '../config/node-settings.js';
+import type { Environment } from '../config/outer-layers.js';
+import { cacheFolder, readPrivate, writePrivate } from '../config/private-file.js';
+import type { Settings } from '../config/settings.js';
 import { onAbort } from '../on-abort.js';
-import type { NodeSettings } from './node-settings.js';
 import { openCluster } from './open.js';
-import type { Environment } from './outer-layers.js';
-import { cacheFolder, readPrivate, writePrivate } from './private-file.js';
-import type { Settings } from './settings.js';
 
 /** What has names that a cluster knows. */
 export type NameKind = 'queue' | 'exchange' | 'vhost' | 'user' | 'policy' | 'operator-policy' | 'node' | 'feature-flag';

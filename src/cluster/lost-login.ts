@@ -1,9 +1,9 @@
 import { commandToType } from '../advice.js';
 import { LoginRefused } from '../api/errors.js';
 import { getOwnUser } from '../api/who-am-i.js';
+import type { NodeSettings, Settings } from '../config/settings.js';
 import { NotPermitted } from '../errors.js';
 import type { Cluster } from './cluster.js';
-import type { NodeSettings, Settings } from './settings.js';
 
 /** Asked after the command: lines that say how to log in from now on. Empty where the login is as good as before. */
 export type LostLogin = () => Promise<readonly string[]>;

@@ -1,5 +1,11 @@
 import type { ManagementApi } from '../api/management-api.js';
 import { getOverview, identity } from '../api/overview.js';
+import { isFullName, matchingNode } from '../config/node-name.js';
+import type { NodeSettings } from '../config/node-settings.js';
+import { Passwords } from '../config/passwords.js';
+import type { Settings } from '../config/settings.js';
+import type { Surroundings } from '../config/surroundings.js';
+import { Tokens } from '../config/tokens.js';
 import { DataError } from '../errors.js';
 import { askVersion } from './ask-version.js';
 import { BrokerNode, type RunShared } from './broker-node.js';
@@ -8,15 +14,9 @@ import { milliseconds } from './connections.js';
 import { withOwnExport } from './definitions/with-own-export.js';
 import { FailoverApi } from './failover-api.js';
 import { memberNames, membersByTool } from './members.js';
-import { isFullName, matchingNode } from './node-name.js';
-import type { NodeSettings } from './node-settings.js';
 import { ownVersion } from './own-facts.js';
-import { Passwords } from './passwords.js';
-import type { Settings } from './settings.js';
-import type { Surroundings } from './surroundings.js';
-import { Tokens } from './tokens.js';
 
-export type { Surroundings } from './surroundings.js';
+export type { Surroundings } from '../config/surroundings.js';
 
 /** The cluster that settings describe. Connects to nothing, loads neither the HTTP nor the SSH client. */
 export function openCluster(settings: Settings, surroundings: Surroundings): Cluster {

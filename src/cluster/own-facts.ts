@@ -1,7 +1,7 @@
 import type { Listener } from '../api/overview.js';
 import { asRecord } from '../api/shapes.js';
+import { hostOf } from '../config/node-name.js';
 import type { Node, NodeVersion } from './cluster.js';
-import { hostOf } from './node-name.js';
 
 // What a node's own tools say of it, where HTTP does not. Loaded with the first question: most commands have none.
 

@@ -1,8 +1,8 @@
 import type { ManagementApi, Method, Path, RequestOptions } from '../api/management-api.js';
 import { getListeners, getOverview, identity, type Listener, type Overview } from '../api/overview.js';
+import { hostOf } from '../config/node-name.js';
+import { withPort } from '../config/url.js';
 import { Unavailable } from '../errors.js';
-import { hostOf } from './node-name.js';
-import { withPort } from './url.js';
 
 /** Another node answers at the address of the one that was asked for; nothing was sent but the question who is there. */
 export class AnotherNodeAnswers extends Unavailable {

@@ -1,7 +1,7 @@
 import { backupArguments, backupFlags } from '../cli/backup-options.js';
 import { BaseCommand } from '../cli/base-command.js';
 import type { Result } from '../format/result.js';
-import { checkBackup } from '../upgrade/backup/asked-backup.js';
+import { checkBackup } from '../operations/backup/asked-backup.js';
 
 export default class Backup extends BaseCommand<typeof Backup> {
   static override readonly section = 'whole_cluster';
@@ -25,6 +25,6 @@ export default class Backup extends BaseCommand<typeof Backup> {
 
   // All else of it is loaded when it runs.
   async run(): Promise<Result> {
-    return (await import('../upgrade/backup/run-backup.js')).runBackup(this.context);
+    return (await import('../operations/backup/run-backup.js')).runBackup(this.context);
   }
 }

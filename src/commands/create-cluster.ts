@@ -3,7 +3,7 @@ import { BaseCommand } from '../cli/base-command.js';
 import { clusterArguments, createClusterFlags } from '../cli/node-operation-options.js';
 import { FileError } from '../errors.js';
 import type { Result } from '../format/result.js';
-import { checkAskedOfNode } from '../upgrade/asked-node.js';
+import { checkAskedOfNode } from '../operations/asked-node.js';
 
 export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
   static override readonly section = 'whole_cluster';
@@ -31,6 +31,6 @@ export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
 
   // All else of it is loaded when it runs.
   async run(): Promise<Result> {
-    return (await import('../upgrade/node-operation.js')).nodeOperation('create-cluster', this.context);
+    return (await import('../operations/node-operation.js')).nodeOperation('create-cluster', this.context);
   }
 }

@@ -33,7 +33,7 @@ export default class DiffDefinitions extends BaseCommand<typeof DiffDefinitions>
 
   // All of it is loaded when it runs.
   async run(): Promise<Result> {
-    const { runDiff } = await import('../upgrade/definitions-diff.js');
+    const { runDiff } = await import('../operations/definitions-diff.js');
     return runDiff(this.context, ignored(this.flags.ignore));
   }
 }

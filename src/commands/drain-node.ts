@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { drainNodeFlags, nodeArguments } from '../cli/node-operation-options.js';
 import type { Result } from '../format/result.js';
-import { checkAskedOfNode } from '../upgrade/asked-node.js';
+import { checkAskedOfNode } from '../operations/asked-node.js';
 
 export default class DrainNode extends BaseCommand<typeof DrainNode> {
   static override readonly section = 'whole_cluster';
@@ -25,6 +25,6 @@ export default class DrainNode extends BaseCommand<typeof DrainNode> {
 
   // All else of it is loaded when it runs.
   async run(): Promise<Result> {
-    return (await import('../upgrade/node-operation.js')).nodeOperation('drain-node', this.context);
+    return (await import('../operations/node-operation.js')).nodeOperation('drain-node', this.context);
   }
 }

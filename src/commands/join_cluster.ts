@@ -5,8 +5,8 @@ import { hintAfter } from '../cli/hint-after.js';
 import { flag, text } from '../cli/input.js';
 import { has } from '../cluster/capabilities.js';
 import type { Node } from '../cluster/cluster.js';
-import { headOf, hostOf, isLoopback } from '../cluster/node-name.js';
 import { ownApplicationRuns } from '../cluster/own-facts.js';
+import { headOf, hostOf, isLoopback } from '../config/node-name.js';
 import { CliError, DataError, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 

@@ -34,6 +34,6 @@ export default class RebalanceLeaders extends BaseCommand<typeof RebalanceLeader
 
   // All else of it is loaded when it runs.
   async run(): Promise<Result> {
-    return (await import('../upgrade/leaders/run-rebalance.js')).runRebalance(this.context);
+    return (await import('../operations/leaders/run-rebalance.js')).runRebalance(this.context);
   }
 }

@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { nodeArguments, removeNodeFlags } from '../cli/node-operation-options.js';
 import type { Result } from '../format/result.js';
-import { checkAskedOfNode } from '../upgrade/asked-node.js';
+import { checkAskedOfNode } from '../operations/asked-node.js';
 
 export default class RemoveNode extends BaseCommand<typeof RemoveNode> {
   static override readonly section = 'whole_cluster';
@@ -24,6 +24,6 @@ export default class RemoveNode extends BaseCommand<typeof RemoveNode> {
 
   // All else of it is loaded when it runs.
   async run(): Promise<Result> {
-    return (await import('../upgrade/node-operation.js')).nodeOperation('remove-node', this.context);
+    return (await import('../operations/node-operation.js')).nodeOperation('remove-node', this.context);
   }
 }

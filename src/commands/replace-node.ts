@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { replaceArguments, replaceNodeFlags } from '../cli/node-operation-options.js';
 import type { Result } from '../format/result.js';
-import { checkAskedOfNode } from '../upgrade/asked-node.js';
+import { checkAskedOfNode } from '../operations/asked-node.js';
 
 export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
   static override readonly section = 'whole_cluster';
@@ -24,6 +24,6 @@ export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
 
   // All else of it is loaded when it runs.
   async run(): Promise<Result> {
-    return (await import('../upgrade/node-operation.js')).nodeOperation('replace-node', this.context);
+    return (await import('../operations/node-operation.js')).nodeOperation('replace-node', this.context);
   }
 }

@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { nodeArguments, restartNodeFlags } from '../cli/node-operation-options.js';
 import type { Result } from '../format/result.js';
-import { checkAskedOfNode } from '../upgrade/asked-node.js';
+import { checkAskedOfNode } from '../operations/asked-node.js';
 
 export default class RestartNode extends BaseCommand<typeof RestartNode> {
   static override readonly section = 'whole_cluster';
@@ -24,6 +24,6 @@ export default class RestartNode extends BaseCommand<typeof RestartNode> {
 
   // All else of it is loaded when it runs.
   async run(): Promise<Result> {
-    return (await import('../upgrade/node-operation.js')).nodeOperation('restart-node', this.context);
+    return (await import('../operations/node-operation.js')).nodeOperation('restart-node', this.context);
   }
 }

@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { rollingArguments, rollingFlags } from '../cli/rolling-options.js';
 import type { Result } from '../format/result.js';
-import { checkAsked, runOptionsOf } from '../upgrade/asked-options.js';
+import { checkAsked, runOptionsOf } from '../operations/asked-options.js';
 
 export default class RollingRestart extends BaseCommand<typeof RollingRestart> {
   static override readonly section = 'whole_cluster';
@@ -23,7 +23,7 @@ export default class RollingRestart extends BaseCommand<typeof RollingRestart> {
 
   // All else of it is loaded when it runs.
   async run(): Promise<Result> {
-    return (await import('../upgrade/operation.js')).operation('restart', this.context, () =>
+    return (await import('../operations/operation.js')).operation('restart', this.context, () =>
       runOptionsOf('restart', this.flags),
     );
   }

@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { rollingArguments, rollingFlags, upgradeFlags } from '../cli/rolling-options.js';
 import type { Result } from '../format/result.js';
-import { checkAsked, runOptionsOf } from '../upgrade/asked-options.js';
+import { checkAsked, runOptionsOf } from '../operations/asked-options.js';
 
 const { to, ...ofUpgrade } = upgradeFlags;
 
@@ -26,7 +26,7 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
 
   // All else of it is loaded when it runs.
   async run(): Promise<Result> {
-    return (await import('../upgrade/operation.js')).operation('upgrade', this.context, () =>
+    return (await import('../operations/operation.js')).operation('upgrade', this.context, () =>
       runOptionsOf('upgrade', this.flags),
     );
   }

@@ -1,6 +1,6 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { option, ours } from '../cli/input.js';
-import { settingsReport } from '../cluster/settings-report.js';
+import { settingsReport } from '../config/settings-report.js';
 import { type Result, value } from '../format/result.js';
 
 export default class Settings extends BaseCommand<typeof Settings> {
@@ -14,7 +14,7 @@ export default class Settings extends BaseCommand<typeof Settings> {
 
   async run(): Promise<Result> {
     if (this.flags.import !== undefined) {
-      const { importRabbitmqadminConf } = await import('../cluster/rabbitmqadmin-conf.js');
+      const { importRabbitmqadminConf } = await import('../config/rabbitmqadmin-conf.js');
       return value((await importRabbitmqadminConf(this.flags.import)).trimEnd());
     }
     return {

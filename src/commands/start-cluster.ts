@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { startFlags, stopArguments } from '../cli/stop-options.js';
 import type { Result } from '../format/result.js';
-import { checkStop, stopOptionsOf } from '../upgrade/asked-options.js';
+import { checkStop, stopOptionsOf } from '../operations/asked-options.js';
 
 export default class StartCluster extends BaseCommand<typeof StartCluster> {
   static override readonly section = 'whole_cluster';
@@ -21,7 +21,7 @@ export default class StartCluster extends BaseCommand<typeof StartCluster> {
 
   // All else of it is loaded when it runs.
   async run(): Promise<Result> {
-    return (await import('../upgrade/operation.js')).operation('start-cluster', this.context, () =>
+    return (await import('../operations/operation.js')).operation('start-cluster', this.context, () =>
       stopOptionsOf('start-cluster', this.flags),
     );
   }

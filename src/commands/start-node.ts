@@ -18,6 +18,6 @@ export default class StartNode extends BaseCommand<typeof StartNode> {
 
   // All else of it is loaded when it runs.
   async run(): Promise<Result> {
-    return (await import('../upgrade/one-broker.js')).startNode(this.context);
+    return (await import('../operations/one-broker.js')).startNode(this.context);
   }
 }

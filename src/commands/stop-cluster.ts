@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { stopArguments, stopFlags } from '../cli/stop-options.js';
 import type { Result } from '../format/result.js';
-import { checkStop, stopOptionsOf } from '../upgrade/asked-options.js';
+import { checkStop, stopOptionsOf } from '../operations/asked-options.js';
 
 export default class StopCluster extends BaseCommand<typeof StopCluster> {
   static override readonly section = 'whole_cluster';
@@ -24,7 +24,7 @@ export default class StopCluster extends BaseCommand<typeof StopCluster> {
 
   // All else of it is loaded when it runs.
   async run(): Promise<Result> {
-    return (await import('../upgrade/operation.js')).operation('stop-cluster', this.context, () =>
+    return (await import('../operations/operation.js')).operation('stop-cluster', this.context, () =>
       stopOptionsOf('stop-cluster', this.flags),
     );
   }

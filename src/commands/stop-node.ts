@@ -18,6 +18,6 @@ export default class StopNode extends BaseCommand<typeof StopNode> {
 
   // All else of it is loaded when it runs.
   async run(): Promise<Result> {
-    return (await import('../upgrade/one-broker.js')).stopNode(this.context);
+    return (await import('../operations/one-broker.js')).stopNode(this.context);
   }
 }

@@ -1,7 +1,7 @@
 import { commandToType } from '../advice.js';
 import { compareVersions } from '../cluster/capabilities.js';
 import type { Node } from '../cluster/cluster.js';
-import { headOf, hostOf } from '../cluster/node-name.js';
+import { headOf, hostOf } from '../config/node-name.js';
 import { CliError, Interrupted } from '../errors.js';
 import { type Branch, failure, type Item, ok, skipped, warning } from './item.js';
 import type { Machine } from './machine.js';

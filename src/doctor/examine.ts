@@ -1,5 +1,5 @@
 import type { Cluster, Node } from '../cluster/cluster.js';
-import type { Settings } from '../cluster/settings.js';
+import type { Settings } from '../config/settings.js';
 import { CliError, Interrupted } from '../errors.js';
 import { betweenNodes, type Looked } from './between-nodes.js';
 import { fromHere } from './from-here.js';

@@ -4,7 +4,7 @@ import { ApiUnavailable, tagHint } from '../api/errors.js';
 import { getOverview, identity } from '../api/overview.js';
 import { getOwnUser } from '../api/who-am-i.js';
 import type { Node } from '../cluster/cluster.js';
-import type { NodeSettings } from '../cluster/settings.js';
+import type { NodeSettings } from '../config/settings.js';
 import { type CliError, NotPermitted, Unavailable } from '../errors.js';
 import { attempt, type Branch, failure, type Item, ok, skipped, warning } from './item.js';
 

@@ -1,10 +1,10 @@
 import type { Node } from '../cluster/cluster.js';
 import { CliError, Interrupted } from '../errors.js';
+import { lastWords } from '../operations/health/last-words.js';
 import { runAsRoot } from '../ssh/as-root.js';
 import type { BrokerProbe } from '../ssh/broker-service.js';
 import { type ClockOffset, clockOffset } from '../ssh/clock-offset.js';
 import { nodeBroker } from '../ssh/node-broker.js';
-import { lastWords } from '../upgrade/health/last-words.js';
 import { attempt, type Item, ok, skipped } from './item.js';
 
 /** What a machine tells of its node, as far as one gets there. */

@@ -1,6 +1,6 @@
 import { commandOnMachine, commandToType } from '../advice.js';
-import { headOf } from '../cluster/node-name.js';
-import { reasonInLog } from '../upgrade/tables/boot-failures.js';
+import { headOf } from '../config/node-name.js';
+import { reasonInLog } from '../operations/tables/boot-failures.js';
 import { type Branch, failure, type Item, ok, skipped, warning } from './item.js';
 import type { Machine } from './machine.js';
 

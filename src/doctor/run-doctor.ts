@@ -1,5 +1,5 @@
 import type { Cluster } from '../cluster/cluster.js';
-import type { Settings } from '../cluster/settings.js';
+import type { Settings } from '../config/settings.js';
 import type { StreamColours } from '../format/colours.js';
 import type { Result } from '../format/result.js';
 import { visibleJson } from '../format/visible.js';

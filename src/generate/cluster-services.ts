@@ -1,8 +1,8 @@
 import { getListeners, type Listener } from '../api/overview.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { memberNames } from '../cluster/members.js';
-import { hostOf } from '../cluster/node-name.js';
 import { type ProtocolWord, protocolNames, protocolWords } from '../cluster/protocol-words.js';
+import { hostOf } from '../config/node-name.js';
 import { CheckFailed } from '../errors.js';
 import { toldAddress, toldPort } from './told.js';
 

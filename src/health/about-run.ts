@@ -1,6 +1,6 @@
 import { commandToType } from '../advice.js';
 import { CliError, Interrupted, NotPermitted } from '../errors.js';
-import { isOwnRun, type RunUnderWay, runUnderWay, waitsFor } from '../upgrade/health/run-under-way.js';
+import { isOwnRun, type RunUnderWay, runUnderWay, waitsFor } from '../operations/health/run-under-way.js';
 import { answering, type NodeAnswers } from './ask-nodes.js';
 import type { Finding } from './finding.js';
 import { membersOf } from './members-of.js';

@@ -5,7 +5,7 @@ import { path } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
 import type { Node } from '../cluster/cluster.js';
 import { CheckFailed } from '../errors.js';
-import { askOwnTool } from '../upgrade/health/own-tool.js';
+import { askOwnTool } from '../operations/health/own-tool.js';
 import type { Answering, Asked } from './ask-nodes.js';
 import { eachNode } from './each-node.js';
 import { type Finding, type Limits, type Outcome, outcome } from './finding.js';

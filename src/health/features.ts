@@ -1,8 +1,8 @@
 import { commandToType } from '../advice.js';
 import { listUsedDeprecatedFeatures } from '../api/deprecated-features.js';
 import { listFeatureFlags } from '../api/feature-flags.js';
-import { listed } from '../upgrade/checks/check.js';
-import { enableFlagsText } from '../upgrade/checks/feature-flags.js';
+import { listed } from '../operations/checks/check.js';
+import { enableFlagsText } from '../operations/checks/feature-flags.js';
 import { type Asked, answering } from './ask-nodes.js';
 import { firstNode } from './each-node.js';
 import { type Outcome, together } from './finding.js';

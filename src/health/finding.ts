@@ -1,4 +1,4 @@
-import type { Threshold, ThresholdName } from '../cluster/health-thresholds.js';
+import type { Threshold, ThresholdName } from '../config/health-thresholds.js';
 
 /** In the order in which they are shown when all is well. */
 export const checkNames = [

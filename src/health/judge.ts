@@ -1,4 +1,4 @@
-import { isWorse, type ThresholdName, thresholds } from '../cluster/health-thresholds.js';
+import { isWorse, type ThresholdName, thresholds } from '../config/health-thresholds.js';
 import type { Level, Limits } from './finding.js';
 
 /** How bad a value is. One that just reaches its threshold is not: 80 % of memory is still well with a threshold of 80. */

@@ -1,9 +1,9 @@
 import { commandToType } from '../advice.js';
 import { getEffectiveConfiguration } from '../api/effective-configuration.js';
-import { hostOf } from '../cluster/node-name.js';
+import { hostOf } from '../config/node-name.js';
 import { CheckFailed, NotFound } from '../errors.js';
+import { settingsOfTerms } from '../operations/tables/settings-of-files.js';
 import { runTool } from '../ssh/rabbitmqctl.js';
-import { settingsOfTerms } from '../upgrade/tables/settings-of-files.js';
 import type { Answering, Asked } from './ask-nodes.js';
 import { eachNode } from './each-node.js';
 import type { Finding, Outcome } from './finding.js';

@@ -1,6 +1,6 @@
 import { commandToType } from '../advice.js';
-import { compareViews, type Disagreement } from '../upgrade/health/compare-views.js';
-import { drainedNodes, viewsOf } from '../upgrade/health/views.js';
+import { compareViews, type Disagreement } from '../operations/health/compare-views.js';
+import { drainedNodes, viewsOf } from '../operations/health/views.js';
 import type { Asked } from './ask-nodes.js';
 import { firstNode } from './each-node.js';
 import { type Finding, type Outcome, outcome, together } from './finding.js';

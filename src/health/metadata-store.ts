@@ -1,5 +1,5 @@
 import { commandToType } from '../advice.js';
-import { metadataStoreProblem } from '../upgrade/health/standing.js';
+import { metadataStoreProblem } from '../operations/health/standing.js';
 import type { Asked } from './ask-nodes.js';
 import { eachNode } from './each-node.js';
 import type { Outcome } from './finding.js';

@@ -1,9 +1,9 @@
 import { commandToType } from '../advice.js';
 import { type Queue, queueItems } from '../api/queues.js';
-import { listed, queueName } from '../upgrade/checks/check.js';
-import { withoutElectedLeader } from '../upgrade/health/critical-queues.js';
-import { hasStaleMirror } from '../upgrade/health/mirror-filling.js';
-import { isLeaderless } from '../upgrade/health/standing.js';
+import { listed, queueName } from '../operations/checks/check.js';
+import { withoutElectedLeader } from '../operations/health/critical-queues.js';
+import { hasStaleMirror } from '../operations/health/mirror-filling.js';
+import { isLeaderless } from '../operations/health/standing.js';
 import type { Asked } from './ask-nodes.js';
 import { firstNode } from './each-node.js';
 import { type Finding, type Limits, type Outcome, together } from './finding.js';

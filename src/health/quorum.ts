@@ -1,8 +1,8 @@
 import { listQueues } from '../api/queues.js';
-import { listed, queueName } from '../upgrade/checks/check.js';
-import { type CriticalQueue, quorumCritical } from '../upgrade/health/critical-queues.js';
-import { replicaAdvice, withMembers } from '../upgrade/health/replica-commands.js';
-import { structuralIn } from '../upgrade/health/structural.js';
+import { listed, queueName } from '../operations/checks/check.js';
+import { type CriticalQueue, quorumCritical } from '../operations/health/critical-queues.js';
+import { replicaAdvice, withMembers } from '../operations/health/replica-commands.js';
+import { structuralIn } from '../operations/health/structural.js';
 import type { Asked } from './ask-nodes.js';
 import { eachNode } from './each-node.js';
 import type { Finding, Outcome } from './finding.js';

@@ -1,7 +1,7 @@
 import { commandToType } from '../advice.js';
 import { ApiUnavailable } from '../api/errors.js';
 import { NotPermitted } from '../errors.js';
-import { listed } from '../upgrade/checks/check.js';
+import { listed } from '../operations/checks/check.js';
 import type { Asked, NodeAnswers } from './ask-nodes.js';
 import { answering, rowOf } from './ask-nodes.js';
 import { type Finding, type Outcome, outcome } from './finding.js';

@@ -1,7 +1,7 @@
 import { type Paint, painter } from '../format/colours.js';
 import { visible } from '../format/visible.js';
-import { type Grouped, grouped } from '../upgrade/progress/grouped.js';
-import { counted, paragraph } from '../upgrade/progress/words.js';
+import { type Grouped, grouped } from '../operations/progress/grouped.js';
+import { counted, paragraph } from '../operations/progress/words.js';
 import { runText } from './about-run.js';
 import type { Finding, NotChecked } from './finding.js';
 import type { HealthReport } from './report.js';

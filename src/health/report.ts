@@ -1,4 +1,4 @@
-import type { RunUnderWay } from '../upgrade/health/run-under-way.js';
+import type { RunUnderWay } from '../operations/health/run-under-way.js';
 import type { RunSeen } from './about-run.js';
 import type { Answering } from './ask-nodes.js';
 import {

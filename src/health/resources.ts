@@ -1,8 +1,8 @@
 import { commandToType } from '../advice.js';
 import type { ClusterNode } from '../api/nodes.js';
-import type { ThresholdName } from '../cluster/health-thresholds.js';
 import type { Alarm } from '../cluster/status/cluster-status.js';
 import { getAlarms } from '../cluster/status/get-alarms.js';
+import type { ThresholdName } from '../config/health-thresholds.js';
 import { type Asked, rowOf } from './ask-nodes.js';
 import { eachNode } from './each-node.js';
 import { type CheckName, type Finding, type Limits, type Outcome, outcome, together } from './finding.js';

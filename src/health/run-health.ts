@@ -1,6 +1,6 @@
 import type { Cluster } from '../cluster/cluster.js';
-import { type Given, type ThresholdName, thresholdNames, thresholdOf } from '../cluster/health-thresholds.js';
-import type { Settings } from '../cluster/settings.js';
+import { type Given, type ThresholdName, thresholdNames, thresholdOf } from '../config/health-thresholds.js';
+import type { Settings } from '../config/settings.js';
 import { ConfigError, UsageError } from '../errors.js';
 import type { StreamColours } from '../format/colours.js';
 import type { Result } from '../format/result.js';

@@ -1,6 +1,6 @@
 import { commandToType } from '../advice.js';
-import { listed } from '../upgrade/checks/check.js';
-import { vhostsDown } from '../upgrade/health/standing.js';
+import { listed } from '../operations/checks/check.js';
+import { vhostsDown } from '../operations/health/standing.js';
 import type { Asked } from './ask-nodes.js';
 import { eachNode } from './each-node.js';
 import type { Outcome } from './finding.js';

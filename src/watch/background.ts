@@ -1,5 +1,5 @@
 import { CliError } from '../errors.js';
-import type { Clock } from '../upgrade/clock.js';
+import type { Clock } from '../operations/clock.js';
 
 interface Answer<T> {
   /** When it was asked: ISO 8601. */

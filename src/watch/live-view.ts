@@ -1,4 +1,4 @@
-import type { Clock } from '../upgrade/clock.js';
+import type { Clock } from '../operations/clock.js';
 import { Frame } from './frame.js';
 import { History } from './history.js';
 import { keysIn, pressed } from './keys.js';

@@ -1,4 +1,4 @@
-import type { Clock } from '../upgrade/clock.js';
+import type { Clock } from '../operations/clock.js';
 import type { WatchRecord } from './record.js';
 import { recorded } from './recording.js';
 

@@ -3,7 +3,7 @@ import { Interrupted } from '../errors.js';
 import type { StreamColours } from '../format/colours.js';
 import type { Result, Sink } from '../format/result.js';
 import { onAbort } from '../on-abort.js';
-import { systemClock } from '../upgrade/clock.js';
+import { systemClock } from '../operations/clock.js';
 import { type Canvas, LiveView } from './live-view.js';
 import { recordLine, type WatchRecord } from './record.js';
 import { Recording } from './recording.js';

@@ -1,7 +1,7 @@
 import type { ClusterNode } from '../api/nodes.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { CliError, Interrupted, NotPermitted } from '../errors.js';
-import type { Clock } from '../upgrade/clock.js';
+import type { Clock } from '../operations/clock.js';
 import { alarmsOf } from './alarms-of.js';
 import { askMembers, askStatistics, nodeRecord, type Statistics, unknownNode } from './ask-cluster.js';
 import { askQueues } from './ask-queues.js';

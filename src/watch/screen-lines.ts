@@ -1,4 +1,4 @@
-import { clockTime } from '../upgrade/progress/time-text.js';
+import { clockTime } from '../operations/progress/time-text.js';
 import { helpLines } from './help-lines.js';
 import { nodeLines } from './node-lines.js';
 import { queueLines } from './queue-lines.js';

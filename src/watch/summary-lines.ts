@@ -1,4 +1,4 @@
-import { clockTime } from '../upgrade/progress/time-text.js';
+import { clockTime } from '../operations/progress/time-text.js';
 import { amount, rate } from './amounts.js';
 import type { RateName, TotalsRecord, WatchRecord } from './record.js';
 import type { ScreenState } from './screen-state.js';

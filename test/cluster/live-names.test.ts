@@ -2,9 +2,9 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { configFrom } from '../../src/cluster/config-text.js';
 import { liveNames } from '../../src/cluster/live-names.js';
-import { resolveSettings } from '../../src/cluster/settings.js';
+import { configFrom } from '../../src/config/config-text.js';
+import { resolveSettings } from '../../src/config/settings.js';
 import { serve } from '../api/servers.js';
 
 it.each([

@@ -2,9 +2,9 @@ import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { afterEach } from 'vitest';
 import type { Cluster } from '../../src/cluster/cluster.js';
-import { configFrom } from '../../src/cluster/config-text.js';
 import { openCluster, type Surroundings } from '../../src/cluster/open.js';
-import { resolveSettings, type SettingsFlags } from '../../src/cluster/settings.js';
+import { configFrom } from '../../src/config/config-text.js';
+import { resolveSettings, type SettingsFlags } from '../../src/config/settings.js';
 import type { Host } from '../../src/ssh/host.js';
 import { type BrokerFacts, type FakeBroker, fakeBroker } from './fake-broker.js';
 

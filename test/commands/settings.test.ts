@@ -2,8 +2,8 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { configFrom } from '../../src/cluster/config-text.js';
 import settings from '../../src/commands/settings.js';
+import { configFrom } from '../../src/config/config-text.js';
 import { run } from '../cli/world.js';
 import { runCommand } from './fakes.js';
 

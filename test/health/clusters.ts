@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ApiRefused } from '../../src/api/errors.js';
 import type { Cluster, Node } from '../../src/cluster/cluster.js';
-import { thresholdNames, thresholdOf } from '../../src/cluster/health-thresholds.js';
+import { thresholdNames, thresholdOf } from '../../src/config/health-thresholds.js';
 import { CheckFailed, type CliError, NotFound } from '../../src/errors.js';
 import type { Finding, Limits } from '../../src/health/finding.js';
 import type { HealthReport } from '../../src/health/report.js';

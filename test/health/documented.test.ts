@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { thresholdNames, thresholds } from '../../src/cluster/health-thresholds.js';
+import { thresholdNames, thresholds } from '../../src/config/health-thresholds.js';
 import { exitCodeOf } from '../../src/health/exit-code.js';
 import { checkNames } from '../../src/health/finding.js';
 import { root } from '../surface/source-imports.js';

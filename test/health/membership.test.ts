@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { ApiUnavailable, LoginRefused, NoConnectionInTime } from '../../src/api/errors.js';
 import { TimedOut, Unavailable } from '../../src/errors.js';
 import { takeHealth } from '../../src/health/take-health.js';
-import { thisOwner } from '../../src/upgrade/lock-record.js';
+import { thisOwner } from '../../src/operations/lock-record.js';
 import { clusterOf, downRow, healthOf, nodeOf, row, three, told, usualLimits } from './clusters.js';
 
 const [mq1, mq2, mq3] = three;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { thresholdOf } from '../../src/cluster/health-thresholds.js';
+import { thresholdOf } from '../../src/config/health-thresholds.js';
 import { failed, healthOf, notFound, three, told, usualLimits } from './clusters.js';
 
 test('an alarm, told once though all nodes know it, and not measured as well', async () => {

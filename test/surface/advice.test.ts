@@ -5,7 +5,7 @@ import { commandLine } from '../../src/cli/bridge.js';
 import { wantsNode } from '../../src/cli/connect.js';
 import { parseInput } from '../../src/cli/parse.js';
 import { allFlags } from '../../src/cli/specs.js';
-import { commandOf } from '../../src/upgrade/run-kind.js';
+import { commandOf } from '../../src/operations/run-kind.js';
 import { commandLinesIn } from '../cli/example-words.js';
 import { commands, table } from './snapshot.js';
 import { parsed, sourceFiles } from './source-imports.js';

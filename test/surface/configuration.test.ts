@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { configFrom } from '../../src/cluster/config-text.js';
+import { configFrom } from '../../src/config/config-text.js';
 import { root } from './source-imports.js';
 
 const page = readFileSync(join(root, 'docs/configuration.md'), 'utf8');

@@ -43,7 +43,7 @@ it('no exclamation mark and no any takes the types away, and nothing ends the pr
 
 /** Functions and classes that other files use say what they do; types and constants may speak for themselves. */
 it('an exported function or class of the inner folders has a doc comment', () => {
-  const inner = sourceFiles().filter((file) => /^src\/(api|ssh|cluster|format|cli)\//.test(file));
+  const inner = sourceFiles().filter((file) => /^src\/(api|ssh|cluster|config|format|cli)\//.test(file));
   // Equal, so that the list below names nothing that is gone or documented by now.
   expect(inner.flatMap(undocumented).toSorted()).toEqual(clearByName.toSorted());
 });
@@ -53,8 +53,8 @@ const clearByName: readonly string[] = [
   'src/api/errors.ts ApiUnavailable',
   'src/api/exchange-errors.ts cutShort',
   'src/api/users.ts tagsOf',
-  'src/cluster/node-settings.ts first',
-  'src/cluster/url.ts withPort',
+  'src/config/node-settings.ts first',
+  'src/config/url.ts withPort',
   'src/format/erlang-leaves.ts codePoint',
   'src/format/term.ts Atom',
   'src/format/term.ts Dictionary',

@@ -9,9 +9,10 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   commands: [
     'cli/',
     'cluster/',
+    'config/',
     'api/',
     'ssh/rabbitmqctl.ts',
-    'upgrade/',
+    'operations/',
     'health/',
     'doctor/',
     'watch/',
@@ -24,6 +25,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   ],
   cli: [
     'cluster/',
+    'config/',
     'format/',
     'ssh/rabbitmqctl.ts',
     'ssh/host.ts',
@@ -32,13 +34,15 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'items.ts',
     'nearest.ts',
   ],
+  config: ['api/', 'ssh/host.ts', 'ssh/terminal.ts', 'errors.ts', 'make-folder.ts', 'nearest.ts'],
   cluster: [
-    ...['api/', 'ssh/', 'format/', 'errors.ts', 'file-error.ts', 'items.ts', 'make-folder.ts', 'nearest.ts'],
+    ...['config/', 'api/', 'ssh/', 'format/', 'errors.ts', 'file-error.ts', 'items.ts', 'make-folder.ts', 'nearest.ts'],
     'stopwatch.ts',
   ],
   health: [
     ...[
       'cluster/',
+      'config/',
       'api/',
       'ssh/',
       'errors.ts',
@@ -47,20 +51,39 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
       'format/visible.ts',
       'format/colours.ts',
     ],
-    ...['upgrade/health/', 'upgrade/checks/', 'upgrade/progress/', 'upgrade/tables/'],
+    ...['operations/health/', 'operations/checks/', 'operations/progress/', 'operations/tables/'],
   ],
   doctor: [
-    ...['cluster/', 'api/', 'ssh/', 'errors.ts', 'format/result.ts', 'format/visible.ts', 'format/colours.ts'],
-    ...['upgrade/health/', 'upgrade/progress/', 'upgrade/tables/'],
+    ...[
+      'cluster/',
+      'config/',
+      'api/',
+      'ssh/',
+      'errors.ts',
+      'format/result.ts',
+      'format/visible.ts',
+      'format/colours.ts',
+    ],
+    ...['operations/health/', 'operations/progress/', 'operations/tables/'],
   ],
   watch: [
-    ...['cluster/', 'api/', 'errors.ts', 'file-error.ts'],
+    ...['cluster/', 'config/', 'api/', 'errors.ts', 'file-error.ts'],
     ...['format/result.ts', 'format/visible.ts', 'format/colours.ts', 'format/display-width.ts'],
-    ...['upgrade/clock.ts', 'upgrade/checks/check.ts', 'upgrade/progress/', 'stopwatch.ts'],
+    ...['operations/clock.ts', 'operations/checks/check.ts', 'operations/progress/', 'stopwatch.ts'],
   ],
-  generate: ['cluster/', 'api/', 'errors.ts', 'format/result.ts', 'format/visible.ts'],
-  upgrade: [
-    ...['cluster/', 'api/', 'ssh/', 'errors.ts', 'file-error.ts', 'items.ts', 'make-folder.ts', 'nearest.ts'],
+  generate: ['cluster/', 'config/', 'api/', 'errors.ts', 'format/result.ts', 'format/visible.ts'],
+  operations: [
+    ...[
+      'cluster/',
+      'config/',
+      'api/',
+      'ssh/',
+      'errors.ts',
+      'file-error.ts',
+      'items.ts',
+      'make-folder.ts',
+      'nearest.ts',
+    ],
     ...['format/result.ts', 'format/visible.ts', 'format/colours.ts', 'format/display-width.ts'],
   ],
   api: ['errors.ts', 'items.ts', 'nearest.ts', 'stopwatch.ts'],
@@ -80,7 +103,7 @@ const homes: Readonly<Record<string, readonly string[]>> = {
   undici: ['src/api/'],
   chalk: ['src/format/colours.ts'],
   'cli-table3': ['src/format/pretty_table.ts', 'src/format/terminal-table.ts'],
-  'smol-toml': ['src/cluster/toml.ts'],
+  'smol-toml': ['src/config/toml.ts'],
 };
 
 it('signals are listened to by onAbort alone, which lets hundreds do so', () => {

@@ -1,9 +1,9 @@
-import type { Config } from '../../cluster/config.js';
-import { readConfig } from '../../cluster/config-file.js';
 import { liveNames } from '../../cluster/live-names.js';
-import { thisMachine } from '../../cluster/machine.js';
-import type { SettingsFlags } from '../../cluster/outer-layers.js';
-import { resolveSettings } from '../../cluster/settings.js';
+import type { Config } from '../../config/config.js';
+import { readConfig } from '../../config/config-file.js';
+import { thisMachine } from '../../config/machine.js';
+import type { SettingsFlags } from '../../config/outer-layers.js';
+import { resolveSettings } from '../../config/settings.js';
 import type { Outside } from '../outside.js';
 import { askLater } from './ask-later.js';
 import { beginningWith, type Candidates, noCandidates } from './candidates.js';

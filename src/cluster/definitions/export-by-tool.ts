@@ -1,10 +1,10 @@
 import { commandToType } from '../../advice.js';
 import { type ManagementApi, path, type RequestOptions } from '../../api/management-api.js';
 import { asRecord } from '../../api/shapes.js';
+import { hostOf } from '../../config/node-name.js';
 import { CheckFailed, CliError, Unavailable } from '../../errors.js';
 import { runTool } from '../../ssh/rabbitmqctl.js';
 import type { Node } from '../cluster.js';
-import { hostOf } from '../node-name.js';
 
 /** The cause and the way out, where the name of the cluster is the cause; else the error as it is. */
 export async function explainFailedExport(api: ManagementApi, error: Unavailable): Promise<Unavailable> {

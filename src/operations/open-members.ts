@@ -1,0 +1,101 @@
+import type { ManagementApi } from '../api/management-api.js';
+import type { Cluster, Node } from '../cluster/cluster.js';
+import { thisMachine } from '../config/machine.js';
+import { hostOf, isThisMachine } from '../config/node-name.js';
+import type { BrokerService } from '../ssh/broker-service.js';
+import { directLauncher } from '../ssh/direct-launcher.js';
+import { localHost } from '../ssh/local.js';
+import { machineLauncher } from '../ssh/machine-launcher.js';
+import { nodeBroker } from '../ssh/node-broker.js';
+import { aptPackages } from '../ssh/packages/apt.js';
+import { commandPackages } from '../ssh/packages/command.js';
+import { commandBroker } from '../ssh/packages/command-broker.js';
+import { type CommandPlace, type CommandTemplates, filled } from '../ssh/packages/command-templates.js';
+import { detectPackages } from '../ssh/packages/detect.js';
+import { dnfPackages } from '../ssh/packages/dnf.js';
+import { lazyPackages } from './lazy-packages.js';
+import type { Member } from './member.js';
+import type { RunOptions } from './run-options.js';
+import { runningBroker } from './running-broker.js';
+
+/** All members with what handles their machines. Asks the cluster for their names and no machine for anything. Throws what that throws. */
+export async function openMembers(cluster: Cluster, options: RunOptions): Promise<readonly Member[]> {
+  const { commands } = options;
+  const [nodes, ours] = await Promise.all([cluster.members(), thisMachine(false)]);
+  return nodes.map((node) =>
+    commands === undefined
+      ? ofPackages(node, options)
+      : ofCommands(node, commands, {
+          ...{ anyNode: cluster.api, alone: nodes.length === 1 },
+          here: isThisMachine(hostOf(node.name), ours),
+        }),
+  );
+}
+
+/** The same of nodes that are named, members or not. Asks nobody for anything. Throws DataError for what cannot be a name. */
+export async function openOutsiders(
+  cluster: Cluster,
+  names: readonly string[],
+  options: RunOptions,
+): Promise<readonly Member[]> {
+  const { commands } = options;
+  return (await cluster.named(names)).map((node) =>
+    commands === undefined
+      ? ofPackages(node, options)
+      : {
+          ...ofCommands(node, commands, { anyNode: node.api, alone: true, here: false }),
+          service: byMachine(node, commands),
+        },
+  );
+}
+
+/**
+ * Stopped and started by the operator's own commands, and looked at on its machine: nobody else may tell of a node that joins or
+ * leaves, or of a cluster that is stopped. A container that is stopped shows nothing.
+ */
+function byMachine({ host, name }: Node, templates: CommandTemplates): BrokerService {
+  return {
+    probe: async () => {
+      const seen = await nodeBroker(host, name).probe();
+      return seen.service === 'unknown' ? { ...seen, service: 'inactive' } : seen;
+    },
+    stopArgv: filled(templates.stop, name),
+    startArgv: filled(templates.start, name),
+  };
+}
+
+function ofPackages(node: Node, { packages }: RunOptions): Member {
+  const { name, host } = node;
+  const find = async () => {
+    const manager = packages === 'apt' || packages === 'dnf' ? packages : await detectPackages(host);
+    return manager === 'apt' ? aptPackages(host) : dnfPackages(host);
+  };
+  return {
+    ...{ name, node },
+    service: nodeBroker(host, name),
+    launcher: machineLauncher(host),
+    packages: lazyPackages('apt', find),
+  };
+}
+
+interface Around {
+  readonly anyNode: ManagementApi;
+  /** It is the only member: when nobody answers, it does not run. */
+  readonly alone: boolean;
+  /** The node runs on this machine. */
+  readonly here: boolean;
+}
+
+function ofCommands(node: Node, templates: CommandTemplates, { anyNode, alone, here }: Around): Member {
+  const { name, host } = node;
+  const place: CommandPlace =
+    templates.where === 'node'
+      ? { runner: host, machine: host, node: name, templates }
+      : { runner: localHost(), ...(here && { machine: localHost() }), node: name, templates };
+  return {
+    ...{ name, node },
+    service: commandBroker(place, () => runningBroker(anyNode, name, { alone })),
+    launcher: directLauncher(place.runner),
+    packages: commandPackages(place),
+  };
+}

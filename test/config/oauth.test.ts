@@ -1,0 +1,210 @@
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { chmod, mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { NoTokenNow } from '../../src/api/errors.js';
+import type { Tokens } from '../../src/config/tokens.js';
+import { ConfigError, NotPermitted } from '../../src/errors.js';
+import { Authority } from '../api/certificates.js';
+import { given, refusing } from './authorization-server.js';
+import { failing, home, kept, origin, run, secretFree, server, service } from './oauth-run.js';
+
+describe('client credentials', () => {
+  it('are exchanged for a token, which is kept where only we can read it', async () => {
+    const { url, asked } = await server({ '/token': [given('acc3ss-one')] });
+    const first = run();
+    expect(await Promise.all([1, 2].map(() => first.tokens.fetch(service(url))))).toEqual(['acc3ss-one', 'acc3ss-one']);
+    expect(await run().tokens.fetch(service(url))).toBe('acc3ss-one');
+    expect(asked).toEqual([
+      {
+        path: '/token',
+        authorization: `Basic ${Buffer.from('rabbit+ctl:cl1ent+s3cret').toString('base64')}`,
+        form: { grant_type: 'client_credentials', scope: 'rabbitmq.tag:administrator rabbitmq.read:*/*' },
+      },
+    ]);
+    const [file = '', ...others] = kept();
+    expect(others).toEqual([]);
+    expect(statSync(file).mode & 0o777).toBe(0o600);
+    expect(statSync(join(home, 'rabbitctl/tokens')).mode & 0o777).toBe(0o700);
+    expect(readFileSync(file, 'utf8')).not.toContain('s3cret');
+    secretFree(first.said, file);
+    expect(first.said).toEqual([expect.stringMatching(/^POST http:.*\/token -> 200 \(\d+ ms\)$/)]);
+  });
+
+  it('stand in the form where the server wants them there; an audience goes along', async () => {
+    const { url, asked } = await server({ '/token': [given('acc3ss-one')] });
+    await run().tokens.fetch(service(url, { clientAuth: 'post', scopes: [], audience: 'rabbitmq' }));
+    expect(asked).toEqual([
+      {
+        path: '/token',
+        authorization: undefined,
+        form: {
+          client_id: 'rabbit ctl',
+          client_secret: 'cl1ent s3cret',
+          grant_type: 'client_credentials',
+          audience: 'rabbitmq',
+        },
+      },
+    ]);
+  });
+
+  it('another client, or other scopes, have a token of their own', async () => {
+    const { url } = await server({ '/token': [given('acc3ss-one'), given('acc3ss-two')] });
+    expect(await run().tokens.fetch(service(url))).toBe('acc3ss-one');
+    expect(await run().tokens.fetch(service(url, { scopes: [] }))).toBe('acc3ss-two');
+    expect(kept()).toHaveLength(2);
+  });
+
+  it('are exchanged anew when the token ends, when a node refuses it, and when the file is damaged or open to others', async () => {
+    const { url, asked } = await server({ '/token': [given('acc3ss-one', { expires_in: '5' }), given('acc3ss-two')] });
+    expect(await run().tokens.fetch(service(url))).toBe('acc3ss-one');
+    expect(await run().tokens.fetch(service(url))).toBe('acc3ss-two');
+    expect(await run().tokens.fetch(service(url), 'acc3ss-two')).toBe('acc3ss-two');
+    expect(asked).toHaveLength(3);
+    const [file = ''] = kept();
+    writeFileSync(file, '{"accessToken": "acc3ss');
+    const damaged = run();
+    expect(await damaged.tokens.fetch(service(url))).toBe('acc3ss-two');
+    expect(damaged.said[0]).toBe(`${file} is not used: it is damaged`);
+    await chmod(file, 0o640);
+    const open = run();
+    expect(await open.tokens.fetch(service(url))).toBe('acc3ss-two');
+    expect(open.said[0]).toBe(`${file} is not used: others could read or write it`);
+    expect(statSync(file).mode & 0o777).toBe(0o600);
+    expect(asked).toHaveLength(5);
+  });
+
+  it('do their work where nothing can be kept', async () => {
+    const { url } = await server({ '/token': [given('acc3ss-one')] });
+    await mkdir(join(home, 'rabbitctl'));
+    writeFileSync(join(home, 'rabbitctl/tokens'), 'a file');
+    const { said, tokens } = run();
+    expect(await tokens.fetch(service(url))).toBe('acc3ss-one');
+    expect(said.at(-1)).toMatch(/^the token is not kept for the next run: E/);
+  });
+
+  it('that are refused are an error, with the server’s words and where they are named', async () => {
+    const { url } = await server({ '/token': [refusing('invalid_client', { error_description: 'no such client' })] });
+    const error = await failing(run().tokens.fetch(service(url)));
+    expect(error).toBeInstanceOf(NotPermitted);
+    expect(error.message).toBe(`${url}/token gives no token to client "rabbit ctl": invalid_client: no such client`);
+    expect(error.hint).toContain(origin);
+  });
+
+  it.each<[name: string, answer: readonly [number, unknown], says: RegExp]>([
+    ['an error page', [502, 'Bad gateway'], /gives no token to client "rabbit ctl": HTTP 502$/],
+    ['no object', [200, ['acc3ss-one']], /\/token gives no token$/],
+    ['no token', [200, { token_type: 'Bearer' }], /\/token gives no token$/],
+    ['a token that is none', [200, { access_token: 'a\r\nX: y' }], /\/token gives no token$/],
+  ])('%s is no token', async (_name, answer, says) => {
+    const { url } = await server({ '/token': [answer] });
+    const error = await failing(run().tokens.fetch(service(url)));
+    expect(error).toBeInstanceOf(NotPermitted);
+    expect(error.message).toMatch(says);
+  });
+
+  it('are tried again after a server that had trouble', async () => {
+    const { url } = await server({ '/token': [[503, {}], given('acc3ss-one'), [502, ''], given('acc3ss-two')] });
+    const { tokens } = run();
+    expect(await failing(tokens.fetch(service(url)))).toBeInstanceOf(NoTokenNow);
+    expect(await tokens.fetch(service(url))).toBe('acc3ss-one');
+    expect(await failing(tokens.fetch(service(url), 'acc3ss-one'))).toBeInstanceOf(NoTokenNow);
+    expect(await tokens.fetch(service(url), 'acc3ss-one')).toBe('acc3ss-two');
+  });
+
+  it('are exchanged once for all nodes that refuse a token at a time', async () => {
+    const { url, asked } = await server({ '/token': [given('acc3ss-one'), given('acc3ss-two')] });
+    const { tokens } = run();
+    await tokens.fetch(service(url));
+    const renewed = [1, 2, 3].map(() => tokens.fetch(service(url), 'acc3ss-one'));
+    expect(await Promise.all(renewed)).toEqual(Array(3).fill('acc3ss-two'));
+    expect(asked).toHaveLength(2);
+  });
+
+  it('of a server that is not there', async () => {
+    const error = await failing(run().tokens.fetch(service('http://127.0.0.1:1')));
+    expect(error).toBeInstanceOf(NotPermitted);
+    expect(error.message).toBe('there is no token to log in with: nothing listens on 127.0.0.1:1');
+    expect(error.hint).toBe('it was asked for with POST http://127.0.0.1:1/token');
+  });
+
+  it('whose secret is not there', async () => {
+    const missing = service('http://127.0.0.1:1', { clientSecret: { from: 'file', file: '/nowhere' } });
+    const error = await failing(run().tokens.fetch(missing));
+    expect(error).toBeInstanceOf(ConfigError);
+    expect(error.message).toBe('the client secret file /nowhere cannot be read: no such file');
+  });
+
+  it('the issuer names its addresses itself', async () => {
+    const described = await server({ '/realms/mq/.well-known/openid-configuration': [], '/t': [given('acc3ss-one')] });
+    const { url } = await server({
+      '/.well-known/openid-configuration': [[200, { token_endpoint: `${described.url}/t` }]],
+    });
+    const issued = (issuer: string) => {
+      const { value } = service(url);
+      const { tokenUrl: _, ...client } = value.client;
+      return { value: { ...value, client: { ...client, issuer } }, origin };
+    };
+    expect(await run().tokens.fetch(issued(`${url}/`))).toBe('acc3ss-one');
+    expect((await failing(run().tokens.fetch(issued(`${described.url}/realms/mq`)))).message).toMatch(/HTTP 404$/);
+  });
+
+  it.each(['client_credentials', 'device_code'] as const)(
+    'are not sent without TLS where the issuer has it, unless a setting says so (%s)',
+    async (flow) => {
+      const authority = new Authority();
+      try {
+        const plain = await server({ '/t': [given('acc3ss-one')], '/d': [refusing('invalid_client')] });
+        const described = { token_endpoint: `${plain.url}/t`, device_authorization_endpoint: `${plain.url}/d` };
+        const issuer = await server(
+          { '/.well-known/openid-configuration': [[200, described]] },
+          authority.issue('issuer', 'IP:127.0.0.1'),
+        );
+        const { tokenUrl: _, ...client } = service(plain.url, { flow, issuer: issuer.url, ca: authority.ca }).value
+          .client;
+        const source = (more = {}) => ({ value: { from: 'oauth' as const, client: { ...client, ...more } }, origin });
+        const error = await failing(run({ askSecret: async () => '' }).tokens.fetch(source()));
+        expect(error.message).toContain(`without TLS, ${plain.url}`);
+        expect(error.hint).toContain(flow === 'device_code' ? 'device_url' : 'token_url');
+        expect(plain.asked).toEqual([]);
+        if (flow === 'client_credentials') {
+          expect(await run().tokens.fetch(source({ tokenUrl: `${plain.url}/t` }))).toBe('acc3ss-one');
+        }
+      } finally {
+        authority.remove();
+      }
+    },
+  );
+});
+
+describe('a token of another program', () => {
+  const from = (value: Parameters<Tokens['fetch']>[0]['value']) => ({ value, origin });
+
+  it('comes from a file, a command or the environment', async () => {
+    const file = join(home, 'token');
+    writeFileSync(file, ' acc3ss-one \n');
+    const { tokens } = run({ env: { TOKEN: 'acc3ss-two' } });
+    expect(await tokens.fetch(from({ from: 'file', file }))).toBe('acc3ss-one');
+    expect(await tokens.fetch(from({ from: 'command', argv: ['echo', 'acc3ss-two'] }))).toBe('acc3ss-two');
+    expect(await tokens.fetch(from({ from: 'environment', variable: 'TOKEN' }))).toBe('acc3ss-two');
+  });
+
+  it('is read again when a node refuses it: somebody else keeps the file fresh', async () => {
+    const file = join(home, 'token');
+    writeFileSync(file, 'acc3ss-one');
+    const { tokens } = run();
+    await tokens.fetch(from({ from: 'file', file }));
+    writeFileSync(file, 'acc3ss-two');
+    expect(await tokens.fetch(from({ from: 'file', file }))).toBe('acc3ss-one');
+    expect(await tokens.fetch(from({ from: 'file', file }), 'acc3ss-one')).toBe('acc3ss-two');
+    // A second node that refused the first one as well.
+    expect(await tokens.fetch(from({ from: 'file', file }), 'acc3ss-one')).toBe('acc3ss-two');
+  });
+
+  it('that cannot be one is refused, and not shown', async () => {
+    const source = { from: 'command', argv: ['printf', 'acc3ss-one with blanks'] } as const;
+    const error = await failing(run().tokens.fetch(from(source)));
+    expect(error).toBeInstanceOf(ConfigError);
+    expect(error.hint).toContain(origin);
+  });
+});

@@ -1,0 +1,71 @@
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { dataFile } from '../../../src/operations/backup/manifest.js';
+import type { NodeContext } from '../../../src/operations/node-context.js';
+import { backup } from '../../../src/operations/steps/backup.js';
+import type { RunOptions } from '../../../src/ssh/host.js';
+
+const node = 'rabbit@mq1';
+const ownEntries = [node, `${node}-feature_flags`, `${node}-plugins-expand`];
+let place = '';
+let copies = 0;
+let warnings: string[] = [];
+
+beforeEach(() => {
+  place = mkdtempSync(join(tmpdir(), 'rabbitctl-copy-'));
+  [copies, warnings] = [0, []];
+  for (const name of [...ownEntries, `${node}-b`, `${node}-b-feature_flags`, `${node}.example`]) {
+    const directory = join(place, 'var/lib/rabbitmq/mnesia', name);
+    mkdirSync(directory, { recursive: true });
+    writeFileSync(join(directory, 'schema.DAT'), name);
+  }
+});
+afterEach(() => rmSync(place, { recursive: true }));
+
+/** Runs the step with its real script in `place`. The first `damaged` copies lose their end. */
+function copy(damaged: number): Promise<unknown> {
+  const run = async (argv: readonly string[], { onOutput }: RunOptions) => {
+    const words = argv
+      .slice(argv.lastIndexOf('-c'))
+      .map((word) => (word === '/' ? '.' : word.replace(' /var/', ' var/')));
+    const archive = execFileSync('sh', words, { cwd: place });
+    await onOutput?.('stdout', ++copies <= damaged ? archive.subarray(0, -20) : archive);
+    return { code: 0 };
+  };
+  const service = { probe: async () => ({ service: 'inactive', processes: 0 }) };
+  return backup.perform({
+    member: { name: node, node: { host: { run } }, service },
+    engine: {
+      plan: { options: { kind: 'backup', backupDir: place, coldBackup: true } },
+      stopwatch: { waiting: (work: () => unknown) => work() },
+    },
+    plan: {},
+    peers: [],
+    note: () => {},
+    warn: (line: string) => warnings.push(line),
+  } as unknown as NodeContext);
+}
+
+const archivedEntries = () =>
+  execFileSync('tar', ['-tzf', dataFile(place, node)], { encoding: 'utf8' })
+    .match(/[^/]+(?=\/schema\.DAT)/g)
+    ?.toSorted();
+
+it('the copy leaves out nodes whose names begin alike', async () => {
+  await copy(0);
+  expect([copies, archivedEntries()]).toEqual([1, ownEntries]);
+});
+
+it('a damaged copy is copied again', async () => {
+  await copy(1);
+  expect([copies, archivedEntries()]).toEqual([2, ownEntries]);
+  expect(warnings).toEqual([expect.stringContaining('copied again')]);
+});
+
+it('a second damaged copy is refused and does not get the name of a backup', async () => {
+  await expect(copy(2)).rejects.toThrow(`the copy of ${node} was read back and is damaged`);
+  expect([copies, existsSync(dataFile(place, node))]).toEqual([2, false]);
+});

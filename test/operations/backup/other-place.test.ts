@@ -1,0 +1,18 @@
+import { expect, it } from 'vitest';
+import { otherPlace } from '../../../src/operations/backup/put-data.js';
+import { member } from '../checks/surveys.js';
+
+const placeBy = (stdout: string) =>
+  otherPlace(member('rabbit@mq1', { tools: { rabbitctl: { code: 0, stdout } } }).member);
+
+it.each([
+  'MNESIA_BASE=/var/lib/rabbitmq/mnesia',
+  'export RABBITMQ_MNESIA_BASE="/var/lib/rabbitmq/mnesia/"',
+  "RABBITMQ_MNESIA_DIR='/var/lib/rabbitmq/mnesia/rabbit@mq1'",
+])('%s is where packages have them', async (line) => {
+  expect(await placeBy(`${line}\n`)).toBe('');
+});
+
+it.each(['MNESIA_BASE=/srv/rabbitmq', 'MNESIA_DIR=/var/lib/rabbitmq/mnesia/other@mq1'])('%s is not', async (line) => {
+  expect(await placeBy(`${line}\n`)).toBe(line);
+});

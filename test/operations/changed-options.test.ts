@@ -1,0 +1,16 @@
+import { expect, it } from 'vitest';
+import { rollingFlags, upgradeFlags } from '../../src/cli/rolling-options.js';
+import { fixedOptionsIn } from '../../src/operations/changed-options.js';
+
+const missing: object = Object.fromEntries(
+  Object.entries({ ...rollingFlags, ...upgradeFlags }).map(([name, spec]) => [name, spec.default]),
+);
+
+it('resume tells of no option where none was given', () => {
+  expect(fixedOptionsIn(missing)).toEqual([]);
+});
+
+it('resume tells which options it ignores, and not of those that it takes', () => {
+  const given = { soak: 60, hold: true, 'state-timeout': { install: 9 }, 'allow-missing-queues': true };
+  expect(fixedOptionsIn({ ...missing, ...given })).toEqual(['--soak', '--hold']);
+});

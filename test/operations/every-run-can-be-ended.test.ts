@@ -1,0 +1,104 @@
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import type { Fate } from './simulation/life.js';
+import type { Action } from './simulation/operator.js';
+import { openScene, type Scene, type SceneOptions, statesOf } from './simulation/scene.js';
+
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
+vi.mock('../../src/operations/open-members.js', async () => {
+  const cluster = await import('./simulation/simulated-cluster.js');
+  return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
+});
+vi.mock('../../src/operations/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/operations/lock-record.js')>()),
+  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+}));
+
+const [mq1, mq2, mq3, mq4] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3', 'rabbit@mq4'] as const;
+
+interface Kind {
+  readonly scene: SceneOptions;
+  /** Nodes that are in no cluster with the others yet. */
+  readonly strangers?: readonly string[];
+  /** Is done before. */
+  readonly first?: (of: Scene) => Promise<unknown>;
+}
+
+/** Every kind of run that takes a lock and can be simulated. */
+const kinds: Readonly<Record<string, Kind>> = {
+  upgrade: { scene: {} },
+  restart: { scene: { options: { kind: 'restart' } } },
+  'restart-node': { scene: { options: { kind: 'restart-node', nodes: [mq2], overrides: [] } } },
+  'drain-node': { scene: { options: { kind: 'drain-node', nodes: [mq2], overrides: [] } } },
+  'add-node': { scene: { size: 4, options: { kind: 'add-node', nodes: [mq4], overrides: [] } }, strangers: [mq4] },
+  'remove-node': { scene: { options: { kind: 'remove-node', nodes: [mq3], overrides: [] } } },
+  'replace-node': {
+    scene: { size: 4, options: { kind: 'replace-node', nodes: [mq3, mq4], overrides: [] } },
+    strangers: [mq4],
+  },
+  'create-cluster': {
+    scene: { options: { kind: 'create-cluster', nodes: [mq1, mq2, mq3], overrides: [] } },
+    strangers: [mq2, mq3],
+  },
+  'stop-cluster': { scene: { options: { kind: 'stop-cluster', overrides: [] } } },
+  'start-cluster': {
+    scene: { options: { kind: 'start-cluster', overrides: [] } },
+    first: (of) => of.useWith('run', { kind: 'stop-cluster' }),
+  },
+};
+
+let scene: Scene | undefined;
+async function open({ scene: options, strangers = [], first }: Kind): Promise<Scene> {
+  scene?.end();
+  scene = openScene(options);
+  const { world } = scene;
+  world.queues.length = 0;
+  world.queues.push({
+    name: 'orders',
+    type: 'quorum',
+    members: [mq1, mq2, mq3].filter((name) => !strangers.includes(name)),
+    leader: mq1,
+  });
+  world.flags.push({ name: 'maintenance_mode_status', state: 'enabled', stability: 'stable' });
+  for (const name of strangers) world.strangers.add(name);
+  await first?.(scene);
+  return scene;
+}
+afterEach(() => {
+  scene?.end();
+  scene = undefined;
+});
+
+/** The commands that `status` offers, in its order: on, then back. */
+const offered = (printed: string): readonly Action[] =>
+  [...printed.matchAll(/^To .*?: {2,}(.+)$/gm)].map(([, command]) => command as Action);
+
+describe.each(Object.entries(kinds))('%s', (_, kind) => {
+  it.each(['killed', 'interrupted'])('%s in any state: what status offers works', { timeout: 300_000 }, async (how) => {
+    const whole = await open(kind);
+    const before = statesOf(whole).length;
+    expect(await whole.use('run')).toMatchObject({ code: 0, error: undefined });
+    const states = [...new Set(statesOf(whole).slice(before))] as NonNullable<Fate['killedIn']>[];
+    for (const [index, state] of states.entries()) {
+      for (const at of [0, 1]) {
+        const of = await open(kind);
+        await of.use('run', how === 'killed' ? { killedIn: state } : { interruptedIn: state });
+        // Half of them from another machine, after the heartbeat has gone stale.
+        const desk = (index + at) % 2 === 0 ? of.one : of.other;
+        await of.sleep(60);
+        const { printed } = await of.use('status', {}, desk);
+        const commands = offered(printed);
+        const command = commands[at];
+        const where = `${state}, at desk ${desk.host}:\n${printed}`;
+        if (command === undefined) {
+          expect(of.world.parameters.size, where).toBe(0);
+          continue;
+        }
+        const { code, error } = await of.use(command, {}, desk);
+        expect({ command, code, error }, where).toEqual({ command, code: at === 0 ? 0 : 76, error: undefined });
+        expect(of.world.parameters.size, where).toBe(0);
+        expect(offered((await of.use('status', {}, desk)).printed), where).toEqual([]);
+      }
+    }
+    expect(scene?.world.violations).toEqual([]);
+  });
+});

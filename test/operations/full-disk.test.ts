@@ -1,0 +1,48 @@
+import { afterEach, expect, it, vi } from 'vitest';
+import { fileError } from '../../src/file-error.js';
+import { Journal } from '../../src/operations/journal.js';
+import { openScene, type Scene } from './simulation/scene.js';
+
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
+vi.mock('../../src/operations/open-members.js', async () => ({
+  openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
+}));
+vi.mock('../../src/operations/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/operations/lock-record.js')>()),
+  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+}));
+
+let scene: Scene | undefined;
+afterEach(() => {
+  vi.restoreAllMocks();
+  expect(scene?.world.violations).toEqual([]);
+  scene?.end();
+});
+
+/** From then on no journal can be written. */
+function fillDisk(): void {
+  vi.spyOn(Journal.prototype, 'write').mockImplementation(() => {
+    throw fileError(Object.assign(new Error('full'), { code: 'ENOSPC' }), 'journal.jsonl', 'write');
+  });
+}
+
+it('a run whose journal cannot be written any more says which node is stopped, and is gone on with', async () => {
+  scene = openScene({ options: { kind: 'restart' } });
+  expect(await scene.use('run', { meanwhile: { 'prove-down': fillDisk } })).toMatchObject({ code: 75 });
+  expect(scene.world.node('rabbit@mq3').service).toBe('inactive');
+  expect(scene.told.at(-1)).toMatchObject({
+    ...{ event: 'ended', outcome: 'paused', node: 'rabbit@mq3', nodes: { 'rabbit@mq3': 'half-way' } },
+    ...{ message: expect.stringContaining('no space is left'), hint: expect.stringContaining('the node is stopped') },
+  });
+  vi.restoreAllMocks();
+  expect(await scene.use('resume')).toMatchObject({ code: 0 });
+});
+
+it('so does one that had only to let go, and resume ends it', async () => {
+  scene = openScene({ options: { kind: 'restart' } });
+  const soon = () => scene?.world.timeline.after(1, fillDisk);
+  expect(await scene.use('run', { meanwhile: { release: soon } })).toMatchObject({ code: 75 });
+  expect(scene.told.at(-1)).toMatchObject({ event: 'ended', outcome: 'paused', reason: 'release' });
+  vi.restoreAllMocks();
+  expect(await scene.use('resume')).toMatchObject({ code: 0 });
+});

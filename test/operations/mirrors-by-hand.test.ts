@@ -1,0 +1,62 @@
+import { afterEach, expect, it, vi } from 'vitest';
+import { fillMirrors } from './simulation/queues.js';
+import { endedOf, openScene, type Scene } from './simulation/scene.js';
+
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
+vi.mock('../../src/operations/open-members.js', async () => ({
+  openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
+}));
+vi.mock('../../src/operations/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/operations/lock-record.js')>()),
+  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+}));
+
+let scene: Scene | undefined;
+afterEach(() => {
+  expect(scene?.world.violations).toEqual([]);
+  expect(scene?.world.story.filter((line) => line.includes('is down with'))).toEqual([]);
+  scene?.end();
+});
+
+/** Three nodes, and a queue with a backlog whose mirrors nobody fills by himself: `ha-sync-mode: manual`. */
+function open(syncMirrors: boolean): Scene {
+  const shape = { old: '3.12.13-1', new: '3.12.14-1', khepri: false };
+  scene = openScene({ shape, options: syncMirrors ? { syncMirrors } : {} });
+  scene.world.queues.length = 0;
+  scene.world.queues.push({
+    ...{ name: 'orders', type: 'classic', leader: 'rabbit@mq3', members: ['rabbit@mq3'] },
+    synchronised: ['rabbit@mq1', 'rabbit@mq2'],
+  });
+  return scene;
+}
+
+const told = ({ world }: Scene, event: string): readonly string[] =>
+  world.told.flatMap((one) => (one.event === event ? [JSON.stringify(one)] : []));
+
+it('a run that was asked to synchronises what would be left without a mirror, and no more', async () => {
+  const of = open(true);
+  expect(await of.use('run')).toMatchObject({ code: 0 });
+  expect(of.world.story.filter((line) => line.includes('are being filled'))).toHaveLength(1);
+  expect(told(of, 'waiting').join()).toContain('mirrors of orders are being filled: nobody can use it meanwhile');
+  // Of the node that was restarted last: another mirror has all, so the run does not block the queue for it.
+  expect(told(of, 'verdict').join()).toContain('not all mirrors are synchronised any more of orders');
+});
+
+it('one that was not asked to says how it is done, and goes on when somebody has done it', async () => {
+  const of = open(false);
+  const [queue] = of.world.queues;
+  const byHand = () => {
+    if (queue?.synchronised?.length === 0) of.world.timeline.after(300_000, () => fillMirrors(of.world, queue));
+    else of.world.timeline.after(10_000, byHand);
+  };
+  byHand();
+  expect(await of.use('run')).toMatchObject({ code: 0 });
+  expect(told(of, 'waiting').join()).toContain('rabbitctl sync_queue');
+});
+
+it('and pauses with that when nobody does', async () => {
+  const of = open(false);
+  expect(await of.use('run')).toMatchObject({ code: 75 });
+  expect(endedOf(of)).toContain('"reason":"await-catchup"');
+  expect(endedOf(of)).toContain('rabbitctl sync_queue');
+});

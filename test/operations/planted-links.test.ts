@@ -1,0 +1,107 @@
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { chownSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { putFiles } from '../../src/operations/backup/configuration-files.js';
+import { appendScript } from '../../src/operations/backup/put-data-scripts.js';
+import { keepData } from '../../src/operations/data-copy.js';
+import type { Member } from '../../src/operations/member.js';
+import { copyCookie } from '../../src/operations/membership/cookie.js';
+import type { NodeContext } from '../../src/operations/node-context.js';
+import { putStopRecord } from '../../src/operations/stopping/stop-record.js';
+import { BrokerHome, nobody } from './broker-home.js';
+
+/** Whoever can write in the directories of a broker is to gain nothing by what root does there. Only root can try that. */
+describe.skipIf(process.getuid?.() !== 0)('links that the user rabbitmq has put where we write', () => {
+  let [place, home, settings, victim] = ['', '', '', ''];
+  let machine: BrokerHome;
+  let member: Member;
+
+  beforeEach(() => {
+    machine = new BrokerHome();
+    ({ place, home } = machine);
+    [settings, victim] = [join(place, 'settings'), join(place, 'of-root/victim')];
+    for (const directory of [settings, join(place, 'of-root')]) mkdirSync(directory);
+    chownSync(settings, nobody, 0);
+    writeFileSync(victim, 'of root', { mode: 0o600 });
+    writeFileSync(join(home, '.erlang.cookie'), 'COOKIE', { mode: 0o400 });
+    chownSync(join(home, '.erlang.cookie'), nobody, 0);
+    member = { name: 'rabbit@mq1', node: { host: machine.host } } as Member;
+  });
+  afterEach(() => machine.remove());
+
+  const plant = (name: string, target = victim) => symlinkSync(target, join(home, name));
+  const sha256 = createHash('sha256').update('COOKIE').digest('hex');
+  const untouched = () => {
+    expect(readdirSync(join(place, 'of-root'))).toEqual(['victim']);
+    expect([readFileSync(victim, 'utf8'), statSync(victim).uid]).toEqual(['of root', 0]);
+  };
+
+  it('the cookie is written as it is to be, and nothing else', async () => {
+    plant('.erlang.cookie.new');
+    await copyCookie({ from: member, sha256 }, member);
+    untouched();
+    const { uid, mode } = statSync(join(home, '.erlang.cookie'));
+    expect([readFileSync(join(home, '.erlang.cookie'), 'utf8'), uid, mode & 0o777]).toEqual(['COOKIE', nobody, 0o400]);
+  });
+
+  it('no file of root is read as if it were the cookie', async () => {
+    rmSync(join(home, '.erlang.cookie'));
+    plant('.erlang.cookie');
+    await expect(copyCookie({ from: member, sha256 }, member)).rejects.toThrow(
+      'the cookie of rabbit@mq1 cannot be read',
+    );
+  });
+
+  it('the record of a stopped cluster overwrites nothing', async () => {
+    plant('rabbitctl-stop.json.new');
+    const record = { version: 1, run: 'r', cluster: 'c', by: 'me', begun: '', order: [], done: true } as const;
+    await putStopRecord(member, record).catch(() => {});
+    untouched();
+  });
+
+  it('neither does an archive that is sent', async () => {
+    plant('rabbitctl-SUM.tar.gz');
+    plant('rabbitctl-restore.lock');
+    const argv = ['sh', '-c', appendScript, 'rabbitctl', home, 'SUM', '0'];
+    expect((await member.node.host.run(argv, { input: 'archive' })).code).not.toBe(0);
+    untouched();
+  });
+
+  it('a copy of the data goes nowhere else, however fast the link is put there', async () => {
+    const plan = { options: { overrides: [] } };
+    const stopwatch = { waiting: <T>(work: () => T) => work() };
+    const context = {
+      member,
+      timeout: 60,
+      plan: {},
+      engine: { run: 'run', plan, stopwatch },
+    } as unknown as NodeContext;
+    const link = join(home, 'rabbitctl-run.unfinished');
+    machine.program('rm', `/bin/rm "$@"; ln -s ${join(place, 'of-root')} ${link}`);
+    await expect(keepData(context)).rejects.toThrow('cannot be kept');
+    untouched();
+    rmSync(join(place, 'bin/rm'));
+    await keepData(context);
+    expect(statSync(join(home, 'rabbitctl-run/data')).uid).toBe(nobody);
+  });
+
+  it('settings are put back beside others, and not where a link leads', async () => {
+    const archive = (file: string) => {
+      mkdirSync(join(place, 'then', settings, 'conf.d'), { recursive: true });
+      writeFileSync(join(place, 'then', settings, file), 'then', { mode: 0o640 });
+      return execFileSync('tar', ['-C', join(place, 'then'), '-czf', '-', join(settings, file).slice(1)]);
+    };
+    await putFiles(member, archive('conf.d/10.conf'));
+    expect(readFileSync(join(settings, 'conf.d/10.conf'), 'utf8')).toBe('then');
+    expect(statSync(join(settings, 'conf.d/10.conf')).mode & 0o777).toBe(0o640);
+    rmSync(join(settings, 'conf.d'), { recursive: true });
+    symlinkSync(join(place, 'of-root'), join(settings, 'conf.d'));
+    chownSync(settings, nobody, nobody);
+    await expect(putFiles(member, archive('conf.d/10.conf'))).rejects.toMatchObject({
+      hint: expect.stringContaining('nothing was written'),
+    });
+    untouched();
+  });
+});
