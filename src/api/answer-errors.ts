@@ -5,22 +5,22 @@ import { beginning } from './exchange-errors.js';
 import { parseJson, printJson } from './json.js';
 import { proxyWantsLogin } from './proxy.js';
 
-/** What is needed to speak about a request that was refused. */
+/** Details of a refused request, for the error message. */
 export interface Refusal {
   readonly status: number;
   readonly text: string;
   readonly location: string | undefined;
   /** `mq1:15671`. */
   readonly where: string;
-  /** `GET /api/overview`, with nothing secret in it. */
+  /** `GET /api/overview`, with secrets redacted. */
   readonly request: string;
   readonly path: string;
-  /** Undefined with a token: only the server knows whose it is. */
+  /** Undefined with a token: only the server knows the token's user. */
   readonly username: string | undefined;
   readonly credentialsGiven: boolean;
 }
 
-/** The error for an answer that is not 2xx. */
+/** Returns the error for a non-2xx response. */
 export function explainRefusal(refusal: Refusal): Error {
   const { status, where, request } = refusal;
   const answer = parsed(refusal.text);
@@ -76,7 +76,7 @@ export function explainRefusal(refusal: Refusal): Error {
   if (/^Stats in management UI are disabled/.test(reason ?? '')) {
     return new NotOverHttp(`${where} keeps no statistics, and HTTP has nothing else to answer with`);
   }
-  // Publishing refuses with 400 what all else refuses with 401.
+  // Publishing reports denied access with 400; all other endpoints use 401.
   if (/^403 ACCESS_REFUSED .* refused for user /s.test(reason ?? '')) {
     return accessRefused(`${where} refuses ${request}: ${reason}`, refusal.username);
   }
@@ -88,16 +88,17 @@ export function explainRefusal(refusal: Refusal): Error {
 }
 
 /**
- * The server names the tag that it looked for first, which is management for a user without any, and none at all where a
- * policymaker may. Undefined where it is not about a tag.
+ * Returns the tag that the request needs, or undefined if the refusal is not about a tag. The server names only the
+ * first tag it checked (management for a user without tags), and none on endpoints open to policymakers.
  */
 function tagNeeded(request: string, path: string, reason: string): string | undefined {
-  // Whoever may log in sees policies.
+  // Any user who can log in can list policies.
   const onlyLists = request.startsWith('GET ') && /^policies(\/[^/]+)?$/.test(path);
   if (/^(policies|parameters|global-parameters)(\/|$)/.test(path) && !onlyLists) return 'policymaker';
-  // Everybody may close the own ones.
+  // Any user may close their own connections.
   if (request.startsWith('DELETE ') && path.startsWith('connections/')) return 'administrator';
-  // From 4.3 on that wants policymaker, and to see shovels and links monitoring: administrator is both.
+  // Since 4.3, restarting shovels and links needs policymaker, and listing them needs monitoring. administrator covers
+  // both.
   const restarts = request.startsWith('DELETE ') && /^(shovels|federation-links)\//.test(path);
   if (!/^not \w+ user$/i.test(reason)) return restarts ? 'administrator' : undefined;
   if (/administrator/i.test(reason)) return 'administrator';
@@ -109,23 +110,26 @@ function tagNeeded(request: string, path: string, reason: string): string | unde
 const forAdministrators =
   /^(users|permissions|topic-permissions|definitions|cluster-name|operator-policies\/[^/]+\/[^/]+|vhosts\/.+)(\/|$)/;
 
-/** Here a 503 says that this one request cannot be met: no such queue, no such node. */
+/** Paths where 503 rejects only this request: no such queue, no such node. */
 const refusesWith503 = /^queues\/quorum\//;
 
-/** 3.8.9 says with a 500 that a node is not well, 3.10.8 with 503. */
+/** 3.8.9 reports an unhealthy node with 500, 3.10.8 with 503. */
 const failsWith500 = /^healthchecks\/node\//;
 
-/** Lists that every version has: a 404 of one of these is not about the list. */
+/** Endpoints that every version has, so a 404 cannot mean a missing object. */
 const alwaysThere = new Set(['overview', 'whoami', 'nodes', 'queues', 'vhosts', 'users', 'permissions', 'definitions']);
 
 type Answer = Readonly<Record<string, unknown>>;
 
-/** Gateways have JSON for a 404 too: their words must not pass for an empty list, or for a thing that is gone. */
+/** Gateways also send 404 with a JSON body. That must not be mistaken for an empty list or a deleted object. */
 function isRabbitsNotFound(answer: Answer | undefined): boolean {
   return answer?.reason !== undefined && typeof answer.error === 'string' && notFoundWords.has(answer.error);
 }
 
-/** Of a missing object or route, in Erlang's phrase and the usual one, and of something else that a request needs. */
+/**
+ * The `error` values for a missing object or route (Erlang's phrase and the standard one), and for another missing
+ * object that the request depends on.
+ */
 const notFoundWords = new Set(['Object Not Found', 'Not Found', 'not_found']);
 
 function loginOrRights(refusal: Refusal, reason: string | undefined, answer: Answer | undefined): Error {
@@ -191,7 +195,7 @@ function spoken(reason: unknown): string {
     .replaceAll('&gt;', '>')
     .replaceAll('&quot;', '"')
     .replaceAll('&amp;', '&');
-  // What a terminal would obey stays out; line breaks are part of some reasons.
+  // Strip terminal control characters, but keep line breaks: some reasons contain them.
   return withoutErlangQuotes(text)
     .replace(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/g, '')
     .trim();

@@ -1,7 +1,7 @@
 import { type ManagementApi, path } from './management-api.js';
 import { listOf } from './shapes.js';
 
-/** Logins that a node has counted, of one protocol; by source also of one address and user. */
+/** A node's login counters for one protocol and, if listed by source, for one address and user. */
 export interface AuthAttempts {
   readonly remote_address?: string;
   readonly username?: string;
@@ -11,7 +11,7 @@ export interface AuthAttempts {
   readonly auth_attempts_succeeded?: number;
 }
 
-/** What a node has counted. Needs the tag monitoring. Throws NotFound before 3.8.10. */
+/** Returns a node's login counters. Needs the tag monitoring. Throws NotFound before 3.8.10. */
 export async function listAuthAttempts(
   api: ManagementApi,
   node: string,
@@ -21,7 +21,7 @@ export async function listAuthAttempts(
   return listOf(api, await api.request('GET', counted));
 }
 
-/** Begins to count anew, by source too. Throws NotFound before 3.8.10. */
+/** Resets the counters, including those by source. Throws NotFound before 3.8.10. */
 export async function resetAuthAttempts(api: ManagementApi, node: string): Promise<void> {
   await api.request('DELETE', path`auth/attempts/${node}`);
 }

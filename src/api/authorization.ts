@@ -1,6 +1,6 @@
 import type { ApiSettings } from './api-settings.js';
 
-/** What stands in the Authorization header: user and password, or a bearer token, each fetched when it is first needed. */
+/** Provides the Authorization header: user and password, or a bearer token, fetched on first use. */
 export class Authorization {
   readonly #settings: ApiSettings;
   #current: Promise<string> | undefined;
@@ -9,23 +9,23 @@ export class Authorization {
     this.#settings = settings;
   }
 
-  /** Throws what fetching throws. */
+  /** Propagates errors from fetching the password or token. */
   header(): Promise<string> {
     return this.#current ?? this.#keep(this.#first());
   }
 
-  /** True when there is another one than that which the server refused. Passwords have no other. */
+  /** Tries to renew the refused token. Returns true if the header has changed; always false with a password. */
   async renewed(refused: string): Promise<boolean> {
     const { token } = this.#settings;
     if (token === undefined) return false;
     const known = this.#current;
-    // Another request that was refused as well may have been faster.
+    // Another refused request may already have renewed the token.
     const isOld = known === undefined || (await known) === refused;
     if (isOld && this.#current === known) this.#keep(token(bare(refused)).then(bearer));
     return (await this.header()) !== refused;
   }
 
-  /** Until it fails: the next request tries anew. */
+  /** Caches the header. A failed fetch is dropped, so the next request retries. */
   #keep(header: Promise<string>): Promise<string> {
     this.#current = header;
     header.catch(() => {
@@ -40,7 +40,7 @@ export class Authorization {
   }
 }
 
-/** The header of a user with a password. */
+/** Builds the header for Basic authentication. */
 export const basic = (username: string, password: string): string =>
   `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`;
 

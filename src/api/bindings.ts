@@ -10,7 +10,7 @@ import { orUnspoken } from './unspoken.js';
 
 export type DestinationType = 'queue' | 'exchange';
 
-/** A binding; those that the default exchange (an empty `source`) has with every queue are among them. */
+/** A binding, possibly the implicit one from the default exchange (empty `source`) to a queue. */
 export interface Binding {
   readonly source?: string;
   readonly vhost?: string;
@@ -23,7 +23,7 @@ export interface Binding {
   readonly [column: string]: unknown;
 }
 
-/** What a binding leads from and to. */
+/** Source and destination of a binding. */
 export interface Ends {
   readonly vhost: string;
   readonly source: string;
@@ -31,7 +31,7 @@ export interface Ends {
   readonly destination_type: DestinationType;
 }
 
-/** Makes a binding, or leaves the same one as it is. Throws NotFound with the server's reason, and AccessRefused. */
+/** Creates a binding unless it exists. Throws NotFound with the server's reason, or AccessRefused. */
 export async function bind(
   api: ManagementApi,
   ends: Ends,
@@ -49,7 +49,7 @@ export async function bind(
 
 const missing = (what: string, name: string): string => `There is no ${what} "${name}"`;
 
-/** Throws NotFound when there is no such binding any more, and AccessRefused. */
+/** Throws NotFound if the binding no longer exists, or AccessRefused. */
 export async function unbind(api: ManagementApi, ends: Ends, propertiesKey: string): Promise<void> {
   const { vhost, source, destination, destination_type } = ends;
   checkExact('binding from exchange', source);
@@ -58,21 +58,27 @@ export async function unbind(api: ManagementApi, ends: Ends, propertiesKey: stri
   await orNamesRights(api.request('DELETE', target), vhost, rightsOf(ends));
 }
 
-/** The bindings between two ends; none, too, when there is no such exchange, queue or virtual host on some versions, else NotFound. */
+/**
+ * Lists the bindings between a source and a destination. If the exchange, queue or virtual host is missing, returns an
+ * empty list or throws NotFound, depending on the version.
+ */
 export async function bindingsBetween(api: ManagementApi, ends: Ends): Promise<readonly Binding[]> {
   return listOf(api, await api.request('GET', betweenPath(ends)));
 }
 
-/** All bindings of a virtual host, those of the default exchange too. Throws NotFound when there is no such virtual host. */
+/**
+ * Lists all bindings of a virtual host, including the default exchange's. Throws NotFound if the virtual host does not
+ * exist.
+ */
 export const listBindings = (...asked: Parameters<typeof bindingItems>): Promise<readonly Binding[]> =>
   collected(bindingItems(...asked));
 
-/** The same as it comes. */
+/** Streaming version of `listBindings`. */
 export function bindingItems(api: ManagementApi, vhost: string, columns?: readonly string[]): Items<Binding> {
   return itemsOf(api, path`bindings/${vhost}`, { columns: columnList(columns) });
 }
 
-/** Whether two tables of arguments are the same, in whatever order. */
+/** Compares two argument tables, ignoring key order. */
 export const sameArguments = (one: unknown, other: unknown): boolean => sorted(one) === sorted(other);
 
 const betweenPath = (ends: Ends) => path`bindings/${ends.vhost}/e/${ends.source}/${letter(ends)}/${ends.destination}`;

@@ -9,15 +9,15 @@ const decoders = new Map([
   ['br', createBrotliDecompress],
 ]);
 
-/** The body, decompressed. It errors when the body, or the compressed stream in it, ends too early. */
+/** Returns the decompressed body. The stream fails if the body or its compressed data is truncated. */
 export function decompressed(answer: HttpAnswer): AsyncIterable<Uint8Array> {
   const createDecoder = decoders.get(header(answer, 'content-encoding')?.trim().toLowerCase() ?? '');
   if (createDecoder === undefined || header(answer, 'content-length') === '0') return answer.body;
-  // An error of either stream reaches the reader of the second; the callback only keeps it from being thrown twice.
+  // Errors of both streams reach the decoder's reader; the callback only prevents a second throw.
   return pipeline(answer.body, createDecoder({ chunkSize: 64 * 1024 }), () => {});
 }
 
-/** The whole body as text; with `limit`, in bytes, what is beyond is not read. */
+/** Reads the body as text, stopping once `limit` bytes have arrived. */
 export async function readText(body: AsyncIterable<Uint8Array>, limit = Number.POSITIVE_INFINITY): Promise<string> {
   const chunks: Uint8Array[] = [];
   let length = 0;

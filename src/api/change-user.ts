@@ -3,8 +3,8 @@ import type { ManagementApi } from './management-api.js';
 import { getUser, putUser, type User, type UserDefinition } from './users.js';
 
 /**
- * Replaces a user by what `change` makes of it: a PUT forgets what it is not told. Throws what `missing` makes when there
- * is none, and NotOverHttp for users that RabbitMQ 4.2 protects from HTTP.
+ * Reads a user, applies `change` and writes the whole user back, because PUT resets omitted fields. Throws the error
+ * from `missing` if the user does not exist, and NotOverHttp for users that RabbitMQ 4.2 protects from HTTP.
  */
 export async function changeUser(
   api: ManagementApi,
@@ -21,7 +21,7 @@ export async function changeUser(
         'HTTP changes tags with commas, with blanks around them or with letters other than ASCII’s',
       );
     }
-    // A server that says tags as one text takes no list.
+    // A server that returns tags as a string does not accept a list.
     await putUser(api, name, { ...changed, tags: typeof user.tags === 'string' ? list.join(',') : list });
   } catch (error) {
     if (error instanceof NotFound) throw missing(error);
@@ -30,6 +30,6 @@ export async function changeUser(
   }
 }
 
-/** What RabbitMQ says from 4.2 on of users with the tag protected, whom its own tool changes. */
+/** Detects the refusal (since 4.2) to change a user with the tag protected. The node tool can change such users. */
 export const isProtectedUser = (error: unknown): error is DataError =>
   error instanceof DataError && /protected user/i.test(error.message);

@@ -13,7 +13,7 @@ export interface Channel {
   readonly [column: string]: unknown;
 }
 
-/** The channels in all virtual hosts that the user may see, up to 5 s old. */
+/** Streams the channels of all virtual hosts visible to the user. The data is up to 5 s old. */
 export function channelItems(api: ManagementApi, columns?: readonly string[]): Items<Channel> {
   return itemsOf(api, path`channels`, { columns: columnList(columns) });
 }

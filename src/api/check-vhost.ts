@@ -6,8 +6,8 @@ import { noSuchVhost } from './no-such-vhost.js';
 import { getVhost, listVhosts } from './vhosts.js';
 
 /**
- * Throws what the real tool says when there is no such virtual host. By its name only administrators may ask for one: for
- * others it is there when they see it, and where they do not, NotPermitted stands.
+ * Throws rabbitmqctl's error if the virtual host does not exist. Only administrators may fetch one by name; for other
+ * users, checks the list of visible virtual hosts and rethrows NotPermitted if it is not there.
  */
 export async function checkVhost(api: ManagementApi, vhost: string): Promise<void> {
   try {

@@ -14,20 +14,20 @@ export interface ClientConnection {
 }
 
 /**
- * All connections to the cluster; only its own where the user has neither the tag monitoring nor administrator. Up to 4.0
- * of this moment; in 4.3 a new one is missing for some seconds.
+ * Lists all connections to the cluster, or only the user's own without the tag monitoring or administrator. The list is
+ * current up to 4.0; in 4.3 a new connection appears after a few seconds.
  */
 export async function listClientConnections(api: ManagementApi): Promise<readonly ClientConnection[]> {
   return listOf(api, await api.request('GET', path`connections`, { query: ofThisMoment }));
 }
 
-/** The connections of a user, of this moment in every version from 3.10.8 on. Throws NotFound before. */
+/** Lists a user's connections. The list is current in every version since 3.10.8. Throws NotFound on older versions. */
 export async function listConnectionsOf(api: ManagementApi, user: string): Promise<readonly ClientConnection[]> {
   return listOf(api, await api.request('GET', path`connections/username/${user}`));
 }
 
 /**
- * Throws NotOverHttp where a header cannot carry what the clients are told. Beyond ASCII 3.10.8 reads headers as UTF-8,
+ * Throws NotOverHttp if a header cannot carry the close reason unchanged. 3.10.8 reads non-ASCII headers as UTF-8,
  * 4.0.5 as Latin-1.
  */
 export function checkReason(explanation: string): void {
@@ -35,12 +35,12 @@ export function checkReason(explanation: string): void {
     throw new NotOverHttp('HTTP cannot carry this explanation to the clients as it is');
 }
 
-/** Closes a connection; false when there is none of that name. `reason` is what the client is told, of characters that `checkReason` lets pass. */
+/** Closes a connection; returns false if it does not exist. `reason` is sent to the client and must pass `checkReason`. */
 export function closeClientConnection(api: ManagementApi, name: string, reason: string): Promise<boolean> {
   return isFound(
     api.request('DELETE', path`connections/${name}`, { query: ofThisMoment, headers: { 'x-reason': reason } }),
   );
 }
 
-/** Statistics know a new connection only after some seconds: it would not be listed, and not be found. */
+/** Bypasses the statistics, which neither list nor find a connection during its first seconds. */
 const ofThisMoment = { disable_stats: true };

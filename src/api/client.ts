@@ -17,8 +17,8 @@ import type { Transport } from './transport.js';
 import { type Faults, wholeObject } from './whole-object.js';
 
 /**
- * The Management HTTP API at `settings.url`. Connects with the first request; `close` gives up what is under way.
- * Throws ConfigError when url or user name cannot be used.
+ * Creates a client for the Management HTTP API at `settings.url`. It connects on the first request; `close` aborts
+ * pending requests. Throws ConfigError for an unusable URL or user name.
  */
 export function openApi(settings: ApiSettings): ManagementApi {
   return new Client(settings);
@@ -32,7 +32,7 @@ class Client implements ManagementApi {
   #closed = false;
   #transport: Promise<Transport> | undefined;
   #hasAnswered = false;
-  /** There was a connection at some time: a request may have left. */
+  /** True once a connection was established, so a request may have been sent. */
   #connected = false;
   #tellOpened: () => void = () => {};
   readonly #opened = new Promise<void>((resolve) => {
@@ -83,7 +83,7 @@ class Client implements ManagementApi {
     try {
       yield* this.#exchange(method, path, options, header);
     } catch (error) {
-      // A token may have ended meanwhile. What was refused had no effect, and no byte was handed out.
+      // The token may have expired. Retrying is safe: the refused request had no effect and yielded no data.
       const other = error instanceof LoginRefused && login === undefined && (await this.#authorization.renewed(header));
       if (!other) throw error;
       yield* this.#exchange(method, path, options, await this.#authorization.header());
@@ -98,7 +98,7 @@ class Client implements ManagementApi {
   ): AsyncGenerator<Uint8Array, void> {
     const shown = `${method} ${this.#shown(path, options)}`;
     const request = this.#prepare(method, path, options, authorization);
-    // Loading undici does not count against the server's time.
+    // Load undici before the timeout starts.
     this.#transport ??= this.#open();
     const transport = await this.#transport;
     const elapsed = stopwatch();
@@ -138,7 +138,7 @@ class Client implements ManagementApi {
       target: `${this.#endpoint.prefix}/api/${path}${queryString(query)}`,
       headers: {
         ...headers,
-        // RabbitMQ answers 406 to any narrower wish on routes that answer with nothing.
+        // On routes without a response body, RabbitMQ answers 406 to any narrower Accept header.
         accept: '*/*',
         'accept-encoding': 'gzip, br',
         authorization,
@@ -156,7 +156,7 @@ class Client implements ManagementApi {
     } catch (error) {
       const mayRepeat = request.method === 'GET' && this.#hasAnswered && !request.signal.aborted;
       if (!mayRepeat || error instanceof CliError) throw error;
-      // A connection kept from an earlier request may have died unnoticed. Only a read is safe to repeat.
+      // A kept-alive connection may have died unnoticed. Only reads are safe to retry.
       return await transport.send(request);
     }
   }
@@ -170,8 +170,8 @@ class Client implements ManagementApi {
   }
 
   /**
-   * Gives up a server that says nothing; the function stops the clock. Without a deadline the clock of a tunnel starts
-   * when that is open: until then somebody may be typing a passphrase.
+   * Aborts the request if the server stays silent, and returns a function that cancels the timer. With a tunnel and no
+   * deadline, the timer starts once the tunnel is open: the user may be typing a passphrase.
    */
   #waitFor(method: Method, { patience: ms, deadline }: RequestOptions, limit: Limit): () => void {
     if (ms === undefined) return () => {};
@@ -217,7 +217,7 @@ class Client implements ManagementApi {
     };
   }
 
-  /** For messages: there is one request that carries a password in its path. */
+  /** Returns the path for messages, redacted: one endpoint carries a password in its path. */
   #shown(path: Path, { query }: RequestOptions): string {
     return `${this.#endpoint.prefix}/api/${path.replace(/^(auth\/hash_password\/).*/, '$1…')}${queryString(query)}`;
   }

@@ -4,7 +4,7 @@ import type { LineSettings } from './api-settings.js';
 import { address, type Endpoint } from './endpoint.js';
 import { ApiUnavailable, type WhyUnavailable } from './errors.js';
 
-/** Why there is no connection, for the person who must act. Our own errors, the tunnel's for example, pass unchanged. */
+/** Turns a connection failure into an actionable error. A CliError, such as the tunnel's, passes unchanged. */
 export function explainConnection(error: unknown, endpoint: Endpoint, settings: LineSettings): Error {
   if (error instanceof CliError) return error;
   const { code, message } = facts(error);
@@ -40,7 +40,7 @@ export function explainConnection(error: unknown, endpoint: Endpoint, settings: 
   return unavailable('tls', problem.text, problem.hint);
 }
 
-/** What is wrong with TLS on this endpoint, and the way out. */
+/** Describes a TLS failure and how to fix it. */
 export function tlsProblem(error: unknown, endpoint: Endpoint, settings: LineSettings): { text: string; hint: string } {
   const { code, message, certificate } = facts(error);
   const where = address(endpoint);
@@ -130,9 +130,9 @@ function facts(error: unknown): { code: string; message: string; certificate: Ce
   const { code, message, reason, cert, certificate } = (error ?? {}) as Record<string, unknown>;
   return {
     code: typeof code === 'string' ? code : '',
-    // OpenSSL's messages are whole lines of internals, its reason is the readable part.
+    // OpenSSL's `message` is full of internals; `reason` is the readable part.
     message: typeof reason === 'string' ? reason : String(message ?? error),
-    // node:tls adds `cert` when the name is wrong, our tls.ts `certificate` otherwise; Bun knows only the first.
+    // node:tls sets `cert` on a name mismatch; tls.ts sets `certificate` in other cases. Bun has only `cert`.
     certificate: (cert ?? certificate) as Certificate | undefined,
   };
 }

@@ -12,9 +12,8 @@ import { connectThrough } from './proxy-tunnel.js';
 import type { Securing } from './tls.js';
 
 /**
- * Returns the function that opens undici's connections: TCP, a proxy or the tunnel, then TLS where the URL says https.
- * The function throws ApiUnavailable, ConfigError (PEM files), and what the tunnel throws.
- * `closing` gives up whatever is under way.
+ * Returns the function that opens undici's connections: TCP, proxy or tunnel, then TLS for an https URL. That function
+ * throws ApiUnavailable, ConfigError (PEM files) and the tunnel's errors. `closing` aborts pending attempts.
  */
 export function connector(endpoint: Endpoint, settings: LineSettings, closing: AbortSignal): () => Promise<Duplex> {
   const deadline = settings.connectDeadline ?? 10_000;
@@ -22,11 +21,11 @@ export function connector(endpoint: Endpoint, settings: LineSettings, closing: A
     try {
       // Read the PEM files first: an open connection would have no error listener meanwhile.
       const secured = endpoint.secure ? await tls(endpoint, settings) : undefined;
-      // Opening a tunnel may ask for a passphrase and has deadlines of its own: our clock starts after it.
+      // A tunnel may prompt for a passphrase and has its own timeouts, so the connect timeout starts afterwards.
       const tunnel = await settings.connect?.(endpoint.host, endpoint.port);
       const socket = await withinDeadline(tunnel, secured);
       if (socket.readableLength === 0) return socket;
-      // The server spoke first. undici would drop such a connection and open the next one, without end.
+      // The server sent data first. undici would drop such a connection and reconnect forever.
       const greeting = String(socket.read());
       socket.destroy();
       throw notHttp(greeting, endpoint);
@@ -42,10 +41,10 @@ export function connector(endpoint: Endpoint, settings: LineSettings, closing: A
     onAbort(closing, giveUp);
     try {
       if (closing.aborted) giveUp();
-      // Not even begun: bun looks a name up while everything else stands still.
+      // Do not start an aborted attempt: bun's DNS lookup blocks everything else.
       attempt.signal.throwIfAborted();
       const line = tunnel ?? (await reach(endpoint, settings.proxy, attempt.signal));
-      // On a closed connection TLS would wait, and undici would connect again without end.
+      // On a closed connection, TLS would hang and undici would reconnect forever.
       if (line.destroyed) throw closed();
       if (secured) return await secured(line, attempt.signal);
       attempt.signal.throwIfAborted();
@@ -60,7 +59,7 @@ export function connector(endpoint: Endpoint, settings: LineSettings, closing: A
   }
 }
 
-/** Resolves at the event; destroys the stream and rejects when it errors or closes before, or the signal aborts. */
+/** Waits for `event`. Destroys the stream and rejects if it fails or closes first, or if the signal aborts. */
 export function established(stream: Duplex, event: 'connect' | 'secureConnect', signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     const stop = () => finish(signal.reason);
@@ -75,7 +74,7 @@ export function established(stream: Duplex, event: 'connect' | 'secureConnect', 
       else reject(error);
     };
     stream.once(event, () => finish());
-    // Stays after a failure: a second error must not end the process.
+    // This listener stays after a failure, so a second error cannot crash the process.
     stream.on('error', finish);
     stream.once('close', over);
     onAbort(signal, stop);
@@ -83,7 +82,7 @@ export function established(stream: Duplex, event: 'connect' | 'secureConnect', 
   });
 }
 
-/** A line to the endpoint, or to the proxy: where TLS is to be spoken that has connected it further. */
+/** Connects to the endpoint or the proxy. For TLS, also has the proxy tunnel to the endpoint. */
 async function reach(endpoint: Endpoint, proxyUrl: string | undefined, signal: AbortSignal): Promise<Duplex> {
   if (proxyUrl === undefined) return tcp(endpoint, signal);
   const proxy = parseProxy(proxyUrl);
@@ -112,7 +111,7 @@ async function tcp(endpoint: Endpoint, signal: AbortSignal): Promise<Duplex> {
     host: endpoint.host,
     port: endpoint.port,
     noDelay: true,
-    // Finds out within half a minute that the other machine is gone.
+    // Detects a dead peer within 30 s.
     keepAlive: true,
     keepAliveInitialDelay: 10_000,
     // Node's 250 ms for each of a host's addresses is too short for another continent.

@@ -19,13 +19,16 @@ export interface Consumer {
   readonly prefetch_count?: number;
   readonly active?: boolean;
   readonly activity_status?: string;
-  /** ms. */
+  /** Timeout in ms. */
   readonly consumer_timeout?: number | string;
   readonly arguments?: Readonly<Record<string, unknown>>;
   readonly [column: string]: unknown;
 }
 
-/** The consumers in a virtual host, or in all that the user may see, as they come. Throws NotFound when there is no such virtual host. */
+/**
+ * Streams the consumers of one virtual host, or of all visible to the user. Throws NotFound if the virtual host does
+ * not exist.
+ */
 export function consumerItems(api: ManagementApi, vhost?: string, columns?: readonly string[]): Items<Consumer> {
   const target = vhost === undefined ? path`consumers` : path`consumers/${vhost}`;
   return itemsOf(api, target, { columns: columnList(columns) });

@@ -2,17 +2,17 @@ import { CliError, Interrupted, TimedOut } from '../errors.js';
 import { onAbort } from '../on-abort.js';
 import { NoConnectionInTime } from './errors.js';
 
-/** How long something may take: until its deadline, or until the caller gives it up. */
+/** A time limit that ends at its deadline or when the caller aborts. */
 export interface Limit {
-  /** Aborts with one of our errors as reason. */
+  /** The abort reason is a CliError. */
   readonly signal: AbortSignal;
   /** Aborts before the deadline. */
   giveUp(reason: CliError): void;
-  /** To be called in any case: the clock stops. */
+  /** Stops the timer. Must always be called. */
   end(): void;
 }
 
-/** Starts the clock: `deadline` in ms, `what` for the message of TimedOut. */
+/** Starts the timer. `deadline` is in ms; `what` names the request in the TimedOut message. */
 export function limitTo(deadline: number | undefined, outer: AbortSignal | undefined, what: string): Limit {
   const controller = new AbortController();
   const { signal } = controller;
@@ -20,7 +20,7 @@ export function limitTo(deadline: number | undefined, outer: AbortSignal | undef
     deadline === undefined
       ? undefined
       : setTimeout(() => controller.abort(new TimedOut(`no answer to ${what} within ${deadline / 1000} s`)), deadline);
-  // An answer that nobody reads on, as on a full disk, must not keep the process until its time is up.
+  // An abandoned response (for example on a full disk) must not keep the process alive until the deadline.
   timer?.unref();
   const pass = () => controller.abort(ours(outer?.reason, what));
   onAbort(outer, pass);
@@ -35,7 +35,10 @@ export function limitTo(deadline: number | undefined, outer: AbortSignal | undef
   };
 }
 
-/** The same reason where there was no connection either: whose fault that is, the broker's or the network's, is another question. */
+/**
+ * Converts TimedOut to NoConnectionInTime, for a request that never connected: the network may be at fault rather than
+ * the broker.
+ */
 export function notEvenConnected(reason: Error): Error {
   if (!(reason instanceof TimedOut)) return reason;
   const hint = 'the machine is off, or a firewall drops the packets';

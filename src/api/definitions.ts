@@ -3,9 +3,9 @@ import { type ManagementApi, type Path, path, type RequestOptions } from './mana
 type Waiting = Pick<RequestOptions, 'signal' | 'deadline'>;
 
 /**
- * Everything but messages, of the cluster or of one virtual host: the JSON as the server writes it, in pieces.
- * Needs the tag administrator. Throws DataError when there is no such virtual host, ApiUnavailable when
- * the export breaks off.
+ * Streams the definitions (everything except messages) of the cluster or one virtual host as the server's raw JSON.
+ * Needs the tag administrator. Throws DataError if the virtual host does not exist, ApiUnavailable if the export is cut
+ * off.
  */
 export function exportDefinitions(
   api: ManagementApi,
@@ -16,9 +16,9 @@ export function exportDefinitions(
 }
 
 /**
- * Makes all that the definitions hold, and overwrites what has the same name; nothing else is touched, and the server
- * stops at the first thing it does not take. `chunks` gives the JSON anew each time it is called.
- * Needs the tag administrator. Throws DataError with the server's reason.
+ * Creates the defined objects and overwrites those with the same name; others are untouched. The server stops at the
+ * first object it rejects. Each call of `chunks` returns a fresh JSON stream. Needs the tag administrator. Throws
+ * DataError with the server's reason.
  */
 export async function importDefinitions(
   api: ManagementApi,

@@ -13,10 +13,10 @@ export interface DeprecatedFeature {
   readonly doc_url?: string;
 }
 
-/** Deprecated features that somebody uses; undefined before 3.13, which cannot tell. */
+/** Lists the deprecated features in use; undefined before 3.13, which cannot report them. */
 export const listUsedDeprecatedFeatures = (api: ManagementApi) => list(api, path`deprecated-features/used`);
 
-/** All of them; undefined before 3.13. */
+/** Lists all deprecated features; undefined before 3.13. */
 export const listDeprecatedFeatures = (api: ManagementApi) => list(api, path`deprecated-features`);
 
 async function list(api: ManagementApi, where: Path): Promise<readonly DeprecatedFeature[] | undefined> {

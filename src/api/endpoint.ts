@@ -13,7 +13,7 @@ export interface Endpoint {
   readonly prefix: string;
 }
 
-/** Reads `https://mq1:15671/prefix`. Throws ConfigError, which never repeats a password in the URL. */
+/** Parses `https://mq1:15671/prefix`. Throws ConfigError, whose message never includes a password from the URL. */
 export function parseEndpoint(text: string): Endpoint {
   let url: URL;
   try {
@@ -27,7 +27,7 @@ export function parseEndpoint(text: string): Endpoint {
     });
   }
   if (url.protocol !== 'http:' && url.protocol !== 'https:') throw notAnAddress(text);
-  // People paste what their browser or a script shows.
+  // URLs pasted from a browser or script may end in `/` or `/api`.
   return { ...serverOf(url), prefix: url.pathname.replace(/\/+$/, '').replace(/\/api$/, '') };
 }
 

@@ -2,10 +2,16 @@ import { commandToType, userFrom } from '../advice.js';
 import { CheckFailed, type ErrorFacts, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 
 /**
- * Why an API is not available:
- * `refused` nothing listens on the port · `unreachable` no way to the host · `name` the host's name does not resolve ·
- * `timeout` no connection in time · `tls` no TLS, or a certificate that cannot be trusted · `cut` the connection ended
- * before the answer did · `not-json` and `not-management` something else answers · `server` HTTP 5xx · `busy` HTTP 429.
+ * Why an API is unavailable:
+ * - `refused`: nothing listens on the port
+ * - `unreachable`: no route to the host
+ * - `name`: the host name does not resolve
+ * - `timeout`: no connection in time
+ * - `tls`: no TLS, or an untrusted certificate
+ * - `cut`: the connection closed before the response ended
+ * - `not-json`, `not-management`: another service answers
+ * - `server`: HTTP 5xx
+ * - `busy`: HTTP 429
  */
 export type WhyUnavailable =
   | 'refused'
@@ -28,12 +34,12 @@ export class ApiUnavailable extends Unavailable {
   }
 }
 
-/** The deadline passed before there was any connection: packets are lost on the way, or the machine is off. */
+/** Timed out before connecting: packets are dropped, or the machine is off. */
 export class NoConnectionInTime extends TimedOut {}
 
-/** HTTP 401: the server does not accept who we say we are. */
+/** HTTP 401: the server rejects the credentials. */
 export class LoginRefused extends NotPermitted {
-  /** False when guest/guest was only our default. */
+  /** False if guest/guest was only the default. */
   readonly credentialsGiven: boolean;
 
   constructor(message: string, facts: ErrorFacts & { readonly credentialsGiven: boolean }) {
@@ -42,10 +48,10 @@ export class LoginRefused extends NotPermitted {
   }
 }
 
-/** Whoever gives the tokens is away just now: no node can be asked before it is back. */
+/** The token provider is temporarily unavailable, so no node can be queried. */
 export class NoTokenNow extends NotPermitted {}
 
-/** The user's permissions in the virtual host do not suffice, or what is asked about is the server's own. */
+/** The user lacks permissions in the virtual host, or the object is reserved for the server. */
 export class AccessRefused extends NotPermitted {
   /** Undefined with a token. */
   readonly username: string | undefined;
@@ -56,13 +62,13 @@ export class AccessRefused extends NotPermitted {
   }
 }
 
-/** The user lacks a tag. It is the one that this request needs: another request of the same command may need another. */
+/** The user lacks the tag that this request needs. Other requests of the same command may need a different tag. */
 export class TagNeeded extends NotPermitted {
   readonly tag: string;
   /** Undefined with a token. */
   readonly username: string | undefined;
 
-  /** `tag` as the person is told of it: a condition may stand behind it. */
+  /** `tag` is display text: a further condition may follow the tag's name. */
   constructor(
     message: string,
     facts: { readonly tag: string; readonly username: string | undefined; cause?: unknown },
@@ -73,13 +79,13 @@ export class TagNeeded extends NotPermitted {
     this.username = username;
   }
 
-  /** The same, where all that was to be done needs that one. */
+  /** Returns a copy that names the tag needed for the whole task. */
   withTag(tag: string): TagNeeded {
     return new TagNeeded(this.message, { tag, username: this.username, cause: this });
   }
 }
 
-/** How to go on as a user with that tag. `username` is undefined with a token. */
+/** Returns a hint on how to continue as a user with the tag. `username` is undefined with a token. */
 export function tagHint(tag: string, username: string | undefined): string {
   const [word = tag] = tag.split(' ');
   if (username === undefined) return `the user needs the tag ${tag}: a scope such as rabbitmq.tag:${word} in the token`;
@@ -92,7 +98,7 @@ export function tagHint(tag: string, username: string | undefined): string {
   ].join('\n');
 }
 
-/** The server knows us and says no: HTTP 405, 409, 412, or 503 of a health check. */
+/** The server accepted the login but refused the request: HTTP 405, 409, 412, or 503 from a health check. */
 export class ApiRefused extends CheckFailed {
   readonly status: number;
   /** The parsed answer: a health check puts its details there. */

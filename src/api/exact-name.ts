@@ -1,8 +1,8 @@
 import { DataError } from '../errors.js';
 
 /**
- * The server takes line breaks out of a name that is to be deleted (rabbit_channel.erl `strip_cr_lf`), and would delete the
- * one without them. Throws DataError for such a name.
+ * Throws DataError for a name with line breaks. The server strips them before deleting (rabbit_channel.erl
+ * `strip_cr_lf`) and would delete a different object.
  */
 export function checkExact(what: string, name: string): void {
   if (!hasLineBreak(name)) return;

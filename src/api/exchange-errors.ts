@@ -4,14 +4,14 @@ import { tlsProblem } from './connection-errors.js';
 import { address, type Endpoint } from './endpoint.js';
 import { ApiUnavailable } from './errors.js';
 
-/** Why there was a connection but no answer. The request may have had its effect. */
+/** Explains a request that connected but got no response. It may still have taken effect. */
 export function explainExchange(error: unknown, endpoint: Endpoint, settings: LineSettings): Error {
   if (error instanceof CliError) return error;
   const where = address(endpoint);
   const { code, name, message, data } = (error ?? {}) as Record<string, unknown>;
   const codeText = typeof code === 'string' ? code : '';
   if (codeText === 'UND_ERR_HEADERS_OVERFLOW') return tooManyHeaders(error, endpoint);
-  // undici reports any fault in the headers behind Content-Length as a wrong length.
+  // undici reports any malformed header after Content-Length as a length mismatch.
   if (name === 'HTTPParserError' || codeText === 'UND_ERR_RES_CONTENT_LENGTH_MISMATCH') {
     return notHttp(typeof data === 'string' ? data : '', endpoint);
   }
@@ -26,7 +26,7 @@ export function explainExchange(error: unknown, endpoint: Endpoint, settings: Li
     const { text, hint } = tlsProblem(error, endpoint, settings);
     return new ApiUnavailable('tls', text, { reached: true, hint, cause: error });
   }
-  // With TLS 1.3 a server that misses a client certificate says so after the handshake, if it gets to say it.
+  // With TLS 1.3, a server reports a missing client certificate after the handshake, if at all.
   const perhaps = endpoint.secure
     ? settings.cert === undefined && 'if it asks for a client certificate: cert = "cert.pem" and key = "key.pem"'
     : `if the port speaks TLS: url = "https://${where}"`;
@@ -37,7 +37,7 @@ export function explainExchange(error: unknown, endpoint: Endpoint, settings: Li
   });
 }
 
-/** The status came, the rest did not: a connection that broke, or a compressed stream that ends too early. */
+/** Explains a failure after the status arrived: a broken connection or a truncated compressed stream. */
 export function explainBody(error: unknown, endpoint: Endpoint): Error {
   if (error instanceof CliError) return error;
   return cutShort(endpoint, error);
@@ -51,7 +51,7 @@ export function cutShort(endpoint: Endpoint, cause?: unknown): ApiUnavailable {
   });
 }
 
-/** The beginning of somebody's answer, for a message: one line, nothing a terminal would obey. */
+/** Returns the start of a response for a message: one line, without control characters. */
 export function beginning(text: string): string {
   const line = text
     .slice(0, 400)
@@ -89,7 +89,7 @@ function tooManyHeaders(cause: unknown, endpoint: Endpoint): ApiUnavailable {
 /** The first byte of a TLS record that holds an alert. */
 const tlsAlert = '\u0015';
 
-/** A body that is no JSON; one that begins as JSON does was cut short. */
+/** Returns the error for a non-JSON body. An unclosed object or array counts as truncated. */
 export function notJson(endpoint: Endpoint, text: string, request: string): ApiUnavailable {
   const [first, last] = [text.at(0), text.at(-1)];
   if ((first === '{' && last !== '}') || (first === '[' && last !== ']')) return cutShort(endpoint);

@@ -16,7 +16,7 @@ export interface Exchange {
   readonly [column: string]: unknown;
 }
 
-/** The exchanges of a virtual host, without statistics. Throws NotFound when there is no such virtual host. */
+/** Streams the exchanges of a virtual host, without statistics. Throws NotFound if the virtual host does not exist. */
 export function exchangeItems(api: ManagementApi, vhost: string, columns?: readonly string[]): Items<Exchange> {
   return itemsOf(api, path`exchanges/${vhost}`, { columns: columnList(columns), disable_stats: true });
 }

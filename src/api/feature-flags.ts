@@ -17,25 +17,26 @@ export interface FeatureFlag {
   readonly provided_by?: string;
 }
 
-/** In 3.10 only administrators may ask. */
+/** Needs the tag administrator in 3.10. */
 export async function listFeatureFlags(api: ManagementApi): Promise<readonly FeatureFlag[]> {
   return listOf(api, await api.request('GET', path`feature-flags`));
 }
 
 /**
- * Turns a flag on, for ever. The server has no guard: experimental ones are turned on as well (facts: hard fact 12).
- * The answer comes when it is on, which may take minutes. Needs the tag administrator. Throws DataError with the server's reason.
+ * Enables a flag permanently. The server has no guard against experimental flags (facts: hard fact 12). It responds
+ * once the flag is enabled, which may take minutes. Needs the tag administrator. Throws DataError with the server's
+ * reason.
  */
 export async function enableFeatureFlag(api: ManagementApi, name: string, waiting: Waiting = {}): Promise<void> {
   try {
     await api.request('PUT', path`feature-flags/${name}/enable`, { body: { name }, ...waiting });
   } catch (error) {
-    // The server goes on enabling it when it has cut the request.
+    // The server continues to enable the flag after closing the connection.
     if (!wasCut(error) || !(await becomesEnabled(api, name, waiting))) throw error;
   }
 }
 
-/** False, too, where nobody can say. */
+/** Polls until the flag stops changing. Also returns false if its state is unknown. */
 async function becomesEnabled(api: ManagementApi, name: string, { signal, deadline }: Waiting): Promise<boolean> {
   const end = Date.now() + (deadline ?? Number.POSITIVE_INFINITY);
   while (Date.now() < end) {

@@ -13,17 +13,17 @@ export async function getGlobalParameter(api: ManagementApi, name: string): Prom
   }
 }
 
-/** Makes or replaces it. Needs the tag policymaker or administrator. */
+/** Creates or replaces the parameter. Needs the tag policymaker or administrator. */
 export async function putGlobalParameter(api: ManagementApi, name: string, value: unknown): Promise<void> {
   await api.request('PUT', path`global-parameters/${name}`, { body: { name, value } });
 }
 
-/** Removes it; false when it was not there. */
+/** Returns false if the parameter did not exist. */
 export async function deleteGlobalParameter(api: ManagementApi, name: string): Promise<boolean> {
   return isFound(api.request('DELETE', path`global-parameters/${name}`));
 }
 
-/** All of them. Needs the tag policymaker or administrator. */
+/** Needs the tag policymaker or administrator. */
 export async function listGlobalParameters(
   api: ManagementApi,
 ): Promise<readonly { readonly name?: string | null; readonly value?: unknown }[]> {

@@ -3,21 +3,21 @@ import { ApiRefused, ApiUnavailable } from './errors.js';
 import { type ManagementApi, type Path, path } from './management-api.js';
 import { asRecord, objectOf } from './shapes.js';
 
-/** A resource alarm as the server tells it: names, where they are what they should be. */
+/** A resource alarm as the server reports it. Both fields should be names but are not validated. */
 export interface RaisedAlarm {
   readonly node?: unknown;
   readonly resource?: unknown;
 }
 
-/** What a check found: the server's details where it failed. */
+/** The result of a check, with the server's details on failure. */
 export interface Verdict {
   readonly ok: boolean;
   readonly answer: Readonly<Record<string, unknown>>;
 }
 
 /**
- * Asks the node that `api` is of for one of its checks. Throws NotFound where this version has no such check, which says
- * nothing of the node's health, and ApiUnavailable when something else answers, an overloaded proxy's 503 among it.
+ * Runs a health check on the node behind `api`. Throws NotFound if its version lacks the check, which says nothing
+ * about its health. Throws ApiUnavailable if something else answers, such as an overloaded proxy with 503.
  */
 export async function healthCheck(api: ManagementApi, check: Path): Promise<Verdict> {
   try {
@@ -34,8 +34,8 @@ export async function healthCheck(api: ManagementApi, check: Path): Promise<Verd
 }
 
 /**
- * Alarms of the whole cluster, none only where the check says that all is well. Throws like `healthCheck`, and CheckFailed
- * with the server's reason when the check fails without naming an alarm.
+ * Returns the alarms of the whole cluster; empty only if the check passes. Throws like `healthCheck`, and CheckFailed
+ * with the server's reason if the check fails without naming an alarm.
  */
 export async function checkAlarms(api: ManagementApi): Promise<readonly RaisedAlarm[]> {
   const { ok, answer } = await healthCheck(api, path`health/checks/alarms`);
@@ -46,8 +46,8 @@ export async function checkAlarms(api: ManagementApi): Promise<readonly RaisedAl
 }
 
 /**
- * The verdict, or undefined where this version has no such check: not found, or with a %2F in the path a bad request to what
- * serves the API's own pages (seen on 4.0.5).
+ * Returns the verdict, or undefined if this version lacks the check. The server then answers 404, or 400 from its
+ * static page handler if the path contains %2F (seen on 4.0.5).
  */
 export async function healthCheckIfAny(api: ManagementApi, check: Path): Promise<Verdict | undefined> {
   try {

@@ -6,7 +6,7 @@ export interface HttpRequest {
   /** Path and query, already encoded. */
   readonly target: string;
   readonly headers: Readonly<Record<string, string>>;
-  /** The transport sends the pieces of an iterable as they come. */
+  /** An iterable is streamed. */
   readonly body: string | AsyncIterable<Uint8Array> | undefined;
   readonly signal: AbortSignal;
 }

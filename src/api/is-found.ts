@@ -2,7 +2,7 @@ import { NotFound } from '../errors.js';
 import type { ManagementApi } from './management-api.js';
 import { whoAmI } from './who-am-i.js';
 
-/** False when the server says that there is no such thing; every other failure stays one. */
+/** Returns false if the request throws NotFound. Rethrows other errors. */
 export async function isFound(request: Promise<unknown>): Promise<boolean> {
   try {
     await request;
@@ -13,7 +13,7 @@ export async function isFound(request: Promise<unknown>): Promise<boolean> {
   }
 }
 
-/** Says in the real tool's words that there is no such thing. */
+/** Replaces NotFound with rabbitmqctl's error, which `explain` builds. */
 export async function orNotFound<T>(request: Promise<T>, explain: (cause: NotFound) => Error): Promise<T> {
   try {
     return await request;
@@ -23,8 +23,8 @@ export async function orNotFound<T>(request: Promise<T>, explain: (cause: NotFou
 }
 
 /**
- * None when the server says that there is no such virtual host. RabbitMQ says the same at a wrong path prefix and on its
- * other ports: that there is an API is made sure of, else ApiUnavailable.
+ * Returns an empty list if the virtual host does not exist. RabbitMQ also answers 404 for a wrong path prefix or port,
+ * so this verifies that the API is there and throws ApiUnavailable if not.
  */
 export async function orNone<T>(api: ManagementApi, request: Promise<readonly T[]>): Promise<readonly T[]> {
   if (await isFound(request)) return request;

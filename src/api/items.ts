@@ -4,7 +4,7 @@ import type { ManagementApi, Path, RequestOptions } from './management-api.js';
 import { objectsIn } from './shapes.js';
 import { whoAmI } from './who-am-i.js';
 
-/** The objects of a list; what is none is left out, as everywhere. */
+/** Streams the elements of a list, skipping non-objects. */
 export async function* itemsOf<Item extends object>(
   api: ManagementApi,
   path: Path,
@@ -15,8 +15,8 @@ export async function* itemsOf<Item extends object>(
 }
 
 /**
- * None when the server says that there is no such virtual host. RabbitMQ says the same at a wrong path prefix and on its
- * other ports: that there is an API is made sure of, else ApiUnavailable.
+ * Yields nothing if the virtual host does not exist. RabbitMQ also answers 404 for a wrong path prefix or port, so this
+ * verifies that the API is there and throws ApiUnavailable if not.
  */
 export async function begunOrNone<Item>(api: ManagementApi, items: Items<Item>): Promise<Items<Item>> {
   const beginning = begun(items);

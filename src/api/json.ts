@@ -10,20 +10,20 @@ export type Json =
   | { readonly [key: string]: Json | undefined };
 
 /**
- * A float that as a number would print as an integer (`1.0`, `1e3`) or not at all (`1e400`). It is a Number, which
- * format/term.ts can tell without knowing this folder.
+ * A float that a plain number would print as an integer (`1.0`, `1e3`) or could not represent (`1e400`). Extends Number
+ * so that format/term.ts can detect it without importing this folder.
  */
 export class JsonFloat extends Number {
-  /** `text` is printed again as it is. */
+  /** `text` is printed verbatim. */
   constructor(readonly text: string) {
     super(text);
   }
 }
 
 /**
- * Like JSON.parse, but an integer beyond 2^53 (a queue argument, a policy) is a bigint instead of another number, and a
- * whole float a JsonFloat: inside `arguments`, `definition` and a parameter's `value`, whose types matter, or with
- * `floats` everywhere. All else, statistics above all, are plain numbers. Throws SyntaxError.
+ * Like JSON.parse, but integers beyond 2^53 (in a queue argument or policy) become bigint. Whole floats become
+ * JsonFloat where types matter: inside `arguments`, `definition` and a parameter's `value`, or everywhere with
+ * `floats`. Other numbers, notably statistics, stay plain. Throws SyntaxError.
  */
 export function parseJson(text: string, floats = false): unknown {
   const plain: unknown = JSON.parse(text);
@@ -32,7 +32,7 @@ export function parseJson(text: string, floats = false): unknown {
   return quoted === text ? plain : restored(plain, JSON.parse(quoted), floats);
 }
 
-/** Like JSON.stringify, with bigint and JsonFloat as the numbers that they are. */
+/** Like JSON.stringify, but prints bigint and JsonFloat as exact numbers. */
 export function printJson(value: unknown): string {
   if (typeof value === 'bigint') return String(value);
   if (value instanceof JsonFloat) return value.text;
@@ -42,15 +42,15 @@ export function printJson(value: unknown): string {
   return `{${members.map(([key, member]) => `${JSON.stringify(key)}:${printJson(member)}`).join(',')}}`;
 }
 
-/** Statistics are full of whole floats, which are none of its business: answers without such an object stay cheap. */
+/** Responses without such an object skip the slow path, although statistics are full of whole floats. */
 const typedObject = /"(?:arguments|definition)"\s*:\s*\{\s*"|"value"\s*:/;
 const typedKeys = new Set(['arguments', 'definition', 'value']);
 
-/** May be found inside a string as well; no part of it repeats a group, which would need a stack for long texts. */
+/** May also match inside a string. Avoids repeated groups, which use stack space on long input. */
 const perhapsInexact = /(?:^|[:,[])\s*-?(?:\d{16}|\d+\.0*(?!\d)|\d+(?:\.\d+)?[eE])/;
 const number = /-?\d+(\.\d+)?([eE][+-]?\d+)?/y;
 
-/** The document with the numbers that JSON.parse changes as strings: in Node 20 no reviver sees the text of a number. */
+/** Quotes the numbers that JSON.parse would alter. In Node 20, a reviver cannot see a number's source text. */
 function quoteInexact(text: string): string {
   const parts: string[] = [];
   let copied = 0;
@@ -83,7 +83,10 @@ function isInexact(token: string, float: boolean): boolean {
   return float ? Number.isInteger(value) || !Number.isFinite(value) : !Number.isSafeInteger(value);
 }
 
-/** What is a number in one and a string in the other was quoted; no string of the document can pass for that. Changes `plain`. */
+/**
+ * Restores exact numbers in `plain`, in place. A value was quoted if it is a number in `plain` and a string in
+ * `quoted`, so original strings never match.
+ */
 function restored(plain: unknown, quoted: unknown, floats: boolean): unknown {
   if (typeof plain === 'number' && typeof quoted === 'string') {
     if (!/[.eE]/.test(quoted)) return BigInt(quoted);

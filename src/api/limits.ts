@@ -1,7 +1,7 @@
 import { type ManagementApi, path } from './management-api.js';
 import { listOf } from './shapes.js';
 
-/** `max-connections`, `max-channels`, `max-queues` … and how many. */
+/** Limit values by name: `max-connections`, `max-channels`, `max-queues` … */
 export type Limits = Readonly<Record<string, unknown>>;
 
 export interface Limited {
@@ -10,12 +10,12 @@ export interface Limited {
   readonly value?: Limits | null;
 }
 
-/** All users that have limits, or the one that is named. Needs the tag administrator. Throws NotFound. */
+/** Lists the limits of one user or all users. Needs the tag administrator. Throws NotFound. */
 export async function listUserLimits(api: ManagementApi, user?: string): Promise<readonly Limited[]> {
   return listOf(api, await api.request('GET', user === undefined ? path`user-limits` : path`user-limits/${user}`));
 }
 
-/** Sets one limit and leaves the others. Throws DataError when the server does not take it. */
+/** Sets one limit and keeps the others. Throws DataError if the server rejects it. */
 export async function putUserLimit(api: ManagementApi, user: string, limit: string, value: unknown): Promise<void> {
   await api.request('PUT', path`user-limits/${user}/${limit}`, { body: { value } });
 }
@@ -25,12 +25,12 @@ export async function deleteUserLimit(api: ManagementApi, user: string, limit: s
   await api.request('DELETE', path`user-limits/${user}/${limit}`);
 }
 
-/** All virtual hosts that have limits, or the one that is named. */
+/** Lists the limits of one virtual host or of all. */
 export async function listVhostLimits(api: ManagementApi, vhost?: string): Promise<readonly Limited[]> {
   return listOf(api, await api.request('GET', vhost === undefined ? path`vhost-limits` : path`vhost-limits/${vhost}`));
 }
 
-/** Replaces all limits of a virtual host. Throws DataError when the server does not take them, NotFound. */
+/** Replaces all limits of a virtual host. Throws NotFound, or DataError if the server rejects them. */
 export async function putVhostLimits(api: ManagementApi, vhost: string, limits: Limits): Promise<void> {
   const body = { component: 'vhost-limits', vhost, name: 'limits', value: limits };
   await api.request('PUT', path`parameters/vhost-limits/${vhost}/limits`, { body });

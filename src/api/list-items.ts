@@ -3,8 +3,8 @@ import { Nesting, openBracket, visibleText } from './nesting.js';
 import { type Faults, whole } from './whole-object.js';
 
 /**
- * The elements of a body that is one JSON array, as many at a time as have come: what is held is a chunk and an element,
- * however long the list. Throws as `wholeObject` does.
+ * Parses a JSON array incrementally and yields its elements in batches. Buffers only one chunk and one element. Throws
+ * like `wholeObject`.
  */
 export async function* listItems(
   chunks: AsyncIterable<Uint8Array>,
@@ -18,7 +18,7 @@ export async function* listItems(
       continue;
     }
     yield parse(`${textOf([...held, chunk.subarray(0, nesting.comma)])}]`, faults);
-    // The rest begins the list anew.
+    // Parse the remainder as a new array.
     held = [openingBracket, chunk.subarray(nesting.comma + 1)];
   }
   yield parse(textOf(held), faults);

@@ -1,6 +1,6 @@
 export type Method = 'GET' | 'PUT' | 'POST' | 'DELETE';
 
-/** A path below `/api/`, every hole percent-encoded: made by `path`, so that a vhost named `/` cannot break it. */
+/** A path below `/api/`. `path` percent-encodes its interpolated values, so a vhost named `/` cannot break it. */
 export type Path = string & { readonly __path: unique symbol };
 
 /** path`queues/${vhost}` with vhost `/` is `queues/%2F`. */
@@ -13,40 +13,44 @@ export function path(literals: TemplateStringsArray, ...holes: readonly string[]
 export interface RequestOptions {
   /** Sent as JSON. */
   readonly body?: unknown;
-  /** JSON that is sent as it is, in pieces, in the place of `body`; asked for anew by every attempt that sends something. */
+  /** Raw JSON to stream instead of `body`. Called again for each attempt that sends data. */
   readonly chunks?: () => AsyncIterable<Uint8Array>;
   /** `?name=value` pairs, encoded here; undefined ones are left out. */
   readonly query?: Readonly<Record<string, string | number | boolean | undefined>>;
-  /** Beside those of every request; their values are of ASCII. */
+  /** Extra headers, with ASCII values. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** Who asks, where that is the question; else the user that the API was opened for. The name has no colon. */
+  /** Credentials to test, instead of those the API was opened with. The name must not contain a colon. */
   readonly login?: { readonly username: string; readonly password: string };
-  /** The answer is text and no JSON: it is given as it is. */
+  /** Returns the response as raw text instead of parsing JSON. */
   readonly asText?: true;
   readonly signal?: AbortSignal;
-  /** ms for the whole request; TimedOut after that. */
+  /** Timeout in ms for the whole request; throws TimedOut. */
   readonly deadline?: number;
   /**
-   * ms until another node had better be asked: without an answer by then ApiUnavailable (`timeout`), `reached` only when
-   * there was a connection. Other methods than GET, once connected, have until the deadline: they may be under way.
+   * Failover timeout in ms. Without a response by then, throws ApiUnavailable (`timeout`), with `reached` only if
+   * connected. Once connected, non-GET requests wait until `deadline`, because the server may be executing them.
    */
   readonly patience?: number;
 }
 
 /**
- * The Management HTTP API of one node, or of whichever node of a cluster answers.
- * Throws only our errors: DataError (an empty name in the path; 400, its message the server's reason), NotPermitted (401, 403), NotFound (404),
- * CheckFailed (405, 409, 412, 503 with a reason), Unavailable (not reached, cut short, not JSON, other 5xx), TimedOut,
- * NotOverHttp (a name `.` or `..`, which no URL can hold; statistics of a node that keeps none).
+ * The Management HTTP API of one node, or of any node of a cluster that answers. Throws only these errors:
+ * - DataError: an empty name in the path, or 400 with the server's reason as message
+ * - NotPermitted: 401, 403
+ * - NotFound: 404
+ * - CheckFailed: 405, 409, 412, 503 with a reason
+ * - Unavailable: unreachable, truncated, not JSON, other 5xx
+ * - TimedOut
+ * - NotOverHttp: a name `.` or `..`, which no URL can hold; statistics from a node that keeps none
  */
 export interface ManagementApi {
   /** `https://mq1:15671`, without credentials: for messages. */
   readonly url: string;
   /** Resolves to the parsed JSON, or undefined where the answer has no body (201, 204). */
   request(method: Method, path: Path, options?: RequestOptions): Promise<unknown>;
-  /** The body as it comes, decompressed; for definitions of 100 MB. */
+  /** Streams the decompressed body; definitions can be 100 MB. */
   stream(method: Method, path: Path, options?: RequestOptions): AsyncIterable<Uint8Array>;
-  /** The elements of an answer that is a list, some at a time, as they come: memory does not grow with the list. */
+  /** Streams the elements of a list response in batches, in constant memory. */
   items(path: Path, options?: RequestOptions): AsyncIterable<readonly unknown[]>;
   close(): Promise<void>;
 }

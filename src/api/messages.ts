@@ -16,18 +16,18 @@ export interface Outgoing {
 export interface Message {
   readonly routing_key?: string;
   readonly exchange?: string;
-  /** Those left in the queue behind it. */
+  /** Number of messages left in the queue after this one. */
   readonly message_count?: number;
   readonly payload?: string;
   readonly payload_bytes?: number;
-  /** `base64` where the payload is no UTF-8 text. */
+  /** `base64` if the payload is not valid UTF-8. */
   readonly payload_encoding?: string;
   readonly redelivered?: boolean;
-  /** An empty list where there are none. */
+  /** An empty list if there are no properties. */
   readonly properties?: Properties | readonly never[];
 }
 
-/** What becomes of messages that were looked at: back to the queue, or gone. */
+/** Whether fetched messages are requeued or removed. */
 export const ackModes = [
   'ack_requeue_true',
   'reject_requeue_true',
@@ -37,14 +37,15 @@ export const ackModes = [
 export type AckMode = (typeof ackModes)[number];
 
 /**
- * Whether a queue or another exchange got it. The default exchange is the empty name. Throws NotFound
- * (`exchange_not_found`, `vhost_not_found`), DataError with the server's reason, AccessRefused.
+ * Publishes a message and returns whether it was routed to a queue or exchange. An empty name means the default
+ * exchange. Throws NotFound (`exchange_not_found`, `vhost_not_found`), DataError with the server's reason, or
+ * AccessRefused.
  */
 export async function publish(api: ManagementApi, vhost: string, message: Outgoing): Promise<boolean> {
   const { exchange: name, routing_key, payload, properties } = message;
   const body = {
     ...{ routing_key, properties },
-    // Text could only be sent as text where it is whole UTF-8: so every byte arrives.
+    // Base64 preserves every byte; a text payload would have to be valid UTF-8.
     ...{ payload: Buffer.from(payload).toString('base64'), payload_encoding: 'base64' },
   };
   const target = path`exchanges/${vhost}/${name === '' ? 'amq.default' : name}/publish`;
@@ -56,7 +57,7 @@ export async function publish(api: ManagementApi, vhost: string, message: Outgoi
   return objectOf<{ readonly routed?: boolean }>(api, answer).routed === true;
 }
 
-/** Takes messages from the head of a queue. Throws NotFound, DataError (a stream cannot be read so), AccessRefused. */
+/** Fetches messages from the head of a queue. Throws NotFound, DataError (streams do not support this) or AccessRefused. */
 export async function getMessages(
   api: ManagementApi,
   vhost: string,

@@ -5,7 +5,7 @@ import { noSuchVhost } from './no-such-vhost.js';
 import { getUser } from './users.js';
 import { getVhost } from './vhosts.js';
 
-/** Throws what the real tool says when the user (67) or the virtual host (69) of a permission is not there. */
+/** Throws rabbitmqctl's error if the permission's user (exit 67) or virtual host (exit 69) does not exist. */
 export async function missingForPermission(
   api: ManagementApi,
   { user, vhost }: { readonly user: string; readonly vhost: string },

@@ -5,13 +5,13 @@ interface Named {
   readonly name?: string;
 }
 
-/** Names of one kind of object, and whether these are all that begin with what was asked for. */
+/** Names of one kind of object, and whether they include every match of the prefix. */
 export interface Names {
   readonly names: readonly string[];
   readonly complete: boolean;
 }
 
-/** Virtual hosts, users, policies and the like: there are few of them, and they come at once. */
+/** Fetches all names in one request, for kinds with few objects. */
 export async function allNames(
   api: ManagementApi,
   kind: 'vhosts' | 'users' | 'nodes' | 'feature-flags' | 'policies' | 'operator-policies',
@@ -22,7 +22,7 @@ export async function allNames(
   return { names: namesIn(Array.isArray(answer) ? answer : []), complete: true };
 }
 
-/** Queues or exchanges that begin with a word: one page of them, for there may be a hundred thousand. */
+/** Fetches queue or exchange names by prefix. Reads only one page, because there may be 100,000. */
 export async function namesBeginning(
   api: ManagementApi,
   kind: 'queues' | 'exchanges',

@@ -1,17 +1,20 @@
-/** Follows the brackets of one JSON object or array outside strings, byte by byte: what counts is ASCII, and never a part of a longer character. */
+/**
+ * Tracks the bracket depth of one JSON object or array, ignoring strings. Scanning bytes is safe: the delimiters are
+ * ASCII and never part of a multi-byte character.
+ */
 export class Nesting {
   ended = false;
-  /** Where in the chunk read last the last comma between two of the outermost elements is; -1 when there is none. */
+  /** Offset of the last top-level comma in the latest chunk, or -1. */
   comma = -1;
   #depth = 0;
   #inString = false;
   #escaped = false;
 
-  /** Gives what is beyond the end. */
+  /** Scans a chunk and returns the bytes after the end of the JSON value. */
   read(chunk: Uint8Array): Uint8Array {
     this.comma = -1;
     if (this.ended) return chunk;
-    // Local and by index: there may be hundreds of megabytes.
+    // Uses locals and indexing for speed: the input may be hundreds of megabytes.
     let [depth, inString, escaped, comma, at] = [this.#depth, this.#inString, this.#escaped, -1, 0];
     while (at < chunk.length && !this.ended) {
       const byte = chunk[at++];

@@ -1,6 +1,6 @@
 import { NoSuchUser, type NotFound } from '../errors.js';
 
-/** What the real tool says of a user that is not there; `exitCode` where it does not end with 67. */
+/** rabbitmqctl's error for a missing user. Pass `exitCode` for commands that do not exit with 67. */
 export const noSuchUser =
   (name: string, exitCode = 67) =>
   (cause?: Error | NotFound): NoSuchUser =>

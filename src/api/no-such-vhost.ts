@@ -1,6 +1,6 @@
 import { DataError, type NotFound } from '../errors.js';
 
-/** What the real tool says of a virtual host that is not there; `exitCode` where it does not end with 65. */
+/** rabbitmqctl's error for a missing virtual host. Pass `exitCode` for commands that do not exit with 65. */
 export const noSuchVhost =
   (vhost: string, exitCode = 65) =>
   (cause?: NotFound): DataError =>

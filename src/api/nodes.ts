@@ -9,10 +9,10 @@ export interface ClusterNode {
   readonly running?: boolean;
   readonly being_drained?: boolean;
   readonly os_pid?: string;
-  /** Since 4.3, as in its own overview. */
+  /** Since 4.3; same as in the node's overview. */
   readonly erlang_version?: string;
   readonly rabbitmq_version?: string;
-  /** ms. */
+  /** Uptime in ms. */
   readonly uptime?: number;
   readonly processors?: number;
   readonly partitions?: readonly string[];
@@ -42,15 +42,15 @@ export interface ClusterNode {
 
 /** All nodes of the cluster, running or not. Needs the tag monitoring. */
 export async function listNodes(api: ManagementApi, columns?: readonly string[]): Promise<readonly ClusterNode[]> {
-  // The names alone need no statistics, and come at once.
+  // Names need no statistics, so the response is immediate.
   const onlyNames = columns?.every((column) => column === 'name') === true;
   const query = { columns: columnList(columns), ...(onlyNames && { disable_stats: true }) };
   return listOf(api, await api.request('GET', path`nodes`, { query }));
 }
 
 /**
- * One node by its name (`rabbit@mq1`), with `memory`: what uses how much of it, in bytes. Asked of whichever node `api`
- * talks to. Throws NotFound; up to 3.x ApiUnavailable (HTTP 500).
+ * Fetches a node by name (`rabbit@mq1`) with its `memory` breakdown in bytes, through whichever node `api` talks to.
+ * Throws NotFound; up to 3.x, ApiUnavailable (HTTP 500).
  */
 export async function getNodeWithMemory(api: ManagementApi, name: string): Promise<ClusterNode> {
   return objectOf(api, await api.request('GET', path`nodes/${name}`, { query: { memory: true } }));

@@ -1,13 +1,13 @@
 import { type ManagementApi, path } from './management-api.js';
 import { asRecord, columnList, objectOf } from './shapes.js';
 
-/** What a node says about itself and its cluster. Every management user may ask. */
+/** A node's summary of itself and its cluster. Any management user may read it. */
 export interface Overview {
   /** The node that answered: `rabbit@mq1`. */
   readonly node?: string;
   readonly cluster_name?: string;
   readonly rabbitmq_version?: string;
-  /** `rabbitmq_version` as the product calls itself; since 3.8.3. */
+  /** The product's own counterpart of `rabbitmq_version`; since 3.8.3. */
   readonly product_name?: string;
   readonly product_version?: string;
   readonly management_version?: string;
@@ -33,7 +33,7 @@ export interface Overview {
     readonly messages_ready?: number;
     readonly messages_unacknowledged?: number;
   };
-  /** Of every node of the cluster that runs. */
+  /** Listeners of all running nodes. */
   readonly listeners?: readonly Listener[];
   readonly contexts?: readonly Readonly<Record<string, unknown>>[];
 }
@@ -47,18 +47,18 @@ export interface Listener {
 }
 
 /**
- * One request, small and quick: without the listeners, which come with the statistics; without statistics the answer
- * names the node to users of every tag. Throws what ManagementApi.request throws.
+ * Fetches the overview without statistics, which is fast. The response then lacks the listeners but names the node for
+ * users with any tag. Throws like ManagementApi.request.
  */
 export async function getOverview(api: ManagementApi, columns?: readonly string[]): Promise<Overview> {
   const query = { disable_stats: true, columns: columnList(columns) };
   return objectOf(api, await api.request('GET', path`overview`, { query }));
 }
 
-/** The part that tells who answers, and in which version. */
+/** The columns that identify the answering node and its versions. */
 export const identity: readonly string[] = ['node', 'rabbitmq_version', 'erlang_version'];
 
-/** The same with everything in it. */
+/** Fetches the full overview, with statistics. */
 export async function getWholeOverview(api: ManagementApi): Promise<Overview> {
   return objectOf(api, await api.request('GET', path`overview`));
 }
@@ -70,8 +70,9 @@ export async function getListeners(api: ManagementApi): Promise<readonly Listene
 }
 
 /**
- * Whether the node keeps no statistics (`management.disable_stats`, `management_agent.disable_metrics_collector`): then lists
- * lack in silence what comes of them. Throws like `getOverview`.
+ * Returns true if the node keeps no statistics (`management.disable_stats`,
+ * `management_agent.disable_metrics_collector`). Lists then silently omit data derived from them. Throws like
+ * `getOverview`.
  */
 export async function keepsNoStatistics(api: ManagementApi): Promise<boolean> {
   const answer = await api.request('GET', path`overview`, { query: { columns: 'disable_stats' } });

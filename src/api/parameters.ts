@@ -10,12 +10,15 @@ export interface Parameter {
   readonly value?: unknown;
 }
 
-/** The parameters of all virtual hosts that the user may see, operators' policies among them. Needs the tag policymaker. */
+/** Lists the parameters of all virtual hosts visible to the user, including operator policies. Needs the tag policymaker. */
 export async function listParameters(api: ManagementApi): Promise<readonly Parameter[]> {
   return listOf(api, await api.request('GET', path`parameters`));
 }
 
-/** Makes or replaces it. Throws DataError with the server's reason, NotFound when there is no such virtual host. */
+/**
+ * Creates or replaces a parameter. Throws DataError with the server's reason, or NotFound if the virtual host does not
+ * exist.
+ */
 export async function putParameter(
   api: ManagementApi,
   { component, vhost, name, value }: Required<Parameter>,

@@ -1,7 +1,7 @@
 import { type ManagementApi, path } from './management-api.js';
 import { listOf } from './shapes.js';
 
-/** What a user may do in a virtual host: regular expressions over names of queues and exchanges. */
+/** A user's permissions in a virtual host: regular expressions for queue and exchange names. */
 export interface Permission {
   readonly user?: string;
   readonly vhost?: string;
@@ -10,12 +10,12 @@ export interface Permission {
   readonly read?: string;
 }
 
-/** Needs the tag administrator, as all of these do. Throws NotFound. */
+/** Needs the tag administrator, like all calls in this file. Throws NotFound. */
 export async function listVhostPermissions(api: ManagementApi, vhost: string): Promise<readonly Permission[]> {
   return listOf(api, await api.request('GET', path`vhosts/${vhost}/permissions`));
 }
 
-/** Those of one user in all virtual hosts. Throws NotFound. */
+/** Lists a user's permissions in all virtual hosts. Throws NotFound. */
 export async function listUserPermissions(api: ManagementApi, user: string): Promise<readonly Permission[]> {
   return listOf(api, await api.request('GET', path`users/${user}/permissions`));
 }
@@ -30,7 +30,7 @@ export async function putPermission(
   await api.request('PUT', path`permissions/${vhost}/${user}`, { body: rights });
 }
 
-/** Throws NotFound when there is nothing to take away. */
+/** Throws NotFound if there is no such permission. */
 export async function deletePermission(api: ManagementApi, vhost: string, user: string): Promise<void> {
   await api.request('DELETE', path`permissions/${vhost}/${user}`);
 }

@@ -5,7 +5,7 @@ import { type ManagementApi, path } from './management-api.js';
 import { listOf } from './shapes.js';
 import { getVhost } from './vhosts.js';
 
-/** Users' policies, and those of operators, which limit them. */
+/** User policies, or the operator policies that limit them. */
 export type PolicyKind = 'policies' | 'operator-policies';
 
 export interface Policy {
@@ -18,7 +18,7 @@ export interface Policy {
   readonly definition?: Readonly<Record<string, unknown>>;
 }
 
-/** What a PUT makes of a policy. */
+/** The PUT body for a policy. */
 export interface PolicyDefinition {
   readonly pattern: string;
   readonly definition: Readonly<Record<string, unknown>>;
@@ -26,7 +26,10 @@ export interface PolicyDefinition {
   readonly 'apply-to'?: string;
 }
 
-/** The policies of a virtual host, or of all that the user may see. Throws NotFound when there is no such virtual host. */
+/**
+ * Lists the policies of one virtual host, or of all visible to the user. Throws NotFound if the virtual host does not
+ * exist.
+ */
 export async function listPolicies(
   api: ManagementApi,
   vhost?: string,
@@ -36,8 +39,8 @@ export async function listPolicies(
 }
 
 /**
- * Makes or replaces a policy. Throws DataError with the server's reason when the definition is refused, NotFound when
- * there is no such virtual host.
+ * Creates or replaces a policy. Throws DataError with the server's reason for a rejected definition, or NotFound if the
+ * virtual host does not exist.
  */
 export async function putPolicy(
   api: ManagementApi,
@@ -59,7 +62,7 @@ export async function deletePolicy(
   await change(api, vhost, api.request('DELETE', path`${kind}/${vhost}/${name}`), kind);
 }
 
-/** What the server answers otherwise where it is about operators' policies. */
+/** Translates the errors that are specific to operator policies. */
 async function change(api: ManagementApi, vhost: string, request: Promise<unknown>, kind: PolicyKind): Promise<void> {
   try {
     await request;
@@ -71,7 +74,7 @@ async function change(api: ManagementApi, vhost: string, request: Promise<unknow
         cause,
       });
     }
-    // 4.0.5 crashes over a virtual host that is not there: HTTP 500.
+    // 4.0.5 answers HTTP 500 for a missing virtual host.
     const crashed = cause instanceof ApiUnavailable && cause.why === 'server';
     if (!crashed || (await isFound(getVhost(api, vhost)))) throw cause;
     throw new NotFound(`Virtual host '${vhost}' does not exist`, { cause });

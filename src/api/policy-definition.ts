@@ -9,7 +9,10 @@ interface TypedPolicy {
   readonly flags: { readonly priority: number; readonly 'apply-to': string | undefined };
 }
 
-/** The policy that was typed. Throws DataError (69) when its definition is no JSON object: over other JSON the real tool crashes. */
+/**
+ * Builds the policy from the command line. Throws DataError (69) if the definition is not a JSON object; rabbitmqctl
+ * crashes on other JSON.
+ */
 export function typedPolicy({ args: { pattern, definition }, flags }: TypedPolicy): PolicyDefinition {
   return {
     ...{ pattern, definition: typedObject(definition, 'definition') },

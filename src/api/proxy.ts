@@ -4,17 +4,17 @@ import { address, type Endpoint, serverOf } from './endpoint.js';
 import { ApiUnavailable } from './errors.js';
 import { withoutLogin } from './without-login.js';
 
-/** An HTTP proxy that stands between. */
+/** An HTTP forward proxy. */
 export interface HttpProxy {
   readonly endpoint: Endpoint;
-  /** Its own login, for Proxy-Authorization. */
+  /** The Proxy-Authorization header. */
   readonly authorization: string | undefined;
 }
 
-/** Reads `http://user:password@proxy:3128`. Throws ConfigError, which never repeats the password. */
+/** Parses `http://user:password@proxy:3128`. Throws ConfigError, whose message never includes the password. */
 export function parseProxy(text: string): HttpProxy {
   const url = URL.canParse(text) ? new URL(text) : undefined;
-  // Behind a / in a password the rest of it would be a path, and what stands before the proxy's name and port.
+  // With an unescaped / in the password, the text before it would parse as host and port, and the rest as a path.
   const isCut = /[/?#].*@/s.test(text.replace(/^[a-z][a-z0-9+.-]*:\/\//i, ''));
   if (url === undefined || isCut || (url.protocol !== 'http:' && url.protocol !== 'https:')) {
     throw new ConfigError(`"${withoutLogin(text)}" is not the URL of an HTTP proxy`, {
@@ -29,7 +29,7 @@ export function parseProxy(text: string): HttpProxy {
   };
 }
 
-/** As curl reads it: a percent sign that begins no character is one itself. */
+/** Decodes like curl: a percent sign that starts no valid escape is literal. */
 const decoded = (text: string): string =>
   text.replace(/(?:%[0-9a-f]{2})+/gi, (signs) => {
     try {
@@ -39,7 +39,7 @@ const decoded = (text: string): string =>
     }
   });
 
-/** The error for a proxy that wants to know who we are, which it says with 407. */
+/** The error for a proxy that requires authentication (407). */
 export function proxyWantsLogin(proxy: string): ApiUnavailable {
   return new ApiUnavailable('unreachable', `the proxy ${proxy} wants to know who we are, or does not accept it`, {
     reached: false,

@@ -5,11 +5,11 @@ import { itemsOf } from './items.js';
 import { type ManagementApi, path, type RequestOptions } from './management-api.js';
 import { columnList, listOf, objectOf } from './shapes.js';
 
-/** A queue. Which fields there are depends on what was asked, on the version, and on whether statistics are in yet. */
+/** A queue. The fields present depend on the requested columns, the version, and whether statistics are available yet. */
 export interface Queue {
   readonly name?: string;
   readonly vhost?: string;
-  /** `classic`, `quorum`, `stream`; with every column asked, also the module that implements it. */
+  /** `classic`, `quorum` or `stream`. If all columns are requested, may also be the implementing module. */
   readonly type?: string;
   readonly durable?: boolean;
   readonly auto_delete?: boolean;
@@ -19,7 +19,7 @@ export interface Queue {
   readonly operator_policy?: string | null;
   readonly effective_policy_definition?: Readonly<Record<string, unknown>> | null;
   readonly state?: string;
-  /** Where the leader is. */
+  /** The leader's node. */
   readonly node?: string;
   readonly leader?: string;
   readonly members?: readonly string[];
@@ -34,16 +34,16 @@ export interface Queue {
 }
 
 /**
- * The queues of a virtual host, or of all that the user may see, in one request. `columns` are HTTP's own field names;
- * name and vhost always come. Cheap columns leave the statistics alone: faster, and of this moment, but then streams
- * have no message counts, `exclusive` of quorum queues and streams is null, and `policy` is missing where there is none.
- * All other columns are up to 5 s old, and missing for a new queue.
- * Throws NotFound when there is no such virtual host.
+ * Lists the queues of one virtual host, or of all visible to the user, in one request. `columns` are HTTP field names;
+ * name and vhost are always included. Requesting only cheap columns bypasses the statistics, which is faster and
+ * current. Then streams have no message counts, `exclusive` is null for quorum queues and streams, and `policy` is
+ * absent if there is none. Other columns are up to 5 s old, and absent for a new queue. Throws NotFound if the virtual
+ * host does not exist.
  */
 export const listQueues = (...asked: Parameters<typeof queueItems>): Promise<readonly Queue[]> =>
   collected(queueItems(...asked));
 
-/** The same as it comes. */
+/** Streaming version of `listQueues`. */
 export function queueItems(api: ManagementApi, vhost: string | undefined, columns?: readonly string[]): Items<Queue> {
   const query = {
     columns: columnList(columns && [...new Set(['vhost', 'name', ...columns])]),
@@ -53,8 +53,8 @@ export function queueItems(api: ManagementApi, vhost: string | undefined, column
 }
 
 /**
- * One queue without its statistics: what it is, and from 4.0 on how many messages are in it, of a classic queue those of
- * this moment. Throws NotFound.
+ * Fetches a queue without statistics: its definition and, since 4.0, its message counts, which are current for classic
+ * queues. Throws NotFound.
  */
 export async function getQueue(api: ManagementApi, vhost: string, name: string): Promise<Queue> {
   const query = { disable_stats: true, enable_queue_totals: true };
@@ -62,8 +62,8 @@ export async function getQueue(api: ManagementApi, vhost: string, name: string):
 }
 
 /**
- * How many messages are ready in a classic queue at this moment. Up to 3.x only the list of all queues tells that, and one that
- * hangs keeps the list waiting for ever: after 5 s it is what the statistics say, which may be some seconds old.
+ * Returns the current number of ready messages in a classic queue. Up to 3.x only the list of all queues has it, and
+ * one hung queue blocks that list forever. After 5 s, falls back to the statistics, which may be a few seconds old.
  */
 export async function readyMessages(api: ManagementApi, vhost: string, name: string): Promise<number> {
   const columns = { columns: 'name,messages_ready' };
@@ -83,7 +83,10 @@ export interface Conditions {
   readonly ifUnused?: boolean;
 }
 
-/** Deletes a queue with its messages. Throws NotFound; DataError, its message the server's reason, when a condition fails, and for a name that HTTP cannot mean. */
+/**
+ * Deletes a queue and its messages. Throws NotFound. Throws DataError if a condition fails (with the server's reason)
+ * or HTTP cannot address the name.
+ */
 export async function deleteQueue(
   api: ManagementApi,
   vhost: string,
@@ -95,17 +98,17 @@ export async function deleteQueue(
   await api.request('DELETE', path`queues/${vhost}/${name}`, { query });
 }
 
-/** Removes the messages that are ready. Throws NotFound, and DataError for what cannot be purged. */
+/** Removes the ready messages. Throws NotFound, or DataError if the queue cannot be purged. */
 export async function purgeQueue(api: ManagementApi, vhost: string, name: string): Promise<void> {
   await api.request('DELETE', path`queues/${vhost}/${name}/contents`);
 }
 
-/** Starts to synchronise the mirrors of a classic queue. Up to 3.x; succeeds for any queue that there is. */
+/** Starts synchronising the mirrors of a classic queue (up to 3.x). Succeeds for any existing queue. */
 export async function synchroniseQueue(api: ManagementApi, vhost: string, name: string): Promise<void> {
   await api.request('POST', path`queues/${vhost}/${name}/actions`, { body: { action: 'sync' } });
 }
 
-/** Whether these columns come of statistics, which a node may not keep. */
+/** True if the column comes from statistics, which a node may have disabled. */
 export const areStatistics = (column: string): boolean => !definitionColumns.has(column) && !totalsColumns.has(column);
 
 function cheapestWay(columns: readonly string[] | undefined): RequestOptions['query'] {
@@ -115,10 +118,10 @@ function cheapestWay(columns: readonly string[] | undefined): RequestOptions['qu
   return columns.every(inTotals) ? { disable_stats: true, enable_queue_totals: true } : {};
 }
 
-/** What `enable_queue_totals` adds; without it `state` is only "live" up to 3.x. */
+/** Columns that `enable_queue_totals` adds. Without it, `state` is only "live" up to 3.x. */
 const totalsColumns: ReadonlySet<string> = new Set(['messages', 'messages_ready', 'messages_unacknowledged', 'state']);
 
-/** What needs no statistics. Where a queue runs (`node`, `leader`, …) is not told of every type. */
+/** Columns that need no statistics. Placement (`node`, `leader`, …) is not reported for every queue type. */
 const definitionColumns: ReadonlySet<string> = new Set([
   'name',
   'vhost',

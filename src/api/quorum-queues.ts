@@ -8,8 +8,9 @@ export interface QuorumQueue {
 }
 
 /**
- * Adds a member on a node; done when there is one. `membership` is known from 4.0 on. Throws ApiRefused: 405 where the version has no such request or the
- * configuration forbids it, else 503, its message the server's reason (`not_found`, `node_not_running`).
+ * Adds a member on a node; succeeds if it already exists. `membership` needs 4.0. Throws ApiRefused: 405 if the version
+ * lacks the route or the configuration forbids it, otherwise 503 with the server's reason (`not_found`,
+ * `node_not_running`).
  */
 export async function addMember(
   api: ManagementApi,
@@ -22,12 +23,12 @@ export async function addMember(
   });
 }
 
-/** Removes the member on a node; done when there is none. Throws NotFound, and ApiRefused like `addMember`. */
+/** Removes the member on a node; succeeds if there is none. Throws NotFound, or ApiRefused like `addMember`. */
 export async function deleteMember(api: ManagementApi, { vhost, queue }: QuorumQueue, node: string): Promise<void> {
   await api.request('DELETE', path`queues/quorum/${vhost}/${queue}/replicas/delete`, { body: { node } });
 }
 
-/** What Raft says of each member, by the names that the real tool prints; from 3.13.7 on. Throws NotFound and ApiRefused. */
+/** Returns each member's Raft status, with the node tool's column names (since 3.13.7). Throws NotFound or ApiRefused. */
 export async function quorumStatus(
   api: ManagementApi,
   { vhost, queue }: QuorumQueue,
@@ -37,15 +38,15 @@ export async function quorumStatus(
 
 export interface Growth {
   readonly strategy: string;
-  /** Patterns; of all when not given. */
+  /** Name patterns; the default matches all. */
   readonly vhosts?: string | undefined;
   readonly queues?: string | undefined;
   readonly membership?: string | undefined;
 }
 
 /**
- * Adds members on a node, from 3.12.1 on; what became of each queue is not told. Throws NotFound where the node does not
- * run, ApiRefused where the configuration forbids it.
+ * Adds members on a node (since 3.12.1). The server reports no per-queue results. Throws NotFound if the node is not
+ * running, ApiRefused if the configuration forbids it.
  */
 export async function growOn(
   api: ManagementApi,
@@ -57,17 +58,17 @@ export async function growOn(
   });
 }
 
-/** Removes all members from a node, in the same way. */
+/** Removes all members from a node; otherwise like `growOn`. */
 export async function shrinkOn(api: ManagementApi, node: string): Promise<void> {
   await api.request('DELETE', path`queues/quorum/replicas/on/${node}/shrink`);
 }
 
-/** Spreads the leaders of all replicated queues evenly; the server does it later, and does not tell the outcome. */
+/** Spreads the leaders of all replicated queues evenly. The server works asynchronously and reports no result. */
 export async function rebalanceLeaders(api: ManagementApi): Promise<void> {
   await api.request('POST', path`rebalance/queues`);
 }
 
-/** What `growOn` and `shrinkOn` mean by NotFound. */
+/** Explains a NotFound from `growOn` or `shrinkOn`. */
 export const noSuchMember =
   (node: string) =>
   (cause: Error): DataError =>

@@ -5,7 +5,10 @@ import { noSuchUser } from './no-such-user.js';
 import { noSuchVhost } from './no-such-vhost.js';
 import { getUser } from './users.js';
 
-/** Says in the real tool's words why the server did not take a permission; HTTP does not say what is missing. */
+/**
+ * Translates a rejected permission into rabbitmqctl's error. HTTP does not say whether the user or the virtual host is
+ * missing.
+ */
 export async function refusedPermission(
   api: ManagementApi,
   put: Promise<void>,

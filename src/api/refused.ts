@@ -1,6 +1,9 @@
 import { DataError } from '../errors.js';
 
-/** What the server refuses (HTTP 400) is 69 in the real tool, where other bad data is 65. A cause says that it is known already. */
+/**
+ * Maps a server refusal (HTTP 400) to exit code 69, like rabbitmqctl; other bad data is 65. An error with a cause is
+ * already translated.
+ */
 export async function orRefused<T>(request: Promise<T>): Promise<T> {
   try {
     return await request;
@@ -10,6 +13,6 @@ export async function orRefused<T>(request: Promise<T>): Promise<T> {
   }
 }
 
-/** What the real tool says of a parameter or policy that is not there. */
+/** rabbitmqctl's error for a missing parameter or policy. */
 export const noSuchParameter = (cause?: unknown): DataError =>
   new DataError('Parameter does not exist', { exitCode: 69, ...(cause === undefined ? {} : { cause }) });

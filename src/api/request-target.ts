@@ -10,8 +10,8 @@ export function queryString(query: RequestOptions['query'] = {}): string {
 }
 
 /**
- * Servers resolve `.` and `..`, even encoded, and drop empty names: the request would be about something else, a GET too
- * (`queues/` is every queue of every virtual host).
+ * Rejects `.`, `..` and empty names. Servers resolve the dots, even encoded, and drop empty segments, so even a GET
+ * would address something else (`queues/` lists the queues of all virtual hosts).
  */
 export function checkPath(path: Path): void {
   if (/(^|\/)\.\.?(\/|$)/.test(path)) throw new NotOverHttp('HTTP cannot address an object named "." or ".."');

@@ -1,14 +1,14 @@
 import { commandToType } from '../advice.js';
 import { AccessRefused } from './errors.js';
 
-/** A permission that a request needs over something in a virtual host. */
+/** A permission that a request needs on a queue or exchange. */
 export interface Right {
   readonly right: 'configure' | 'write' | 'read';
   readonly of: 'queue' | 'exchange';
   readonly name: string;
 }
 
-/** Says which permissions are needed where the server only says that access is refused. */
+/** Adds the required permissions to an AccessRefused error, because the server does not name them. */
 export async function orNamesRights<T>(request: Promise<T>, vhost: string, rights: readonly Right[]): Promise<T> {
   try {
     return await request;

@@ -1,7 +1,7 @@
 import { type ManagementApi, path } from './management-api.js';
 import { listOf } from './shapes.js';
 
-/** A shovel as one node knows it. Which of the fields there are depends on its state. */
+/** A shovel as one node reports it. The fields present depend on its state. */
 export interface Shovel {
   readonly node?: string;
   readonly name?: string;
@@ -14,12 +14,12 @@ export interface Shovel {
   readonly [field: string]: unknown;
 }
 
-/** Every shovel of the cluster. Throws NotFound where the plugin rabbitmq_shovel_management is off. */
+/** Lists all shovels of the cluster. Throws NotFound if rabbitmq_shovel_management is disabled. */
 export async function listShovels(api: ManagementApi): Promise<readonly Shovel[]> {
   return listOf(api, await api.request('GET', path`shovels`));
 }
 
-/** Throws NotFound where there is none, or no plugin rabbitmq_shovel_management. */
+/** Throws NotFound if the shovel does not exist or rabbitmq_shovel_management is disabled. */
 export async function restartShovel(api: ManagementApi, vhost: string, name: string): Promise<void> {
   await api.request('DELETE', path`shovels/vhost/${vhost}/${name}/restart`);
 }

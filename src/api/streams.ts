@@ -2,22 +2,22 @@ import { DataError, NotFound } from '../errors.js';
 import { type ManagementApi, type Path, path } from './management-api.js';
 import { listOf, objectOf } from './shapes.js';
 
-/** A consumer or publisher of a stream; the field of its counts differ. Up to 5 s old. */
+/** A stream consumer or publisher; their counter fields differ. Up to 5 s old. */
 export interface StreamClient {
   readonly queue?: { readonly name?: string };
   readonly connection_details?: { readonly name?: string; readonly node?: string };
   readonly [field: string]: unknown;
 }
 
-/** What a stream keeps for its clients, by their names. */
+/** A stream's tracking data, by client name. */
 export interface StreamTracking {
   readonly offsets?: Readonly<Record<string, number>>;
   readonly writers?: Readonly<Record<string, number>>;
 }
 
 /**
- * Those who read or write streams over the stream protocol. Throws NotFound when there is no such virtual host, and
- * where the plugin rabbitmq_stream_management is off.
+ * Lists consumers or publishers that use the stream protocol. Throws NotFound if the virtual host does not exist or
+ * rabbitmq_stream_management is disabled.
  */
 export async function listStreamClients(
   api: ManagementApi,
@@ -27,12 +27,12 @@ export async function listStreamClients(
   return listOf(api, await ask(api, path`stream/${kind}/${vhost}`));
 }
 
-/** Throws NotFound when there is no such stream, before 3.13, and where rabbitmq_stream_management is off. */
+/** Throws NotFound if the stream does not exist, the version is below 3.13, or rabbitmq_stream_management is disabled. */
 export async function getStreamTracking(api: ManagementApi, vhost: string, stream: string): Promise<StreamTracking> {
   return objectOf(api, await ask(api, path`stream/${vhost}/${stream}/tracking`));
 }
 
-/** What a super stream is made of: how many partitions, or keys separated by commas; what its streams are declared with. */
+/** A super stream's definition: a partition count or comma-separated binding keys, and the arguments for its streams. */
 export interface SuperStream {
   readonly partitions?: number;
   readonly 'binding-keys'?: string;
@@ -40,8 +40,8 @@ export interface SuperStream {
 }
 
 /**
- * Makes a super stream, from 4.1.1 on. Throws DataError with the server's reason where it cannot be, NotPermitted where the
- * user's permissions do not suffice, and what says that there is no such route where rabbitmq_stream_management is off.
+ * Creates a super stream (since 4.1.1). Throws DataError with the server's reason if rejected, NotPermitted if the user
+ * lacks permissions, and a missing-route error if rabbitmq_stream_management is disabled.
  */
 export async function addSuperStream(
   api: ManagementApi,
@@ -52,7 +52,7 @@ export async function addSuperStream(
   await api.request('PUT', path`stream/super-streams/${vhost}/${name}`, { body: superStream });
 }
 
-/** Where the plugin is off a %2F in the path is a bad request to what serves the API's own pages. */
+/** Maps 400 to NotFound: with the plugin disabled, the static page handler rejects a path with %2F. */
 async function ask(api: ManagementApi, where: Path): Promise<unknown> {
   try {
     return await api.request('GET', where);

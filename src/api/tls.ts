@@ -14,12 +14,12 @@ import type { LineSettings } from './api-settings.js';
 import { established } from './connection.js';
 import type { Endpoint } from './endpoint.js';
 
-/** Rejects with what node:tls throws, with the server's certificate as `certificate`; the line is closed then. */
+/** On failure, closes the connection and rejects with the node:tls error, with the server's certificate as `certificate`. */
 export type Securing = (line: Duplex, signal: AbortSignal) => Promise<Duplex>;
 
 /**
- * Reads the PEM files; what it gives speaks TLS over an open line, at once, and verifies the server: always, whatever
- * NODE_TLS_REJECT_UNAUTHORIZED says. Throws ConfigError (PEM files).
+ * Reads the PEM files and returns a function that immediately starts TLS on an open connection. Always verifies the
+ * server, regardless of NODE_TLS_REJECT_UNAUTHORIZED. Throws ConfigError (PEM files).
  */
 export async function securing(endpoint: Endpoint, settings: LineSettings): Promise<Securing> {
   const name = settings.serverName ?? endpoint.host;
@@ -37,7 +37,7 @@ export async function securing(endpoint: Endpoint, settings: LineSettings): Prom
 async function secured(line: Duplex, options: ConnectionOptions, signal: AbortSignal): Promise<Duplex> {
   const socket = connect({ ...options, socket: line });
   let certificate: PeerCertificate | undefined;
-  // The last moment to look at a certificate that is about to be refused.
+  // Last chance to read a certificate before it is rejected.
   socket.prependOnceListener('secure', () => {
     certificate = socket.getPeerCertificate();
   });

@@ -1,7 +1,7 @@
 import { type ManagementApi, path } from './management-api.js';
 import { listOf } from './shapes.js';
 
-/** Which routing keys a user may publish and bind with at a topic exchange: regular expressions. */
+/** Regular expressions for the routing keys that a user may publish and bind with on a topic exchange. */
 export interface TopicPermission {
   readonly user?: string;
   readonly vhost?: string;
@@ -10,7 +10,7 @@ export interface TopicPermission {
   readonly read?: string;
 }
 
-/** Needs the tag administrator, as all of these do. Throws NotFound. */
+/** Needs the tag administrator, like all calls in this file. Throws NotFound. */
 export async function listVhostTopicPermissions(
   api: ManagementApi,
   vhost: string,
@@ -18,7 +18,7 @@ export async function listVhostTopicPermissions(
   return listOf(api, await api.request('GET', path`vhosts/${vhost}/topic-permissions`));
 }
 
-/** Those of one user in all virtual hosts. Throws NotFound. */
+/** Lists a user's topic permissions in all virtual hosts. Throws NotFound. */
 export async function listUserTopicPermissions(api: ManagementApi, user: string): Promise<readonly TopicPermission[]> {
   return listOf(api, await api.request('GET', path`users/${user}/topic-permissions`));
 }
@@ -33,7 +33,7 @@ export async function putTopicPermission(
   await api.request('PUT', path`topic-permissions/${vhost}/${user}`, { body: rights });
 }
 
-/** At one exchange, or at all. Throws NotFound when there is nothing to take away. */
+/** Deletes the topic permissions on one exchange or on all. Throws NotFound if there are none. */
 export async function deleteTopicPermissions(
   api: ManagementApi,
   vhost: string,

@@ -19,14 +19,14 @@ export interface ExchangeDefinition extends QueueDefinition {
   readonly internal: boolean;
 }
 
-/** An exchange as lists have it. */
+/** An entry in a list of exchanges. */
 export interface Exchange {
   readonly name?: string;
 }
 
 /**
- * Makes a queue; one that is there already must be the same. Throws DataError with the server's reason, or when there is
- * no such virtual host, and AccessRefused, which names the permission.
+ * Declares a queue; an existing one must be equivalent. Throws DataError (the server's reason, or a missing virtual
+ * host), or AccessRefused naming the permission.
  */
 export async function declareQueue(
   api: ManagementApi,
@@ -43,7 +43,7 @@ export async function declareQueue(
   await declare(api, vhost, { place, name, what: 'queue' }, body, rights);
 }
 
-/** Makes an exchange; one that is there already must be the same. Throws as `declareQueue` does. */
+/** Declares an exchange; an existing one must be equivalent. Throws like `declareQueue`. */
 export async function declareExchange(
   api: ManagementApi,
   vhost: string,
@@ -79,7 +79,7 @@ async function declare(
   });
 }
 
-/** Throws NotFound when there is no such exchange or virtual host, AccessRefused, and DataError for a name that HTTP cannot mean. */
+/** Throws NotFound for a missing exchange or virtual host, AccessRefused, or DataError if HTTP cannot address the name. */
 export async function deleteExchange(api: ManagementApi, vhost: string, name: string): Promise<void> {
   checkExact('exchange', name);
   const request = api.request('DELETE', path`exchanges/${vhost}/${name}`);

@@ -9,10 +9,10 @@ import type { Endpoint } from './endpoint.js';
 import type { HttpAnswer, HttpRequest } from './http-message.js';
 import { type HttpProxy, parseProxy } from './proxy.js';
 
-/** Enough for a command that asks many things at once, few enough for a busy node. */
+/** Enough for a command's parallel requests, few enough for a busy node. */
 export const connectionsAtOnce = 8;
 
-/** ms: far below the 60 s after which RabbitMQ hangs up, so that a request seldom meets a closing connection. */
+/** Idle timeout in ms. Far below RabbitMQ's 60 s, so a request rarely hits a closing connection. */
 const idleConnectionLife = 4_000;
 
 const poolOptions: Pool.Options = {
@@ -35,7 +35,7 @@ export class Transport {
   readonly #closing = new AbortController();
   readonly #sockets = new Set<Duplex>();
 
-  /** Calls `onConnect` for each new connection, before a request leaves on it. */
+  /** Calls `onConnect` for each new connection, before sending a request on it. */
   constructor(endpoint: Endpoint, settings: LineSettings, onConnect?: () => void) {
     this.#origin = endpoint.origin;
     this.#forwardProxy = endpoint.secure || !settings.proxy ? undefined : parseProxy(settings.proxy);
@@ -69,14 +69,15 @@ export class Transport {
     const reason = new Error('closed');
     this.#closing.abort(reason);
     await this.#pool.destroy(reason);
-    // The pool forgets a client that failed to connect, although that client goes on to serve waiting requests.
+    // The pool forgets a client that failed to connect, although that client continues to serve queued requests.
     for (const socket of this.#sockets) socket.destroy(reason);
   }
 
   #options({ method, target, headers, body }: HttpRequest): Dispatcher.DispatchOptions {
     const proxy = this.#forwardProxy;
     const bytes = typeof body === 'string' ? Buffer.from(body) : undefined;
-    // Only with an iterable does undici notice an answer that comes before the body has left, and drop that connection.
+    // Only with an iterable body does undici notice a response that arrives before the upload ends, and drop that
+    // connection.
     const pieces: unknown = bytes ? [bytes] : body;
     return {
       method,
@@ -93,8 +94,8 @@ export class Transport {
 }
 
 /**
- * Turns undici's events into an answer whose body is a stream. undici's own `request()` also pauses behind the last byte of a
- * body; if the server then closes the idle connection, a slow reader gets an error instead of the complete answer.
+ * Turns undici's events into a response with a streamed body. undici's own `request()` pauses even after the last byte;
+ * if the server then closes the idle connection, a slow reader gets an error instead of the complete response.
  */
 function answerHandler(
   signal: AbortSignal,

@@ -1,13 +1,16 @@
 import { DataError } from '../errors.js';
 import { JsonFloat, parseJson } from './json.js';
 
-/** JSON as it was typed. */
+/** JSON text from the command line. */
 export interface Typed {
   readonly text: string;
   parse(read: (text: string) => unknown): unknown;
 }
 
-/** The object that was typed. Throws DataError (69) when it is none: over other JSON the real tool crashes. `what` names it. */
+/**
+ * Parses a JSON object from the command line. Throws DataError (69) for other JSON, on which rabbitmqctl crashes.
+ * `what` names the value in the message.
+ */
 export function typedObject(typed: Typed, what: string): Readonly<Record<string, unknown>> {
   const value = typed.parse((text) => parseJson(text, true));
   const isObject =

@@ -2,8 +2,8 @@ import { DataError } from '../errors.js';
 import { ApiUnavailable } from './errors.js';
 
 /**
- * A refusal that names something with other letters than ASCII's is HTTP 500 on 4.0.5: the server cannot write it.
- * `explain` finds out what the refusal was, or gives undefined.
+ * Recovers a refusal that 4.0.5 cannot encode: with a non-ASCII name it answers HTTP 500 instead. `explain` returns the
+ * actual reason, or undefined.
  */
 export async function orUnspoken<T>(
   request: Promise<T>,

@@ -10,13 +10,13 @@ export interface User {
   readonly limits?: Readonly<Record<string, unknown>> | readonly unknown[];
 }
 
-/** What a PUT makes of a user: all of it, so a password that is not given is gone. */
+/** The PUT body for a user. PUT replaces the whole user, so an omitted password is removed. */
 export type UserDefinition = { readonly tags: string | readonly string[] } & (
   | { readonly password: string }
   | { readonly password_hash: string; readonly hashing_algorithm?: string }
 );
 
-/** Needs the tag administrator, as all of these do. */
+/** Needs the tag administrator, like all calls in this file. */
 export async function listUsers(api: ManagementApi): Promise<readonly User[]> {
   return listOf(api, await api.request('GET', path`users`));
 }
@@ -26,7 +26,7 @@ export async function getUser(api: ManagementApi, name: string): Promise<User> {
   return objectOf(api, await api.request('GET', path`users/${name}`));
 }
 
-/** Makes or replaces a user. To keep the password of an existing one, send the hash that `getUser` gave. */
+/** Creates or replaces a user. To keep an existing password, send the hash from `getUser`. */
 export async function putUser(api: ManagementApi, name: string, definition: UserDefinition): Promise<void> {
   await api.request('PUT', path`users/${name}`, { body: definition });
 }
@@ -36,7 +36,7 @@ export async function deleteUser(api: ManagementApi, name: string): Promise<void
   await api.request('DELETE', path`users/${name}`);
 }
 
-/** What a PUT must send for the password to stay as it is. */
+/** Returns the PUT fields that preserve the password. */
 export function keptPassword({ password_hash = '', hashing_algorithm }: User) {
   return { password_hash, ...(hashing_algorithm === undefined ? {} : { hashing_algorithm }) };
 }

@@ -20,18 +20,18 @@ export interface Vhost {
   readonly [column: string]: unknown;
 }
 
-/** What a PUT makes of a virtual host: since 3.9 all of it, so metadata that is not given is gone. */
+/** The PUT body for a virtual host. Since 3.9, PUT replaces everything, so omitted metadata is removed. */
 export interface VhostDefinition {
   readonly description?: string;
-  /** With commas between, or a list. */
+  /** A comma-separated string or a list. */
   readonly tags?: string | readonly string[];
   readonly tracing?: boolean;
   readonly default_queue_type?: string;
-  /** The name of the same key in 3.10.8 to 3.11.11; servers ignore the one they do not know. */
+  /** `default_queue_type` as spelled in 3.10.8 to 3.11.11. Servers ignore the spelling they do not know. */
   readonly defaultqueuetype?: string;
 }
 
-/** Those that the user may see. */
+/** Lists the virtual hosts visible to the user. */
 export async function listVhosts(api: ManagementApi, columns?: readonly string[]): Promise<readonly Vhost[]> {
   const query = { columns: columnList(columns), disable_stats: true };
   return listOf(api, await api.request('GET', path`vhosts`, { query }));
@@ -42,22 +42,22 @@ export async function getVhost(api: ManagementApi, name: string): Promise<Vhost>
   return objectOf(api, await api.request('GET', path`vhosts/${name}`));
 }
 
-/** Makes or changes a virtual host. A new one comes with full permissions for the user that `api` logs in as. */
+/** Creates or updates a virtual host. The user that `api` logs in as gets full permissions on a new one. */
 export async function putVhost(api: ManagementApi, name: string, definition: VhostDefinition = {}): Promise<void> {
   await api.request('PUT', path`vhosts/${name}`, { body: definition });
 }
 
-/** Known from 4.0.6 on. Throws NotFound. */
+/** Available since 4.0.6. Throws NotFound. */
 export async function protectVhost(api: ManagementApi, name: string, isProtected: boolean): Promise<void> {
   await api.request(isProtected ? 'POST' : 'DELETE', path`vhosts/${name}/deletion/protection`);
 }
 
-/** On one node. Throws NotFound, and DataError when it does not start. */
+/** Starts a virtual host on one node. Throws NotFound, or DataError if it fails to start. */
 export async function startVhost(api: ManagementApi, name: string, node: string): Promise<void> {
   await api.request('POST', path`vhosts/${name}/start/${node}`);
 }
 
-/** With all that is in it. Throws NotFound, and ApiRefused (412) when it is protected from deletion. */
+/** Deletes a virtual host and its contents. Throws NotFound, or ApiRefused (412) if it is protected from deletion. */
 export async function deleteVhost(api: ManagementApi, name: string): Promise<void> {
   for (;;) {
     const began = Date.now();
@@ -65,17 +65,17 @@ export async function deleteVhost(api: ManagementApi, name: string): Promise<voi
       await api.request('DELETE', path`vhosts/${name}`);
       return;
     } catch (error) {
-      // The server stops deleting when it cuts the request, and goes on where it was when it is asked again.
+      // The server stops deleting when it closes the connection, and resumes on the next request.
       if (!wasCut(error) || Date.now() - began < shortestCut) throw error;
       if (!(await isThere(api, name, error))) return;
     }
   }
 }
 
-/** ms: a line that is cut sooner was not cut because the deletion takes long. */
+/** In ms. An earlier disconnect is not caused by a slow deletion. */
 const shortestCut = 1000;
 
-/** Throws the first failure where nobody can say. */
+/** Checks whether the virtual host exists. Throws the original `failure` if the API is unavailable. */
 async function isThere(api: ManagementApi, name: string, failure: Error): Promise<boolean> {
   try {
     return await isFound(getVhost(api, name));

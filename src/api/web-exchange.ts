@@ -8,7 +8,7 @@ import { NoTokenNow } from './errors.js';
 import { explainBody, explainExchange } from './exchange-errors.js';
 import { parseJson } from './json.js';
 
-/** One request to a server that is no broker: a form to POST, or a document to GET. */
+/** A request to a server other than a broker: a form to POST or a document to GET. */
 export interface WebRequest extends LineSettings {
   readonly url: string;
   readonly form?: Readonly<Record<string, string>>;
@@ -19,15 +19,18 @@ export interface WebRequest extends LineSettings {
 
 export interface WebAnswer {
   readonly status: number;
-  /** The parsed object; empty where the answer is none. */
+  /** The parsed body; empty if it is not a JSON object. */
   readonly answer: Readonly<Record<string, unknown>>;
 }
 
-/** Throws NotPermitted when the server cannot be asked, for without it nobody can log in: NoTokenNow where it may answer later. Interrupted as `signal` says. */
+/**
+ * Sends the request. Login depends on this server, so a failure throws NotPermitted, or NoTokenNow if it may be
+ * temporary. Throws Interrupted when `signal` aborts.
+ */
 export async function webExchange(request: WebRequest): Promise<WebAnswer> {
   const { url, form, debug } = request;
   const method = form === undefined ? 'GET' : 'POST';
-  // The query of an address may be a secret of theirs, the form is one of ours.
+  // Show neither the query nor the form: both may contain secrets.
   const shown = `${method} ${url.replace(/\?.*/, '?…')}`;
   const elapsed = stopwatch();
   try {
@@ -85,7 +88,7 @@ function objectIn(text: string): Readonly<Record<string, unknown>> {
     const found = parseJson(text);
     return typeof found === 'object' && found !== null && !Array.isArray(found) ? { ...found } : {};
   } catch {
-    // An error page of a gateway: its status says enough.
+    // A gateway's error page; the status is enough.
     return {};
   }
 }

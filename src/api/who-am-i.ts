@@ -18,6 +18,6 @@ export async function getOwnUser(api: ManagementApi): Promise<User> {
     api,
     await api.request('GET', path`whoami`),
   );
-  // One text with commas up to 3.8.
+  // A comma-separated string up to 3.8.
   return { name, tags: typeof tags === 'string' ? tags.split(',').filter(Boolean) : tags };
 }

@@ -1,21 +1,21 @@
 import { isVisible, Nesting, openBrace, visibleText } from './nesting.js';
 
-/** What is wrong with a body, in the words of its reader. */
+/** The caller's error factories for a malformed body. */
 export interface Faults {
-  /** Something else came: this. */
+  /** `text` is the unexpected content. */
   notJson(text: string): Error;
   cutShort(): Error;
 }
 
 /**
- * The chunks of a body that is one JSON object, as they come. Throws before the first one when something else begins, and
- * after the last one when the object has not ended: a proxy may end a body in good order, but too early.
+ * Streams a body that must be one JSON object. Throws before the first chunk if it starts with anything else, and after
+ * the last if the object is unclosed: a proxy may end a body cleanly but too early.
  */
 export function wholeObject(chunks: AsyncIterable<Uint8Array>, faults: Faults): AsyncGenerator<Uint8Array, void> {
   return whole(chunks, openBrace, new Nesting(), faults);
 }
 
-/** The chunks of a body that begins with that bracket and is what it opens, each handed on when `nesting` has read it. */
+/** Streams a body that must be one JSON value starting with `opening`. Yields each chunk after `nesting` has scanned it. */
 export async function* whole(
   chunks: AsyncIterable<Uint8Array>,
   opening: number | undefined,

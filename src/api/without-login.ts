@@ -1,5 +1,5 @@
 /**
- * A URL to show, without user and password. What was typed may be no URL at all, with `/` or `@` in its password: the last `@` ends
- * that.
+ * Redacts user and password from a URL. The input may be malformed, with `/` or `@` in the password, so this cuts at
+ * the last `@`.
  */
 export const withoutLogin = (url: string): string => url.replace(/^([a-z][a-z0-9+.-]*:\/\/)?.*@/is, '$1…@');
