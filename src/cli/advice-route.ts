@@ -6,8 +6,8 @@ import { UsageError } from '../errors.js';
 import type { GlobalFlags } from './global-flags.js';
 
 /**
- * What of a command line led to its cluster, for the lines that messages advise. Left out: passwords (a terminal asks for them),
- * and what the environment says, which is the same for the next line.
+ * Extracts the options that selected the cluster, for suggested commands. Omits passwords (a terminal prompts for them)
+ * and environment settings (the next command inherits them).
  */
 export function adviceRoute(flags: GlobalFlags, settings: Settings): Route {
   const address = flags.url === undefined ? undefined : splitUrl(flags.url, (why) => new UsageError(why));
@@ -36,7 +36,7 @@ export function adviceRoute(flags: GlobalFlags, settings: Settings): Route {
 const typed = (options: Readonly<Record<string, string | undefined>>): readonly string[] =>
   Object.entries(options).flatMap(([name, value]) => (value === undefined ? [] : [name, value]));
 
-/** Other nodes are at their own host, on the same port; those of this machine at the same address. */
+/** Returns the URL for other nodes: their own host with the same port. A loopback URL stays unchanged. */
 function urlOfOthers(url: string): string {
   const { hostname } = new URL(url.replace('{host}', 'localhost'));
   return isLoopback(hostname) ? url : url.replace(hostname, '{host}');

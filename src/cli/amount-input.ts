@@ -1,19 +1,19 @@
 import { DataError, UsageError } from '../errors.js';
 
-/** A whole number, and perhaps a unit. Which units there are differs between versions: what no version has is none. */
+/** True for an integer with an optional unit. Units vary by version, so only those unknown to all versions are rejected. */
 export const isAmount = (word: string): boolean => /^[+-]?\d+(?:[kmgtp]?i?b?)$/i.test(word);
 
-/** What Elixir reads as a number with or without a fraction. */
+/** Parses an integer or float as Elixir does; otherwise returns NaN. */
 export const fractionOf = (word: string): number =>
   /^[+-]?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i.test(word) ? Number(word) : Number.NaN;
 
-/** Throws UsageError where a word is missing. */
+/** Throws UsageError if the argument is missing. */
 export function needed(word: string | undefined, what: string): string {
   if (word === undefined) throw new UsageError(`not enough arguments: ${what} is missing`);
   return word;
 }
 
-/** Throws DataError, as the real tool ends with 65. */
+/** Throws DataError, because rabbitmqctl exits with 65. */
 export function refuse(what: string): never {
   throw new DataError(`Bad argument: ${what}`);
 }

@@ -1,4 +1,4 @@
-/** The formatter that was asked for by name or with --json, which wins; undefined: the command's own. */
+/** Returns the requested formatter; --json overrides --formatter. Undefined means the command's default. */
 export function askedFormatter({
   json,
   formatter,

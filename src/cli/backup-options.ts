@@ -9,7 +9,7 @@ export const backupArguments = {
 
 const { 'backup-dir': _, 'cold-backup': __, ...asForRestart } = restartNodeFlags;
 
-/** Options of a backup: with --cold those of a restart of each node. */
+/** Options of `backup`. With --cold, the options for restarting a node also apply. */
 export const backupFlags = {
   cold: ours(flag('the data directory of each node as well: one after the other is stopped, copied and started')),
   'with-secrets': ours(flag('with private keys; with --cold the Erlang cookie')),
@@ -21,7 +21,7 @@ export const restoreArguments = {
   directory: words('the directory of a backup; or plan and that; or status, resume, abort, history [RUN]'),
 } as const;
 
-/** Options of what puts a backup back. */
+/** Options of `restore`. */
 export const restoreFlags = {
   definitions: ours(flag('import the definitions, into a cluster that runs')),
   configuration: ours(flag("write each node's configuration files; they count from its next start")),

@@ -5,7 +5,7 @@ import { ours, parsedOption, withDefault } from './input.js';
 
 type Ports = Readonly<Record<string, number>>;
 
-/** What haproxy and nginx are told alike. */
+/** Options shared by haproxy and nginx. */
 export const balancerFlags = {
   protocols: ours(
     parsedOption(
@@ -36,7 +36,7 @@ export const balancerFlags = {
   ),
 };
 
-/** A whole number from 1 on. Throws UsageError. */
+/** Parses a positive integer. Throws UsageError. */
 export function wholeNumber(word: string, name: string): number {
   if (/^[1-9]\d{0,14}$/.test(word)) return Number(word);
   throw new UsageError(`--${name} takes a whole number from 1 on, not "${word}"`);

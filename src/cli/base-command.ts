@@ -49,11 +49,11 @@ export abstract class BaseCommand<T extends Declared = Declared> extends Command
   declare static section: Section;
   /** The node tool that has this command. Commands that only rabbitctl has name none. */
   static tool?: Tool;
-  /** The command is about `this.node`, and no other node answers for it. */
+  /** The command targets `this.node`, with no failover. */
   static about?: 'node';
   /** Takes --all-nodes, --nodes and --parallel: `run` is called once for each of those members. */
   static allNodes = false;
-  /** Takes --all-nodes but changes the node, so the user must name a node otherwise. */
+  /** Accepts --all-nodes but modifies the node, so without that option the user must name a node. */
   static changes = false;
   /** Returns rows, and takes --sort, --filter and --limit. */
   static lists = false;
@@ -61,7 +61,7 @@ export abstract class BaseCommand<T extends Declared = Declared> extends Command
   static repeatable = false;
   /** Only the node tool can answer. */
   static byOwnTool = false;
-  /** After Ctrl-C, SIGTERM or SIGHUP its connections stay open for 30 seconds, so that it can stop in order. */
+  /** Keeps connections open for 30 seconds after Ctrl-C, SIGTERM or SIGHUP, for a graceful stop. */
   static stopsInOrder = false;
   /** Treats a closed terminal as Ctrl-C, and still writes its files. */
   static outlivesTerminal = false;
@@ -80,7 +80,7 @@ export abstract class BaseCommand<T extends Declared = Declared> extends Command
   flags!: FlagsOf<T>;
   settings!: Settings;
   cluster!: Cluster;
-  /** The above, and the node, the terminal and the environment: for the functions that `run` calls. */
+  /** The fields above plus node, terminal and environment, for the functions that `run` calls. */
   context!: Context<Values<T['args']>, Values<T['flags']>>;
 
   readonly #class = this.constructor as CommandClass;
@@ -103,7 +103,7 @@ export abstract class BaseCommand<T extends Declared = Declared> extends Command
   /** The first lines on stdout, as rabbitmqctl prints them. Without this method the node tool prints its own. */
   banner?(): Banner | Promise<Banner>;
 
-  /** The answer when HTTP cannot give one. By default the node tool gets the same words. */
+  /** Returns the result when HTTP cannot answer. By default, passes the same arguments to the node tool. */
   fallback(): Result {
     return this.ownTool();
   }
@@ -121,10 +121,10 @@ export abstract class BaseCommand<T extends Declared = Declared> extends Command
     return this.context.node;
   }
 
-  /** The version of the node that answers; asked once. */
+  /** Returns the answering node's version, fetched once. */
   readonly version = (): Promise<NodeVersion> => this.context.version();
 
-  /** Gives the same words to the node tool. */
+  /** Passes the same arguments to the node tool. */
   readonly ownTool = (options?: OwnToolOptions): Passed => this.context.ownTool(options);
 
   /** oclif's life cycle, which here also prints the Result. Resolves to the exit code, and never exits the process. */
@@ -172,7 +172,7 @@ export abstract class BaseCommand<T extends Declared = Declared> extends Command
   /** Prints the error and returns its exit code. */
   protected override async catch(thrown: unknown): Promise<number> {
     const outside = this.#outside;
-    // After Ctrl-C every failure is the interruption. An Interrupted of a command says more, so it stays.
+    // After Ctrl-C, report any failure as an interruption. Keep a command's own Interrupted, which has more detail.
     const isInterruption = outside.signal.aborted && !(thrown instanceof Interrupted);
     const cause = isInterruption ? new Interrupted('interrupted', { cause: thrown }) : thrown;
     const error = await tagForCommand(cause, this.#name, this.#class);
@@ -203,7 +203,7 @@ export abstract class ListCommand<T extends Declared> extends BaseCommand<T> {
   static override repeatable = true;
 }
 
-/** A command that HTTP cannot answer: the node tool gets the same words. */
+/** A command that HTTP cannot answer: the node tool gets the same arguments. */
 export abstract class NodeToolCommand<T extends Declared> extends BaseCommand<T> {
   static override byOwnTool = true;
 

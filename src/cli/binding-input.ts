@@ -2,7 +2,7 @@ import { UsageError } from '../errors.js';
 import { oneOf, option, ours, vhost } from './input.js';
 import { jsonOption } from './topology-input.js';
 
-/** What says which binding is meant. */
+/** Options that identify a binding. */
 export const bindingFlags = {
   vhost,
   source: ours(option('exchange that it leads from')),
@@ -17,7 +17,7 @@ interface Given {
   readonly destination: string | undefined;
 }
 
-/** Throws UsageError where one end is missing, or is the default exchange. */
+/** Throws UsageError if the source or destination is missing, or the source is the default exchange. */
 export function requireEnds({ source, destination }: Given): void {
   const missing = [
     ...(source === undefined ? ['--source'] : []),

@@ -1,4 +1,4 @@
-// Rewrites a command line with the habits of rabbitmqctl into one that oclif reads.
+// Rewrites a rabbitmqctl-style command line for oclif.
 import { UsageError } from '../errors.js';
 import { globalFlags } from './global-flags.js';
 import type { Flags } from './specs.js';
@@ -6,10 +6,10 @@ import type { TableOfCommands } from './table-of-commands.js';
 import { dashed, separated, takesNextWord, valueOptionsOf } from './value-options.js';
 
 export interface CommandLine {
-  /** The word that should be a command; undefined when the line has only options. */
+  /** The presumed command name; undefined if there are only options. */
   readonly name: string | undefined;
   readonly argv: readonly string[];
-  /** How many words precede the name. */
+  /** Number of arguments before the name. */
   readonly before: number;
 }
 
@@ -32,7 +32,7 @@ function firstWord(argv: readonly string[], table: TableOfCommands): CommandLine
   while (/^-./s.test(argv[at] ?? '')) {
     const word = dashed(argv[at++] ?? '');
     if (word === '--') break;
-    // The option of a single command may precede the name, too.
+    // Command-specific options may also precede the name.
     if (taking === globalValueOptions && !isGlobal(word))
       taking = new Set([...taking, ...table.names.flatMap((name) => table.describe(name)?.valueOptions ?? [])]);
     if (takesNextWord(word, taking)) at++;
@@ -42,22 +42,25 @@ function firstWord(argv: readonly string[], table: TableOfCommands): CommandLine
 
 const globalValueOptions = valueOptionsOf(globalFlags);
 
-/** True for an option that every command takes, or for a group of such letters. */
+/** True for a global option or a group of short global options. */
 export const isGlobal = (word: string): boolean =>
   separated(word, globalValueOptions).every((option) => nameOf(option, globalFlags) !== undefined);
 
 export interface Bridged {
-  /** One word an option, in oclif's spelling. An option that lacks its value comes alone, so that oclif reports it. */
+  /** One element per option, in oclif's spelling. An option without its value is passed alone, so that oclif reports it. */
   readonly options: readonly string[];
   readonly args: readonly string[];
   /** Options that the command lacks. oclif would parse their values as arguments and could show a password in the error. */
   readonly unknown: readonly string[];
 }
 
-/** Respells the words after the command's name. `verbatim`: options end at the first argument. Throws UsageError. */
+/**
+ * Respells the arguments after the command name. With `verbatim`, options end at the first positional argument. Throws
+ * UsageError.
+ */
 export function forOclif(argv: readonly string[], flags: Flags, verbatim = false): Bridged {
   const rest = [...argv];
-  // By name: of a repeated option the last one counts.
+  // Keyed by name, so the last of a repeated option wins.
   const options = new Map<string, string>();
   const args: string[] = [];
   const unknown = new Set<string>();
@@ -87,7 +90,10 @@ export function forOclif(argv: readonly string[], flags: Flags, verbatim = false
   return { options: [...options.values()], args: [...args, ...rest], unknown: [...unknown] };
 }
 
-/** oclif takes the value `-name` for the option `-n`, so the bridge puts NUL before it, which no real argument contains. */
+/**
+ * Removes the NUL that the bridge prepends to stop oclif from reading the value `-name` as option `-n`. Real arguments
+ * never contain NUL.
+ */
 export const unescaped = (value: string): string => value.replace(/^\0/, '');
 
 /** `--vhost=a` holds one option with its value; `-qpa` and `-qp=a` hold `-q`, and `-p` with its value. */

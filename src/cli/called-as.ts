@@ -4,21 +4,21 @@ import { tools } from './tools.js';
 
 type Process = Pick<NodeJS.Process, 'argv' | 'argv0' | 'versions'>;
 
-/** The name that we were called by, through a link or not: Node has it in argv[1], an executable made by Bun in argv0. */
+/** Returns the name the program was invoked by, possibly a link's. Node has it in argv[1], a Bun executable in argv0. */
 export function calledName({ argv, argv0, versions }: Process): string {
   return basename((versions.bun === undefined ? argv[1] : argv0) ?? '');
 }
 
-/** The tool of RabbitMQ whose name we were called by, as a link of `install-links` does; undefined for rabbitctl itself. */
+/** Returns the node tool that rabbitctl was invoked as (see `install-links`); undefined under its own name. */
 export function calledAs(run: Process = process): Tool | undefined {
   const name = calledName(run);
   return isTool(name) ? name : undefined;
 }
 
-/** What usage lines begin with. */
+/** The program name for usage lines. */
 export const programName = (): string => calledAs() ?? 'rabbitctl';
 
-/** How a command is typed: `list` where we are called as rabbitmq-plugins, `plugins list` as rabbitctl. */
+/** Returns a command's name as the user types it: `list` under rabbitmq-plugins, `plugins list` under rabbitctl. */
 export const nameAsCalled = (name: string): string =>
   calledAs() === undefined ? name : (name.split(' ').at(-1) ?? name);
 

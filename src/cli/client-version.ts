@@ -2,13 +2,13 @@ import { readFile } from 'node:fs/promises';
 
 export interface ClientVersion {
   readonly version: string;
-  /** What it was built from: a git commit, `-dirty` behind it where files differed; `unknown` outside git. */
+  /** The build's git commit, with `-dirty` if files were modified; `unknown` outside git. */
   readonly commit: string;
-  /** What runs it, and where: `Node.js 22.12.0, linux-x64`. */
+  /** Runtime and platform: `Node.js 22.12.0, linux-x64`. */
   readonly build: string;
 }
 
-/** Put in by the build; sources that run as they are have none. */
+/** Injected by the build; undefined when running from source. */
 declare const RABBITCTL_BUILD: { readonly version: string; readonly commit: string } | undefined;
 
 /** The version of rabbitctl itself. */

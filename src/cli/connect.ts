@@ -13,7 +13,7 @@ import type { Outside } from './outside.js';
 import type { Input } from './parse.js';
 import type { Terminal } from './terminal.js';
 
-/** Settings and the cluster they describe; connects to nothing yet. Throws ConfigError, UsageError and DataError. */
+/** Resolves the settings and creates their cluster without connecting. Throws ConfigError, UsageError or DataError. */
 export async function connect(
   command: CommandClass,
   name: string,
@@ -35,7 +35,7 @@ export async function connect(
   });
   requireNode(command, name, input, settings);
   for (const warning of settings.warnings) terminal.note(warning);
-  // Before anything else reads stdin: a command may want the next line for itself.
+  // Read the password first: the command may need the next line of stdin.
   const firstLine = flags['password-stdin'] ? terminal.nextLine() : undefined;
   const cluster = openCluster(settings, {
     env: outside.env,
@@ -48,7 +48,7 @@ export async function connect(
   return { settings, cluster };
 }
 
-/** The same for another cluster of the config file, or the one of a node: an address or a login that was typed is not for that. */
+/** Like `connect`, for another configured cluster or a node's cluster. Ignores the address and login from the command line. */
 export async function connectElsewhere(
   command: CommandClass,
   name: string,
@@ -65,20 +65,21 @@ export async function connectElsewhere(
   return (await connect(command, name, { ...input, flags }, outside, terminal)).cluster;
 }
 
-/** Aborted so many ms after the other one. A second Ctrl-C ends the process anyway. */
+/** Returns a signal that aborts `ms` after `signal`. A second Ctrl-C still ends the process. */
 function later(signal: AbortSignal, ms: number): AbortSignal {
   const controller = new AbortController();
   onAbort(signal, () => setTimeout(() => controller.abort(), ms).unref());
   return controller.signal;
 }
 
-/** Whether a node must be named. What only looks takes the first one. */
+/** True if the user must name a node. Read-only commands default to the first one. */
 export const wantsNode = ({ about, allNodes, tool, changes }: CommandClass): boolean =>
   about === 'node' && !(allNodes === true && tool !== undefined && changes !== true);
 
 /**
- * What changes a node must name it, but for the node of this machine or of one named by --ssh: a cluster has more members than a config file lists,
- * and a balancer's address is any of them. What only looks takes the first node, or all with --all-nodes.
+ * Requires a node name for commands that modify a node, unless it is local or selected with --ssh. A cluster may have
+ * more members than the config file lists, and a load balancer's address can be any of them. Read-only commands use the
+ * first node, or all with --all-nodes.
  */
 function requireNode(command: CommandClass, name: string, { flags }: Input, settings: Settings): void {
   if (!wantsNode(command) || onManyNodes(command, flags) || settings.nodeGiven) return;

@@ -14,72 +14,69 @@ import { ownToolOf } from './own-tool.js';
 import type { Input } from './parse.js';
 import { screenOf, type Terminal } from './terminal.js';
 
-/** `this.context` of a command: everything it may touch. Nothing else reaches the outside. */
+/** A command's `this.context`: its only access to the outside world. */
 export interface Context<Args, Flags> {
   readonly args: Args;
   readonly flags: Flags & GlobalFlags;
   readonly settings: Settings;
   readonly cluster: Cluster;
-  /** The node that the command is about; only for commands with `about = 'node'`. */
+  /** The target node; only for commands with `about = 'node'`. */
   readonly node: Node;
   readonly signal: AbortSignal;
   /** The names of all commands. */
   readonly commands: readonly string[];
-  /** What kind of output was asked for, where a command prints a value in several ways. */
+  /** The requested output format, for commands whose value depends on it. */
   readonly face: 'text' | 'json' | 'erlang';
-  /** True when there is a person to ask. */
+  /** True if the user can be prompted. */
   readonly interactive: boolean;
-  /** And what is printed is seen there too. */
+  /** True if interactive and stdout is a terminal too. */
   readonly onTerminal: boolean;
   /** stderr, when it is a terminal that can be drawn on. */
   readonly screen: Screen | undefined;
-  /** Takes the whole terminal, if stdout is one; lines for stderr wait until it is given back. */
+  /** Enters full-screen mode if stdout is a terminal. stderr lines are buffered until it closes. */
   fullScreen(events: FullScreenEvents): Promise<FullScreen | undefined>;
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Which streams get colours. */
   readonly colour: StreamColours;
-  /** The version of the node that answers; asked once. */
+  /** Returns the answering node's version, fetched once. */
   version(): Promise<NodeVersion>;
-  /**
-   * Another cluster of the config file, or that of a node; whoever asks for it closes it. Throws ConfigError where there is
-   * none such.
-   */
+  /** Opens another configured cluster, or a node's cluster; the caller closes it. Throws ConfigError if it does not exist. */
   otherCluster(asked: { readonly cluster: string | undefined; readonly node: string | undefined }): Promise<Cluster>;
-  /** The same argv, given to the node's own tool of its own version. */
+  /** Passes the same argv to the node tool, which matches the node's version. */
   ownTool(options?: OwnToolOptions): Passed;
-  /** Our banner stands on the terminal already: the node's own tool is not to print it again. */
+  /** True if rabbitctl has printed the banner, so the node tool must not repeat it. */
   readonly announced: boolean;
-  /** A line on stderr. */
+  /** Writes a line to stderr. */
   note(line: string): void;
-  /** Asks yes or no on the terminal; `--yes` answers yes. Without a terminal UsageError: nothing was touched. */
+  /** Asks a yes/no question; `--yes` answers yes. Without a terminal, throws a UsageError saying that nothing was changed. */
   confirm(question: string): Promise<boolean>;
-  /** The bytes of stdin, for data. UsageError on a terminal, or where --password-stdin takes it. */
+  /** Streams data from stdin. Throws UsageError if stdin is a terminal or is used by --password-stdin. */
   stdin(): AsyncIterable<Uint8Array>;
   /**
-   * A secret: from stdin, or typed without echo, without the blanks at its ends as in the real tool (core/input.ex).
-   * DataError with that exit code when stdin has none.
+   * Reads a secret from stdin or a prompt without echo, trimmed as in rabbitmqctl (core/input.ex). Throws DataError
+   * with exit code `noneCode` if stdin is empty.
    */
   readSecret(prompt: string, noneCode?: number): Promise<string>;
 }
 
-/** The size of a terminal, asked anew each time: windows are resized. */
+/** The terminal size, read on each call because the window may be resized. */
 export interface Screen {
   columns(): number;
   rows(): number;
 }
 
 export interface OwnToolOptions {
-  /** Another node than the one the command is about. */
+  /** Overrides the command's target node. */
   readonly node?: Node;
   /** stdin of the tool, for secrets. */
   readonly input?: string;
-  /** It gets a terminal: keys, window sizes and Ctrl-C go there. */
+  /** Gives the tool a terminal, forwarding keys, window size and Ctrl-C. */
   readonly terminal?: boolean;
-  /** Runs until somebody ends it: only a limit that was typed holds. */
+  /** Runs until stopped; only an explicit --timeout applies. */
   readonly endless?: true;
   /** Another command of the same tool. */
   readonly command?: string;
-  /** Other words after the command's name than those that were typed. */
+  /** Replaces the user's arguments after the command name. */
   readonly forward?: readonly string[];
 }
 
@@ -101,11 +98,11 @@ export interface SharedState {
   bannerSeen: boolean;
   /** The secret from stdin or the prompt. The node tool needs it, too, if it answers instead of HTTP. */
   secret?: string;
-  /** Many nodes need the secret, and the user is asked once. */
+  /** Shared so that the user is prompted only once for all nodes. */
   secretRead?: Promise<string>;
 }
 
-/** `node` is the node that the command is about, `asked` the node whose tool answers. */
+/** `node` is the command's target; `asked` is the node whose tool answers. */
 export function createContext(
   invocation: Invocation,
   shared: SharedState,
@@ -126,7 +123,7 @@ export function createContext(
     commands: outside.commands ?? [],
     face: plan.face,
     interactive: terminal.interactive,
-    // Lines of many nodes are no terminal of any one.
+    // With several nodes, no single node owns the terminal.
     onTerminal: terminal.interactive && outside.stdout.isTTY === true && !onManyNodes(command, input.flags),
     screen: screenOf(outside),
     fullScreen: (events) => terminal.fullScreen(events),

@@ -5,11 +5,11 @@ import type { Term } from '../format/term.js';
 import type { Context } from './context.js';
 
 /**
- * Rows as CSV shows them: the tool of 3.8.9 writes tabs and line ends of a field as \t, \n and \r, that of 3.10.8 as they
- * are. Which version it is, is asked at the first of these alone, which few lists have.
+ * Escapes tabs and line breaks in CSV fields if the node tool would: 3.8.9 writes \t, \n and \r, 3.10.8 the raw
+ * characters. Fetches the version only at the first such character, which is rare.
  */
 export function controlsForCsv(result: Result, { version }: Pick<Context<unknown, unknown>, 'version'>): Result {
-  // Where it cannot be had any more, what was taken from a queue must still be seen.
+  // Messages already taken from a queue must be printed even if the version lookup fails.
   const escapes = async () => {
     const { rabbitmq } = await version().catch(() => ({ rabbitmq: 'unknown' }));
     return has(rabbitmq, 'controls_escaped_in_csv');

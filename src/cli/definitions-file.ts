@@ -7,8 +7,8 @@ import { DataError, Unavailable } from '../errors.js';
 type Pieces = AsyncIterator<Uint8Array, unknown>;
 
 /**
- * The definitions of a file, or of stdin where there is none, unpacked where they are gzip's: a function that gives them
- * in pieces, once. Throws DataError, in the real tool's words and with its exit codes, for what does not begin like definitions.
+ * Opens definitions from a file or else stdin, decompressing gzip. Returns a function that streams them once. Throws
+ * DataError with rabbitmqctl's messages and exit codes if the input does not start like definitions.
  */
 export async function openDefinitions(
   file: string | undefined,
@@ -25,14 +25,14 @@ export async function openDefinitions(
   if (first.find(isVisible) !== openBrace) throw await noObject(first, pieces);
   let taken = false;
   return async function* () {
-    // It is asked for again only where nothing was sent; else the rest would pass for the whole.
+    // A retry is safe only if nothing was sent; otherwise the remainder would be taken for the whole input.
     if (taken) throw new Unavailable('the definitions were half sent', { reached: true });
     taken = true;
     yield* all(first, pieces);
   };
 }
 
-/** The same where they are a term in Erlang's external format: read as a whole, and given as the JSON that they mean. */
+/** Like `openDefinitions`, for Erlang's external term format: reads the whole input and converts it to JSON. */
 export async function openTermDefinitions(
   file: string | undefined,
   stdin: () => AsyncIterable<Uint8Array>,
@@ -74,7 +74,7 @@ async function* unpacked(packed: AsyncIterable<Uint8Array>, name: string): Async
 const zeroSized = (file: string | undefined): DataError =>
   new DataError(file === undefined ? 'Standard input is empty' : `File ${file} is zero-sized`);
 
-/** At least so many bytes, of a kind, or all that there are. */
+/** Reads until at least `count` bytes match `kind`, or to the end. */
 async function next(pieces: Pieces, count: number, kind = (_byte: number) => true): Promise<Uint8Array> {
   const read: Uint8Array[] = [];
   for (let found = 0; found < count; ) {
@@ -95,7 +95,7 @@ async function* all(first: Uint8Array, rest: Pieces): AsyncGenerator<Uint8Array,
   }
 }
 
-/** Other JSON than an object crashes the real tool. */
+/** rabbitmqctl crashes on JSON that is not an object. */
 async function noObject(first: Uint8Array, pieces: Pieces): Promise<DataError> {
   const text = Buffer.concat([first, await next(pieces, 1_000_000)]).toString();
   try {
@@ -106,7 +106,7 @@ async function noObject(first: Uint8Array, pieces: Pieces): Promise<DataError> {
   return new DataError('definitions are a JSON object, not other JSON', { exitCode: 70 });
 }
 
-/** What the real tool says of what it cannot read. */
+/** rabbitmqctl's error for unparsable input. */
 export const notDeserialised = (cause?: unknown, format = 'JSON'): DataError =>
   new DataError(`Failed to deserialise input (format: ${format})`, {
     ...(cause instanceof Error ? { hint: cause.message, cause } : {}),

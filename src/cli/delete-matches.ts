@@ -5,10 +5,10 @@ import type { Term } from '../format/term.js';
 import { visible } from '../format/visible.js';
 
 export interface Doomed {
-  /** How a question and an error name it. */
+  /** The name shown in prompts and errors. */
   readonly shown: string;
   readonly row: readonly Term[];
-  /** NotFound: somebody was faster. */
+  /** Throws NotFound if the object was deleted in the meantime. */
   readonly remove: () => Promise<void>;
 }
 
@@ -19,8 +19,8 @@ interface Asking {
 }
 
 /**
- * Deletes all that a pattern matched after a question, or only lists it with --dry-run; gives the rows of what went, or would go.
- * An error says what was deleted before it.
+ * Deletes a pattern's matches after confirmation, or only lists them with --dry-run. Returns the affected rows. An
+ * error reports the objects deleted so far.
  */
 export async function deleteMatches(
   { flags, note, confirm }: Asking,

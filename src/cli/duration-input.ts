@@ -1,7 +1,7 @@
 import { UsageError } from '../errors.js';
 import { ours, parsedOption, withDefault } from './input.js';
 
-/** A span of time, in ms: `90`, which is seconds, `500ms`, `90s`, `15m`, `1h`, `7d`. */
+/** A duration option, parsed to ms: `90` (seconds), `500ms`, `90s`, `15m`, `1h`, `7d`. */
 export function duration<T extends number | undefined>(description: string, byDefault: T) {
   return ours(
     withDefault(

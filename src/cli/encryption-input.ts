@@ -5,7 +5,7 @@ import type { Context } from './context.js';
 import { erlangTerm } from './erlang-input.js';
 import { integer, option, optional, secret, text } from './input.js';
 
-/** What encode, decode, encrypt_conf_value and decrypt_conf_value take. */
+/** Options of encode, decode, encrypt_conf_value and decrypt_conf_value. */
 export const encryptionFlags = {
   cipher: option('cipher; what the version of the node takes by itself when left out'),
   hash: option('hash; what the version of the node takes by itself when left out'),
@@ -20,7 +20,10 @@ interface Given {
   readonly iterations: number | undefined;
 }
 
-/** With all three given nothing is asked of a node; else its version, which decides what is taken. Throws what that throws. */
+/**
+ * Fills omitted parameters with the defaults of the node's version. Contacts no node if all three are given. Propagates
+ * errors from `version`.
+ */
 export async function encryptionOf(
   { cipher, hash, iterations }: Given,
   version: Context<unknown, unknown>['version'],
@@ -34,7 +37,10 @@ export async function encryptionOf(
   };
 }
 
-/** Which version's banner is printed: with all three given no node is asked, and it is the newest's. */
+/**
+ * Returns the version whose banner to print. If all three parameters are given, contacts no node and selects the newest
+ * banner.
+ */
 export async function versionOfBanner(
   { cipher, hash, iterations }: Given,
   version: Context<unknown, unknown>['version'],
@@ -42,12 +48,12 @@ export async function versionOfBanner(
   return [cipher, hash, iterations].includes(undefined) ? (await version()).rabbitmq : '';
 }
 
-/** Refuses what is given and cannot be. Throws like `checkEncryption`. */
+/** Validates the given parameters. Throws like `checkEncryption`. */
 export function checkGiven({ cipher = 'aes_256_cbc', hash = 'sha512', iterations = 1 }: Partial<Given>): void {
   checkEncryption({ cipher, hash, iterations });
 }
 
-/** Refuses, before any connection, what is no term and an encryption that cannot be. Only the passphrase is read from stdin. */
+/** Validates the term and the encryption parameters before connecting. Only the passphrase can come from stdin. */
 export function checkToEncrypt(value: string | undefined, given: Partial<Given>): void {
   checkGiven(given);
   if (value === undefined) throw new UsageError('the value to encrypt is missing');
@@ -59,7 +65,7 @@ type Encrypting = Pick<
   'args' | 'flags' | 'readSecret' | 'version'
 >;
 
-/** The term that was typed, encrypted with the passphrase that was typed or is read: Base64. */
+/** Encrypts the term argument and returns Base64. Reads the passphrase if it is not an argument. */
 export async function encryptedTerm({ args, flags, readSecret, version }: Encrypting): Promise<string> {
   const passphrase = args.passphrase ?? (await readSecret('Passphrase: '));
   const encryption = await encryptionOf(flags, version);

@@ -3,7 +3,7 @@ import { parseErlang } from '../format/erlang-parse.js';
 import { printErlang } from '../format/erlang-text.js';
 import { Atom, type Term, Tuple } from '../format/term.js';
 
-/** A term as it was typed. Throws DataError when it is none. */
+/** Parses an Erlang term. Throws DataError if it is invalid. */
 export function erlangTerm(text: string): Term {
   try {
     return parseErlang(text);
@@ -12,9 +12,7 @@ export function erlangTerm(text: string): Term {
   }
 }
 
-/**
- * The Base64 of `{encrypted,<<"…">>}`, or of what stands in rabbitmq.conf, `encrypted:…`. Throws DataError for anything else.
- */
+/** Extracts the Base64 from `{encrypted,<<"…">>}` or rabbitmq.conf's `encrypted:…`. Throws DataError for anything else. */
 export function encryptedText(text: string): string {
   if (text.startsWith('encrypted:')) return text.slice('encrypted:'.length);
   const term = erlangTerm(text);
@@ -25,5 +23,5 @@ export function encryptedText(text: string): string {
   throw new DataError(`${text} is nothing encrypted`, { hint: 'It looks like {encrypted,<<"…">>}, or encrypted:….' });
 }
 
-/** A binary as it is, any other term as Erlang writes it: a list of characters in its quotes, as seen on 4.0.5 and 4.3.6. */
+/** Returns a binary unchanged and other terms in Erlang syntax. Character lists are quoted, as seen on 4.0.5 and 4.3.6. */
 export const clearText = (term: Term): string => (typeof term === 'string' ? term : printErlang(term, { otp: 27 }));

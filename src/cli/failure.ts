@@ -6,9 +6,8 @@ import type { Outside } from './outside.js';
 import type { Input } from './parse.js';
 
 /**
- * Writes an error to stderr, for a person or as JSON, and returns the exit code.
- * `argv` decides where there is no input, for it is the command line that is wrong. `node` is the one that was named: JSON
- * tells it where the error knows no other.
+ * Writes an error to stderr as text or JSON and returns the exit code. If parsing failed, `input` is undefined and
+ * `argv` selects the format. `node` is the node the user named; JSON includes it unless the error names another.
  */
 export async function reportFailure(
   thrown: unknown,
@@ -37,14 +36,14 @@ function namesJson(argv: readonly string[]): boolean {
   return /(^| )--(json|formatter[ =]json(_stream)?)( |$)/.test(argv.join(' '));
 }
 
-/** A JSON formatter was asked for, or its short form --json. */
+/** True if a JSON formatter or --json was requested. */
 export function wantsJson(input: Input): boolean {
   return ['json', 'json_stream'].includes(askedFormatter(input.flags) ?? '');
 }
 
 /**
- * sysexits. With JSON output the real tools end with 69 for most of what the broker answers, whatever the text code is
- * (rabbitmq_cli, `output` clauses with `formatter: json`).
+ * Returns the sysexits code. With JSON output, the node tools exit with 69 for most broker errors, whatever the code in
+ * text mode (rabbitmq_cli, `output` clauses with `formatter: json`).
  */
 function exitCode(error: unknown, json: boolean): number {
   if (!(error instanceof CliError)) return 70;

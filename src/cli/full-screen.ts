@@ -3,26 +3,26 @@ import type { OutStream } from '../format/outlet.js';
 import type { Screen } from './context.js';
 import type { Outside } from './outside.js';
 
-/** The whole terminal, for as long as it is open; what stood there before comes back at the end. */
+/** A full-screen session. Closing it restores the terminal's previous contents. */
 export interface FullScreen extends Screen {
   /** stdin is a terminal, too. */
   readonly keyboard: boolean;
-  /** Resolves when the terminal has taken it. */
+  /** Resolves once the text is written. */
   write(text: string): Promise<void>;
   close(): void;
 }
 
 export interface FullScreenEvents {
-  /** What was typed, as the terminal sends it; Ctrl-C too. */
+  /** Receives raw keyboard input, including Ctrl-C. */
   typed(text: string): void;
   resized(): void;
-  /** There is no terminal any more. */
+  /** Called when the terminal is lost. */
   gone(): void;
 }
 
 /**
- * Takes the terminal: another screen, no cursor, keys as they are typed. It is given back by `close`, and when the process
- * ends in any other way than by SIGKILL. Undefined where stdout is no terminal, or one that only takes lines.
+ * Switches to the alternate screen with a hidden cursor and raw input. Restores the terminal on `close` and on any exit
+ * except SIGKILL. Returns undefined if stdout is not a terminal or is a dumb one.
  */
 export function openFullScreen(outside: Outside, events: FullScreenEvents): FullScreen | undefined {
   const { stdin, env } = outside;
@@ -38,7 +38,7 @@ export function openFullScreen(outside: Outside, events: FullScreenEvents): Full
     stdout.write(`${wrap}${showCursor}${usualScreen}`);
   };
   stdout.write(`${otherScreen}${hideCursor}${noWrap}`);
-  // A crash ends the process without anybody's `finally`. A terminal takes what is written at once.
+  // A crash skips `finally` blocks. Terminal writes are synchronous, so they work on exit.
   process.once('exit', leave);
   stdout.on('resize', events.resized).once('error', events.gone);
   if (isTyped) {
@@ -62,13 +62,13 @@ export function openFullScreen(outside: Outside, events: FullScreenEvents): Full
   };
 }
 
-/** A terminal that was hung up cannot be set back, and says so later, too (EIO): no crash, for what was seen is still to be written. */
+/** Ignores the EIO, possibly delayed, from resetting a hung-up terminal. The collected data must still be written. */
 const isGone = (): void => {};
 
 const otherScreen = '\x1b[?1049h';
 const usualScreen = '\x1b[?1049l';
 const hideCursor = '\x1b[?25l';
 const showCursor = '\x1b[?25h';
-/** A line that is too long for a window that shrinks just now must not move the others. */
+/** Keeps a long line from shifting the others while the window shrinks. */
 const noWrap = '\x1b[?7l';
 const wrap = '\x1b[?7h';

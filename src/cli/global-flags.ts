@@ -3,8 +3,8 @@ import { flag, integer, option, optionalFlag, ours, type Values } from './input.
 const ignored = () => ours({ ...option('accepted for scripts; has no effect from outside'), hidden: true });
 
 /**
- * The switches that every command takes: those of RabbitMQ's own tools (facts: rabbitmq_cli `core/parser.ex`)
- * and ours. What is `ours` is never forwarded to a node's own tool.
+ * The options of every command: the node tools' (rabbitmq_cli `core/parser.ex`) and rabbitctl's own. Options marked
+ * `ours` are never forwarded to a node tool.
  */
 export const globalFlags = {
   node: ours(option('node to talk to, such as rabbit@mq1', 'n')),
@@ -53,7 +53,7 @@ export const globalFlags = {
   'erlang-cookie': ignored(),
 } as const;
 
-/** Those of many nodes only where the command takes them. */
+/** The multi-node options exist only on commands that accept them. */
 export type GlobalFlags = Omit<Values<typeof globalFlags>, 'vhost'> & {
   readonly 'all-nodes'?: boolean;
   readonly nodes?: string | undefined;

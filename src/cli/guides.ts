@@ -1,6 +1,6 @@
 import type { Section } from './sections.js';
 
-/** Where to read on: RabbitMQ's guide, or a page of ours, which the packages bring (`files` of package.json). */
+/** Returns a command's guide: RabbitMQ's, or a rabbitctl page shipped in the packages (`files` in package.json). */
 export function guideOf(name: string, section: Section): string {
   return ownPages[name] ?? `https://www.rabbitmq.com/docs/${guides[section]}`;
 }

@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { type Outside, outsideWith } from './outside.js';
 
 /**
- * The same outside, whose signal is aborted as well when the terminal goes away: what was seen until then is still written.
- * `leave` gives SIGHUP back, and ends the process by it when it came. Under `nohup` nothing happens then; `status` is where
- * the kernel tells that.
+ * Returns an Outside whose signal also aborts on SIGHUP, so that the collected data is still written. `leave` removes
+ * the handler and re-raises a received SIGHUP. Does nothing under `nohup`, which is detected from the kernel's `status`
+ * file.
  */
 export function untilHungUp(
   outside: Outside,
@@ -12,20 +12,20 @@ export function untilHungUp(
 ): { readonly outside: Outside; leave(): void } {
   if (isIgnored(status)) return { outside, leave: () => {} };
   const hungUp = new AbortController();
-  // A second one, as a shell sends it to its jobs beside the kernel's, must not end us while we write.
+  // A second SIGHUP (the shell sends one besides the kernel's) must not kill the process during writing.
   const end = () => hungUp.abort();
   process.on('SIGHUP', end);
   return {
     outside: outsideWith(outside, { signal: AbortSignal.any([outside.signal, hungUp.signal]) }),
     leave: () => {
       process.off('SIGHUP', end);
-      // At its own end Node sets the terminal back, and aborts with a core dump when that is gone.
+      // On a normal exit Node resets the terminal, and dumps core if it is gone.
       if (hungUp.signal.aborted) process.kill(process.pid, 'SIGHUP');
     },
   };
 }
 
-/** Whether this process was started with SIGHUP ignored. Node forgets that when it starts; the executable does not. */
+/** True if the process was started with SIGHUP ignored. Node resets this at startup; the standalone executable does not. */
 function isIgnored(status: string): boolean {
   try {
     const [, last = '0'] = /^SigIgn:.*(\w)$/m.exec(readFileSync(status, 'utf8')) ?? [];

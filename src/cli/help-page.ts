@@ -13,11 +13,11 @@ export interface HelpPage {
   readonly options: readonly (readonly [string, string])[];
   readonly needs: readonly string[];
   readonly examples: readonly string[];
-  /** An address, or a file of docs/. */
+  /** A URL or a file in docs/. */
   readonly guide: string;
 }
 
-/** All that is told of a command: for the terminal, the manual page and docs/reference. */
+/** Collects a command's help for the terminal, the manual page and docs/reference. */
 export function helpPage(name: string, command: CommandClass): HelpPage {
   return {
     summary: command.summary,
@@ -32,7 +32,7 @@ export function helpPage(name: string, command: CommandClass): HelpPage {
   };
 }
 
-/** `-p, --vhost VALUE`, and what it is for. */
+/** Returns an option's syntax (`-p, --vhost VALUE`) and description. */
 export function optionLine([name, spec]: readonly [string, Flag]): readonly [string, string] {
   const letter = spec.char === undefined ? '    ' : `-${spec.char}, `;
   const preset =

@@ -49,7 +49,7 @@ export class RabbitHelp extends Help {
     );
   }
 
-  /** The commands whose names begin with that word: `plugins`. */
+  /** Lists the commands of a topic such as `plugins`. */
   ofTopic(topic: string, table: TableOfCommands): string {
     const names = table.names.filter((name) => name.startsWith(`${topic} `));
     return paragraphs(
@@ -93,7 +93,7 @@ class RabbitCommandHelp extends CommandHelp {
 
 const paragraphs = (...texts: readonly string[]): string => `${texts.filter((text) => text !== '').join('\n\n')}\n`;
 
-/** Two columns; where the names leave no room, each description goes below its name. */
+/** Renders two columns, or each description below its name if the names are too wide. */
 function list(help: Pick<Help, 'renderList'>, width: number, rows: HelpPage['options']): string {
   const multiline = rows.some(([name]) => name.length + 20 > width);
   return help.renderList(

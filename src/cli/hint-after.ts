@@ -1,8 +1,8 @@
 import type { Passed } from '../format/result.js';
 
 /**
- * The same tool, with a line of ours on stderr after its own words when it has failed. `hint` is given all that it said and its
- * exit code; undefined is no line.
+ * Wraps a node tool call to print a hint on stderr after it fails. `hint` receives the tool's full output and exit
+ * code, and returns undefined for no hint.
  */
 export function hintAfter(
   passed: Passed,

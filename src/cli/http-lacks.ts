@@ -2,8 +2,8 @@ import type { Settings } from '../config/settings.js';
 import { NotOverHttp } from '../errors.js';
 
 /**
- * Columns that HTTP cannot give: the node's own tool answers instead (throws NotOverHttp); with --api-only they are
- * printed as far as they are known, and that is said.
+ * Handles columns that HTTP lacks: throws NotOverHttp to fall back to the node tool. With --api-only, warns that they
+ * are incomplete instead.
  */
 export function httpLacks(
   columns: readonly string[],

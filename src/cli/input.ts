@@ -11,7 +11,7 @@ type Letter = Interfaces.AlphabetLowercase | Interfaces.AlphabetUppercase;
 export type Argument = Command.Arg & {
   /** Values that completion offers. oclif's `options` would also refuse other values, with its own text and exit code. */
   readonly choices?: readonly string[];
-  /** Options end at its first word. */
+  /** Option parsing stops at this argument. */
   readonly verbatim?: boolean;
   /** Never shown and never forwarded in argv: the node tool reads it from stdin. */
   readonly secret?: boolean;
@@ -54,17 +54,17 @@ export const optional = <T>(arg: Arg<T>) => ({ ...arg, required: false }) as Arg
 
 export const secret = <A extends Argument>(arg: A): A => ({ ...arg, secret: true });
 
-/** Each word becomes a list, and `parseInput` joins the lists. */
+/** Each argument becomes a list, and `parseInput` joins the lists. */
 const list = Args.custom<readonly string[]>({ multiple: true, parse: async (word) => [word] });
 
 /** All remaining arguments, perhaps none. */
 export const words = (description: string): Arg<readonly string[]> => list({ description, default: [] });
 
-/** All remaining words, options included. */
+/** All remaining arguments, including options. */
 export const verbatim = (description: string): Arg<readonly string[]> =>
   list({ description, default: [], verbatim: true });
 
-/** `list_queues name messages`: columns as words, or separated by commas. */
+/** Column names, as separate arguments (`list_queues name messages`) or comma-separated. */
 export const columnsOf = (all: readonly string[], defaults: readonly string[]): Arg<readonly string[]> =>
   list({
     description: `columns: ${all.join(', ')}; default ${defaults.join(' ')}`,

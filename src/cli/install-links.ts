@@ -4,8 +4,8 @@ import { ConfigError, DataError } from '../errors.js';
 import { tools } from './tools.js';
 
 /**
- * Makes a link by the name of each tool; resolves to what they are. One that is there already stays. DataError, and nothing
- * is made, when there is no such folder or one of the names is taken by what is not known as a link of ours, unless `force`.
+ * Creates a link for each tool name, keeping correct ones, and returns a line per link. Throws DataError and creates
+ * nothing if the folder is missing or, without `force`, a name is taken by anything but a rabbitctl link.
  */
 export async function installLinks(folder: string, program: string, force: boolean): Promise<readonly string[]> {
   await refuseNoFolder(folder);
@@ -27,7 +27,7 @@ export async function installLinks(folder: string, program: string, force: boole
   return tools.map((tool) => `${join(folder, tool)} -> ${program}`);
 }
 
-/** Takes away the links of ours; resolves to what is gone, and tells of what stays. */
+/** Removes rabbitctl's links and returns a line for each. Reports the files it keeps through `note`. */
 export async function removeLinks(
   folder: string,
   program: string,
@@ -46,7 +46,7 @@ export async function removeLinks(
   return removed.length > 0 ? removed : [`nothing removed: ${folder} has no links of ours`];
 }
 
-/** `current` and `earlier` are ours: to this program, and to one that has moved since or belongs to another Node. */
+/** `current` links to this program; `earlier` to a rabbitctl that has moved or belongs to another Node installation. */
 type What = 'nothing' | 'current' | 'earlier' | 'directory' | 'other';
 
 async function whatIs(file: string, program: string): Promise<What> {
@@ -61,26 +61,26 @@ async function whatIs(file: string, program: string): Promise<What> {
   }
 }
 
-/** Of a link, by where it leads. */
+/** Classifies a link by its target. */
 async function whatIsAt(target: string, program: string): Promise<What> {
   if (target === program) return 'current';
   try {
-    // By way of another link, as npm's, it is ours as well.
+    // Indirect links, such as through npm's link, also count.
     const end = await realpath(target);
     if (end === program) return 'current';
     const ours = end.endsWith('/bin/run.js') ? await isOurPackage(dirname(dirname(end))) : installedNames.test(end);
     return ours ? 'earlier' : 'other';
   } catch (error) {
-    // Of what is gone the name is all there is; what cannot be looked at may be anybody's.
+    // A missing target is judged by its name. An inaccessible one could be any program.
     const gone = (error as NodeJS.ErrnoException).code === 'ENOENT';
     return gone && installedNames.test(target) ? 'earlier' : 'other';
   }
 }
 
-/** What rabbitctl is called where it is installed: the scripts of `completion` know its links by the same names. */
+/** The installed names of rabbitctl. The `completion` scripts recognise links by the same names. */
 const installedNames = /\/(rabbitctl|rabbitctl-linux-[^/]+|rabbitctl\/bin\/run\.js)$/;
 
-/** Many tools have a bin/run.js, and a clone of ours lies in a folder of any name. */
+/** Checks package.json, because many tools have a bin/run.js and a clone's folder can have any name. */
 async function isOurPackage(folder: string): Promise<boolean> {
   try {
     return JSON.parse(await readFile(join(folder, 'package.json'), 'utf8')).name === 'rabbitctl';
@@ -89,7 +89,7 @@ async function isOurPackage(folder: string): Promise<boolean> {
   }
 }
 
-/** In one step, so that there is never no tool of that name. */
+/** Replaces the file atomically, so the tool name always exists. */
 async function link(program: string, file: string): Promise<void> {
   const unfinished = `${file}.rabbitctl-${process.pid}`;
   await orConfigError(symlink(program, unfinished).then(() => rename(unfinished, file)));
@@ -100,7 +100,7 @@ async function refuseNoFolder(folder: string): Promise<void> {
   if (found?.isDirectory() !== true) throw new DataError(`there is no folder ${folder}`);
 }
 
-/** A folder of root's is the usual reason. */
+/** The usual cause is a folder owned by root. */
 async function orConfigError<T>(changing: Promise<T>): Promise<T> {
   try {
     return await changing;

@@ -1,6 +1,9 @@
 import { DataError } from '../errors.js';
 
-/** A JSON document as it was typed. `parse` throws DataError with the tool's exit code 69, pointing at the character. */
+/**
+ * JSON text from the command line. `parse` throws DataError with the node tool's exit code 69, pointing at the bad
+ * character.
+ */
 export interface JsonText {
   readonly text: string;
   /** `read` turns the text into a value once it is known to be JSON; JSON.parse when not given. */
@@ -26,7 +29,7 @@ function parseJson(text: string, name: string, read?: (text: string) => unknown)
   }
 }
 
-/** V8 names the position in most messages; at the end of the text it says so in words. */
+/** Most V8 messages include the position; the one for unexpected end of input does not. */
 function faultPosition(text: string, cause: unknown): number {
   const position = /position (\d+)/.exec(String(cause))?.[1];
   if (position !== undefined) return Number(position);

@@ -2,7 +2,7 @@ import type { Node } from '../cluster/cluster.js';
 import { hasCommand, lifeOf } from '../cluster/command-versions.js';
 import { CliError } from '../errors.js';
 
-/** Why the node's own tool may have refused (64): a command that its version lacks. Undefined where that is not it. */
+/** Explains a node tool's exit code 64 if its version may lack the command. Otherwise returns undefined. */
 export async function lackingCommand(name: string, node: Node): Promise<string | undefined> {
   const life = lifeOf(name);
   if (life === undefined) return undefined;
@@ -11,7 +11,7 @@ export async function lackingCommand(name: string, node: Node): Promise<string |
   return hasCommand(version, name) ? undefined : `${node.name} runs RabbitMQ ${version}; there is ${name} ${life}.`;
 }
 
-/** Only HTTP tells it cheaply, and the tool has answered without. */
+/** Returns undefined on failure: only HTTP gives the version cheaply, and the node tool ran without HTTP. */
 async function versionOf(node: Node): Promise<string | undefined> {
   try {
     return (await node.version()).rabbitmq;

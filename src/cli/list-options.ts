@@ -17,7 +17,7 @@ export interface ListOptions {
   readonly limit?: number | undefined;
 }
 
-/** What every command takes whose answer is rows. */
+/** Options of every command that returns rows. */
 export const listFlags: Readonly<Record<keyof ListOptions, Flag>> = {
   sort: ours({ ...option('column to sort by; -COLUMN for the greatest first'), dashed: true }),
   filter: ours(
@@ -30,8 +30,8 @@ export const listFlags: Readonly<Record<keyof ListOptions, Flag>> = {
 };
 
 /**
- * The rows that were asked for, filtered, then sorted, then cut. Throws UsageError for a column that is not listed, and
- * where there are no rows: a node's own tool prints by itself.
+ * Filters, sorts and limits the rows, in that order. Throws UsageError for an unlisted column or a result that is not
+ * rows, such as a node tool's output.
  */
 export async function listed(result: Result, options: ListOptions): Promise<Result> {
   const given = givenOf(options);
@@ -43,7 +43,7 @@ export async function listed(result: Result, options: ListOptions): Promise<Resu
   return { ...result, rows: cut(sorted(filtered(rows, result, options), result, options), options) };
 }
 
-/** Throws UsageError where the node's own tool would have to answer, whose rows are not ours. */
+/** Throws UsageError if list options are given: they cannot be applied to a node tool's output. */
 export function refuseForOwnTool(options: ListOptions, reason: string): void {
   const given = givenOf(options);
   if (given.length > 0) throw notAppliedToOwnTool(given, reason);
@@ -81,7 +81,7 @@ function placeOf(column: string, columns: readonly string[], option: string): nu
   });
 }
 
-/** Numbers, then texts; what is empty comes last in either direction. */
+/** Orders numbers before text. Empty cells come last in either direction. */
 function compare(one: Term, other: Term, direction: 1 | -1): number {
   const [left, right] = [tableCell(one), tableCell(other)];
   if (left === '' || right === '') return Number(left === '') - Number(right === '');
@@ -104,7 +104,7 @@ const comparisons: Readonly<Record<string, (order: number) => boolean>> = {
   '<=': (difference) => difference <= 0,
 };
 
-/** `messages>1000` as a test of cells. Throws UsageError. */
+/** Parses `messages>1000` into a cell predicate. Throws UsageError. */
 export function parseFilter(text: string): Condition {
   const [, column = '', operator = '', typed = ''] = /^\s*([\w-]+)\s*(==?|!=|>=?|<=?|~)\s*(.*?)\s*$/s.exec(text) ?? [];
   if (column === '')
@@ -119,7 +119,7 @@ export function parseFilter(text: string): Condition {
   return { column, holds: (cell) => comparison?.(difference(cell, typed, column, operator)) === true };
 }
 
-/** NaN, of which nothing but `!=` is true, for a cell that has no value. */
+/** Compares a cell with the filter value. Returns NaN for an empty cell with an ordering operator, so it never matches. */
 function difference(cell: Term, typed: string, column: string, operator: string): number {
   if (isNumber(cell)) {
     const wanted = Number(typed);

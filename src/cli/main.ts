@@ -18,7 +18,7 @@ async function dispatch(words: readonly string[], table: TableOfCommands, outsid
     const { runCompletion } = await import('./completion/run-completion.js');
     return runCompletion(words.slice(1), table, outside);
   }
-  // As rabbitmqctl.ex rewrites it.
+  // The same rewrite as in rabbitmqctl.ex.
   if (words[0] === '--auto-complete')
     return words.length === 1 ? 0 : dispatch(['autocomplete', ...words.slice(1)], table, outside);
   const { name, argv, before } = commandLine(words, table);
@@ -43,7 +43,7 @@ async function dispatch(words: readonly string[], table: TableOfCommands, outsid
   return runCommand(name, argv, table, outside);
 }
 
-/** Not oclif's static `run`, which loads the Config a second time and cannot pass the streams and the signal. */
+/** Avoids oclif's static `run`, which reloads the Config and cannot pass the streams and the signal. */
 async function runCommand(
   name: string,
   argv: readonly string[],
@@ -55,8 +55,8 @@ async function runCommand(
 }
 
 /**
- * `rabbitctl --version`, `rabbitctl --help`, or nothing at all: then the usage goes to stderr with 64, as the real tool does.
- * Called by a tool's name `--version` is its command `version`.
+ * Handles `--version` and `--help`. With neither, prints the usage to stderr and exits with 64, like rabbitmqctl. Under
+ * a node tool's name, `--version` runs its `version` command.
  */
 async function withoutCommand(argv: readonly string[], table: TableOfCommands, outside: Outside): Promise<number> {
   if (argv.includes('--version') && table.names.includes('version') && table.tool !== undefined)

@@ -5,7 +5,7 @@ import type { GlobalFlags } from './global-flags.js';
 import { flag, integer, option, ours } from './input.js';
 import type { Terminal } from './terminal.js';
 
-/** What every command takes that runs on many nodes at once. */
+/** Options of commands that can run on several nodes at once. */
 export const manyNodesFlags = {
   'all-nodes': ours(flag('on every member of the cluster, one result each')),
   nodes: ours(option('on these members, names separated by commas, one result each')),
@@ -14,11 +14,14 @@ export const manyNodesFlags = {
 
 export type ManyNodes = Pick<GlobalFlags, 'all-nodes' | 'nodes'>;
 
-/** Rolling operations have a --nodes of their own: it says which nodes of the one operation. */
+/**
+ * True if the command runs once per node. Rolling operations have their own --nodes, which selects the nodes of a
+ * single run.
+ */
 export const onManyNodes = ({ allNodes }: Pick<CommandClass, 'allNodes'>, flags: ManyNodes): boolean =>
   allNodes === true && (flags['all-nodes'] === true || flags.nodes !== undefined);
 
-/** Throws UsageError for options of many nodes that contradict each other. */
+/** Throws UsageError for conflicting multi-node options. */
 export function checkManyNodes(command: CommandClass, flags: GlobalFlags): void {
   if (command.allNodes !== true) return;
   const { nodes, parallel } = flags;
@@ -31,13 +34,13 @@ export function checkManyNodes(command: CommandClass, flags: GlobalFlags): void 
   if (parallel < 1) throw new UsageError(`--parallel takes a number from 1 on, not ${parallel}`);
 }
 
-/** What --nodes names, of a command that runs on each of them. */
+/** Returns the names in --nodes, if the command runs once per node. */
 export const namedNodes = (command: CommandClass, flags: GlobalFlags): readonly string[] | undefined =>
   onManyNodes(command, flags) && flags.nodes !== undefined ? namesIn(flags.nodes) : undefined;
 
 /**
- * The nodes that were asked for. A line on stderr names those of the config file that are no members and so are not asked.
- * Throws DataError for a name that no member has, and what `Cluster.members` throws.
+ * Returns the selected nodes. Reports on stderr any configured nodes that are skipped because they are not members.
+ * Throws DataError for an unknown member name, and errors from `Cluster.members`.
  */
 export async function chosenNodes(
   cluster: Cluster,

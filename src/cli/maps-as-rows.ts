@@ -4,10 +4,9 @@ import { Atom, type Properties } from '../format/term.js';
 import type { Context } from './context.js';
 
 /**
- * A list of maps as the real tools print it, their keys sorted: before Erlang 26 that is the order of a map, from then on
- * each virtual machine has its own, which HTTP does not tell. Maps with other keys than the first one's are rows that do
- * not stand under the header. Throws NotOverHttp where the tool's text or stream would be another one; with --api-only,
- * a table of all keys stands for it.
+ * Converts maps to rows with sorted keys, as the node tools print them before Erlang 26. Since 26, key order varies per
+ * VM and HTTP does not expose it. The node tools also misalign maps whose keys differ from the first map's. Throws
+ * NotOverHttp if the node tool's text or stream would differ; with --api-only, returns a table of all keys instead.
  */
 export async function mapsAsRows(
   maps: readonly Properties[],
@@ -28,7 +27,7 @@ export async function mapsAsRows(
   return { kind: 'rows', columns, rows, streamed: true };
 }
 
-/** The order of a map's keys is that of Erlang's terms. */
+/** True if this Erlang version keeps map keys in term order. */
 export const mapsAreSorted = (erlang: string): boolean => Number.parseInt(erlang, 10) < 26;
 
 const otherKeys = 'HTTP does not tell how the real tool prints shovels or links of several kinds together';

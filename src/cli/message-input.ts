@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { DataError } from '../errors.js';
 
-/** The payload of a message: what was typed, a file, or stdin. */
+/** Reads the payload from the command line, a file or stdin. */
 export async function payloadOf(
   { payload, file }: { readonly payload: string | undefined; readonly file: string | undefined },
   stdin: () => AsyncIterable<Uint8Array>,
@@ -20,8 +20,8 @@ export async function payloadOf(
 }
 
 /**
- * Refuses properties that AMQP does not have, which the server would drop without a word, and values of another type, of
- * which it speaks in Erlang. Throws DataError.
+ * Throws DataError for non-AMQP properties, which the server would silently drop, and for wrong value types, which it
+ * reports as Erlang terms.
  */
 export function checkProperties(properties: Readonly<Record<string, unknown>>): void {
   for (const [name, given] of Object.entries(properties)) {

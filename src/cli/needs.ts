@@ -2,7 +2,7 @@ import { lifeOf } from '../cluster/command-versions.js';
 import type { CommandClass } from './base-command.js';
 import { wholeClusterNeeds } from './whole-cluster-needs.js';
 
-/** What a command needs of the node, a line each: how it is reached, which tag the user has, which plugin, which version. */
+/** Lists a command's requirements, one per line: access to the node, user tag, plugin and version. */
 export function needsOf(name: string, command: CommandClass): readonly string[] {
   const plugin = pluginOf(name);
   const life = lifeOf(name);
@@ -29,7 +29,10 @@ const words = (all: string): readonly string[] => all.trim().split(/\s+/);
 const here = words(`
   autocomplete completion decode decrypt_conf_value encode encrypt_conf_value hash_password install-links settings`);
 
-/** The routes' least tags (rabbit_mgmt_wm_*: is_authorized_admin, is_authorized_policies, is_authorized_monitor). */
+/**
+ * Returns the lowest tag that the command's routes accept (rabbit_mgmt_wm_*: is_authorized_admin,
+ * is_authorized_policies, is_authorized_monitor).
+ */
 export function tagOf(name: string): string {
   if (administrator.includes(name)) return 'administrator';
   if (policymaker.includes(name)) return 'policymaker';
@@ -59,7 +62,7 @@ function pluginOf(name: string): string | undefined {
   return Object.entries(plugins).find(([, names]) => names.includes(name))?.[0];
 }
 
-/** Facts: the applications that the command modules are in. */
+/** Commands by plugin. Source: the applications that contain the command modules. */
 const plugins: Readonly<Record<string, readonly string[]>> = {
   rabbitmq_stream: words(`
     activate_stream_consumer add_super_stream delete_super_stream list_stream_connections list_stream_consumer_groups

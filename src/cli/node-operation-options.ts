@@ -8,7 +8,7 @@ export const nodeArguments = {
 
 const { nodes: _, canary: __, ...ofOneNode } = rollingFlags;
 
-/** Options of what restarts one node: all of a rolling restart but those about several. */
+/** Options of `restart-node`: those of a rolling restart, except the multi-node ones. */
 export const restartNodeFlags = ofOneNode;
 
 /** Options of every operation on one node. */
@@ -20,7 +20,7 @@ export const nodeFlags = {
   'allow-missing-queues': rollingFlags['allow-missing-queues'],
 } as const;
 
-/** How a broker is stopped and started whose machine does not tell: the main program of a container, for example. */
+/** Custom commands to stop and start a broker when the method cannot be detected, such as for a container's main process. */
 export const ownCommandFlags = {
   'stop-command': rollingFlags['stop-command'],
   'start-command': rollingFlags['start-command'],
@@ -37,14 +37,14 @@ const joining = {
   ...ownCommandFlags,
 } as const;
 
-/** Options of what makes a node a member. */
+/** Options of `add-node`. */
 export const addNodeFlags = {
   'sync-cookie': syncCookie,
   'with-replicas': ours(flag('give it a replica of each quorum queue and stream; on a terminal that is asked')),
   ...joining,
 } as const;
 
-/** Options of what makes a cluster of nodes. */
+/** Options of `create-cluster`. */
 export const createClusterFlags = {
   'sync-cookie': syncCookie,
   name: ours(option('what the cluster is to be called')),
@@ -63,7 +63,7 @@ export const clusterArguments = {
   ),
 } as const;
 
-/** Options of what makes a member leave. */
+/** Options of `remove-node`. */
 export const removeNodeFlags = {
   ...nodeFlags,
   'allow-queue-loss': ours(flag('go on although queues are lost that are on this node alone')),
@@ -77,14 +77,14 @@ export const replaceArguments = {
   node: words('the old node and the new one; or plan and both; or status, resume, abort, history [RUN]'),
 } as const;
 
-/** Options of what puts a node in the place of another one. */
+/** Options of `replace-node`. */
 export const replaceNodeFlags = {
   'sync-cookie': syncCookie,
   ...joining,
   ...removeNodeFlags,
 } as const;
 
-/** Options of what drains one node. */
+/** Options of `drain-node`. */
 export const drainNodeFlags = {
   'allow-unavailable-queues': rollingFlags['allow-unavailable-queues'],
   'allow-low-capacity': rollingFlags['allow-low-capacity'],

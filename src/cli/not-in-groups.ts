@@ -1,10 +1,10 @@
 import type { Settings } from '../config/settings.js';
 import { NotOverHttp } from '../errors.js';
 
-/** These show that the real tool gets some lists piece by piece, of each queue or connection: a list of lists. */
+/** These formatters print nested lists, because rabbitmqctl receives some lists in groups, per queue or connection. */
 const showingGroups: ReadonlySet<string> = new Set(['erlang', 'string', 'string_per_line', 'inspect']);
 
-/** Throws NotOverHttp for a formatter that shows which rows the real tool lists together; with --api-only all are one group. */
+/** Throws NotOverHttp for a formatter that exposes rabbitmqctl's row grouping. With --api-only, all rows form one group. */
 export function notInGroups(rows: string, formatter: string | undefined, settings: Settings): void {
   if (!settings.apiOnly.value && showingGroups.has(formatter ?? ''))
     throw new NotOverHttp(`HTTP does not say which ${rows} the real tool lists together`);

@@ -2,7 +2,7 @@ import { type Result, value } from '../format/result.js';
 import type { Term } from '../format/term.js';
 import type { Context } from './context.js';
 
-/** A text, as the real tools print `{ok, Text}`: JSON has the node's name beside it, and perhaps another form of the value. */
+/** Returns text as the node tools print `{ok, Text}`. JSON adds the node name and may use another form of the value. */
 export async function okValue(
   { cluster, face }: Pick<Context<unknown, unknown>, 'cluster' | 'face'>,
   text: string,

@@ -1,6 +1,6 @@
 /**
- * What people type who know another tool: `list queues` (rabbitmqadmin v1), `queues list` (v2), `cluster NODE` (rabbitmqctl up
- * to 2.8). The command here that does it, with the first words that it takes; undefined when that is none of them.
+ * Maps another tool's syntax to the rabbitctl command and its leading arguments: `list queues` (rabbitmqadmin v1),
+ * `queues list` (v2), `cluster NODE` (rabbitmqctl up to 2.8). Returns undefined if nothing matches.
  */
 export function otherWords(typed: readonly string[], names: readonly string[]): string | undefined {
   const [first = '', second = ''] = typed.map((word) => word.toLowerCase().replaceAll('-', '_'));
@@ -18,7 +18,7 @@ function phraseOf(typed: string, names: readonly string[]): string | undefined {
   return phrase !== undefined && names.some((name) => `${phrase} `.startsWith(`${name} `)) ? phrase : undefined;
 }
 
-/** `queues_list` as `queues` and `list`, at each of its dashes. */
+/** Returns the split at each underscore: `queues_list` gives `queues` and `list`. */
 function splits(word: string): readonly (readonly [string, string])[] {
   const parts = word.split('_');
   return parts.slice(1).map((_, index) => [parts.slice(0, index + 1).join('_'), parts.slice(index + 1).join('_')]);
@@ -30,14 +30,14 @@ function verbAndNoun(verb = '', noun = '', names: readonly string[]): string | u
   return candidates.find((name) => names.includes(name));
 }
 
-/** `policies` and `policy`, whichever was typed. */
+/** Returns the noun with its singular and plural: `policy`, `policies`. */
 function forms(noun: string): readonly string[] {
   const singular = noun.replace(/ies$/, 'y').replace(/s$/, '');
   const plural = noun.endsWith('s') ? noun : `${noun.replace(/y$/, 'ie')}s`;
   return [noun, singular, plural];
 }
 
-/** What others call it, and what it is called here, the likeliest first. */
+/** Maps other tools' verbs to rabbitctl's, likeliest first. */
 const verbs: Readonly<Record<string, readonly string[]>> = {
   list: ['list'],
   ls: ['list'],
@@ -66,7 +66,7 @@ const verbs: Readonly<Record<string, readonly string[]>> = {
   health_check: ['check', 'check_if'],
 };
 
-/** Where words differ more than in their order. Sources: rabbitmqadmin 3.x and rabbitmqadmin-ng, their help. */
+/** Commands that differ in more than word order. Sources: the help of rabbitmqadmin 3.x and rabbitmqadmin-ng. */
 const phrases: Readonly<Record<string, string>> = {
   cluster: 'join_cluster',
   force_cluster: 'join_cluster',
@@ -127,7 +127,7 @@ const phrases: Readonly<Record<string, string>> = {
   'nodes memory_breakdown_in_percent': 'memory_breakdown',
   'operator_policies list_in': 'list_operator_policies',
   'operator_policies patch': 'set_operator_policy',
-  // Which of them counts for a queue.
+  // Shows which operator policy applies to a queue.
   'operator_policies list_matching_object': 'list_queues name operator_policy',
   'operator_policies update_definition': 'set_operator_policy',
   'operator_policies update_definitions_of_all': 'set_operator_policy',

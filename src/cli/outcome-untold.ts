@@ -3,8 +3,8 @@ import { nothing, type Result } from '../format/result.js';
 import type { Context } from './context.js';
 
 /**
- * For what the server does over HTTP without telling what became of it: the node's own tool does and tells (throws
- * NotOverHttp with the reason); with --api-only it is done, and that is said.
+ * Handles an action whose outcome HTTP does not report: throws NotOverHttp with `reason` to fall back to the node tool.
+ * With --api-only, performs the action and prints a note.
  */
 export async function outcomeUntold(
   reason: string,

@@ -6,10 +6,10 @@ import type { CommandClass } from './base-command.js';
 import type { Outside } from './outside.js';
 import type { Input } from './parse.js';
 
-/** How this run prints: decided once, before anything is asked of a cluster. */
+/** The output settings of this invocation, decided once before any request. */
 export interface OutputPlan {
   readonly showsBanner: boolean;
-  /** JSON says which node did it. */
+  /** True if the output (JSON) names the answering node. */
   readonly namesNode: boolean;
   /** Erlang text depends on the node's OTP release. */
   readonly needsOtp: boolean;

@@ -1,7 +1,7 @@
 import { realpathSync } from 'node:fs';
 
-/** The file that runs us, without links: the script of the npm package, or the executable itself. */
+/** Returns the real path of this program: the npm package's script or the executable. */
 export function ownProgram({ argv, execPath, versions }: NodeJS.Process = process): string {
-  // Bun asks the kernel, which knows no links there.
+  // Bun gets execPath from the kernel, with links already resolved.
   return versions.bun === undefined ? realpathSync(argv[1] ?? execPath) : execPath;
 }

@@ -9,24 +9,24 @@ import type { Input } from './parse.js';
 import { passedTool } from './passed-tool.js';
 
 /**
- * The one rule that crosses the two seams: why the node's own tool should answer instead of HTTP,
- * or undefined when the error stands. A login that the user gave and that was refused stands.
+ * The fallback rule, which spans both transports. Returns why the node tool should answer instead of HTTP, or undefined
+ * if the error is final. A refused login is final if the user supplied the credentials.
  */
 export function reasonForOwnTool(error: unknown, command: CommandClass, apiOnly: boolean): string | undefined {
   if (command.tool === undefined || apiOnly || !(error instanceof CliError)) return undefined;
   if (error instanceof NotOverHttp) return error.message;
-  // The API's errors are told apart by a property, so that this file loads neither transport.
+  // Identify API errors by property, so that this file loads neither transport.
   if ('credentialsGiven' in error && error.credentialsGiven === false) return error.message;
   if (error instanceof Unavailable && !error.reached && 'why' in error && error.why !== 'tls') return error.message;
-  // A change may have been made for all that; to read twice harms nobody.
+  // A write may have taken effect despite the error; only reads are safe to repeat.
   if (command.repeatable === true && isServerError(error)) return error.message;
   return undefined;
 }
 
-/** --api-only: what HTTP lacks is an error then, and the way out is to leave that out. */
+/** With --api-only, NotOverHttp is final. Adds a hint to drop the option. */
 export function withoutOwnTool(error: unknown): unknown {
   if (!(error instanceof NotOverHttp) || error.hint !== undefined) return error;
-  // Over HTTP another user could: that is what helps.
+  // Another user could do this over HTTP, so the permission error is more useful.
   if (error.cause instanceof NotPermitted) return error.cause;
   return new NotOverHttp(error.message, { hint: "Without --api-only the node's own tool answers.", cause: error });
 }
@@ -34,11 +34,11 @@ export function withoutOwnTool(error: unknown): unknown {
 interface Start extends OwnToolOptions {
   readonly signal: AbortSignal;
   readonly secret: string | undefined;
-  /** Our banner is out already. */
+  /** True if rabbitctl has already printed the banner. */
   readonly quiet: boolean;
 }
 
-/** The same words to the node's own tool; a secret is never one of them but goes to its stdin. */
+/** Passes the same arguments to the node tool. A secret goes to its stdin, never into argv. */
 export function ownToolOf(
   command: CommandClass,
   name: string,
@@ -64,28 +64,31 @@ export function ownToolOf(
   const stdin = given ?? (typed === undefined ? undefined : `${typed}\n`);
   const seconds = endless && !forward.includes('--timeout') ? undefined : settings.timeout.value;
   const hush = quiet && !forward.includes('--quiet') ? ['--quiet'] : [];
-  // The tools of 4.0 read a password from stdin only when they have no options: then the limit is ours to keep.
+  // The 4.0 tools read a password from stdin only if given no options, so rabbitctl enforces the timeout then.
   const options = stdin === undefined ? [...timeLimit(seconds, command, forward), ...hush] : [];
   // `plugins list` is rabbitmq-plugins' list.
   const words = ['--node', node.name, toolCommand.split(' ').at(-1) ?? toolCommand, ...options, ...forward];
   return passedTool(node, command.tool ?? 'rabbitmqctl', words, {
     ...{ signal, terminal },
     ...(stdin === undefined ? {} : { input: stdin }),
-    // The tool keeps the time itself; this is for one that does not, or a line that went dead.
+    // A backstop for a tool that ignores its timeout, or a dead connection.
     ...(seconds === undefined ? {} : { deadline: (seconds + 15) * 1000 }),
   });
 }
 
-/** A limit of the environment or the config file, which the tool knows nothing of. */
+/** Forwards a timeout from the environment or config file, which the node tool cannot see. */
 function timeLimit(seconds: number | undefined, command: CommandClass, forward: readonly string[]): readonly string[] {
   if (seconds === undefined || seconds === command.timeout || forward.includes('--timeout')) return [];
   return ['--timeout', String(seconds)];
 }
 
-/** A member whose own tool could not be asked, and why. */
+/** A member whose node tool could not be run, and the error. */
 export type NotAsked = readonly [node: string, failure: unknown];
 
-/** No own tool could be asked either: one error that says all. The last failure stands as it is when it is a defect of ours. */
+/**
+ * Combines the HTTP error and the node tool failures into one error. Returns the last failure unchanged if it is a bug
+ * in rabbitctl.
+ */
 export function neitherWay(httpError: unknown, notAsked: readonly NotAsked[]): unknown {
   const [node, failure] = notAsked.at(-1) ?? [];
   if (!(failure instanceof CliError) || !(httpError instanceof CliError)) return failure;

@@ -11,13 +11,13 @@ import { usageLine } from './usage.js';
 export interface Input {
   readonly args: Readonly<Record<string, unknown>>;
   readonly flags: Readonly<Record<string, unknown>> & GlobalFlags;
-  /** The same words for the node tool, without rabbitctl's own options and without secrets. */
+  /** The arguments for the node tool, without secrets and rabbitctl's own options. */
   readonly forward: readonly string[];
   /** The secret argument, if argv had it. */
   readonly secret: string | undefined;
 }
 
-/** Parses the words after the command's name: the bridge first, then oclif's parser. Throws UsageError or DataError. */
+/** Parses the arguments after the command name: the bridge first, then oclif's parser. Throws UsageError or DataError. */
 export async function parseInput(command: CommandClass, name: string, argv: readonly string[]): Promise<Input> {
   const beforeDashes = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv;
   // Every command accepts `--help --all`.
@@ -66,7 +66,7 @@ function argsForParser(args: Arguments, given: number): Arguments {
   return Object.fromEntries(entries.filter(([, arg]) => arg.required || arg.default !== undefined));
 }
 
-/** A copy, because oclif writes into it. oclif also rewrites the message of an error, so ours travels as the cause. */
+/** Copies the flag, because oclif mutates it. oclif also rewrites error messages, so a CliError is wrapped as the cause. */
 function flagForParser(spec: Flag): Flag {
   if (spec.type === 'boolean') return { ...spec };
   const parse: OptionFlag<unknown>['parse'] = (word, ...rest) =>
@@ -76,7 +76,7 @@ function flagForParser(spec: Flag): Flag {
   return { ...spec, parse };
 }
 
-/** Puts an error of oclif's parser into the words of rabbitmqctl. `oclif.exitCodes` of package.json gives the exit code. */
+/** Translates an oclif parser error into rabbitmqctl's wording. `oclif.exitCodes` in package.json sets the exit code. */
 function parserFailure(error: unknown, command: CommandClass, name: string, words: readonly string[]): unknown {
   if (error instanceof Error && error.cause instanceof CliError) return error.cause;
   if (!(error instanceof Errors.CLIError)) return error;

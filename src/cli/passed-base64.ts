@@ -1,6 +1,6 @@
 import type { Passed } from '../format/result.js';
 
-/** The bytes that a tool's stdout tells in Base64, as `eval` prints a binary: `<<"g3QA…">>`, perhaps in several lines. */
+/** Decodes Base64 from a node tool's stdout, where `eval` prints it as a binary, possibly on several lines: `<<"g3QA…">>`. */
 export function passedBase64(passed: Passed): Passed {
   return {
     kind: 'passed',

@@ -3,14 +3,14 @@ import { CheckFailed } from '../errors.js';
 import type { Passed } from '../format/result.js';
 import { writeFileWhole } from './write-file-whole.js';
 
-/** A tool's stdout into a file instead of ours, as it comes; the file is only there when the tool succeeds. */
+/** Streams a node tool's stdout to a file. The file appears only if the tool succeeds. */
 export function passedToFile(passed: Passed, file: string, banner: string | undefined): Passed {
   return {
     kind: 'passed',
     start: async (sink) => {
       if (banner !== undefined) await sink('stdout', Buffer.from(`${banner}\n`));
       const content = new PassThrough();
-      // Destroyed before the writer listens, it must not end the process: the writer finds it so.
+      // Prevents a crash if the stream is destroyed before the writer listens. The writer still detects it.
       content.on('error', () => {});
       const written = writeFileWhole(file, content);
       const fed = passed

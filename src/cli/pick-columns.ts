@@ -1,7 +1,7 @@
 import { UsageError } from '../errors.js';
 import { nearest } from '../nearest.js';
 
-/** The columns that were asked for, in that order. Throws UsageError for one that does not exist. */
+/** Returns the requested columns in order. Throws UsageError for an unknown one. */
 export function pickColumns<Column>(
   all: Readonly<Record<string, Column>>,
   names: readonly string[],
@@ -15,7 +15,7 @@ export function pickColumns<Column>(
   return names.flatMap((name) => all[name] ?? []);
 }
 
-/** Throws UsageError, in the real tool's words, if there are any. */
+/** Throws rabbitmqctl's UsageError if there are unknown columns. */
 export function refuseColumns(unknown: readonly string[], hint = 'This version of RabbitMQ does not have them.'): void {
   if (unknown.length > 0) throw new UsageError(`Info key(s) ${unknown.join(',')} are not supported`, { hint });
 }

@@ -5,9 +5,9 @@ import type { Tool } from './tools.js';
 import { dashed, separated, takesNextWord, valueOptionsOf } from './value-options.js';
 
 /**
- * The words of `on-node` that give a command which may be a plugin's to the node's own tool; undefined when no node is named.
- * Of what stands before the command the tool gets what it has itself (`-q`, `--formatter`); what stands behind it is the
- * command's, but for the node: all tools have -n, and no command another meaning for it.
+ * Builds the `on-node` arguments that pass a possible plugin command to the node tool. Returns undefined if no node is
+ * named. Options before the command are forwarded if the tool has them (`-q`, `--formatter`). Everything after it is
+ * forwarded except the node selection: -n means the same in all tools and commands.
  */
 export function wordsForNode(
   words: readonly string[],
@@ -25,7 +25,7 @@ export function wordsForNode(
   return [...ours, '--', tool ?? 'rabbitmqctl', name, ...front.theirs, ...asJson, ...back.theirs];
 }
 
-/** Options, each with its value, and other words by whom they are for. Behind `--` nothing is an option. */
+/** Splits the arguments between rabbitctl and the node tool, keeping options with their values. Options end at `--`. */
 function apart(
   words: readonly string[],
   valueOptions: ReadonlySet<string>,
@@ -47,7 +47,7 @@ function apart(
 
 const globals = valueOptionsOf({ ...globalFlags, nodes: globalFlags.node, parallel: globalFlags.node });
 const nodeOptions: ReadonlySet<string> = new Set(['-n', '--node', '--nodes', '--parallel']);
-/** Never a letter with its value in one word: the tools do not know that. */
+/** Does not match a short option with an attached value, which the node tools do not support. */
 const isOfNodes = (option: string): boolean => nodeOptions.has(option) || option === '--all-nodes';
 
 const ofTool: ReadonlySet<string> = new Set(

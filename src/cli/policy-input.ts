@@ -1,7 +1,7 @@
 import { integer, json, option, text, vhost, withDefault } from './input.js';
 import type { JsonText } from './json-text.js';
 
-/** What the two commands that set policies take. */
+/** Arguments of set_policy and set_operator_policy. */
 export const policyArguments = {
   name: text('name of the policy'),
   pattern: text('regular expression over the names of queues and exchanges'),
@@ -22,6 +22,6 @@ interface Typed {
   readonly flags: { readonly vhost: string; readonly priority: number; readonly 'apply-to': string | undefined };
 }
 
-/** How both banners end. */
+/** The common ending of both banners. */
 export const policyBanner = ({ args, flags }: Typed): string =>
   `"${args.name}" for pattern "${args.pattern}" to "${args.definition.text}" with priority "${flags.priority}" for vhost "${flags.vhost}" ...`;

@@ -1,12 +1,12 @@
 import { DataError } from '../errors.js';
 import { option } from './input.js';
 
-/** What two commands take about a virtual host. */
+/** A virtual host option shared by two commands. */
 export const defaultQueueType = option(
   'queue type that clients get unless they ask for another: quorum, classic, stream',
 );
 
-/** Refuses another word, as the tool of 4.3.6 does (`core/virtual_hosts.ex`). Throws DataError. */
+/** Throws DataError for an unknown queue type, like rabbitmqctl 4.3.6 (`core/virtual_hosts.ex`). */
 export function checkQueueType(word: string | undefined): void {
   if (word === undefined || ['quorum', 'stream', 'classic'].includes(word)) return;
   throw new DataError(`Default queue type must be one of: quorum, stream, classic. Provided: ${word || 'nothing'}`);

@@ -1,6 +1,6 @@
 import { CheckFailed, CliError, DataError, NoSuchUser, TimedOut, UsageError } from '../errors.js';
 
-/** The real tool prints its banner before it runs: it is on stdout although the broker then refused. */
+/** True if the banner should precede this error. rabbitmqctl prints it before running, even if the broker then refuses. */
 export function ranOnTheBroker(error: unknown): boolean {
   if (error instanceof UsageError) return false;
   return (

@@ -14,7 +14,7 @@ import {
   withDefault,
 } from './input.js';
 
-/** What can be asked of a rolling operation. */
+/** The subcommands of a rolling operation. */
 export const subForms = ['plan', 'run', 'status', 'resume', 'abort', 'history'] as const;
 export type SubForm = (typeof subForms)[number];
 
@@ -39,10 +39,10 @@ const whole = (description: string, least: number): OptionFlag<number | undefine
     return value;
   });
 
-/** A program and its arguments: a JSON array of words, or words with blanks between them, quoted with ' or ". No shell. */
+/** A program and its arguments: a JSON array of strings, or space-separated with ' or " quoting. No shell is used. */
 const argv = (description: string): OptionFlag<readonly string[] | undefined> => parsedOption(description, wordsOf);
 
-/** Options of both operations, the most used first: help begins with these. */
+/** Options of both rolling operations, in help order: most used first. */
 export const rollingFlags = {
   nodes: ours(names('only these, separated by commas')),
   canary: ours(whole('stop and ask after so many nodes', 1)),
@@ -69,7 +69,7 @@ export const rollingFlags = {
   'allow-missing-queues': ours(flag('in the end, accept that queues are gone that were there before')),
 } as const;
 
-/** Options of the upgrade alone. */
+/** Options specific to `rolling-upgrade`. */
 export const upgradeFlags = {
   to: ours(option("RabbitMQ version, or the package's exact version")),
   packages: ours(oneOf('package manager', ['auto', 'apt', 'dnf', 'command'], 'auto')),
@@ -99,7 +99,7 @@ function subForm(): Arg<SubForm> {
   );
 }
 
-/** `install=900,await-boot=1800`: which states there are is checked by the operation. */
+/** Parses `install=900,await-boot=1800`. The operation validates the state names. */
 function stateTimeouts(): OptionFlag<Readonly<Record<string, number>>> {
   return withDefault(
     parsedOption('seconds by state: install=900,await-boot=1800', (word, name) =>

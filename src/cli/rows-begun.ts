@@ -1,7 +1,7 @@
 import type { Result } from '../format/result.js';
 import { mapped } from '../items.js';
 
-/** The same result; `begun` is called before the first row is printed of those that come some at a time. */
+/** Wraps streamed rows to call `begun` before the first one is printed. */
 export function rowsBegun(result: Result, begun: () => void): Result {
   if (result.kind !== 'rows' || !(Symbol.asyncIterator in result.rows)) return result;
   const rows = mapped(result.rows, (some) => {

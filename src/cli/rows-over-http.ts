@@ -9,16 +9,15 @@ import { pickColumns, refuseColumns } from './pick-columns.js';
 type Asking = Pick<Context<unknown, unknown>, 'settings' | 'note' | 'face' | 'flags' | 'version'>;
 
 /**
- * A list of the real tool whose columns are made of HTTP's fields, which `ask` is given. What HTTP lacks in the columns
- * that were asked for is left to the node's own tool (NotOverHttp); columns that the version does not have are a
- * UsageError.
+ * Builds a rabbitmqctl list from HTTP fields; `ask` receives the field names. Throws NotOverHttp if HTTP lacks data for
+ * a requested column, and UsageError for a column that the version does not have.
  */
 export async function rowsOverHttp<Item>(
   { settings, note, face, flags, version }: Asking,
   all: HttpColumns<Item>,
   asked: readonly string[],
   ask: (fields: readonly string[]) => Promise<readonly Item[] | Items<Item>>,
-  /** The formatter of the command when none was asked for. */
+  /** The command's default formatter. */
   usual = 'table',
 ): Promise<Rows> {
   const names = [...new Set(asked)];

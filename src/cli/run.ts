@@ -16,18 +16,18 @@ interface Surroundings extends Invocation {
   instance(context: BaseCommand['context']): BaseCommand;
 }
 
-/** The state of one run: when the banner goes out, and who answers. */
+/** The state of one invocation: when to print the banner, and whether HTTP or a node tool answers. */
 export class Run {
   readonly #of: Surroundings;
   readonly #listOptions: ListOptions;
   #bannerOut = false;
   readonly #shared: SharedState = { bannerSeen: false };
-  /** Some of the rows are printed: nobody else's answer may follow them. */
+  /** True once rows have been printed, which rules out a fallback. */
   #rowsOut = false;
 
   constructor(surroundings: Surroundings) {
     this.#of = surroundings;
-    // Another command's --limit is its own.
+    // On non-list commands, --limit has its own meaning.
     this.#listOptions = surroundings.command.lists === true ? (surroundings.input.flags as ListOptions) : {};
   }
 
@@ -56,7 +56,7 @@ export class Run {
     const { command, input, cluster, name } = this.#of;
     const node = command.about === 'node' ? await cluster.target() : undefined;
     const instance = this.#instance(node);
-    // The real tool has no time left even for its first question, which comes before the banner.
+    // With timeout 0, rabbitmqctl fails on its first request, before the banner.
     if (input.flags.timeout === 0) throw new TimedOut(`operation ${name} timed out. Timeout value used: 0`);
     try {
       return await this.#print(await this.#result(instance), instance);
@@ -68,7 +68,7 @@ export class Run {
     }
   }
 
-  /** --dry-run: the banner and nothing else; where the banner is the node's tool's own, that tool is asked for it. */
+  /** --dry-run: prints only the banner. If the command defines none, the node tool prints its own. */
   async #dry(): Promise<number> {
     const { command, input, cluster, plan, terminal } = this.#of;
     if (onManyNodes(command, input.flags) || command.tool === undefined) {
@@ -81,7 +81,7 @@ export class Run {
     return 0;
   }
 
-  /** On many nodes side by side, one result each. */
+  /** Runs on several nodes in parallel, with one result each. */
   async #onManyNodes(): Promise<number> {
     const { cluster, plan, input, terminal } = this.#of;
     const reasons = new Set<string>();
@@ -107,9 +107,9 @@ export class Run {
 
   async #result(instance: BaseCommand): Promise<Result> {
     const { command, outside, terminal } = this.#of;
-    // A person should not stare at an empty screen; in a pipe the order of the lines is all that counts.
+    // On a terminal, show the banner early if the command is slow. In a pipe, only the line order matters.
     const show = () => terminal.asking || void this.#banner(instance).catch(() => undefined);
-    // The tool cannot be told to print none where a password is on its stdin.
+    // The node tool's banner cannot be suppressed when it reads a password from stdin.
     const mayComeEarly = outside.stdout.isTTY === true && !takesSecret(command);
     const late = mayComeEarly ? setTimeout(show, 400) : undefined;
     try {
@@ -122,7 +122,7 @@ export class Run {
   async #print(result: Result, instance: BaseCommand): Promise<number> {
     const { plan, cluster } = this.#of;
     if (result.kind !== 'passed') await this.#banner(instance);
-    // What was done is done: that a name or a release cannot be had any more must not make it look failed.
+    // The command has succeeded; a failed lookup of the node name or OTP release must not make it fail.
     if (result.kind === 'nothing') {
       const node = plan.namesNode ? await cluster.answering().catch(() => undefined) : undefined;
       return plan.print(result, node === undefined ? {} : { node: node.name });
@@ -153,7 +153,10 @@ export class Run {
     return reasonForOwnTool(error, this.#of.command, this.#of.settings.apiOnly.value);
   }
 
-  /** The node itself, or for the whole cluster whichever machine can be reached: one that answered over HTTP first. */
+  /**
+   * Falls back to the target's node tool. For cluster-wide commands, uses any reachable machine, starting with the node
+   * that answered over HTTP.
+   */
   async #askOwnTool(node: Node | undefined, reason: string, httpError: unknown): Promise<number> {
     const { command, cluster, settings, plan, terminal } = this.#of;
     refuseForOwnTool(this.#listOptions, reason);

@@ -1,4 +1,4 @@
-/** Help sections and their titles, in the order of the real tool's help screen. */
+/** Help sections and their titles, in the order of rabbitmqctl's help. */
 export const sections = {
   help: 'Help',
   node_management: 'Nodes',

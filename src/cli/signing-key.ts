@@ -7,7 +7,7 @@ import { type Result, silence } from '../format/result.js';
 import type { Context } from './context.js';
 import { option, text, type Values } from './input.js';
 
-/** What add_signing_key and add_uaa_key take. */
+/** Arguments and options of add_signing_key and add_uaa_key. */
 export const signingKeyInput = {
   args: { name: text('id of the key') },
   flags: {
@@ -24,7 +24,7 @@ type Adding = Pick<Context<Args, unknown>, 'args' | 'node' | 'ownTool' | 'signal
   readonly flags: Flags;
 };
 
-/** Refuses, as the real tool does, what is not one key. Throws DataError. */
+/** Like rabbitmqctl, requires exactly one key. Throws DataError. */
 export function checkSigningKey({ flags: { json, pem, 'pem-file': file } }: { readonly flags: Flags }): void {
   const given = [json, pem, file].filter((key) => key !== undefined);
   if (given.length === 0) throw new DataError('Bad argument: No key specified');
@@ -32,7 +32,7 @@ export function checkSigningKey({ flags: { json, pem, 'pem-file': file } }: { re
   if (json !== undefined && json !== '-') checkJson(json);
 }
 
-/** The first line of the tool. It repeats the key; ours does so only with one that stood in argv. */
+/** Builds the banner. rabbitmqctl always echoes the key; rabbitctl does so only if it came from argv. */
 export function signingKeyBanner(kind: string, { name }: Args, { json, pem, 'pem-file': file }: Flags): string {
   if (json === '-' || pem === '-') return `Adding ${kind} signing key "${name}"`;
   const what =
@@ -41,8 +41,8 @@ export function signingKeyBanner(kind: string, { name }: Args, { json, pem, 'pem
 }
 
 /**
- * The tool takes a key as an option alone, which everybody on the machine can read while it runs. What it does with it
- * goes there on stdin instead: the calls of its source (rabbitmq_auth_backend_oauth2, AddSigningKeyCommand).
+ * Adds a signing key. The node tool accepts a key only as an option, visible to all users of the machine. So this sends
+ * the equivalent calls to `eval` on stdin (rabbitmq_auth_backend_oauth2, AddSigningKeyCommand).
  */
 export async function addSigningKey({ args, flags, node, ownTool, signal, stdin }: Adding): Promise<Result> {
   const type = flags.json === undefined ? 'pem' : 'json';
@@ -52,14 +52,17 @@ export async function addSigningKey({ args, flags, node, ownTool, signal, stdin 
   if (type === 'json') checkJson(key);
   const { code, stdout, stderr } = await evaluate(node, expression(args.name, type, key), signal);
   const said = stdout.trim();
-  // With JSON too the tool ends without a word.
+  // The node tool prints no result, even with JSON output.
   if (code === 0 && said === 'ok') return silence;
   if (code !== 0 || said === '')
     throw new CheckFailed(`the key was not added on ${node.name}`, { exitCode: code || 69, hint: stderr.trim() });
   throw refused(said, node);
 }
 
-/** Binaries in Base64, so that no byte of them means anything to Erlang's scanner. Only atoms and texts of its own come back. */
+/**
+ * Encodes binaries as Base64, so Erlang's scanner interprets none of their bytes. The expression returns only atoms and
+ * fixed texts.
+ */
 function expression(name: string, type: 'json' | 'pem', key: string): string {
   const binary = (value: string) => `base64:decode(<<"${Buffer.from(value).toString('base64')}">>)`;
   return [
@@ -111,5 +114,5 @@ function refused(reason: string, { name }: Node): Error {
   }
 }
 
-/** The real tool finds it out before it prints its first line. */
+/** rabbitmqctl detects these errors before printing its banner. */
 const bad = (what: string): UsageError => new UsageError(`Bad argument: ${what}`, { exitCode: 65 });

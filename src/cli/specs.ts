@@ -8,7 +8,7 @@ export type Flags = Readonly<Record<string, Flag>>;
 
 export const takesSecret = (command: CommandClass): boolean => Object.values(command.args).some(({ secret }) => secret);
 
-/** The options of the command itself, with those that BaseCommand handles for it: of many nodes, and of lists. */
+/** Returns the command's own options, plus the multi-node and list options that BaseCommand handles. */
 export function ownFlags(command: CommandClass): Flags {
   return {
     ...command.flags,
@@ -17,7 +17,7 @@ export function ownFlags(command: CommandClass): Flags {
   };
 }
 
-/** --sort and --filter begin with a column, where it is known which there are. */
+/** Offers the column names, if known, as choices for --sort and --filter. */
 function flagsOfList(command: CommandClass): Flags {
   const choices = Object.values(command.args).find((spec) => spec.multiple === true)?.choices;
   const { sort, filter, ...others } = listFlags;

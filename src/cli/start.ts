@@ -35,7 +35,7 @@ function catchWriteErrors(): () => Promise<Error | undefined> {
   // @oclif/core adds a listener that throws every error but EPIPE.
   process.stdout.removeAllListeners('error');
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    // A reader that has seen enough (`| head -1`) is no error.
+    // A reader that closes the pipe early (`| head -1`) is not an error.
     if (error.code !== 'EPIPE' && error.code !== 'ECONNRESET') failure ??= error;
   });
   // A stream emits its error in the next turn of the event loop.

@@ -5,7 +5,7 @@ import { rollingArguments, rollingFlags } from './rolling-options.js';
 /** `stop-cluster [plan|run|status|resume|abort|history] [RUN]`. */
 export const stopArguments = rollingArguments;
 
-/** Options of what stops a whole cluster. */
+/** Options of `stop-cluster`. */
 export const stopFlags = {
   'state-timeout': rollingFlags['state-timeout'],
   'take-over': rollingFlags['take-over'],
@@ -18,7 +18,7 @@ export const stopFlags = {
 
 const { 'backup-dir': _, ...ofStart } = stopFlags;
 
-/** Options of what starts one. */
+/** Options of `start-cluster`. */
 export const startFlags = {
   ...ofStart,
   'allow-unreached-node': ours(flag('start the others although the machine of a node is not reached')),

@@ -1,6 +1,6 @@
 import { UsageError } from '../errors.js';
 
-/** Throws UsageError where one of the two is missing. */
+/** Throws UsageError if --stream or --reference is missing. */
 export function checkConsumer({
   stream,
   reference,

@@ -11,7 +11,7 @@ interface Given {
   readonly 'initial-cluster-size': number | undefined;
 }
 
-/** Refuses what no version takes. Throws UsageError. */
+/** Throws UsageError for options that no version accepts. */
 export function checkSuperStream(given: Given): void {
   const { partitions, 'initial-cluster-size': size } = given;
   if (given['binding-keys'] !== undefined && given['routing-keys'] !== undefined)
@@ -34,6 +34,6 @@ const forms = [
   ['max-length-bytes', amount, '100gb, 50mb'],
   ['max-age', /^[+-]?P./, 'PT10M30S, P5DT8H'],
   ['stream-max-segment-size-bytes', amount, '100gb, 50mb'],
-  // The last two up to 3.x.
+  // `random` and `least-leaders` exist up to 3.x.
   ['leader-locator', /^(client-local|balanced|random|least-leaders)$/, 'client-local, balanced'],
 ] as const;

@@ -3,12 +3,12 @@ import type { CommandClass } from './base-command.js';
 import type { Tool } from './tools.js';
 import { valueOptionsOf } from './value-options.js';
 
-/** What is known of a command before its file is loaded. */
+/** Command metadata available without loading the command's file. */
 export interface CommandSummary {
   readonly name: string;
   readonly summary: string;
   readonly section: string;
-  /** The tool of RabbitMQ that it is declared for. */
+  /** The node tool that the command is declared for. */
   readonly tool?: Tool;
   /** Names of its options that take a value, long and short, with their dashes. */
   readonly valueOptions: readonly string[];
@@ -17,11 +17,11 @@ export interface CommandSummary {
 /** The commands of oclif's manifest, by the names that users type. */
 export interface TableOfCommands {
   readonly config: Config;
-  /** The one whose commands these are, where they are not all of ours. */
+  /** Set if the table holds only this node tool's commands. */
   readonly tool?: Tool;
-  /** How a command is typed that another tool has: `rabbitmq-diagnostics check_running`, or `rabbitctl health`. */
+  /** Returns how to invoke another tool's command: `rabbitmq-diagnostics check_running`, or `rabbitctl health`. */
   readonly elsewhere?: (name: string) => string | undefined;
-  /** `list_queues`; with a blank where tools share a name: `plugins list`. */
+  /** Names such as `list_queues`, with a topic if tools share the name: `plugins list`. */
   readonly names: readonly string[];
   describe(name: string): CommandSummary | undefined;
   load(name: string): Promise<CommandClass>;

@@ -1,14 +1,14 @@
 import type { CommandClass } from './base-command.js';
 
-/** What the API throws, told by its properties: a command that asked nothing over HTTP does not load its errors. */
+/** A structural type for the API's error, so that commands without HTTP need not load its module. */
 interface TagNeeded extends Error {
   readonly tag: string;
   withTag(tag: string): Error;
 }
 
 /**
- * The server names the tag that its first refused answer wants, and another answer of the same command may want more: whoever
- * is told is told of the one that all of it needs. Any other error stays as it is.
+ * Reports the highest tag that the command needs, not only the one for the first refused request. Other errors pass
+ * unchanged.
  */
 export async function tagForCommand(error: unknown, name: string, { section }: CommandClass): Promise<unknown> {
   if (!isTagNeeded(error)) return error;
@@ -18,7 +18,10 @@ export async function tagForCommand(error: unknown, name: string, { section }: C
   return rankOf(needed) > rankOf(error.tag) ? error.withTag(needed) : error;
 }
 
-/** Before they change anything they look at what a lower tag may see. Of others the server's word is right for its version. */
+/**
+ * These commands first read data that needs a lower tag. For others, the tag that the server names is right for its
+ * version.
+ */
 const asksMore = ['add_member', 'delete_member', 'restart_shovel', 'restart_federation_link'];
 
 const isTagNeeded = (error: unknown): error is TagNeeded => error instanceof Error && 'withTag' in error;
@@ -27,5 +30,5 @@ const tagOf = async (name: string) => (await import('./needs.js')).tagOf(name);
 const tagOfWholeCluster = async (name: string) => (await import('./whole-cluster-needs.js')).tagOfWholeCluster(name);
 
 const ranks = ['management', 'monitoring', 'policymaker', 'administrator'];
-/** A condition may stand behind the tag. */
+/** A further condition may follow the tag's name. */
 const rankOf = (tag: string): number => ranks.indexOf(tag.split(' ')[0] ?? '');

@@ -5,14 +5,14 @@ import type { Screen } from './context.js';
 import type { FullScreen, FullScreenEvents } from './full-screen.js';
 import type { Outside } from './outside.js';
 
-/** Everything that is asked of the person, or read from a pipe in their place. */
+/** Handles all user input, from prompts or a pipe. */
 export class Terminal {
   readonly #outside: Outside;
   #asking = false;
-  /** Several hosts may ask at once: two questions on one keyboard would share what is typed. */
+  /** Serialises prompts: several hosts may prompt at once and would share the keystrokes. */
   #questions: Promise<unknown> = Promise.resolve();
   #lines: AsyncIterator<string> | undefined;
-  /** While the whole screen is taken. */
+  /** stderr lines buffered in full-screen mode. */
   #held: string[] | undefined;
   #data: Promise<Uint8Array> | undefined;
 
@@ -20,7 +20,7 @@ export class Terminal {
     this.#outside = outside;
   }
 
-  /** There is a person to ask, and what we ask will be seen. */
+  /** True if the user can see and answer prompts. */
   get interactive(): boolean {
     return this.#typed && this.#outside.stderr.isTTY === true;
   }
@@ -29,7 +29,7 @@ export class Terminal {
     return this.#outside.stdinIsTerminal ?? this.#outside.stdin.isTTY === true;
   }
 
-  /** A question stands on the screen: nothing else is to be written beside it. */
+  /** True while a prompt is showing; nothing else may be printed then. */
   get asking(): boolean {
     return this.#asking;
   }
@@ -40,10 +40,10 @@ export class Terminal {
     else if (this.#held.push(line) > 1000) this.#held.shift();
   }
 
-  /** The whole terminal, if there is one: what is noted meanwhile is written when it is closed. */
+  /** Enters full-screen mode if there is a terminal. Notes are buffered until it closes. */
   async fullScreen(events: FullScreenEvents): Promise<FullScreen | undefined> {
     const { openFullScreen } = await import('./full-screen.js');
-    // Somebody may be typing a passphrase.
+    // The user may be typing a passphrase.
     await this.#questions.catch(() => {});
     const screen = openFullScreen(this.#outside, events);
     if (screen === undefined) return undefined;
@@ -59,7 +59,10 @@ export class Terminal {
     };
   }
 
-  /** Typed without echo, or the next line of a pipe. DataError when there is none, with the tool's exit code. */
+  /**
+   * Reads a secret from a prompt without echo, or the next line of a pipe. Throws DataError with the node tool's exit
+   * code if there is none.
+   */
   async readSecret(prompt: string, noneCode = 65): Promise<string> {
     if (this.interactive) return this.#ask(prompt, false);
     if (this.#typed) {
@@ -93,8 +96,8 @@ export class Terminal {
   }
 
   /**
-   * All of stdin, for data; `taken` when its first line was a password, behind which nothing is sure to be left. `shared`:
-   * several ask for it, and each gets all.
+   * Returns all of stdin as data. `taken` means that the first line was read as a password, which may have consumed
+   * more. With `shared`, each caller gets the full data.
    */
   data(taken: boolean, shared = false): AsyncIterable<Uint8Array> {
     if (taken) throw new UsageError('stdin cannot hold a password and data at once', { hint: 'Use --password-file.' });
@@ -113,7 +116,7 @@ export class Terminal {
         hint: 'Use an SSH agent, or a file or command for the password.',
       });
     const answer = this.#questions.then(() => this.#askNow(prompt, echo));
-    // Ctrl-C at one question is meant for those behind it, too; a host that gave up meanwhile is not.
+    // Ctrl-C also cancels the queued prompts; a failure of one host does not.
     this.#questions = answer.catch((error: unknown) => {
       if (error instanceof Interrupted) throw error;
     });
@@ -132,12 +135,12 @@ export class Terminal {
       signal: this.#outside.signal,
     });
     this.#asking = true;
-    // What was typed before the question stood there is no answer to it: a yes may be the end of something.
+    // Ignore input typed before the prompt appeared: a stray yes could be destructive.
     let standing = !(echo && 'setRawMode' in this.#outside.stdin);
     try {
       return await new Promise<string>((resolve, reject) => {
         lines.on('line', (line) => standing && resolve(line));
-        // Only now that nothing is echoed any more: whoever sees the question may type.
+        // Show the prompt only once echo is off, because the user may type immediately.
         const ask = () => {
           standing = true;
           this.#outside.stderr.write(prompt);
@@ -159,7 +162,7 @@ async function* once(data: Promise<Uint8Array>): AsyncGenerator<Uint8Array> {
   yield await data;
 }
 
-/** stderr as something to draw on; undefined when it is no terminal, or one that only takes lines. */
+/** Returns stderr as a Screen, or undefined if it is not a terminal or is a dumb one. */
 export function screenOf({ stderr, env }: Outside): Screen | undefined {
   if (stderr.isTTY !== true || env.TERM === 'dumb') return undefined;
   return { columns: () => stderr.columns || 80, rows: () => stderr.rows || 24 };

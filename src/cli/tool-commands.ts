@@ -4,8 +4,8 @@ import type { Tool } from './tools.js';
 import { tools } from './tools.js';
 
 /**
- * The commands as that tool knows them: its own alone, `list` for `plugins list`. The others stay loadable by their whole
- * names, for what we call ourselves.
+ * Returns one node tool's commands under its names (`list` for `plugins list`). Other commands stay loadable by full
+ * name, for internal calls.
  */
 export function commandsOfTool(tool: Tool, table: TableOfCommands): TableOfCommands {
   const whole = new Map<string, string>();
@@ -29,18 +29,18 @@ export function commandsOfTool(tool: Tool, table: TableOfCommands): TableOfComma
   };
 }
 
-/** The tools that have a command: its own first. Facts: `scopes` in rabbitmq_cli. */
+/** Returns the node tools that have a command. Source: `scopes` in rabbitmq_cli. */
 export function toolsWith({ name, tool }: CommandSummary): readonly Tool[] {
   return tools.filter((candidate) => candidate === tool || shared[candidate]?.includes(name));
 }
 
-/** `completion` is none of theirs: a link may be all that there is of us on the PATH. */
+/** No node tool has `completion`, but it is included because a link may be the only rabbitctl on the PATH. */
 const hasCommand = (tool: Tool, summary: CommandSummary | undefined): boolean =>
   summary !== undefined && (summary.name === 'completion' || toolsWith(summary).includes(tool));
 
 const words = (all: string): readonly string[] => all.trim().split(/\s+/);
 
-/** Those that a tool has beside the ones that declare it. */
+/** Each tool's commands in addition to those declared for it. */
 const shared: Readonly<Partial<Record<Tool, readonly string[]>>> = {
   rabbitmqctl: words(`
   activate_free_disk_space_monitoring activate_stream_consumer check_if_any_deprecated_features_are_used

@@ -1,4 +1,4 @@
-/** RabbitMQ's own tools. Links let rabbitctl answer to their names. */
+/** The node tools. Links let rabbitctl run under their names. */
 export const tools = [
   'rabbitmqctl',
   'rabbitmq-diagnostics',

@@ -6,16 +6,16 @@ import { type JsonText, jsonText } from './json-text.js';
 export const jsonOption = (description: string): OptionFlag<JsonText | undefined> =>
   parsedOption(description, jsonText);
 
-/** What queues and exchanges are declared with. */
+/** Options for declaring queues and exchanges. */
 export const declareFlags = {
   durable: ours({ ...flag('does not survive a restart of the node'), default: true }),
   'auto-delete': ours(flag('goes when the last one that used it has gone')),
   arguments: ours(jsonOption('arguments, as JSON')),
 } as const;
 
-/** A regular expression that names are searched for. */
+/** A regular expression to search for in names. */
 export const pattern: OptionFlag<RegExp | undefined> = parsedOption('regular expression', (word, name) => {
-  // A variable that nobody has set must not mean all of them.
+  // An unset shell variable must not match every name.
   if (word === '') throw new UsageError(`--${name} is empty`, { hint: `all names are --${name} '.*'` });
   try {
     return new RegExp(word, 'u');
@@ -26,7 +26,7 @@ export const pattern: OptionFlag<RegExp | undefined> = parsedOption('regular exp
 
 export const idempotently = ours(flag('no failure when there is nothing to delete'));
 
-/** The server takes line breaks out of a name without a word, and would make something else. Throws DataError. */
+/** Validates a new name. The server would silently strip line breaks and create a different object. Throws DataError. */
 export function checkNewName(name: string): void {
   if (name === '') throw new DataError('a name must not be empty');
   if (name.startsWith('name=')) {

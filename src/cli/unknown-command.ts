@@ -7,8 +7,8 @@ import { otherWords } from './other-words.js';
 import type { TableOfCommands } from './table-of-commands.js';
 
 /**
- * Says so, and what may have been meant: the words of another tool, a typing error, or what a plugin adds.
- * `nodeNamed`: there was one to ask, and it was not asked.
+ * Builds the unknown-command error, with a hint for another tool's syntax, a typo or a plugin command. `nodeNamed`
+ * means that the user named a node, but the command was not sent to it.
  */
 export function unknownCommand(
   name: string,
@@ -20,7 +20,7 @@ export function unknownCommand(
   const phrase = otherWords(second === undefined ? [name] : [name, second], table.names);
   const isPhrase = phrase !== undefined && otherWords([name], table.names) !== phrase;
   const ofOther = table.elsewhere?.(name);
-  // `list queues` is no `rabbitmq-plugins list`.
+  // `list queues` does not mean `rabbitmq-plugins list`.
   if (ofOther !== undefined && !isPhrase) return notFound(name, ofOther, '');
   const meant = phrase ?? table.names.find((known) => known === `${name}s ${second}`) ?? listOf(name, table.names);
   const below = wordsAfter(name, table.names);
@@ -35,14 +35,14 @@ export function unknownCommand(
   );
 }
 
-/** rabbitmqadmin's `declare queue name=orders`: taken as it stands, the name would be `name=orders`. */
+/** Returns a hint for rabbitmqadmin's `declare queue name=orders`, where rabbitctl would take `name=orders` as the name. */
 function keysOf(argv: readonly string[], likely: string | undefined): string {
   const keyed = argv.find((word) => /^[a-z][a-z_]*=/.test(word));
   if (keyed === undefined || likely === undefined) return '';
   return `\nIts words have no ${keyed.replace(/=.*/s, '=')} before them: ${programName()} help ${likely.replace(/ -.*/, '')}`;
 }
 
-/** The first word of `plugins list`, and the second is none of those, or not there. */
+/** The error for a topic such as `plugins` with a missing or unknown subcommand. */
 function unknownBelow(
   name: string,
   second: string | undefined,
@@ -66,7 +66,7 @@ function others(name: string, argv: readonly string[], table: TableOfCommands): 
   return `${programName()} help lists all commands.${ofPlugin(name, argv, table, false)}${ofOthers}`;
 }
 
-/** How the node is asked all the same. Where a typing error is the likely reason only those are told who named a node. */
+/** Returns a hint on how to send the command to the node anyway. For a likely typo, only if the user named a node. */
 function ofPlugin(name: string, argv: readonly string[], table: TableOfCommands, nodeNamed: boolean): string {
   if (mayBeOfPlugin(name, argv, table))
     return `\nOne that a plugin adds is found on its node: ${programName()} -n NODE ${name} …`;
@@ -75,8 +75,8 @@ function ofPlugin(name: string, argv: readonly string[], table: TableOfCommands,
 }
 
 /**
- * What a slip of the finger does not explain may be a command of a plugin that we know nothing of: being somewhat like one
- * of ours (`greet` and `reset`) is no reason not to ask a node for it.
+ * True if the name is not a typo and may be an unknown plugin's command. A loose resemblance to a known command
+ * (`greet`, `reset`) does not rule that out.
  */
 export function mayBeOfPlugin(name: string, argv: readonly string[], table: TableOfCommands): boolean {
   if (!isWordOfTool(name, table)) return false;
@@ -85,23 +85,23 @@ export function mayBeOfPlugin(name: string, argv: readonly string[], table: Tabl
   return otherWords(words, table.names) === undefined && !table.names.some((known) => isSlipOf(known, name));
 }
 
-/** What we know to be of another tool, or to be half a command of ours, is no plugin's. */
+/** Another tool's command or a topic name cannot be a plugin command. */
 const isWordOfTool = (name: string, table: TableOfCommands): boolean =>
   /^[a-z]\w*$/.test(name) && table.elsewhere?.(name) === undefined && wordsAfter(name, table.names).length === 0;
 
-/** One letter wrong, two in a long word, or the word's beginning or end alone: `join`, `enable`. */
+/** True if `typed` is one letter off (two in a long name), or is only the start or end of `known`: `join`, `enable`. */
 function isSlipOf(known: string, typed: string): boolean {
   if (known.startsWith(`${typed}_`) || known.endsWith(` ${typed}`)) return true;
   return slips(known.replaceAll('-', '_'), typed) <= (typed.length < 8 ? 1 : 2);
 }
 
-/** `users` as `list_users`: who says only what it is about wants to see it. */
+/** Maps a bare plural noun to its list command: `users` to `list_users`. */
 const listOf = (noun: string, names: readonly string[]): string | undefined =>
   /^[a-z_]+s$/.test(noun) ? otherWords(['list', noun], names) : undefined;
 
 /**
- * `enable` is meant as `plugins enable`, `forget` as `forget_cluster_node`; else the name most like it, written with dashes or
- * without. What does harm is guessed only where a finger slipped.
+ * Guesses the command: `plugins enable` for `enable`, `forget_cluster_node` for `forget`, or else the closest name with
+ * dashes or underscores. A destructive command counts as closest only for a small typo.
  */
 function likelyName(name: string, names: readonly string[]): string | undefined {
   const whole = names.find((known) => known.endsWith(` ${name}`));
@@ -114,6 +114,6 @@ function likelyName(name: string, names: readonly string[]): string | undefined 
 const harmful =
   /^(clear|close|delete|disable|force|forget|kill|purge|remove|reset|restart|restore|shrink|shutdown|stop|suspend)/;
 
-/** `list` and `enable` of `plugins list`, `plugins enable`. */
+/** Returns a topic's subcommands, such as `list` and `enable` for `plugins`. */
 const wordsAfter = (name: string, names: readonly string[]): readonly string[] =>
   names.filter((known) => known.startsWith(`${name} `)).map((known) => known.slice(name.length + 1));

@@ -11,8 +11,8 @@ import type { TableOfCommands } from './table-of-commands.js';
 import { usageLine } from './usage.js';
 
 /**
- * The option before what was taken for the command, where that is its value: `--password secret list_users`. The value is
- * not shown. Undefined for what may be an option of some command.
+ * Returns the error for an unknown option whose value was mistaken for the command: `--password secret list_users`.
+ * Never shows the value. Returns undefined if the option may belong to some command.
  */
 export function unknownOption(
   words: readonly string[],
@@ -21,7 +21,7 @@ export function unknownOption(
 ): UsageError | undefined {
   const typed = optionName(words[before - 1] ?? '');
   if (typed === undefined || words[before - 1]?.includes('=')) return undefined;
-  // Single letters are switches of some commands, too: then the command that is meant comes later.
+  // A single letter may be a command's own switch, so report it only if a valid command follows.
   if (typed.length === 1 && !beginsWithCommand(words.slice(before + 1), table)) return undefined;
   const meant = ofOtherTools.get(typed);
   const slip = takingValues().find((name) => name.length > 4 && name !== typed && slips(name, typed) <= 2);
@@ -29,7 +29,7 @@ export function unknownOption(
   return new UsageError(`there is no option ${words[before - 1]}`, { hint: meant ?? `Did you mean --${slip}?` });
 }
 
-/** An option alone that there is not, and the likeliest one; undefined where all are known. */
+/** Returns the error, with a suggestion, for an unknown option given without a command. Undefined if all options are known. */
 export function noSuchOption(argv: readonly string[]): UsageError | undefined {
   const unknown = argv.find(
     (word) => /^--?\w/.test(word) && !isGlobal(word.replace(/^--no-/, '--').replace(/=.*/s, '')),
@@ -63,7 +63,7 @@ export function invalidOptions(command: CommandClass, name: string, unknown: rea
   });
 }
 
-/** `password` of `--password=secret`; undefined for what is no option. */
+/** Extracts `password` from `--password=secret`; undefined for a non-option. */
 const optionName = (word: string): string | undefined => /^--?([^-=][^=]*)/.exec(word)?.[1];
 
 function beginsWithCommand(words: readonly string[], table: TableOfCommands): boolean {
@@ -82,7 +82,7 @@ const takingValues = () =>
 const api = '--url http://HOST:15672 says where the Management HTTP API is, --node rabbit@HOST which node is meant.';
 const user = '--username names the user.';
 
-/** What rabbitmqadmin, curl and others call by these names. */
+/** Hints for option names from rabbitmqadmin, curl and other tools. */
 const ofOtherTools: ReadonlyMap<string, string> = new Map(
   Object.entries({
     password:

@@ -2,10 +2,10 @@ import { Unavailable } from '../errors.js';
 import type { Passed, Sink } from '../format/result.js';
 
 /**
- * A tool that finds the application stopped has done nothing, and another member's tool may answer: `start` then rejects
- * with Unavailable (`reached: false`, what the tool said as hint) instead of showing what it said. So it does, with
- * `repeatable`, for one that does not reach its broker: that may have died under the command. What any other tool says
- * passes, once it is more than its banner.
+ * Enables failover between node tools. A tool that finds the application stopped has done nothing, so `start` hides its
+ * output and rejects with Unavailable (`reached: false`, the tool's message as hint). An unreachable broker is treated
+ * the same only with `repeatable`, because it may have died during the command. Other output passes through once it
+ * goes beyond the banner.
  */
 export function unlessDown(passed: Passed, node: string, repeatable: boolean): Passed {
   return {
@@ -19,7 +19,7 @@ export function unlessDown(passed: Passed, node: string, repeatable: boolean): P
         await held.release();
         return code;
       } catch (error) {
-        // Where the output goes into a file, a code is an error.
+        // When output goes to a file, a non-zero exit code arrives as an exception.
         const { down } = held;
         if (down !== undefined)
           throw new Unavailable(`${node} ${down}`, { node, reached: false, hint: held.said, cause: error });
@@ -45,7 +45,7 @@ class Held {
     return this.#text('stderr').trim();
   }
 
-  /** As the tools of every version begin to say it: 64 before anything is done, 69 at any time. */
+  /** Matches the messages that all tool versions use: exit 64 comes before any action, 69 at any time. */
   get down(): string | undefined {
     const said = this.#passing ? '' : this.said;
     if (/requires the 'rabbit' app to be running/.test(said)) return 'has its application stopped';
@@ -64,7 +64,7 @@ class Held {
     this.#passing = true;
     const held = this.#chunks;
     this.#chunks = [];
-    // All at once, in their order: what comes meanwhile must not overtake them.
+    // Submit all chunks at once and in order, so that new output cannot overtake them.
     await Promise.all(held.map(([stream, chunk]) => this.#sink(stream, chunk)));
   }
 

@@ -17,6 +17,6 @@ export function usageLine(name: string, command: CommandClass): string {
   );
 }
 
-/** What is so by itself is shown as what it is switched off with: `no-table-headers`. */
+/** Shows a switch that is on by default in its negated form: `no-table-headers`. */
 export const shownName = (name: string, spec: Flag | undefined): string =>
   spec?.type === 'boolean' && spec.default === true ? `no-${name}` : name;

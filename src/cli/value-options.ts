@@ -9,14 +9,14 @@ export function valueOptionsOf(specs: Readonly<Record<string, Pick<Flag, 'type' 
   );
 }
 
-/** Whether the next word is the option's value: `--node`, `-n`, and `-qn` whose last letter takes one; `-nx` has its own. */
+/** True if the next argument is the option's value, as for `--node`, `-n` and `-qn`. `-nx` includes its value. */
 export function takesNextWord(word: string, valueOptions: ReadonlySet<string>): boolean {
   if (!areLetters(word)) return valueOptions.has(word);
   const letters = [...word.slice(1)];
   return letters.findIndex((letter) => valueOptions.has(`-${letter}`)) === letters.length - 1;
 }
 
-/** `-qn` as `-q` and `-n`, up to the first letter that takes a value; any other word as it is. */
+/** Splits `-qn` into `-q` and `-n`, up to the first letter that takes a value. Other arguments stay unchanged. */
 export function separated(word: string, valueOptions: ReadonlySet<string>): readonly string[] {
   if (!areLetters(word)) return [word];
   const letters = [...word.slice(1)];
@@ -26,5 +26,5 @@ export function separated(word: string, valueOptions: ReadonlySet<string>): read
 
 const areLetters = (word: string): boolean => /^-[^-=]{2,}$/.test(word);
 
-/** `--apply_to` means `--apply-to`. Other words stay as they are. */
+/** Normalises `--apply_to` to `--apply-to`. Other arguments stay unchanged. */
 export const dashed = (word: string): string => word.replace(/^--[^=]+/s, (name) => name.replaceAll('_', '-'));

@@ -22,11 +22,11 @@ interface Chosen {
   readonly report: string | undefined;
 }
 
-/** Refuses what does not go together. Throws UsageError. */
+/** Throws UsageError for conflicting options. */
 export function checkWatch({ for: time, interval, record, replay, speed: fast, report }: Chosen): void {
   if (interval < 200) throw new UsageError('--interval: a cluster is not to be asked more often than each 200ms');
   if (fast !== undefined && replay === undefined) throw new UsageError('--speed is of --replay, which is not given');
-  // Before anything is made; links are seen when the files are opened.
+  // Check paths before creating any file; links are detected when the files are opened.
   for (const [name, recording] of Object.entries({ record, replay }))
     if (report !== undefined && recording !== undefined && isSamePath(report, recording))
       throw new UsageError(`--report would write over the file of --${name}`);

@@ -1,4 +1,4 @@
-/** What each command about a whole cluster really asks: a line each, in the order in which it is met. */
+/** Lists a whole-cluster command's requirements, one per line, in order of use. */
 export function wholeClusterNeeds(name: string): readonly string[] {
   const [first = ''] = name.split(/[ :]/);
   const needs = first === 'generate' ? watching : needsOf[first];
@@ -6,20 +6,20 @@ export function wholeClusterNeeds(name: string): readonly string[] {
   return needs;
 }
 
-/** The least tag with which all of it is done. */
+/** Returns the lowest tag sufficient for the whole command. */
 export const tagOfWholeCluster = (name: string): string =>
   wholeClusterNeeds(name).some((line) => line.includes('the tag administrator')) ? 'administrator' : 'monitoring';
 
 const http = (tag: string, of: string): string => `HTTP of ${of}: rabbitmq_management, a user with the tag ${tag}`;
 
-/** Through sudo without a password where the login is not root: services are stopped and started, files written. */
+/** Stopping and starting services and writing files need root or passwordless sudo. */
 const root = (of: string): string => `SSH to ${of}, and there root or sudo without a password`;
 
 const every = 'every node';
 const unlessDead = 'of a node that is dead neither: --allow-unreached-node';
 const administered = http('administrator', every);
 const restarting = [administered, root(every)];
-/** A node that is down, or in no cluster, needs none of it. */
+/** Not needed for a node that is down or not in a cluster. */
 const seesRuns = `while the cluster runs, to see whether an operation is under way: ${http('administrator', 'one node')}`;
 const watching = [http('monitoring', 'the nodes')];
 

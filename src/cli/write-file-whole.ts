@@ -6,9 +6,8 @@ import { pipeline } from 'node:stream/promises';
 import { CliError, DataError } from '../errors.js';
 
 /**
- * Writes a file that only we can read (definitions hold password hashes), all of it or none of it: an old file of that
- * name stays until the new one is complete. A link is followed; a device or a pipe is written to as it is.
- * Throws DataError when it cannot be written.
+ * Writes a file atomically, readable only by its owner (definitions contain password hashes). An existing file stays
+ * until the new one is complete. Follows links, and writes directly to devices and pipes. Throws DataError on failure.
  */
 export async function writeFileWhole(file: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   try {
@@ -30,7 +29,7 @@ async function replace(file: string, chunks: AsyncIterable<Uint8Array>): Promise
     await pipeline(Readable.from(chunks), output);
     await rename(unfinished, file);
   } catch (error) {
-    // Where the chunks end in an error at once, the file may only be made after that.
+    // If `chunks` fails immediately, the file may be created only afterwards.
     if (!output.closed) await new Promise<void>((resolve) => output.once('close', () => resolve()));
     await rm(unfinished, { force: true });
     throw error;

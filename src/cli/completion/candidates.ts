@@ -1,6 +1,6 @@
 import { visible } from '../../format/visible.js';
 
-/** A word that may stand at the cursor, whole: what was typed of it is its beginning. */
+/** A completion candidate: the whole word, including the typed prefix. */
 export interface Candidate {
   readonly word: string;
   readonly description?: string;
@@ -8,13 +8,13 @@ export interface Candidate {
 
 export interface Candidates {
   readonly found: readonly Candidate[];
-  /** The shell completes names of files by itself, better than we could. */
+  /** Leaves path completion to the shell, which does it better. */
   readonly files?: 'files' | 'directories';
 }
 
 export const noCandidates: Candidates = { found: [] };
 
-/** Those that begin with what was typed; what can be hidden or steer a terminal is no word to offer. */
+/** Returns the candidates with the typed prefix, except those with invisible or control characters. */
 export const beginningWith = (typed: string, words: Iterable<string>): Candidates => ({
   found: [...new Set(words)]
     .filter((word) => word.startsWith(typed) && visible(word) === word)

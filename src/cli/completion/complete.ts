@@ -12,7 +12,7 @@ import { type Given, given } from './given.js';
 import { sourceOfArgument, sourceOfFlag } from './sources.js';
 import { candidatesOf } from './values.js';
 
-/** What may stand at the cursor behind `words`, of which `typed` is there already. */
+/** Returns the completions of the prefix `typed`, which follows `words`. */
 export async function complete(
   words: readonly string[],
   typed: string,
@@ -44,7 +44,7 @@ function beforeCommand(
   return commandNames('', typed, table);
 }
 
-/** `prefix` is `plugins ` where the word below it is to be completed. */
+/** `prefix` is `plugins ` when completing a subcommand of `plugins`. */
 function commandNames(prefix: string, typed: string, table: TableOfCommands): Candidates {
   const found = new Map<string, Candidate>();
   for (const known of [...table.names, ...(prefix === '' ? ['help'] : [])]) {
@@ -80,7 +80,7 @@ function ofCommand(
   return candidatesOf(source, typed, { parsed, outside, taken: next[1].multiple === true ? parsed.words : [] });
 }
 
-/** An option, or with `--option=` before it the value of one. */
+/** Completes an option name, or the value after `--option=`. */
 function option(
   typed: string,
   parsed: Given,

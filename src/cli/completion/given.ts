@@ -1,18 +1,18 @@
 import type { Flag } from '../input.js';
 import { dashed, separated, takesNextWord, valueOptionsOf } from '../value-options.js';
 
-/** What stands on an unfinished command line: read without complaint, for it may not be right yet. */
+/** An unfinished command line, parsed leniently because it may not be valid yet. */
 export interface Given {
   readonly words: readonly string[];
-  /** Options by their names: their value, or an empty one for a switch. */
+  /** Option values by name; empty for a switch. */
   readonly flags: ReadonlyMap<string, string>;
   /** The option whose value comes next. */
   readonly pending?: string;
-  /** Options are no options any more: behind `--`, or behind the first word of what is handed on as it is. */
+  /** True once options have ended: after `--` or the first verbatim argument. */
   readonly onlyWords: boolean;
 }
 
-/** The words of a command line up to the cursor, without the command's name. */
+/** Parses the arguments up to the cursor, excluding the command name. */
 export function given(argv: readonly string[], specs: Readonly<Record<string, Flag>>, untilFirstWord = false): Given {
   const valueOptions = valueOptionsOf(specs);
   const letters = new Map(Object.entries(specs).map(([name, { char }]) => [`-${char}`, name]));
@@ -37,7 +37,7 @@ export function given(argv: readonly string[], specs: Readonly<Record<string, Fl
         if (index + 1 === argv.length) return { words, flags, pending: last, onlyWords };
         flags.set(last, argv[++index] ?? '');
       } else if (!word.startsWith('--') && valueOptions.has(options.at(-1) ?? '')) {
-        // `-nrabbit@mq1`: the value stands behind its letter.
+        // `-nrabbit@mq1`: the value follows the letter.
         flags.set(last, word.slice(options.length + 1));
       }
     }

@@ -1,7 +1,10 @@
 import type { Candidate, Candidates } from './candidates.js';
 import type { TypedWord } from './shell-words.js';
 
-/** For bash: quoted as the word was begun, without what readline holds for an earlier word (up to one of `breaks`). */
+/**
+ * Formats candidates for bash, in the typed word's quoting style. Drops the prefix that readline treats as an earlier
+ * word (up to one of `breaks`).
+ */
 export function bashReply({ found, files }: Candidates, current: TypedWord, breaks: string): string {
   const { quote } = current;
   if (quote !== undefined) {
@@ -18,7 +21,7 @@ export function bashReply({ found, files }: Candidates, current: TypedWord, brea
   );
 }
 
-/** For zsh's _describe, which quotes by itself: `word:description`. */
+/** Formats candidates as `word:description` for zsh's _describe, which does its own quoting. */
 export const zshReply = ({ found, files }: Candidates): string =>
   lines(
     found.map(({ word, description }) => {
@@ -28,7 +31,7 @@ export const zshReply = ({ found, files }: Candidates): string =>
     files,
   );
 
-/** For fish and PowerShell, which quote by themselves: the word, a tab, the description. */
+/** Formats candidates as word, tab, description for fish and PowerShell, which do their own quoting. */
 export const plainReply = ({ found, files }: Candidates): string => lines(found.map(withTab), files);
 
 const withTab = ({ word, description }: Candidate): string =>
@@ -44,13 +47,13 @@ const quotedFor = {
   "'": (word: string): string => word.replaceAll("'", "'\\''"),
 } as const;
 
-/** An empty beginning stays as it is: the other signs mean something to bash. `=` at the end of an option does not. */
+/** Escapes characters that are special to bash. An empty string and the `=` after an option stay unchanged. */
 const escapedWord = (word: string): string => word.replace(/[^\p{L}\p{N}_@%+=:,./^-]/gu, '\\$&');
 
 function keptByReadline(raw: string, breaks: string): string {
   for (let at = raw.length - 1; at >= 0; at--) {
     const sign = raw[at] ?? '';
-    // A word that begins with @ might be the name of a host: there the sign belongs to the word.
+    // readline keeps @ as part of the word, because it may start a host name.
     if (breaks.includes(sign) && raw[at - 1] !== '\\') return raw.slice(0, sign === '@' ? at : at + 1);
   }
   return '';

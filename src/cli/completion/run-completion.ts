@@ -6,11 +6,11 @@ import { bashReply, plainReply, zshReply } from './replies.js';
 import { bashLine, unquoted } from './shell-words.js';
 
 /**
- * `rabbitctl __complete SHELL …`, which the scripts of `completion` call at each TAB: a line on stdout for each word that may
- * stand at the cursor, `:files` or `:directories` where the shell completes names of files. bash gives the line up to the
- * cursor and its $COMP_WORDBREAKS, the others `=` with the word at the cursor behind it, and the words before it. Without any of
- * these they are what `askLater` handed over.
- * What goes wrong is one line on stderr, which the scripts throw away: a prompt is no place for it.
+ * Implements `rabbitctl __complete SHELL …`, which the `completion` scripts call on each TAB. Prints one candidate per
+ * line, and `:files` or `:directories` if the shell should complete paths.
+ * bash passes the line up to the cursor and $COMP_WORDBREAKS. Other shells pass the current word prefixed with `=`,
+ * then the preceding words. Without arguments, uses those from `askLater`.
+ * An error is one line on stderr, which the scripts discard to keep the prompt clean.
  */
 export async function runCompletion(
   words: readonly string[],
@@ -20,7 +20,7 @@ export async function runCompletion(
   try {
     const [shell, first = '', ...rest] = words.length > 0 ? words : handedOver(outside.env);
     const text = await reply(shell, first, rest, table, outside);
-    // The process ends as soon as this is taken.
+    // Wait for the write: the process exits right afterwards.
     await new Promise((resolve) => outside.stdout.write(text, resolve));
     return 0;
   } catch (error) {
@@ -42,6 +42,6 @@ async function reply(
   }
   const current = first.slice(1);
   if (shell === 'zsh') return zshReply(await complete(rest, current, table, outside));
-  // PowerShell's script has taken the quotes off.
+  // The PowerShell script has already removed the quotes.
   return plainReply(await complete(rest, shell === 'fish' ? unquoted(current) : current, table, outside));
 }

@@ -3,9 +3,9 @@ import { tools } from '../tools.js';
 const linked = tools.join(' ');
 
 /**
- * The scripts that `rabbitctl completion SHELL` prints: each asks `rabbitctl __complete` and leaves the rest to its shell. They
- * complete the names of RabbitMQ's tools where these are links of `install-links`, by the names that install-links.ts knows;
- * what completes a real tool stays as it is.
+ * The scripts that `rabbitctl completion SHELL` prints. Each calls `rabbitctl __complete` and leaves the rest to its
+ * shell. They also complete the links of `install-links`, recognised by the same target names as in install-links.ts.
+ * Completion of actual node tools is unaffected.
  */
 export const scripts = {
   bash: `# bash completion of rabbitctl:  eval "$(rabbitctl completion bash)"

@@ -1,8 +1,8 @@
-/** The word at the cursor as it was typed, and what it stands for. */
+/** The word at the cursor, raw and unquoted. */
 export interface TypedWord {
   readonly text: string;
   readonly raw: string;
-  /** The quote that is open at the cursor, and how much of `text` stands before it. */
+  /** The quote that is open at the cursor, and its offset in `text`. */
   readonly quote?: { readonly sign: '"' | "'"; readonly before: number };
 }
 
@@ -11,7 +11,7 @@ export interface TypedLine {
   readonly current: TypedWord;
 }
 
-/** A command line of bash up to the cursor, split as bash does it: quotes and backslashes, nothing expanded. */
+/** Splits a command line up to the cursor as bash does: handles quotes and backslashes, but no expansions. */
 export function bashLine(line: string): TypedLine {
   const words: string[] = [];
   let at = 0;
@@ -24,7 +24,7 @@ export function bashLine(line: string): TypedLine {
   }
 }
 
-/** What a single word of any of the shells stands for. */
+/** Unquotes a single word from any of the shells. */
 export const unquoted = (raw: string): string => wordFrom(raw, 0, true).text;
 
 function wordFrom(line: string, start: number, whole = false): TypedWord & { readonly end: number } {
@@ -42,7 +42,7 @@ function wordFrom(line: string, start: number, whole = false): TypedWord & { rea
   return { text, raw: line.slice(start, at), end: at, ...(quote !== undefined && { quote }) };
 }
 
-/** In double quotes a backslash is one but before these. */
+/** In double quotes, a backslash is literal except before these characters. */
 function escapes(quote: string | undefined, next: string | undefined): boolean {
   if (quote === "'") return false;
   return quote === undefined || (next !== undefined && '"\\$`'.includes(next));

@@ -1,7 +1,7 @@
 import type { NameKind } from '../../cluster/live-names.js';
 import type { Argument, Flag } from '../input.js';
 
-/** Where the words for one place of a command line come from. */
+/** The source of completions for one position in a command line. */
 export type Source =
   | { readonly from: 'words'; readonly words: readonly string[] }
   | { readonly from: 'names'; readonly kind: NameKind | 'cluster' | 'node' }
@@ -19,14 +19,17 @@ const formatters = words(
   'table pretty_table csv json json_stream erlang string string_per_line inspect report encrypted_conf_value',
 );
 
-/** Of an option's value: what its declaration lists, else what its name says, with what is `given` beside it. */
+/**
+ * Returns the source for an option's value: its declared choices, or else one chosen by its name and the other `given`
+ * options.
+ */
 export function sourceOfFlag(name: string, { choices }: Flag, given: ReadonlyMap<string, string>): Source {
   if (choices !== undefined) return { from: 'words', words: choices };
   if (name === 'destination') return names(given.get('destination-type') === 'exchange' ? 'exchange' : 'queue');
   return ofFlag[name] ?? nowhere;
 }
 
-/** Of an argument: what its declaration lists, else what it is called, in this command or in any. */
+/** Returns the source for an argument: its declared choices, or else one chosen by its name and command. */
 export function sourceOfArgument(
   command: string,
   name: string,
@@ -34,7 +37,7 @@ export function sourceOfArgument(
   before: readonly string[],
 ): Source {
   if (choices !== undefined) return { from: 'words', words: choices };
-  // `on-node -- rabbitmqctl …`: what that takes is its own affair.
+  // `on-node -- rabbitmqctl …`: the node tool's arguments are not completed.
   if (command === 'on-node') return before.length === 0 ? tools : nowhere;
   return (name === 'name' ? ofName[command] : ofArgument[name]) ?? nowhere;
 }
@@ -86,7 +89,7 @@ const ofFlag: Readonly<Record<string, Source>> = {
   packages: files,
 };
 
-/** Those that RabbitMQ comes with: HTTP lists only what is enabled. */
+/** The plugins shipped with RabbitMQ. HTTP lists only enabled ones. */
 const plugins = words(
   `rabbitmq_amqp1_0 rabbitmq_auth_backend_cache rabbitmq_auth_backend_http rabbitmq_auth_backend_ldap
   rabbitmq_auth_backend_oauth2 rabbitmq_auth_mechanism_ssl rabbitmq_consistent_hash_exchange rabbitmq_event_exchange
@@ -131,7 +134,7 @@ const ofArgument: Readonly<Record<string, Source>> = {
   dir: { from: 'directories' },
 };
 
-/** `name` is the name of another thing in each command; of what is made anew there is none yet. */
+/** Sources for the `name` argument, whose meaning depends on the command. Names of new objects cannot be completed. */
 const ofName: Readonly<Record<string, Source>> = {
   clear_policy: names('policy'),
   set_policy: names('policy'),

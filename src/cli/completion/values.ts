@@ -13,17 +13,17 @@ import type { Source } from './sources.js';
 interface Around {
   readonly parsed: Given;
   readonly outside: Outside;
-  /** Words of a list that stand there already. */
+  /** List items that are already on the command line. */
   readonly taken: readonly string[];
 }
 
-/** What a source has that begins with `typed`; of a list with commas the last part is completed. */
+/** Returns a source's candidates that start with `typed`. In a comma-separated list, completes the last item. */
 export async function candidatesOf(source: Source, typed: string, around: Around): Promise<Candidates> {
   if (source.from === 'nowhere') return noCandidates;
   if (source.from === 'names') return beginningWith(typed, await namesFor(source.kind, typed, around));
   if (source.from === 'directories') return { found: [], files: source.from };
   if (source.from === 'files') {
-    // A mistake in the config file hides no files.
+    // A broken config file must not prevent file completion.
     const names = source.or === undefined ? [] : await namesFor(source.or, typed, around).catch(() => []);
     return { ...beginningWith(typed, names), files: source.from };
   }
@@ -46,7 +46,7 @@ async function namesFor(
   if (kind === 'cluster') return [...config.clusters.keys()];
   const comma = kind === 'node' ? typed.lastIndexOf(',') + 1 : 0;
   const wanted = { kind, vhost: parsed.flags.get('vhost') ?? '/', beginning: typed.slice(comma) };
-  // The node that is being typed is not the one to ask.
+  // Do not query the node whose name is being completed.
   const { node: _, ...others } = flags;
   const settings = resolveSettings({
     flags: kind === 'node' ? others : flags,
@@ -59,7 +59,7 @@ async function namesFor(
   return [...configuredNodes(config, flags), ...live].map((node) => `${typed.slice(0, comma)}${node}`);
 }
 
-/** Of the cluster that is named, else of all. */
+/** Returns the configured nodes of the named cluster, or else of all clusters. */
 function configuredNodes({ clusters }: Config, { cluster }: SettingsFlags): readonly string[] {
   const entries = [...clusters.values()].filter(({ name }) => cluster === undefined || name === cluster);
   return entries.flatMap(({ nodes }) => nodes);
