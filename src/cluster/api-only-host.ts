@@ -1,7 +1,7 @@
 import { Unavailable } from '../errors.js';
 import type { Host } from '../ssh/host.js';
 
-/** A machine on which nothing may be run (--api-only). A tunnel through it, which somebody asked for by name, stays. */
+/** Wraps a host so that it runs no programs (--api-only). An explicitly requested tunnel still works. */
 export function apiOnlyHost(host: Host): Host {
   return {
     name: host.name,

@@ -4,10 +4,9 @@ import { getOwnUser } from '../api/who-am-i.js';
 import { DataError, NotOverHttp, NotPermitted } from '../errors.js';
 
 /**
- * What the broker forbids an administrator over HTTP and the real tool does all the same, for that asks for nobody's permission:
- * a queue in a virtual host without permissions, another connection's exclusive queue, a shovel into a virtual host where the
- * user has no permissions. Throws NotOverHttp for these. Whoever
- * is no administrator is refused: a machine's tool is no way round that.
+ * Throws NotOverHttp if HTTP refuses an administrator something that rabbitmqctl, which checks no permissions, can do:
+ * a queue or shovel in a virtual host without permissions, or another connection's exclusive queue. Other users get the
+ * refusal: the node tool must not bypass it.
  */
 export async function asAnyone<T>(api: ManagementApi, request: Promise<T>): Promise<T> {
   try {

@@ -3,8 +3,8 @@ import type { NodeVersion } from './cluster.js';
 import { httpCannotAnswer } from './http-cannot-answer.js';
 
 /**
- * The version as an overview tells it; where HTTP cannot answer, or keeps it to itself, `own` tells it.
- * `own` is undefined with --api-only: then an unknown version is empty. Throws what either throws.
+ * Returns the version from the overview, or from `own` if HTTP cannot answer or omits it. With --api-only, `own` is
+ * undefined and an unknown version is empty. Propagates errors from both.
  */
 export async function askVersion(
   overview: () => Promise<Overview>,

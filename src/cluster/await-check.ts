@@ -3,7 +3,7 @@ import { healthCheckIfAny, type Verdict } from '../api/health.js';
 import type { ManagementApi, Path } from '../api/management-api.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
 
-/** `seconds` is how long; `lacks` completes "HTTP has no …". */
+/** `seconds` is the timeout; `lacks` completes "HTTP has no …". */
 export interface AwaitedCheck {
   readonly check: Path;
   readonly seconds: number;
@@ -12,8 +12,8 @@ export interface AwaitedCheck {
 }
 
 /**
- * Asks a node for one of its checks until it is well. Throws CheckFailed with the server's reason when the time is up, and
- * NotOverHttp where this version has no such check.
+ * Polls a health check until it passes. Throws CheckFailed with the server's reason on timeout, and NotOverHttp if this
+ * version lacks the check.
  */
 export async function awaitCheck(
   api: ManagementApi,

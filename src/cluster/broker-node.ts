@@ -11,18 +11,18 @@ import { httpCannotAnswer } from './http-cannot-answer.js';
 import { ownListeners, ownName, ownVersion } from './own-facts.js';
 import { PinnedApi } from './pinned-api.js';
 
-/** What all nodes of a run have in common. */
+/** State shared by all nodes of an invocation. */
 export interface RunShared extends Logins {
   readonly apiOnly: boolean;
-  /** Seconds for a whole request. */
+  /** Request timeout in seconds. */
   readonly timeout: number | undefined;
 }
 
-/** A node made of its settings. Connects to nothing before it is used. */
+/** A node built from its settings. Connects on first use. */
 export class BrokerNode implements Node {
   readonly host: Host;
   readonly sudo: boolean | undefined;
-  /** Whoever answers at this node's address: enough for what any member can say. */
+  /** The API at this node's address, whichever node answers. Sufficient for cluster-wide requests. */
   readonly address: ManagementApi;
   readonly api: PinnedApi;
   readonly #shared: RunShared;
@@ -50,7 +50,7 @@ export class BrokerNode implements Node {
     return this.#name ?? this.address.url;
   }
 
-  /** Asks for the name where only an address is known: HTTP, else the machine's own tools; else it is the usual one. */
+  /** Resolves the name of a node known only by address: over HTTP, then with the node tool, or else `rabbit@HOST`. */
   async learnName(): Promise<string> {
     this.#name ??= (await this.#answeringName()) ?? `rabbit@${shortHost(new URL(this.address.url).hostname)}`;
     return this.#name;
@@ -74,7 +74,7 @@ export class BrokerNode implements Node {
       return (await this.api.overview()).node;
     } catch (error) {
       if (!httpCannotAnswer(error) || this.#shared.apiOnly) throw error;
-      // Whatever keeps us from the machine is told by the command that then tries to use it.
+      // The command reports any failure to reach the machine when it tries to use it.
       return ownName(this).catch(() => undefined);
     }
   }

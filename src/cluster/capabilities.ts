@@ -1,6 +1,6 @@
 /**
- * From which version on something is there; `until` is the first version without it. `not` are the first and the last of a
- * later series that lack it still.
+ * The versions that have a feature. `since` is inclusive, `until` exclusive. `not` is an inclusive range in a later
+ * series that still lacks it.
  */
 interface Span {
   readonly since?: string;
@@ -8,9 +8,9 @@ interface Span {
   readonly not?: readonly [string, string];
 }
 
-/** Every difference between RabbitMQ versions that a command asks about, and no other. Each row says where it was seen. */
+/** The differences between RabbitMQ versions that commands depend on. Each entry cites its evidence. */
 export const features = {
-  // cluster_status_command.ex: RAM nodes went with Mnesia.
+  // cluster_status_command.ex: RAM nodes were removed with Mnesia.
   ram_nodes: { until: '4.3.0' },
   // cluster_status_command.ex: total and per-node CPU cores.
   cluster_status_cpu_cores: { since: '3.10.18', not: ['3.11.0', '3.11.8'] },
@@ -26,35 +26,38 @@ export const features = {
   classic_queue_leader: { since: '4.0.0' },
   // list_queues: refused as unknown info keys in 3.10.8, there in 4.0.5.
   operator_policy_of_queue: { since: '3.10.13', not: ['3.11.0', '3.11.4'] },
-  // delete_user of nobody: 67 in 3.10.8, done in 4.0.5.
+  // delete_user of an unknown user: exits with 67 in 3.10.8, succeeds in 4.0.5.
   delete_unknown_user: { since: '4.0.0' },
-  // PUT of a virtual host that is there: 3.8.9 leaves description and tags as they are.
+  // PUT on an existing virtual host: 3.8.9 does not update description and tags.
   vhost_metadata_over_http: { since: '3.9.0' },
   // rabbit_vhost:update: a PUT changes the default queue type too; in 3.11.17, not in 3.11.16.
   queue_type_of_vhost_over_http: { since: '3.11.17' },
-  // vhost:new_metadata: a PUT without it keeps it, and GET shows that of the node where the virtual host has none.
+  // vhost:new_metadata: a PUT without a default queue type keeps it, and GET shows the node's default if the virtual
+  // host has none.
   queue_type_of_vhost_stays: { since: '4.0.0', until: '4.1.1' },
   // rabbit_mgmt_wm_vhost_deletion_protection, and two columns of list_vhosts: not in 4.0.5.
   vhost_deletion_protection: { since: '4.0.6' },
-  // clear_permissions, clear_topic_permissions of nobody or nowhere: 67 or 69 in 3.10.8, done in 4.0.5.
+  // clear_permissions, clear_topic_permissions with an unknown user or virtual host: 67 or 69 in 3.10.8, success in
+  // 4.0.5.
   clear_permissions_of_nobody: { since: '4.0.0' },
   // The arguments of a queue are kept in the client's order in 3.10.8, sorted in 4.0.5.
   queue_arguments_sorted: { since: '4.0.0' },
   // join_cluster stops a running application, deletes its data and joins without asking; 3.10.8 refuses, 4.0.5 does it, Khepri or not.
   join_restarts_application: { since: '4.0.0' },
-  // check_local_alarms: a no-op that is called deprecated in 4.3 (check_local_alarms_command.ex).
+  // check_local_alarms: a deprecated no-op in 4.3 (check_local_alarms_command.ex).
   local_alarms_check: { until: '4.3.0' },
-  // Classic queue mirroring went with 4.0: its commands are no-ops, or not there; sync_queue and cancel_sync_queue are gone.
+  // 4.0 removed classic queue mirroring: its commands are no-ops or absent; sync_queue and cancel_sync_queue are gone.
   mirrored_queues: { until: '4.0.0' },
-  // list_policies_with_classic_queue_mirroring_command.ex and its like came with 3.13; since 4.0 they end in undef.
+  // list_policies_with_classic_queue_mirroring_command.ex and related commands: added in 3.13, fail with undef since
+  // 4.0.
   lists_of_mirroring_policies: { since: '3.13.0', until: '4.0.0' },
-  // The CSV of 3.8.9's tool has \t, \n, \r for these in a field; that of 3.10.8 has them as they are.
+  // The 3.8.9 node tool escapes \t, \n and \r in CSV fields; 3.10.8 prints them raw.
   controls_escaped_in_csv: { until: '3.9.0' },
   // rabbitmq_cli formatters/json.ex `convert_erlang_strings`: numbers in 4.1.1, text in 4.1.2.
   charlists_are_text_in_json: { since: '4.1.2' },
   // AddUaaKeyCommand (rabbitmq_auth_backend_oauth2): "UAA" until add_signing_key came with 3.13.
   signing_key_of_oauth: { since: '3.13.0' },
-  // check_certificate_expiration_command.ex: the banner speaks of all certificates in 4.3.
+  // check_certificate_expiration_command.ex: the banner mentions all certificates in 4.3.
   all_certificates_in_banner: { since: '4.3.0' },
   // await_online_quorum_plus_one_command.ex: streams too, not in 3.10.8, there in 4.0.5.
   quorum_wait_of_streams: { since: '4.0.0' },
@@ -62,31 +65,31 @@ export const features = {
   fast_default_encryption: { since: '3.9.0' },
   // node_health_check_command.ex: a no-op in 4.0.5.
   node_health_check: { until: '4.0.0' },
-  // What is not found: 69 in 3.10.8, 65 in 4.0.5 (default_output.ex).
+  // Exit code for a missing object: 69 in 3.10.8, 65 in 4.0.5 (default_output.ex).
   not_found_is_data_error: { since: '4.0.0' },
   // delete_queue --if-empty, --if-unused: a refusal is 64 in 3.10.8; 4.0.5 prints an Erlang term and ends with 69.
   delete_queue_refused_with_64: { until: '4.0.0' },
   // rabbit_stream_super_stream_mgmt: PUT /api/stream/super-streams; not in 4.1.0, there in 4.1.1.
   super_streams_over_http: { since: '4.1.1' },
-  // The banner of add_super_stream says so in 3.10.8, not in 4.0.5.
+  // The banner of add_super_stream calls it experimental in 3.10.8, not in 4.0.5.
   super_streams_experimental: { until: '4.0.0' },
   // rabbit_mgmt_wm_quorum_queue_replicas_*: in 3.11.19 and 3.12.1, not before.
   quorum_members_over_http: { since: '3.12.1' },
-  // add_member, grow: --membership, and a refusal of nodes that are no members; neither in 3.10.8, both in 4.0.5.
+  // add_member, grow: --membership, and rejection of non-member nodes; neither in 3.10.8, both in 4.0.5.
   quorum_membership: { since: '4.0.0' },
-  // quorum_status, add_member: the banners speak of quorum queues and replicas in 4.0.5, of queues and members in 4.3.6.
+  // quorum_status, add_member: the banners say quorum queues and replicas in 4.0.5, queues and members in 4.3.6.
   members_of_any_queue: { since: '4.3.0' },
   // rabbit_mgmt_wm_quorum_queue_status.
   quorum_status_over_http: { since: '3.13.7' },
   // /api/connections without statistics has a new connection at once in 3.10.8 and 4.0.5, after a second or more in 4.3.6.
   connections_listed_at_once: { until: '4.1.0' },
-  // check_if_node_is_quorum_critical: the banner and the sentences speak of quorum queues in 3.10.8, of queues/streams in 4.0.5.
+  // check_if_node_is_quorum_critical: the banner and messages say quorum queues in 3.10.8, queues/streams in 4.0.5.
   quorum_check_of_streams: { since: '4.0.0' },
   // list_channels: refused as an unknown info key in 4.0.5, there in 3.10.8.
   global_prefetch_of_channel: { until: '4.0.0' },
-  // list_mqtt_connections, list_stream_connections and the like: other columns and defaults in 3.10.8.
+  // list_mqtt_connections, list_stream_connections etc.: different columns and defaults in 3.10.8.
   plugin_lists_over_http: { since: '4.0.0' },
-  // list_deprecated_features_command.ex: a column more, and drawn as pretty_table; not in 4.0.5, from 4.2.0 on.
+  // list_deprecated_features_command.ex: an extra column and pretty_table output since 4.2.0; not in 4.0.5.
   state_of_deprecated_features: { since: '4.2.0' },
   // core/listeners.ex: "over WebSockets" in 4.0.6, "over WebSocket" from 4.1.0 on.
   one_websocket: { since: '4.1.0' },
@@ -96,7 +99,7 @@ export const features = {
   import_names_node_log: { since: '4.0.0' },
   // rabbit_mgmt_wm_user_limits, set_user_limits_command.ex: in 3.8.10, not in 3.8.9.
   user_limits: { since: '3.8.10' },
-  // information_unit.ex: mib and the like; neither in 3.8.9 nor in 3.10.8.
+  // information_unit.ex: units such as mib; absent in 3.8.9 and 3.10.8.
   binary_units: { since: '3.13.0' },
   // import_definitions_command.ex: --skip-if-unchanged; refused in 3.8.9, there in 3.10.8.
   skip_if_unchanged: { since: '3.10.0' },
@@ -111,31 +114,31 @@ export const features = {
   advanced_config_in_banner: { since: '4.0.0' },
   // decode_command.ex: a blank before the dots in 3.8.9, none in 3.10.8.
   decode_dots_apart: { until: '3.10.0' },
-  // eval without an expression: with any option the tool of 4.0.5 waits for ever (-noinput), that of 3.10.8 reads stdin.
+  // eval with options but no expression: 4.0.5 hangs (-noinput), 3.10.8 reads stdin.
   stdin_beside_options: { until: '4.0.0' },
-  // RestartShovelCommand: a shovel of any node since 3.10.0. ShovelStatusCommand: those of all nodes since 3.13.2, and the
-  // protocols of one that is starting, empty, since 3.13.3.
+  // RestartShovelCommand handles shovels on any node since 3.10.0. ShovelStatusCommand lists all nodes' shovels since
+  // 3.13.2, and empty protocol fields for a starting shovel since 3.13.3.
   restart_shovel_of_any_node: { since: '3.10.0' },
   shovel_status_of_cluster: { since: '3.13.2' },
   protocols_of_starting_shovel: { since: '3.13.3' },
   // list_policies_that_match as JSON: [["max-length",5]] in 4.0.5, {"max-length":5} in 4.3.6.
   definitions_are_objects_in_json: { since: '4.3.0' },
-  // unsupported_policies of rabbit_classic_queue lost queue-leader-locator with 4.0, those of rabbit_quorum_queue and
-  // rabbit_stream_queue single-active-consumer with 4.2.
+  // unsupported_policies: rabbit_classic_queue dropped queue-leader-locator in 4.0; rabbit_quorum_queue and
+  // rabbit_stream_queue dropped single-active-consumer in 4.2.
   leader_locator_of_classic_queue: { since: '4.0.0' },
   single_active_consumer_of_any_queue: { since: '4.2.0' },
 } as const satisfies Readonly<Record<string, Span>>;
 
 export type Feature = keyof typeof features;
 
-/** True when RabbitMQ of that version (`3.10.8`, `4.3.0-rc.1`) has the feature. A version that cannot be read is a new one. */
+/** True if the RabbitMQ version (`3.10.8`, `4.3.0-rc.1`) has the feature. An unparsable version counts as the newest. */
 export function has(version: string, feature: Feature): boolean {
   const { since, until, not }: Span = features[feature];
   if (not !== undefined && !before(version, not[0]) && !before(not[1], version)) return false;
   return !(since !== undefined && before(version, since)) && !(until !== undefined && !before(version, until));
 }
 
-/** Negative, zero or positive, like every comparer. Release candidates count as their release. */
+/** Comparator for versions. Release candidates equal their release. */
 export function compareVersions(a: string, b: string): number {
   const [left, right] = [numbers(a), numbers(b)];
   for (const index of [0, 1, 2]) {

@@ -3,8 +3,8 @@ import { has } from './capabilities.js';
 import type { Cluster } from './cluster.js';
 
 /**
- * Changes what is named and re-sends the rest, which the server would forget. Up to 3.8 only tracing can be changed so.
- * Throws NotFound.
+ * Updates the given fields and resends the others, which PUT would reset. Up to 3.8, only tracing can be changed this
+ * way. Throws NotFound.
  */
 export async function changeVhost(
   cluster: Pick<Cluster, 'api' | 'version'>,
@@ -12,7 +12,7 @@ export async function changeVhost(
   change: VhostDefinition,
 ): Promise<void> {
   const [found, version] = await Promise.allSettled([getVhost(cluster.api, name), cluster.version()]);
-  // Where there is no API, that is the news, and not that there is no such virtual host.
+  // A missing API takes precedence over a missing virtual host.
   if (version.status === 'rejected') throw version.reason;
   if (found.status === 'rejected') throw found.reason;
   const { rabbitmq } = version.value;

@@ -9,16 +9,16 @@ import { seesAll } from './shown-to-user.js';
 
 export interface Closing {
   readonly list: () => Promise<readonly ClientConnection[]>;
-  /** What the clients are told. */
+  /** The reason sent to the clients. */
   readonly explanation: string;
   readonly signal: AbortSignal;
-  /** ms after each. */
+  /** Delay in ms after each connection. */
   readonly delay?: number;
 }
 
 /**
- * Closes clients' connections; how many they were, those among them that went by themselves meanwhile. Throws NotOverHttp
- * where HTTP does not show the user all of them, or cannot carry the explanation, and says with every other error how many were closed.
+ * Closes client connections and returns their count, including any that closed in the meantime. Throws NotOverHttp if
+ * the user cannot see all connections or HTTP cannot carry the explanation. Other errors report how many were closed.
  */
 export async function closeConnections(api: ManagementApi, closing: Closing): Promise<number> {
   const { list, explanation, signal, delay = 0 } = closing;

@@ -8,41 +8,40 @@ export interface NodeVersion {
   readonly erlang: string;
 }
 
-/** One broker node: what it answers over HTTP, and the machine it runs on. Both connect on first use. */
+/** A node: its HTTP API and its machine. Both connect on first use. */
 export interface Node {
-  /** `rabbit@mq1`. Of a node known by its address alone, that address until `Cluster.target()` has asked for the name. */
+  /** `rabbit@mq1`. For a node known only by address, the address until `Cluster.target()` resolves the name. */
   readonly name: string;
-  /** This node's own listener; its first request makes sure that this very node answers there. */
+  /** This node's own API. The first request verifies the node's identity. */
   readonly api: ManagementApi;
-  /** Whoever answers at this node's address: enough for what any member can say, and asked without looking who it is. */
+  /** The API at this node's address, without an identity check. Sufficient for cluster-wide requests. */
   readonly address: ManagementApi;
   readonly host: Host;
-  /** Whether the node's own tools are run through sudo; undefined: as that machine needs it. */
+  /** Whether node tools run through sudo; undefined means only if the machine requires it. */
   readonly sudo: boolean | undefined;
-  /** Asked once, remembered for the run. */
+  /** Fetched once and cached. */
   version(): Promise<NodeVersion>;
 }
 
 export interface Cluster {
-  /** The entry of the config file, or the node's name where there is none. */
+  /** The name of the config file entry, or else of the node. */
   readonly name: string;
-  /** The nodes that settings name; at least one. `members()` asks the cluster for all of them. */
+  /** The configured nodes; at least one. `members()` fetches the full list. */
   readonly nodes: readonly Node[];
-  /** Whichever node answers: reads go to the next one when a node does not, with a line on stderr. */
+  /** The API with failover: if a node does not answer, reads go to the next one, with a note on stderr. */
   readonly api: ManagementApi;
-  /** The node that a command is about: -n, else the first that settings name, else whoever answers at --url. Its name is known. */
+  /** Returns the command's target, with its name resolved: -n, else the first configured node, else the node at --url. */
   target(): Promise<Node>;
-  /** The node that answered `api` last in this run, for what is about no node; `target()` while none has, and with -n. */
+  /** Returns the node that last answered `api`, for cluster-wide commands. Same as `target()` with -n or before any answer. */
   answering(): Promise<Node>;
   /**
-   * The version, for commands that are not about one node: of whichever answers `api`; where none does, or guest is only
-   * our default and refused, the target's own tool tells it. Asked once, remembered for the run. Throws what `api` throws,
-   * or the tool's failure.
+   * Returns the version of the node that answers `api`, for cluster-wide commands. Falls back to the target's node tool
+   * if no node answers or the default guest login is refused. Cached. Throws the errors of `api` or the node tool.
    */
   version(): Promise<NodeVersion>;
-  /** Every member that the cluster itself names, running or not. */
+  /** Returns all members that the cluster reports, running or not. */
   members(): Promise<readonly Node[]>;
-  /** Members by their names, or by a part of one that no other has: `mq2`. Throws DataError where there is none such. */
+  /** Finds members by name or by a unique part of it (`mq2`). Throws DataError if none matches. */
   named(names: readonly string[]): Promise<readonly Node[]>;
   close(): Promise<void>;
 }

@@ -1,13 +1,13 @@
 import { compareVersions } from './capabilities.js';
 
-/** The first version that has it and the last one; `not` are the first and the last of a later series that lack it still. */
+/** The first and last version with a command. `not` is an inclusive range in a later series that still lacks it. */
 interface Life {
   readonly since?: string;
   readonly last?: string;
   readonly not?: readonly [string, string];
 }
 
-/** Commands of the real tools that came after 3.8.9 or went before 4.3.6: the command modules at RabbitMQ's tags. */
+/** Node tool commands added after 3.8.9 or removed before 4.3.6. Source: the command modules at RabbitMQ's tags. */
 export const commandVersions: Readonly<Record<string, Life>> = {
   activate_free_disk_space_monitoring: { since: '3.11.20', not: ['3.12.0', '3.12.1'] },
   activate_stream_consumer: { since: '4.1.2' },
@@ -91,7 +91,7 @@ const isWithin = (version: string, first: string | undefined, last: string | und
   (first === undefined || compareVersions(version, first) >= 0) &&
   (last === undefined || compareVersions(version, last) <= 0);
 
-/** `from 3.8.10 on`; undefined for what every version has. */
+/** Describes a command's version range (`from 3.8.10 on`); undefined if every version has it. */
 export function lifeOf(name: string): string | undefined {
   const life = commandVersions[name];
   if (life === undefined) return undefined;

@@ -12,14 +12,14 @@ import {
   onlyOnNodeColumns,
 } from './http-column.js';
 
-/** Of AMQP 1.0 the tuple depends on the version. */
+/** Omits AMQP 1.0, whose tuple depends on the version. */
 const protocols: ReadonlyMap<unknown, readonly number[]> = new Map([
   ['AMQP 0-9-1', [0, 9, 1]],
   ['AMQP 0-9', [0, 9, 0]],
   ['AMQP 0-8', [0, 8, 0]],
 ]);
 
-/** Of AMQP 1.0 they are there from 4.1 on. */
+/** A metric column. AMQP 1.0 connections have these since 4.1. */
 function measured(name: string): HttpColumn<Fields> {
   const told = (connection: Fields) => connection.protocol !== 'AMQP 1-0' || connection[name] !== undefined;
   return { ...field(name), fields: [name, 'protocol'], told };
@@ -43,7 +43,7 @@ export const connectionColumns: HttpColumns<Fields> = {
   peer_cert_validity: certificate('peer_cert_validity'),
   state: {
     fields: ['state', 'protocol'],
-    // 4.0 tells nothing of one of AMQP 1.0 but that it is open (rabbit_amqp_reader.erl).
+    // For an AMQP 1.0 connection, 4.0 reports only that it is open (rabbit_amqp_reader.erl).
     term: (connection) => new Atom(String(connection.state ?? (connection.protocol === 'AMQP 1-0' ? 'running' : ''))),
   },
   channels: measured('channels'),
@@ -65,7 +65,7 @@ export const connectionColumns: HttpColumns<Fields> = {
   send_cnt: measured('send_cnt'),
   send_pend: measured('send_pend'),
   connected_at: field('connected_at'),
-  // Whether a version has them its own tool says: 4.0.5 does not, 4.3.6 does.
+  // The node tool decides whether its version has these columns: 4.0.5 does not, 4.3.6 does.
   ...onlyOnNodeColumns('peer_cert_serial_number', 'container_id'),
 };
 

@@ -9,7 +9,7 @@ import type { SshSettings } from '../ssh/ssh-settings.js';
 import { lazyApi } from './lazy-api.js';
 import { lazyHost } from './lazy-host.js';
 
-// The two clients are loaded where they are first used: a command over HTTP never loads SSH, and the other way round.
+// Both clients load on first use, so an HTTP command never loads SSH and vice versa.
 
 /** A node's machine: this one, one over SSH, or a container in either. Connects on first use. */
 export function hostOfNode(settings: NodeSettings, surroundings: Surroundings): Host {
@@ -25,13 +25,13 @@ export function hostOfNode(settings: NodeSettings, surroundings: Surroundings): 
   });
 }
 
-/** What the nodes of a run log in with. */
+/** Credentials shared by all nodes of an invocation. */
 export interface Logins {
   readonly passwords: Passwords;
   readonly tokens: Tokens;
 }
 
-/** Makes APIs with one node's login, at its own address or at another one. `timeout`, in seconds, limits each whole request. */
+/** Returns a factory for APIs with one node's login, at any address. `timeout` limits each request, in seconds. */
 export function apiOpener(
   { api }: NodeSettings,
   host: Host,
@@ -50,7 +50,7 @@ export function apiOpener(
         ...(source && { token: (refused?: string) => tokens.fetch({ value: source, origin }, refused) }),
         ...present({ ca: api.ca.value, cert: api.cert.value, key: api.key.value, serverName: api.serverName.value }),
         ...present({ tlsMinVersion: api.tlsMinVersion.value, proxy: api.proxy.value }),
-        // The broker's own loopback: its management port need not be open to anybody else.
+        // Use the broker's loopback, so its management port need not be exposed.
         ...(api.tunnel.value && { connect: (_: string, port: number) => host.connect('localhost', port) }),
         ...present({ deadline: milliseconds(timeout), debug: surroundings.debug }),
       } satisfies ApiSettings);
@@ -83,12 +83,12 @@ function hostName({ host, user, port, exec }: SshChoice): string {
   return exec.value === undefined ? place : `${exec.value.join(' ')} on ${place}`;
 }
 
-/** Of a setting in seconds, where 0 is without limit. */
+/** Converts a timeout from seconds; 0 means no limit. */
 export const milliseconds = (seconds: number | undefined): number | undefined => (seconds ? seconds * 1000 : undefined);
 
 type Present<T> = { [K in keyof T]?: Exclude<T[K], undefined> };
 
-/** Without the fields that are undefined: an optional field of a setting is there or not. */
+/** Drops undefined fields: optional settings must be either set or absent. */
 function present<T extends object>(fields: T): Present<T> {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as Present<T>;
 }

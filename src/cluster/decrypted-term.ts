@@ -3,7 +3,7 @@ import { decodeTerm } from '../format/external-term-decode.js';
 import type { Term } from '../format/term.js';
 import { decryptValue, type Encryption } from './encrypted-value.js';
 
-/** What was encrypted. Throws CheckFailed, in the real tool's words, when nothing comes of it with this passphrase. */
+/** Decrypts a term. Throws CheckFailed with rabbitmqctl's message on failure. */
 export function decryptedTerm(encrypted: string, passphrase: string, encryption: Encryption): Term {
   try {
     return decodeTerm(decryptValue(encrypted, passphrase, encryption));

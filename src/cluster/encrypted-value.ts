@@ -4,13 +4,13 @@ import { CheckFailed, DataError } from '../errors.js';
 import { has } from './capabilities.js';
 
 export interface Encryption {
-  /** As Erlang calls it: `aes_256_cbc`. */
+  /** The Erlang name: `aes_256_cbc`. */
   readonly cipher: string;
   readonly hash: string;
   readonly iterations: number;
 }
 
-/** What a node of that version decrypts with when its configuration names nothing else (rabbit_pbe; 3.8.9, 3.10.8, 4.0.5 and 4.3.6 were asked). */
+/** Returns a version's default encryption parameters (rabbit_pbe; checked on 3.8.9, 3.10.8, 4.0.5 and 4.3.6). */
 export const defaultEncryption = (version: string): Encryption =>
   has(version, 'fast_default_encryption')
     ? { cipher: 'aes_128_cbc', hash: 'sha256', iterations: 1 }
@@ -28,7 +28,7 @@ export function encryptValue(clear: Uint8Array, passphrase: string, encryption: 
   return Buffer.concat([salt, vector, cipher.update(clear), cipher.final()]).toString('base64');
 }
 
-/** The clear bytes. Throws an error of the platform when the passphrase, the cipher or the hash is another one. */
+/** Returns the plaintext. Throws the runtime's crypto error for a wrong passphrase, cipher or hash. */
 export function decryptValue(encrypted: string, passphrase: string, encryption: Encryption): Buffer {
   const { name, info } = known(encryption);
   const bytes = Buffer.from(encrypted, 'base64');
@@ -38,7 +38,10 @@ export function decryptValue(encrypted: string, passphrase: string, encryption: 
   return Buffer.concat([decipher.update(bytes.subarray(start)), decipher.final()]);
 }
 
-/** Throws DataError in the real tool's words for what is no cipher or hash, CheckFailed for what only the node's tool does. */
+/**
+ * Throws DataError with rabbitmqctl's message for an unknown cipher or hash, and CheckFailed for a cipher that only the
+ * node tool supports.
+ */
 export function checkEncryption(encryption: Encryption): void {
   known(encryption);
   const { hash, iterations } = encryption;
@@ -52,7 +55,7 @@ function known({ cipher }: Encryption) {
   const name = cipher.replaceAll('_', '-');
   const info = /^[a-z0-9_]+$/.test(cipher) ? getCipherInfo(name) : undefined;
   if (info === undefined) throw refused('The requested cipher is not supported.');
-  // Erlang pads for the others, too, as OpenSSL does not.
+  // Erlang also pads in other modes; OpenSSL does not.
   if (info.mode !== 'cbc') {
     throw new CheckFailed(`${cipher} is not done here: only ciphers with blocks in a chain are`, {
       hint: `The node does it: ${commandToType('on-node', ['rabbitmqctl', 'encode'], { node: 'NODE' })} …`,

@@ -9,14 +9,14 @@ export interface Candidate {
 }
 
 export interface FailoverOptions {
-  /** Of the cluster, for messages. */
+  /** The cluster name, for messages. */
   readonly name: string;
   /** In order of preference; at least one. */
   readonly candidates: readonly Candidate[];
-  /** Members that the settings do not name, asked of a node that answers; may throw. */
+  /** Fetches unconfigured members from a responding node; may throw. */
   readonly discover: (api: ManagementApi) => Promise<readonly Candidate[]>;
   readonly warn: (line: string) => void;
-  /** ms for a whole request, all nodes that are tried together. */
+  /** Timeout in ms for a request, across all nodes tried. */
   readonly deadline?: number | undefined;
 }
 
@@ -26,8 +26,9 @@ interface Failed {
 }
 
 /**
- * Whichever node answers. With a deadline each node has half of what is left of it, without one 30 s, the last one all.
- * A read goes on to the next node when one is Unavailable, a write only when it never left; what a node refuses (400, 401, 404, 409) stands. The node that answered is asked first from then on.
+ * An API that fails over between nodes. Each node gets half of the remaining deadline, or 30 s without one; the last
+ * node gets all the rest. A read fails over on Unavailable, a write only if it was never sent. Refusals (400, 401, 404,
+ * 409) are final. The node that answered is tried first afterwards.
  */
 export class FailoverApi implements ManagementApi {
   readonly #options: FailoverOptions;
@@ -46,7 +47,7 @@ export class FailoverApi implements ManagementApi {
     return this.#candidates[0]?.api.url ?? '';
   }
 
-  /** The candidate's API that answered last, a refusal included; undefined while none has. */
+  /** The API that answered last, even with a refusal; undefined before any answer. */
   get answering(): ManagementApi | undefined {
     return this.#answering;
   }
@@ -68,7 +69,7 @@ export class FailoverApi implements ManagementApi {
     options: RequestOptions | undefined,
     open: (api: ManagementApi, limits: Limits) => AsyncIterable<T>,
   ): AsyncGenerator<T, void> {
-    // Once a piece is handed out another node cannot take over: the two answers would be mixed.
+    // No failover after the first chunk: it would mix two responses.
     const { first, rest } = await this.#first(method, options, async (api, limits) => {
       const pieces = open(api, limits)[Symbol.asyncIterator]();
       return { first: await pieces.next(), rest: pieces };
@@ -81,7 +82,7 @@ export class FailoverApi implements ManagementApi {
   }
 
   async close(): Promise<void> {
-    // The nodes first, which gives up what is under way: the search for members may wait for one that never answers.
+    // Close the nodes first to abort pending requests: discovery may be waiting for a hung node.
     const open = this.#candidates;
     await closeAll(open);
     await this.#discovery;
@@ -108,7 +109,7 @@ export class FailoverApi implements ManagementApi {
           if (isAnswer(error)) this.#answered(candidate, failed);
           throw error;
         }
-        // No more than its share: the person who types a password meanwhile takes nothing from the others.
+        // Deduct at most this node's share, so that a password prompt does not use up the other nodes' time.
         if (left !== undefined) left -= Math.min(elapsed(), limits.patience ?? 0);
         failed.push({ candidate, error });
         if (options?.signal?.aborted || (method !== 'GET' && error.reached)) throw error;
@@ -127,7 +128,7 @@ export class FailoverApi implements ManagementApi {
     this.#answering = candidate.api;
     this.#candidates = [candidate, ...this.#candidates.filter((other) => other !== candidate)];
     this.#answers += 1;
-    // A command of one request ends before it could need the other members.
+    // A single-request command never needs the other members.
     if (this.#answers === 2) this.#discovery = this.#discover(candidate.api);
   }
 
@@ -144,16 +145,16 @@ async function closeAll(candidates: readonly Candidate[]): Promise<void> {
 
 type Limits = Pick<RequestOptions, 'deadline' | 'patience'>;
 
-/** Not equal shares: a node that is only slow should not be given up for others that are no faster. */
+/** Shares are unequal so that a slow node is not abandoned for others that are no faster. */
 function limitsOf(left: number | undefined, last: boolean): Limits {
   if (last) return left === undefined ? {} : { deadline: left };
   return left === undefined ? { patience: hungAfter } : { deadline: left, patience: left / 2 };
 }
 
-/** ms without a word, where there is no deadline: the machine is up and its broker hangs. Long lists take seconds. */
+/** Without a deadline, a broker on a running machine counts as hung after this many ms of silence. Long lists take seconds. */
 const hungAfter = 30_000;
 
-/** True when the node said no: a deadline that ran out, Ctrl-C or a bad setting of ours is no answer. */
+/** True if the node refused the request. A timeout, Ctrl-C or a local configuration error is not an answer. */
 function isAnswer(error: unknown): boolean {
   return error instanceof DataError || error instanceof CheckFailed || error instanceof NotPermitted;
 }

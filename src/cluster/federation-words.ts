@@ -5,13 +5,16 @@ import { printErlang } from '../format/erlang-text.js';
 import { Atom, Dictionary, type Properties, type Term } from '../format/term.js';
 import { lastChanged } from './last-changed.js';
 
-/** A link as federation_status says it: of queues it tells the consumer too. */
+/** Returns a link's fields as federation_status prints them. Queue links include the consumer tag. */
 export function federationWords(link: FederationLink): Properties {
   const told = link.consumer_tag === undefined ? keys : [...keys, 'consumer_tag'];
   return Object.fromEntries(told.toSorted().map((key) => [key, factOf(link, key)]));
 }
 
-/** Links as the real tool prints them of its own accord, where Erlang's maps are sorted. Throws NotOverHttp over what is no term. */
+/**
+ * Prints links in rabbitmqctl's default format, for Erlang versions with sorted maps. Throws NotOverHttp if a link's
+ * error is not a valid term.
+ */
 export const printedLinks = (links: readonly FederationLink[], erlang: string): string =>
   printErlang(links.map(linkTerm), { otp: Number.parseInt(erlang, 10) });
 
@@ -23,7 +26,7 @@ function linkTerm(link: FederationLink): Term {
   return new Dictionary(entries as [Term, Term][]);
 }
 
-/** HTTP has the reason as Erlang's text of it. */
+/** HTTP returns the error as a printed Erlang term. */
 function term(text: string): Term {
   if (text === '') return text;
   try {

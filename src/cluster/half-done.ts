@@ -1,8 +1,8 @@
 import { CheckFailed, CliError, DataError, type ErrorFacts, Interrupted, NoSuchUser } from '../errors.js';
 
 /**
- * What ended a job in the middle, with what was done before it; an interruption stays one. What is no error of ours comes back
- * as it is: a bug must not look like the broker's.
+ * Adds the progress so far to an error that stopped a task halfway. Interrupted stays Interrupted. Anything but a
+ * CliError is returned unchanged, so a bug does not look like a broker failure.
  */
 export function halfDone(
   cause: unknown,

@@ -1,17 +1,17 @@
 import { LoginRefused } from '../api/errors.js';
 import { NotOverHttp, Unavailable } from '../errors.js';
 
-/** True when the node's own tool may answer instead: nobody does over HTTP, or guest, which nobody gave, may not log in. */
+/** True if fallback to the node tool is allowed: HTTP is unavailable, or the default guest login was refused. */
 export const httpCannotAnswer = (error: unknown): boolean =>
   error instanceof Unavailable || (error instanceof LoginRefused && !error.credentialsGiven);
 
-/** True when a server was reached and failed (HTTP 5xx): of a node, or of all that were asked. */
+/** True for HTTP 5xx, from a single node or after trying all nodes. */
 export const isServerError = (error: unknown): error is Unavailable =>
   error instanceof Unavailable && 'why' in error && error.why === 'server';
 
 /**
- * For questions that wait for a node: where it was reached and cut the line, as a restarting one does, its own tool may
- * go on. Throws NotOverHttp for that; every other failure stands, and what was never reached is asked of the tool anyway.
+ * For requests that wait for a node: throws NotOverHttp if it dropped the connection, as during a restart, so the node
+ * tool can take over. Rethrows other errors; an unreachable node causes a fallback anyway.
  */
 export async function heardOverHttp<T>(answer: Promise<T>): Promise<T> {
   try {

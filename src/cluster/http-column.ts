@@ -2,13 +2,13 @@ import { AmqpTable, Atom, type Properties, type Term } from '../format/term.js';
 import type { Feature } from './capabilities.js';
 import { toldByHttp } from './told-by-http.js';
 
-/** A column of a list of the real tool, made of an item as HTTP gives it. */
+/** A rabbitmqctl list column, computed from an HTTP item. */
 export interface HttpColumn<Item> {
-  /** HTTP's fields that it is made of; undefined: only the node's own tool knows it. */
+  /** The HTTP source fields; undefined if only the node tool has the column. */
   readonly fields: readonly string[] | undefined;
-  /** HTTP has lost what only tables and CSV do not print. */
+  /** The HTTP data is exact only for table and CSV output. */
   readonly textOnly?: true;
-  /** Whether HTTP tells what the real tool prints of this very item; it does when this is not given. */
+  /** Whether HTTP can reproduce rabbitmqctl's output for this item; default true. */
   readonly told?: (item: Item) => boolean;
   /** Versions without that feature refuse the column. */
   readonly since?: Feature;
@@ -25,10 +25,10 @@ const nothing = new Atom('');
 
 export const onlyOnNode: HttpColumn<unknown> = { fields: undefined, term: () => nothing };
 
-/** A field as it is; null and one that is missing are the empty atom, as in the real tool's info items. */
+/** A column with a field's value. Null or missing becomes the empty atom, as in rabbitmqctl's info items. */
 export const field = (name: string): HttpColumn<Fields> => ({ fields: [name], term: (item) => plain(item[name]) });
 
-/** The same, of names that may be empty. */
+/** Like `field`, for names that may be empty. */
 export const name = (field: string): HttpColumn<Fields> => ({
   fields: [field],
   term: (item) => (typeof item[field] === 'string' ? item[field] : nothing),
@@ -39,20 +39,20 @@ export const atom = (field: string): HttpColumn<Fields> => ({
   term: (item) => (typeof item[field] === 'string' ? new Atom(item[field]) : nothing),
 });
 
-/** An address: as a tuple it may be of IPv4 or the same in IPv6, and HTTP says it as text. */
+/** An address column. HTTP gives text, which does not show whether the tuple is IPv4 or IPv4-mapped IPv6. */
 export const address = (name: string): HttpColumn<Fields> => ({ ...field(name), textOnly: true });
 
-/** What a client's certificate says; HTTP does not tell how the real tool prints it. */
+/** A client certificate field. HTTP cannot reproduce rabbitmqctl's format for it. */
 export const certificate = (name: string): HttpColumn<Fields> => ({
   ...field(name),
   told: (item) => item[name] === null || item[name] === undefined || item[name] === '',
 });
 
-/** Columns that only the node's own tool knows. */
+/** Columns that only the node tool has. */
 export const onlyOnNodeColumns = (...names: readonly string[]): HttpColumns<unknown> =>
   Object.fromEntries(names.map((name) => [name, onlyOnNode]));
 
-/** Arguments, of which HTTP has lost the AMQP types and the order. */
+/** An argument table. HTTP loses its AMQP types and order. */
 export const amqpTable = (field: string): HttpColumn<Fields> => ({
   fields: [field],
   textOnly: true,

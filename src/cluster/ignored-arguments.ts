@@ -2,8 +2,8 @@ import { isOneSlip } from '../nearest.js';
 import { declareReplicated } from './no-mirrored-queues.js';
 
 /**
- * Warnings about arguments of a queue that the broker accepts and ignores: those of mirrored queues before 3.0, and names that are
- * one letter away from a real one, or lack its `x-`. Other unknown names may be a plugin's or the user's own.
+ * Returns warnings for queue arguments that the broker accepts but ignores: pre-3.0 mirroring arguments, and known
+ * names with one wrong letter or without `x-`. Other unknown names may belong to a plugin or the user.
  */
 export function ignoredArguments(names: readonly string[]): readonly string[] {
   return names.flatMap((name) => {
@@ -17,7 +17,7 @@ export function ignoredArguments(names: readonly string[]): readonly string[] {
   });
 }
 
-/** rabbit_amqqueue declare_args, and what queue types take besides (4.0.5). */
+/** rabbit_amqqueue declare_args, plus the queue types' own arguments (4.0.5). */
 const known = [
   ...['x-expires', 'x-message-ttl', 'x-dead-letter-exchange', 'x-dead-letter-routing-key', 'x-dead-letter-strategy'],
   ...['x-max-length', 'x-max-length-bytes', 'x-max-in-memory-length', 'x-max-in-memory-bytes', 'x-max-priority'],

@@ -1,5 +1,5 @@
 /**
- * When a shovel or a link last changed, as the real tool says it: `2026-11-28 04:30:02`. HTTP leaves the zero of the hour
- * away (rabbit_mgmt_format's `~w` against the `~2..0B` of the CLI plugins).
+ * Formats a shovel's or link's timestamp like rabbitmqctl: `2026-11-28 04:30:02`. HTTP omits the hour's leading zero
+ * (`~w` in rabbit_mgmt_format, `~2..0B` in the CLI plugins).
  */
 export const lastChanged = (timestamp: string): string => timestamp.replace(/ (\d):/, ' 0$1:');

@@ -1,7 +1,7 @@
 import type { ManagementApi, Method, Path, RequestOptions } from '../api/management-api.js';
 import { openedOnce } from './opened-once.js';
 
-/** An API whose client is loaded and made when the first request is sent. `signal` gives up every request. */
+/** Returns an API that loads and creates its client on the first request. `signal` aborts all requests. */
 export function lazyApi(
   url: string,
   signal: AbortSignal | undefined,

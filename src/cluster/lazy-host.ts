@@ -1,7 +1,10 @@
 import type { Host } from '../ssh/host.js';
 import { openedOnce } from './opened-once.js';
 
-/** A machine whose kind (SSH, local, container) is loaded and made when it is first needed. `signal` ends what it runs. */
+/**
+ * Returns a Host that loads and creates its implementation (SSH, local, container) on first use. `signal` aborts its
+ * programs.
+ */
 export function lazyHost(name: string, signal: AbortSignal | undefined, open: () => Promise<Host>): Host {
   const limits = signal === undefined ? {} : { signal };
   const host = openedOnce(`the connection to ${name}`, open);

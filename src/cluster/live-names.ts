@@ -9,39 +9,42 @@ import type { Settings } from '../config/settings.js';
 import { onAbort } from '../on-abort.js';
 import { openCluster } from './open.js';
 
-/** What has names that a cluster knows. */
+/** The kinds of object whose names a cluster can list. */
 export type NameKind = 'queue' | 'exchange' | 'vhost' | 'user' | 'policy' | 'operator-policy' | 'node' | 'feature-flag';
 
-/** What is looked for: in which virtual host, and what was typed of it. */
+/** A name lookup: kind, virtual host and typed prefix. */
 export interface Wanted {
   readonly kind: NameKind;
   readonly vhost: string;
   readonly beginning: string;
 }
 
-/** As it is kept between two TABs. */
+/** A cache entry, kept between completions. */
 interface Kept extends Names {
-  /** What those names begin with. */
+  /** The prefix that the names were fetched for. */
   readonly beginning: string;
   /** ms since 1970. */
   readonly at: number;
-  /** Nobody answered: then nobody is asked again at once. */
+  /** The lookup failed, so it is not retried immediately. */
   readonly failed?: true;
 }
 
-/** ms: for so long names are taken from the file; a cluster that does not answer is left alone for the second time. */
+/** Cache lifetimes in ms: `freshFor` for names, `leftAloneFor` for a failed lookup. */
 const freshFor = 30_000;
 const leftAloneFor = 10_000;
-/** ms since the process began: longer than this nobody waits for a prompt; and what a cluster nearby gets on any machine. */
+/**
+ * In ms: `atPrompt` is the longest wait, counted from process start. `atLeast` is the minimum, so that a nearby cluster
+ * can answer even on a slow machine.
+ */
 const atPrompt = 100;
 const atLeast = 40;
-/** Seconds that are left to who waits for nobody at a prompt. */
+/** Timeout in seconds for a background lookup. */
 const patience = 5;
 
 /**
- * The names that begin with a word, from a file of the last half minute or from the cluster. One that does not answer at once
- * gives what was known before, and `late` is called if names can be kept: that is to ask again, with RABBITCTL_PATIENT set, for the next TAB.
- * [] when it refuses, or when the login would have to be typed. Nobody is asked anything, nothing is printed.
+ * Returns names for a prefix, from a 30 s cache or the cluster. If the cluster is slow, returns stale names and, if the
+ * cache is writable, calls `late` to retry with RABBITCTL_PATIENT set for the next TAB. Returns [] if the login needs a
+ * prompt, or the cluster refuses and nothing is cached. Never prompts or prints.
  */
 export async function liveNames(
   wanted: Wanted,
@@ -56,7 +59,7 @@ export async function liveNames(
   if (!settings.nodes.every(logsInAlone)) return [];
   const wait = patient ? patience * 1000 : Math.max(atLeast, atPrompt - performance.now());
   const signal = AbortSignal.timeout(wait);
-  // So that one node that hangs leaves time for the next.
+  // With a timeout, a hung node leaves time for the next one.
   const timeout = patient ? { value: patience, origin: 'completion' } : settings.timeout;
   const names = await asked(wanted, { ...settings, timeout }, env, signal);
   const at = Date.now();
@@ -67,7 +70,7 @@ export async function liveNames(
     () => true,
     () => false,
   );
-  // Where nothing can be kept, what comes late is of no use to the next TAB.
+  // Without a writable cache, a background lookup cannot help the next TAB.
   if (isKept && names === undefined && signal.aborted && !patient) await late();
   return next.names;
 }
@@ -87,10 +90,10 @@ async function asked(
 ): Promise<Names | undefined> {
   const cluster = openCluster(settings, { env, signal, warn: () => {} });
   try {
-    // A name that is being looked up hears of no signal.
+    // A DNS lookup ignores the abort signal.
     return await Promise.race([namesOf(cluster.api, wanted), aborted(signal)]);
   } catch {
-    // Down, slow, or refused: at a prompt that is the same, and whoever runs the command is told.
+    // Completion treats down, slow and refused alike. Running the command reports the error.
     return undefined;
   } finally {
     await cluster.close();
@@ -107,7 +110,7 @@ function namesOf(api: ManagementApi, { kind, vhost, beginning }: Wanted): Promis
 const aborted = (signal: AbortSignal): Promise<undefined> =>
   new Promise((resolve) => onAbort(signal, () => resolve(undefined)));
 
-/** A command or a person that gives the password might be a window that opens while somebody types. */
+/** True if login needs no interaction. A password command or prompt might open a window while the user types. */
 function logsInAlone({ api: { password, token, tunnel } }: NodeSettings): boolean {
   const { value: source } = token;
   if (tunnel.value) return false;
@@ -115,7 +118,7 @@ function logsInAlone({ api: { password, token, tunnel } }: NodeSettings): boolea
   return source.from !== 'command' && (source.from !== 'oauth' || source.client.clientSecret?.from !== 'command');
 }
 
-/** Only what is asked for by its beginning depends on it. */
+/** Only queues and exchanges are fetched by prefix. */
 const beginningOf = ({ kind, beginning }: Wanted): string => (kind === 'queue' || kind === 'exchange' ? beginning : '');
 
 function cacheFile({ kind, vhost }: Wanted, settings: Settings, env: Environment): string {
@@ -131,7 +134,7 @@ async function read(file: string): Promise<Kept | undefined> {
     if (!Array.isArray(names) || typeof at !== 'number' || typeof beginning !== 'string') return undefined;
     return { names, beginning, complete: complete === true, at, ...(failed === true && { failed }) };
   } catch {
-    // None yet, or damaged: it is made anew.
+    // A missing or corrupt cache file is recreated.
     return undefined;
   }
 }

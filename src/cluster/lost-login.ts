@@ -5,20 +5,20 @@ import type { NodeSettings, Settings } from '../config/settings.js';
 import { NotPermitted } from '../errors.js';
 import type { Cluster } from './cluster.js';
 
-/** Asked after the command: lines that say how to log in from now on. Empty where the login is as good as before. */
+/** Called after the command. Returns advice on how to log in from now on; empty if the login is unaffected. */
 export type LostLogin = () => Promise<readonly string[]>;
 
-/** What a command changes. */
+/** The target of a command's change. */
 export interface Change {
   /** Undefined: any user. */
   readonly username: unknown;
-  /** It takes the user's permissions there. */
+  /** The virtual host in which the user's permissions are cleared. */
   readonly vhost: unknown;
 }
 
 /**
- * Called before a command that changes users, as a node may not tell us its name afterwards. Neither function throws: a command
- * that succeeded must not look failed.
+ * Call this before a command that changes users: the node's name may be inaccessible afterwards. Neither this nor the
+ * returned function throws, so a successful command never appears to fail.
  */
 export async function watchLogin(cluster: Cluster, settings: Settings, change: Change): Promise<LostLogin> {
   const isOwn = ({ api }: NodeSettings) =>
@@ -26,7 +26,7 @@ export async function watchLogin(cluster: Cluster, settings: Settings, change: C
   if (!settings.nodes.some(isOwn)) return async () => [];
   await cluster.target().catch(() => undefined);
   const had = await rightsLeft(cluster);
-  // Such as guest from another machine: the node's own tool does the work, and goes on doing it.
+  // The login already fails (such as guest from another machine), so the node tool is used before and after.
   if (had === 'none') return async () => [];
   return async () => {
     const { name } = await cluster.answering().catch(() => ({ name: '' }));
@@ -43,7 +43,7 @@ const withoutPermissions = (user: string, vhost: string): readonly string[] => [
   `To give all permissions back: ${commandToType('set_permissions', [user, '.*', '.*', '.*'], { vhost })}`,
 ];
 
-/** `node` is where the node's own tool can do without a login; undefined where we may not go to its machine. */
+/** `node` is the node whose tool can run without a login; undefined if access to its machine is forbidden. */
 function linesFor(left: Rights, api: NodeSettings['api'], node: string | undefined): readonly string[] {
   const user = api.username.value;
   const onNode = (what: string, ...words: readonly string[]) =>
@@ -64,7 +64,7 @@ function linesFor(left: Rights, api: NodeSettings['api'], node: string | undefin
 
 type Rights = 'all' | 'fewer' | 'none';
 
-/** What the broker still lets us do: all, too, where it does not say. */
+/** Returns the login's current rights; `all` if they cannot be determined. */
 async function rightsLeft({ api }: Cluster): Promise<Rights> {
   try {
     return (await getOwnUser(api)).tags.includes('administrator') ? 'all' : 'fewer';

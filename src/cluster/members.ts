@@ -5,8 +5,8 @@ import { httpCannotAnswer } from './http-cannot-answer.js';
 import { ownMembers } from './own-facts.js';
 
 /**
- * The names of all members, sorted, running or not. Where HTTP cannot answer, `otherwise` does.
- * Throws what the API throws.
+ * Returns the sorted names of all members, running or not. Falls back to `otherwise` if HTTP cannot answer. Propagates
+ * API errors.
  */
 export async function memberNames(
   api: ManagementApi,
@@ -20,7 +20,7 @@ export async function memberNames(
   }
 }
 
-/** As the node's own tool names them. */
+/** Returns the member names from the node tool. */
 export async function membersByTool(node: Node): Promise<readonly string[]> {
   return (await ownMembers(node)).sort();
 }

@@ -12,8 +12,8 @@ export interface Asked {
 }
 
 /**
- * The policies of all virtual hosts that mirror classic queues, as rabbit_mirror_queue_misc finds them; undefined for
- * versions before 3.13, whose tools know no such command. Throws CheckFailed for later ones, whose tools fail.
+ * Lists the classic mirroring policies of all virtual hosts, like rabbit_mirror_queue_misc. Returns undefined before
+ * 3.13, whose tools lack the command. Throws CheckFailed since 4.0, whose tools fail.
  */
 export async function policiesThatMirror(
   { cluster: { api }, version, note }: Asked,
@@ -30,7 +30,7 @@ export async function policiesThatMirror(
   });
 }
 
-/** Takes the keys that mirror out of a policy; one that has no others goes. Throws what the API throws. */
+/** Removes the mirroring keys from a policy, and deletes it if no keys remain. Propagates API errors. */
 export async function stopMirroring({ cluster: { api } }: Asked, kind: PolicyKind, policy: Policy): Promise<void> {
   const { vhost = '', name = '', pattern = '', priority = 0, 'apply-to': applyTo = 'all' } = policy;
   const kept = Object.entries(policy.definition ?? {}).filter(([key]) => !keys.includes(key));

@@ -17,7 +17,7 @@ const clientId: HttpColumn<Fields> = {
   term: ({ client_properties: properties }) => (asRecord(properties).client_id as string | undefined) ?? new Atom(''),
 };
 
-/** What the real tool lists of MQTT connections in 4.0. */
+/** rabbitmqctl's MQTT connection columns in 4.0. */
 const current: HttpColumns<Fields> = {
   pid: onlyOnNode,
   protocol: onlyOnNode,

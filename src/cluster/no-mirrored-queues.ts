@@ -3,21 +3,21 @@ import { DataError } from '../errors.js';
 import { has } from './capabilities.js';
 import type { NodeVersion } from './cluster.js';
 
-/** What to use in the place of mirrored queues, for errors about these on RabbitMQ 4. */
+/** A hint on the replacement for mirrored queues, for errors on RabbitMQ 4. */
 export const replicatedQueues = (): string =>
   `RabbitMQ 4 has no mirrored queues. Replicated ones: ${declareReplicated('NAME')}`;
 
-/** A command line that makes a queue with replicas. */
+/** Returns a command line that declares a replicated queue. */
 export const declareReplicated = (name: string): string =>
   commandToType('declare_queue', [name], { 'queue-type': 'quorum' });
 
-/** The same where this broker has none; undefined where it has, or does not tell its version. */
+/** Returns the `replicatedQueues` hint, or undefined if the broker supports mirroring or its version is unknown. */
 export async function replicatedQueuesOf(version: () => Promise<NodeVersion>): Promise<string | undefined> {
   const told = await version().catch(() => undefined);
   return told === undefined || has(told.rabbitmq, 'mirrored_queues') ? undefined : replicatedQueues();
 }
 
-/** Adds that to the error where the broker refuses a policy for its keys ha-mode, ha-params and the like. */
+/** Adds the `replicatedQueues` hint if the broker rejects a policy for keys such as ha-mode or ha-params. */
 export async function orNoMirrors<T>(request: Promise<T>, version: () => Promise<NodeVersion>): Promise<T> {
   try {
     return await request;

@@ -1,6 +1,6 @@
 import { Unavailable } from '../errors.js';
 
-/** Several nodes were asked, none answered. `why` as on a single node's error: `tls` or else `server` if that was the trouble anywhere. */
+/** None of several nodes answered. `why` comes from their errors, preferring `tls`, then `server`. */
 export class NoNodeAnswers extends Unavailable {
   readonly why: string | undefined;
   readonly failures: readonly { readonly node: string; readonly error: Unavailable }[];
@@ -16,7 +16,7 @@ export class NoNodeAnswers extends Unavailable {
     this.why = ['tls', 'server'].find((reason) => reasons.includes(reason)) ?? reasons[0];
   }
 
-  /** One node's error stands as it is. */
+  /** Combines the failures. A single node's error is returned unchanged. */
   static of(
     cluster: string,
     failed: readonly { readonly candidate: { readonly name: string }; readonly error: Unavailable }[],
@@ -43,7 +43,7 @@ const words: Readonly<Record<string, string>> = {
   'not-management': 'not a management API',
 };
 
-/** In a few words, for a list of several. */
+/** Returns a brief reason, for a list of failures. */
 export function shortReason(error: Unavailable): string {
   if (whyOf(error) === 'timeout' && error.reached) return 'no answer in time';
   return words[whyOf(error) ?? ''] ?? error.message.split('\n', 1)[0] ?? '';

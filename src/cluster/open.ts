@@ -30,9 +30,9 @@ class ConfiguredCluster implements Cluster {
   readonly #settings: Settings;
   readonly #surroundings: Surroundings;
   readonly #shared: RunShared;
-  /** Made for members that settings do not name; one object a node, so that its connection is shared. */
+  /** Unconfigured members, cached so that each node's connection is shared. */
   readonly #found = new Map<string, BrokerNode>();
-  /** Undefined with -n: then no other node answers. */
+  /** Undefined with -n, which disables failover. */
   readonly #failover: FailoverApi | undefined;
   #version: Promise<NodeVersion> | undefined;
 
@@ -77,7 +77,7 @@ class ConfiguredCluster implements Cluster {
 
   async members(): Promise<readonly Node[]> {
     const names = await memberNames(this.api, this.#shared.apiOnly ? undefined : () => this.#membersByTools());
-    // A node known by its address alone is one of them: it must not be made a second time.
+    // Resolve the name of a node known only by address, so that it is not created again as a member.
     if (this.#settings.nodes[0].name.value === undefined) await this.target();
     return names.map((name) => this.#member(name));
   }
@@ -106,7 +106,10 @@ class ConfiguredCluster implements Cluster {
     throw new DataError(`no member of ${this.name} is called '${name}'`, { hint: `It has ${members.join(', ')}.` });
   }
 
-  /** All are asked at once: one that is down is not to be waited for. Where nobody answers, the nodes of the config file. */
+  /**
+   * Queries all node tools in parallel to avoid waiting for a node that is down. If none answers, returns the
+   * configured nodes.
+   */
   async #membersByTools(): Promise<readonly string[]> {
     const asked = this.nodes.map(async (node) => {
       await node.learnName();
@@ -156,7 +159,7 @@ class ConfiguredCluster implements Cluster {
       candidates: this.nodes.map(candidate),
       discover: async (api) => {
         const unnamed = this.nodes.some((node) => !node.name.includes('@'));
-        // Whoever answers at an address is one of the members; which one is not worth a request.
+        // The node at a bare address is one of the members, but identifying it is not worth a request.
         if (unnamed) return [];
         return (await memberNames(api)).map((name) => candidate(this.#member(name)));
       },

@@ -1,15 +1,15 @@
 import { Interrupted } from '../errors.js';
 
-/** What is opened when it is first needed, and once. */
+/** A resource that is opened once, on first use. */
 export interface OpenedOnce<T> {
-  /** Throws Interrupted after `close`, and what opening throws. */
+  /** Throws Interrupted after `close`, and propagates errors from opening. */
   get(): Promise<T>;
   close(): Promise<void>;
 }
 
 /**
- * Work that runs on beside a failure may need it for the first time when all is closed already: opened then, nobody would close
- * it, and the process would never end.
+ * Opens a resource lazily, but never after `close`. A task still running after a failure could otherwise open it too
+ * late to be closed, and the process would never exit.
  */
 export function openedOnce<T extends { close(): Promise<void> }>(name: string, open: () => Promise<T>): OpenedOnce<T> {
   let opening: Promise<T> | undefined;
@@ -22,7 +22,7 @@ export function openedOnce<T extends { close(): Promise<void> }>(name: string, o
     },
     async close() {
       closed = true;
-      // One that could not be opened has nothing to close, and its error was shown where it was used.
+      // A failed open leaves nothing to close, and its caller has reported the error.
       await opening?.then(
         (opened) => opened.close(),
         () => undefined,

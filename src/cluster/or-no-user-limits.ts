@@ -3,7 +3,7 @@ import { UsageError } from '../errors.js';
 import { has } from './capabilities.js';
 import type { NodeVersion } from './cluster.js';
 
-/** A request about limits of a user who is there. Throws UsageError, by version, where the server does not know of any. */
+/** Awaits a request about an existing user's limits. Throws UsageError if the server's version has no user limits. */
 export async function orNoUserLimits<T>(request: Promise<T>, version: () => Promise<NodeVersion>): Promise<T> {
   try {
     return await request;

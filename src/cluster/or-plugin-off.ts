@@ -1,6 +1,6 @@
 import { NotFound, NotOverHttp } from '../errors.js';
 
-/** A list that only a plugin's own part of the API has: where that is off, NotOverHttp, for the node's tool may still know. */
+/** Awaits a plugin's API endpoint. Throws NotOverHttp if the plugin is disabled, because the node tool may still answer. */
 export async function orPluginOff<T>(plugin: string, request: Promise<T>): Promise<T> {
   try {
     return await request;

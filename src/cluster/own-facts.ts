@@ -3,11 +3,12 @@ import { asRecord } from '../api/shapes.js';
 import { hostOf } from '../config/node-name.js';
 import type { Node, NodeVersion } from './cluster.js';
 
-// What a node's own tools say of it, where HTTP does not. Loaded with the first question: most commands have none.
+// Node tool queries for facts that HTTP cannot give. They load the SSH code on first use, because most commands need
+// none.
 
 type Asked = Pick<Node, 'name' | 'host' | 'sudo'>;
 
-/** The listeners of the running node. Throws what `toolJson` throws, as all of these do. */
+/** Returns the running node's listeners. Throws like `toolJson`, as do the other queries here. */
 export async function ownListeners(node: Asked): Promise<Listener[]> {
   const { listeners } = asRecord(await ask(node, 'rabbitmq-diagnostics', 'listeners'));
   return Array.isArray(listeners) ? listeners.map(asRecord) : [];
@@ -20,10 +21,13 @@ export async function ownMembers(node: Asked): Promise<string[]> {
   return [...new Set(lists.flatMap((list) => (Array.isArray(list) ? list : [])).flatMap((name) => textOf(name) ?? []))];
 }
 
-/** RabbitMQ's version is that of the package on the machine, so the node may be stopped; Erlang's then is its tool's. */
+/**
+ * Reads the RabbitMQ version from the installed package, so the node may be stopped. The Erlang version is then the
+ * node tool's.
+ */
 export async function ownVersion(node: Asked): Promise<NodeVersion> {
   const rabbitmq = await ask(node, 'rabbitmqctl', 'version');
-  // Of a stopped node the answer is `["badrpc","nodedown"]`, with exit code 0.
+  // For a stopped node, the tool prints `["badrpc","nodedown"]` and exits with 0.
   const running = versionIn(await ask(node, 'rabbitmq-diagnostics', 'erlang_version').catch(() => ''));
   const erlang = running || versionIn(await ask(node, 'rabbitmq-diagnostics', 'erlang_version', '--offline'));
   return { rabbitmq: versionIn(rabbitmq), erlang };
@@ -42,7 +46,7 @@ export async function ownApplicationRuns({ host, name, sudo }: Asked): Promise<b
   return code === 0;
 }
 
-/** What the tools of that machine take for their node, running or not. */
+/** Returns the default node name of the machine's node tools, whether or not the node is running. */
 export async function ownName({ host, sudo }: Omit<Asked, 'name'>): Promise<string | undefined> {
   const { toolJson } = await import('../ssh/rabbitmqctl.js');
   return textOf(asRecord(await toolJson(host, 'rabbitmqctl', ['version'], toolOptions(sudo))).node);
@@ -54,10 +58,13 @@ async function ask({ host, name, sudo }: Asked, tool: string, ...command: readon
   return toolJson(host, tool, ['--node', name, ...longnames, ...command], toolOptions(sudo));
 }
 
-// cluster_status gives itself 60 s; the others would wait for ever.
+// cluster_status times out after 60 s; the other commands would wait forever.
 const toolOptions = (sudo: boolean | undefined) => ({ deadline: 75_000, ...(sudo === undefined ? {} : { sudo }) });
 
-/** `{"value":{"version":"3.10.8"}}`, `{"version":"4.0.5"}`, `{"value":"Erlang/OTP 25.2.3"}`: the shape differs, the number is in it. */
+/**
+ * Extracts the version from any of these shapes: `{"value":{"version":"3.10.8"}}`, `{"version":"4.0.5"}`,
+ * `{"value":"Erlang/OTP 25.2.3"}`.
+ */
 const versionIn = (answer: unknown): string => {
   const { node: _, ...rest } = asRecord(answer);
   return /\d+(\.\d+)+[\w.+-]*|\d+/.exec(JSON.stringify(typeof answer === 'string' ? answer : rest))?.[0] ?? '';

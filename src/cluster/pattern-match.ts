@@ -1,6 +1,6 @@
 /**
- * Whether a pattern matches a name as the broker's PCRE sees it, byte by byte; undefined for a pattern of which JavaScript
- * might think otherwise, or that might take long.
+ * Matches a name bytewise, like the broker's PCRE. Returns undefined if JavaScript might interpret the pattern
+ * differently or be slow.
  */
 export function patternMatches(pattern: string, name: string): boolean | undefined {
   const [bytes, subject] = [pattern, name].map((text) => Buffer.from(text, 'utf8').toString('latin1')) as [
@@ -10,9 +10,9 @@ export function patternMatches(pattern: string, name: string): boolean | undefin
   if (/[\0-\x1f\x7f]/.test(bytes + subject)) return undefined;
   const tokens = [...bytes.matchAll(token)].map(([found]) => found);
   if (tokens.join('') !== bytes) return undefined;
-  // Which letters there are beyond ASCII is a matter of tables.
+  // Whether a non-ASCII byte is a letter depends on character tables.
   if (/[\x80-\xff]/.test(bytes + subject) && /\\[wW]/.test(bytes)) return undefined;
-  // What repeats the repeated is tried in more ways than one can wait for.
+  // Nested repetition can cause catastrophic backtracking.
   const unbounded = tokens.filter((one) => /^[*+{]/.test(one)).length;
   if (unbounded > 3 || (unbounded > 1 && /\)[*+{]/.test(bytes)) || /\(\?[=!].*\)[*+?{]/.test(bytes)) return undefined;
   try {
@@ -22,6 +22,6 @@ export function patternMatches(pattern: string, name: string): boolean | undefin
   }
 }
 
-/** What PCRE and JavaScript read alike: escaped signs, \d, \w, plain classes, groups, repetition, and signs that are themselves. */
+/** Syntax common to PCRE and JavaScript: escaped punctuation, \d, \w, plain classes, groups, quantifiers and literals. */
 const token =
   /\\[^A-Za-z0-9]|\\[dDwW]|\[\^?(?!\])(?:\\[^A-Za-z0-9]|\\[dDwW]|[^\]\\[])+\]|\((?:\?[:=!]|(?![?*]))|[|)^$.]|(?:[*+?]|\{\d{1,3}(?:,\d{0,3})?\})\??|[^\\[\](){}*+?|^$.]/g;

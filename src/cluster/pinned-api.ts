@@ -4,20 +4,20 @@ import { hostOf } from '../config/node-name.js';
 import { withPort } from '../config/url.js';
 import { Unavailable } from '../errors.js';
 
-/** Another node answers at the address of the one that was asked for; nothing was sent but the question who is there. */
+/** A different node answers at the requested node's address. Only the identity check was sent. */
 export class AnotherNodeAnswers extends Unavailable {
   readonly why = 'another-node';
 }
 
 export interface PinnedOptions {
-  /** Undefined: whoever answers first is the node from then on. */
+  /** If undefined, pins the first node that answers. */
   readonly name: string | undefined;
-  /** At the address of the settings. */
+  /** The API at the configured address. */
   readonly api: ManagementApi;
   readonly open: (url: string) => ManagementApi;
-  /** The address is given for this very node: no other port is tried. */
+  /** The address is configured for this specific node, so no other port is tried. */
   readonly fixed: boolean;
-  /** What the node's own tool says of its listeners; absent where SSH is forbidden. */
+  /** Fetches the listeners with the node tool; absent if SSH is forbidden. */
   readonly ownListeners?: (() => Promise<readonly Listener[]>) | undefined;
 }
 
@@ -26,7 +26,10 @@ interface Settled {
   readonly overview: Overview;
 }
 
-/** One node's own API: before the first request it makes sure that this very node answers, and finds its port if not. */
+/**
+ * An API pinned to one node. Verifies the node's identity before the first request, and searches for its port if
+ * another node answers.
+ */
 export class PinnedApi implements ManagementApi {
   readonly #options: PinnedOptions;
   #settling: Promise<Settled> | undefined;
@@ -42,7 +45,7 @@ export class PinnedApi implements ManagementApi {
     return this.#url;
   }
 
-  /** Who answers, and its version; costs nothing after the first request. */
+  /** Returns the node's name and version; cached after the first request. */
   async overview(): Promise<Overview> {
     return (await this.#settled()).overview;
   }
@@ -64,13 +67,13 @@ export class PinnedApi implements ManagementApi {
   }
 
   async close(): Promise<void> {
-    // First: that gives up a question under way, which nobody waits for any more.
+    // Close this first, to abort a pending identity check.
     await this.#options.api.close();
     const settled = await this.#settling?.catch(() => undefined);
     await settled?.api.close();
   }
 
-  /** What hands each request to another node would have it answer for this one: who is there is asked once more. */
+  /** Repeats the identity check to detect a load balancer, which would let another node answer for this one. */
   async #stays(api: ManagementApi, { node }: Overview): Promise<void> {
     if (this.#isCertain || node === undefined || new URL(api.url).hostname === hostOf(node)) return;
     const again = await getOverview(api, identity);
@@ -111,7 +114,7 @@ export class PinnedApi implements ManagementApi {
   }
 }
 
-/** Health checks are about the node that answers; only alarms are of all. */
+/** Health checks apply to the answering node, except the cluster-wide alarms check. */
 const isOfOneNode = (path: Path): boolean => path.startsWith('health/checks/') && path !== 'health/checks/alarms';
 
 interface HttpListener {
@@ -124,10 +127,10 @@ const httpListeners = (listeners: readonly Listener[], name: string): HttpListen
     node === name && (protocol === 'http' || protocol === 'https') && port !== undefined ? [{ protocol, port }] : [],
   );
 
-/** The same scheme first; TLS is never given up for plain HTTP. */
+/** Returns candidate URLs, same scheme first. Never downgrades from TLS to plain HTTP. */
 function addresses(url: string, listeners: readonly HttpListener[], name: string, other: string): string[] {
   const { protocol, hostname } = new URL(url);
-  // Two nodes of one machine share its address; a balancer's address is no node's own.
+  // Nodes on one machine share its address; a load balancer's address belongs to no node.
   const host = hostOf(name) === hostOf(other) ? hostname : hostOf(name);
   return listeners
     .map((listener) => ({ ...listener, same: `${listener.protocol}:` === protocol }))

@@ -12,13 +12,13 @@ interface Asking {
 
 export interface ConnectionPlugin {
   readonly plugin: string;
-  /** What its connections' protocol begins with, or is. */
+  /** The protocol name of the plugin's connections, without a version. */
   readonly protocol: string;
 }
 
 /**
- * The connections that a plugin serves. Where it runs on no node its command is unknown to the real tool, and before 4.0
- * HTTP says other things of them: NotOverHttp, so that the node's own tool answers.
+ * Lists a plugin's connections. Throws NotOverHttp to fall back to the node tool before 4.0, where the HTTP data
+ * differs, or if no node runs the plugin, where rabbitmqctl does not know the command.
  */
 export async function pluginConnections(
   { cluster: { api }, note }: Asking,

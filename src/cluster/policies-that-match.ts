@@ -10,8 +10,8 @@ export interface Matched {
 }
 
 /**
- * The policies of its virtual host that match it, the strongest first (rabbit_policy:match_all). Throws NotOverHttp where
- * the broker alone knows of one.
+ * Returns the virtual host's policies that match the object, highest priority first (rabbit_policy:match_all). Throws
+ * NotOverHttp if only the broker can decide a match.
  */
 export function policiesThatMatch(policies: readonly Policy[], matched: Matched, rabbitmq: string): readonly Policy[] {
   return policies

@@ -1,8 +1,8 @@
 import { type Feature, has } from './capabilities.js';
 
 /**
- * Whether a policy with these keys counts for queues of that type (rabbit_queue_type:is_policy_applicable): one key of other
- * types and it does not. Undefined for a key or a type that is not known here.
+ * Whether a policy with these keys applies to the queue type (rabbit_queue_type:is_policy_applicable). One unsupported
+ * key rules it out. Returns undefined for an unknown key or type.
  */
 export function countsFor(type: string, keys: readonly string[], rabbitmq: string): boolean | undefined {
   const own = ofTypes[type];
@@ -13,12 +13,12 @@ export function countsFor(type: string, keys: readonly string[], rabbitmq: strin
   });
 }
 
-/** True, or the feature of the versions that take the key. */
+/** Supported keys: true for all versions, or the feature that the key requires. */
 type Taken = Readonly<Record<string, true | Feature>>;
 
 const taken = (...keys: readonly string[]): Taken => Object.fromEntries(keys.map((key) => [key, true]));
 
-/** Nothing that lists `unsupported_policies` has these. */
+/** Keys that appear in no queue type's `unsupported_policies`. */
 const ofAll: Taken = {
   ...taken('max-length-bytes', 'stream-filter-size-bytes', 'queue-version', 'alternate-exchange'),
   ...taken('federation-upstream', 'federation-upstream-set', 'federation-upstream-pattern'),
@@ -28,7 +28,10 @@ const limits = ['expires', 'message-ttl', 'dead-letter-exchange', 'dead-letter-r
 const mirrors = ['ha-mode', 'ha-params', 'ha-sync-mode', 'ha-promote-on-shutdown', 'ha-promote-on-failure'];
 const inMemory = ['max-in-memory-length', 'max-in-memory-bytes'];
 
-/** What each takes beside that: unsupported_policies of rabbit_classic_queue, rabbit_quorum_queue, rabbit_stream_queue, 3.12.9 to 4.3.5. */
+/**
+ * Further keys per queue type. Source: unsupported_policies of rabbit_classic_queue, rabbit_quorum_queue and
+ * rabbit_stream_queue, 3.12.9 to 4.3.5.
+ */
 const ofTypes: Readonly<Record<string, Taken>> = {
   classic: {
     ...taken(...limits, ...mirrors, 'max-priority', 'queue-mode', 'queue-master-locator', 'single-active-consumer'),

@@ -2,7 +2,7 @@ import { printJson } from '../api/json.js';
 import type { Policy } from '../api/policies.js';
 import type { Rows } from '../format/result.js';
 
-/** Policies as every list of them prints them: definitions are JSON text. */
+/** Converts policies to rows for the list commands, with definitions as JSON text. */
 export const policyRows = (policies: readonly Policy[]): Rows => ({
   kind: 'rows',
   columns: ['vhost', 'name', 'pattern', 'apply-to', 'definition', 'priority'],

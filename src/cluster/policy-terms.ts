@@ -6,8 +6,9 @@ import { type Properties, type Term, Tuple } from '../format/term.js';
 import { has } from './capabilities.js';
 
 /**
- * Policies as list_policies_that_match prints them: their definitions are terms, which its own table has without anything
- * between them; `json` is the version whose JSON they are for. Throws NotOverHttp for what HTTP has no term of.
+ * Converts policies to rows for list_policies_that_match. Definitions are terms, which its table joins without
+ * separators. `json` is the RabbitMQ version whose JSON format to use. Throws NotOverHttp if a term cannot be rebuilt
+ * from HTTP data.
  */
 export const policyTerms = (
   policies: readonly Policy[],
@@ -29,7 +30,7 @@ function glued(terms: readonly Term[], { otp }: { readonly otp: number }): strin
   return text;
 }
 
-/** The same as JSON, where before 4.3 a definition is a list of pairs. */
+/** Returns a policy's JSON form. Before 4.3, the definition is a list of pairs. */
 export function policyJson(policy: Policy, rabbitmq: string): Properties {
   const { definition = {} } = policy as { readonly definition?: Properties };
   return {

@@ -1,4 +1,4 @@
-/** How listeners call their protocol in the HTTP API, by the words that an operator types. */
+/** Maps command-line protocol names to the HTTP API's listener protocols. */
 export const protocolWords = {
   amqp: 'amqp',
   amqps: 'amqp/ssl',
@@ -24,10 +24,10 @@ export type ProtocolWord = keyof typeof protocolWords;
 export const protocolNames = Object.keys(protocolWords) as readonly ProtocolWord[];
 
 /**
- * What a balancer is for when nobody says: clients. The management API is opened to wherever they come from only for who asks
- * for that, and every node has metrics of its own, which are not to be balanced.
+ * Protocols balanced by default: the client protocols. The management API is exposed only on request, and metrics are
+ * per node and must not be balanced.
  */
 export const balanced: readonly ProtocolWord[] = protocolNames.filter((name) => !/^(management|prometheus)/.test(name));
 
-/** Spoken without TLS over HTTP: it can be asked whether it is well. */
+/** True for plain HTTP protocols, which allow HTTP health checks. */
 export const isPlainHttp = (protocol: ProtocolWord): boolean => protocol === 'management' || protocol === 'prometheus';

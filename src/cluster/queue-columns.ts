@@ -4,9 +4,9 @@ import { type Feature, has } from './capabilities.js';
 import { toldByHttp } from './told-by-http.js';
 
 export interface QueueColumn {
-  /** HTTP's fields that it is made of; undefined: only the node's own tool knows it. */
+  /** The HTTP source fields; undefined if only the node tool has the column. */
   readonly fields: readonly string[] | undefined;
-  /** The version decides what it is. */
+  /** The value depends on the version. */
   readonly versioned?: true;
   /** Older versions refuse it; only with `versioned`. */
   readonly since?: Feature;
@@ -18,7 +18,7 @@ type QueueType = 'classic' | 'quorum' | 'stream';
 const nothing = new Atom('');
 const onlyOnNode: QueueColumn = { fields: undefined, term: () => nothing };
 
-/** A field as it is, for the queue types whose own info has it (rabbit_*_queue.erl `info_keys`); empty for the others. */
+/** A column with a field's value for the queue types that report it (rabbit_*_queue.erl `info_keys`); empty for the others. */
 const field = (name: string, ...types: readonly QueueType[]): QueueColumn => ({
   fields: [name],
   term: (queue) => (types.length === 0 || types.some((type) => type === queue.type) ? plain(queue[name]) : nothing),
@@ -29,14 +29,14 @@ const atom = (name: string): QueueColumn => ({
   term: (queue) => (typeof queue[name] === 'string' ? new Atom(queue[name]) : nothing),
 });
 
-/** All of the time is 1.0, and no consumer at all is 0. */
+/** A fraction of time: float 1.0 for always, integer 0 without consumers. */
 const share = (name: string): QueueColumn => ({
   ...field(name, 'classic'),
   term: (queue) =>
     queue[name] === 1 && queue.type === 'classic' ? new Float(1) : field(name, 'classic').term(queue, ''),
 });
 
-/** Members of quorum queues and streams; from 4.0 on classic queues name their only one. */
+/** Member columns of quorum queues and streams. Since 4.0, classic queues report their single node. */
 const nodes = (name: 'leader' | 'members' | 'online'): QueueColumn => ({
   fields: [name, 'node'],
   versioned: true,
@@ -49,7 +49,7 @@ const nodes = (name: 'leader' | 'members' | 'online'): QueueColumn => ({
   },
 });
 
-/** rabbitmqctl's info keys: which HTTP fields hold them, and what the real tool shows of them. */
+/** rabbitmqctl's info keys, with their HTTP fields and their conversion to terms. */
 export const queueColumns: Readonly<Record<string, QueueColumn>> = {
   name: field('name'),
   durable: field('durable'),
@@ -65,7 +65,7 @@ export const queueColumns: Readonly<Record<string, QueueColumn>> = {
   messages_unacknowledged: field('messages_unacknowledged'),
   messages: {
     fields: ['messages'],
-    // What waits for an MQTT client with QoS 0 is in no queue: its messages go to the connection, or are dropped.
+    // An MQTT QoS 0 queue stores nothing: messages go to the connection or are dropped.
     term: (queue) => plain(queue.messages ?? (isQos0(queue) ? 0 : undefined)),
   },
   messages_ready_ram: field('messages_ready_ram', 'classic'),
@@ -97,22 +97,22 @@ export const queueColumns: Readonly<Record<string, QueueColumn>> = {
   effective_policy_definition: onlyOnNode,
 };
 
-/** By the name of its module, or by its own, as the statistics have it. */
+/** The type is either the module name or, in the statistics, the display name. */
 const isQos0 = ({ type }: Queue): boolean => type === 'rabbit_mqtt_qos0_queue' || type === 'MQTT QoS 0';
 
-/** Whether HTTP's arguments of this queue are what the real tool prints. */
+/** True if the queue's arguments from HTTP reproduce rabbitmqctl's output. */
 export const argumentsAreCertain = (queue: Queue, version: string): boolean =>
   toldByHttp(argumentsOf(queue), has(version, 'queue_arguments_sorted'));
 
 const argumentsOf = (queue: Queue): Properties => (queue.arguments ?? {}) as Properties;
 
-/** The HTTP fields to ask for, the queue's type among them: it decides which columns are empty. */
+/** Returns the HTTP fields to request. Includes `type`, which decides which columns are empty. */
 export function httpFields(names: readonly string[], withNode: boolean): readonly string[] {
   const fields = names.flatMap((name) => queueColumns[name]?.fields ?? []);
   return [...new Set(['name', 'vhost', 'type', ...fields, ...(withNode ? ['node'] : [])])];
 }
 
-/** null and a missing statistic are the empty atom, as in the real tool's info items. */
+/** Null and missing statistics become the empty atom, as in rabbitmqctl's info items. */
 function plain(value: unknown): Term {
   if (typeof value === 'string' && value !== '') return value;
   return typeof value === 'number' || typeof value === 'boolean' || typeof value === 'bigint' ? value : nothing;

@@ -6,8 +6,8 @@ import type { Items } from '../items.js';
 const totals = ['messages', 'messages_ready', 'messages_unacknowledged'];
 
 /**
- * The queues of a virtual host with these fields, as they come. One request; a second one only where the cheap totals leave
- * a queue out (streams, in every version so far). An unknown virtual host is an empty list, as for the real tool.
+ * Streams a virtual host's queues with the given fields. Sends a second request only if the cheap totals are missing
+ * for a queue (streams, in every version so far). As in rabbitmqctl, an unknown virtual host gives an empty list.
  */
 export function queuesWithTotals(api: ManagementApi, vhost: string, fields: readonly string[]): Promise<Items<Queue>> {
   return begunOrNone(api, queuesOf(api, vhost, fields));
@@ -25,7 +25,7 @@ async function* queuesOf(api: ManagementApi, vhost: string, fields: readonly str
   if (rest.length > 0) yield fill(rest, await listQueues(api, vhost, [...fields, 'consumers']), wanted);
 }
 
-/** What one answer lacks, from the other. */
+/** Fills missing fields from the second response. */
 function fill(queues: readonly Queue[], others: readonly Queue[], fields: readonly string[]): readonly Queue[] {
   const byName = new Map(others.map((queue) => [queue.name, queue]));
   return queues.map((queue) => {

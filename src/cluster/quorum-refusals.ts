@@ -4,8 +4,8 @@ import type { Cluster } from './cluster.js';
 import { noSuchQueue } from './no-such-queue.js';
 
 /**
- * Says in the real tool's words why the server refuses something about a quorum queue. Throws NotOverHttp where it is the
- * request as such that is forbidden.
+ * Translates a refused quorum queue request into rabbitmqctl's error. Throws NotOverHttp if the endpoint itself is
+ * forbidden.
  */
 export async function orRefusedByQueue<T>(
   request: Promise<T>,

@@ -1,6 +1,6 @@
 import { DataError } from '../errors.js';
 
-/** The server's reason in its words, without the Erlang around them. Throws DataError with the exit code of the real tool. */
+/** Extracts the server's reason from its Erlang term. Throws DataError with the node tool's exit code. */
 export async function refusedSuperStream<T>(request: Promise<T>): Promise<T> {
   try {
     return await request;
@@ -12,7 +12,7 @@ export async function refusedSuperStream<T>(request: Promise<T>): Promise<T> {
   }
 }
 
-/** The server sends the text in pieces as Erlang made it, numbers for single characters (seen on 4.3.6). */
+/** The server sends the text as nested Erlang lists, with numbers for single characters (seen on 4.3.6). */
 function asText(message: string): string {
   if (!message.startsWith('[')) return message;
   try {

@@ -5,8 +5,8 @@ import { has } from './capabilities.js';
 import { lastChanged } from './last-changed.js';
 
 /**
- * A shovel as shovel_status of this version says it: which keys there are depends on its state. Throws NotOverHttp for a
- * field whose word there is not known.
+ * Returns a shovel's fields as this version's shovel_status prints them; the keys depend on its state. Throws
+ * NotOverHttp for a field with no known mapping.
  */
 export function shovelWords(shovel: Shovel, rabbitmq: string): Properties {
   const words: Record<string, Term> = { termination_reason: '', ...withoutAddresses(shovel, rabbitmq) };
@@ -20,14 +20,14 @@ export function shovelWords(shovel: Shovel, rabbitmq: string): Properties {
   return Object.fromEntries(Object.entries(words).toSorted(([one], [other]) => (one < other ? -1 : 1)));
 }
 
-/** HTTP leaves out what one has that does not run. */
+/** Returns the empty fields that HTTP omits for a shovel that is not running. */
 function withoutAddresses({ state }: Shovel, rabbitmq: string): Properties {
   if (state !== 'starting' && state !== 'terminated') return {};
   const protocols = state === 'starting' && has(rabbitmq, 'protocols_of_starting_shovel');
   return { source: '', destination: '', ...(protocols && { source_protocol: '', destination_protocol: '' }) };
 }
 
-/** HTTP's names of what the real tool calls otherwise; null is what only HTTP tells. */
+/** Maps HTTP field names to rabbitmqctl's; null marks HTTP-only fields. */
 const names: Readonly<Record<string, string | null>> = {
   ...{ name: 'name', vhost: 'vhost', type: 'type', state: 'state', timestamp: 'last_changed' },
   ...{ reason: 'termination_reason', node: null, blocked_status: null },
@@ -37,6 +37,6 @@ const names: Readonly<Record<string, string | null>> = {
       [`dest_${of}`, of === 'uri' ? 'destination' : `destination_${of}`],
     ]),
   ),
-  // From 4.1 on: numbers of messages.
+  // Message counts, since 4.1.
   ...{ remaining: 'remaining', remaining_unacked: 'remaining_unacked', pending: 'pending', forwarded: 'forwarded' },
 };

@@ -10,7 +10,10 @@ interface Asking {
   readonly note: (line: string) => void;
 }
 
-/** NotOverHttp where HTTP does not tell them: whether there is such a virtual host or plugin the node's own tool says. */
+/**
+ * Lists stream consumers or publishers. Throws NotOverHttp if HTTP cannot, so that the node tool reports a missing
+ * virtual host or plugin.
+ */
 export async function streamClients(
   { cluster: { api }, note }: Asking,
   kind: 'consumers' | 'publishers',

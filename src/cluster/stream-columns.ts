@@ -13,7 +13,7 @@ import {
   onlyOnNodeColumns,
 } from './http-column.js';
 
-/** The real tool's info keys of stream connections. */
+/** rabbitmqctl's info keys of stream connections. */
 export const streamConnectionColumns: HttpColumns<Fields> = {
   conn_name: field('name'),
   pid: onlyOnNode,
@@ -64,7 +64,7 @@ export const streamConsumerColumns: HttpColumns<Fields> = {
   credits: field('credits'),
   active: field('active'),
   activity_status: atom('activity_status'),
-  // Only an empty one is printed the same in every format.
+  // Only empty properties print the same in every format.
   properties: {
     fields: ['properties'],
     told: ({ properties }) => Object.keys(asRecord(properties)).length === 0,

@@ -1,4 +1,4 @@
-/** The options of add_super_stream that say what its streams are declared with. */
+/** The options of add_super_stream that become arguments of its streams. */
 export interface StreamOptions {
   readonly 'max-length-bytes'?: string | undefined;
   readonly 'max-age'?: string | undefined;
@@ -8,8 +8,8 @@ export interface StreamOptions {
 }
 
 /**
- * What the real tool makes of them, as of 4.1.1, all of it text: amounts in bytes, an age in seconds. Undefined where a
- * value is none, or one that only the tool reads.
+ * Converts the options to string arguments like the node tool of 4.1.1: sizes in bytes, the age in seconds. Returns
+ * undefined if a value is invalid or only the node tool can parse it.
  */
 export function superStreamArguments(options: StreamOptions): Readonly<Record<string, string>> | undefined {
   const size = options['initial-cluster-size'];
@@ -24,7 +24,7 @@ export function superStreamArguments(options: StreamOptions): Readonly<Record<st
   return given.some(([, word]) => word === '') ? undefined : Object.fromEntries(given);
 }
 
-/** Undefined where it was not given, nothing where it cannot be read. */
+/** Returns undefined for an absent option and '' for one that cannot be parsed. */
 const read = (word: string | undefined, reader: (word: string) => string | undefined): string | undefined =>
   word === undefined ? undefined : (reader(word) ?? '');
 
@@ -34,7 +34,7 @@ function bytes(word: string): string | undefined {
   return amount === undefined || factor === undefined ? undefined : String(BigInt(amount) * factor);
 }
 
-/** The words of rabbit_resource_monitor_misc, no others; what it makes of a pebibyte is its own. */
+/** Only the units of rabbit_resource_monitor_misc. Pebibytes are omitted: it converts them in its own way. */
 const factors = new Map<string, bigint>([
   ...['k K kB KB kb Kb', 'm M MB mb Mb', 'g G GB gb Gb', 'TB tb Tb', 'p P PB pb Pb'].flatMap((words, power) =>
     words.split(' ').map((word) => [word, 1000n ** BigInt(power + 1)] as const),
@@ -44,7 +44,10 @@ const factors = new Map<string, bigint>([
   ),
 ]);
 
-/** rabbit_date_time, and the tool's own years and months; a sign and parts of a second count for nothing. */
+/**
+ * Parses a duration like rabbit_date_time, with the node tool's lengths of years and months. Ignores a sign and
+ * fractions of a second.
+ */
 function seconds(word: string): string | undefined {
   const [whole, ...parts] = duration.exec(word) ?? [];
   if (whole === undefined) return undefined;

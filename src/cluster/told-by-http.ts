@@ -1,8 +1,8 @@
 import { isProperties, type Properties, type Term } from '../format/term.js';
 
 /**
- * Whether HTTP's arguments are those that the real tool prints. HTTP sorts the keys, which only RabbitMQ 4 itself does for
- * queues (`sorted`), and a number with a fraction, be it `.0`, may be a float or a decimal.
+ * True if the arguments from HTTP are certain to match rabbitmqctl's output. HTTP sorts the keys, while the broker does
+ * so only for queues in RabbitMQ 4 (`sorted`). A number with a fraction, even `.0`, may be a float or a decimal.
  */
 export const toldByHttp = (fields: Properties, sorted: boolean): boolean =>
   (sorted || Object.keys(fields).length < 2) && Object.values(fields).every(isCertain);

@@ -5,8 +5,8 @@ import { NotOverHttp } from '../errors.js';
 import { begun, type Items } from '../items.js';
 
 /**
- * The same queues, for a list in which a blank says that there is nothing: throws NotOverHttp, before the first of them, where
- * the node keeps none of the statistics that these fields are. A new queue has none yet, either, and is listed.
+ * Passes the queues through, for a list in which a blank cell means "none". Throws NotOverHttp before the first queue
+ * if the fields need statistics and the node collects none. A new queue without statistics is still listed.
  */
 export async function withStatistics(
   api: ManagementApi,

@@ -1,12 +1,12 @@
 import { type ObjectKind, objectKinds } from './object-kinds.js';
 import { canonical, type DefinedObject, type DefinedObjects } from './read-definitions.js';
 
-/** One object that is not the same in both. */
+/** An object that differs between two sets of definitions. */
 export interface Difference {
   readonly object: DefinedObject;
-  /** `removed`: the first alone has it; `added`: the second alone. */
+  /** `removed`: only in the first; `added`: only in the second. */
   readonly change: 'removed' | 'added' | 'changed';
-  /** Of a changed one, what differs: as it is in the first, and in the second. */
+  /** A changed object's differing fields, with both values. */
   readonly fields: readonly FieldDifference[];
 }
 
@@ -17,12 +17,12 @@ export interface FieldDifference {
 }
 
 export interface Comparing {
-  /** A password has another hash each time it is set: true leaves hashes out. */
+  /** Ignores password hashes, which change each time a password is set. */
   readonly ignorePasswords?: boolean;
   readonly ignore?: ReadonlySet<ObjectKind>;
 }
 
-/** All that differs, whatever order it is in: by kind, virtual host and name. */
+/** Returns all differences, sorted by kind, virtual host and name. Input order does not matter. */
 export function compareDefinitions(
   first: DefinedObjects,
   second: DefinedObjects,
@@ -43,7 +43,7 @@ export function compareDefinitions(
   return differences.filter(({ object }) => !ignore.has(object.kind)).toSorted(inOrder);
 }
 
-/** What differs between two objects of one name. */
+/** Returns the fields that differ between two objects with the same name. */
 export function differingFields(first: DefinedObject, second: DefinedObject): readonly FieldDifference[] {
   const names = [...new Set([...Object.keys(first.fields), ...Object.keys(second.fields)])];
   return names
@@ -51,11 +51,11 @@ export function differingFields(first: DefinedObject, second: DefinedObject): re
     .filter(({ from, to }) => canonical(from ?? null) !== canonical(to ?? null));
 }
 
-/** Of a password, or its hash. */
+/** True for fields that describe a password or its hash. */
 export const isPassword = (field: string): boolean =>
   ['password', 'password_hash', 'hashing_algorithm'].includes(field);
 
-/** As the server imports them, and then by name. */
+/** Sorts in the server's import order, then by name. */
 function inOrder({ object: one }: Difference, { object: other }: Difference): number {
   const rank = objectKinds.indexOf(one.kind) - objectKinds.indexOf(other.kind);
   return rank || compare(one.vhost ?? '', other.vhost ?? '') || compare(one.name, other.name);

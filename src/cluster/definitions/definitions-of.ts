@@ -2,7 +2,7 @@ import { exportDefinitions } from '../../api/definitions.js';
 import type { ManagementApi, RequestOptions } from '../../api/management-api.js';
 import { type DefinedObjects, type Reading, readDefinitions } from './read-definitions.js';
 
-/** What a cluster has now. Throws what the export throws. */
+/** Fetches a cluster's current definitions. Propagates export errors. */
 export async function definitionsOf(
   api: ManagementApi,
   name: string,
@@ -12,7 +12,7 @@ export async function definitionsOf(
   return readDefinitions(await textOf(exportDefinitions(api, undefined, options)), name, reading);
 }
 
-/** All pieces as one text. */
+/** Concatenates all chunks into a string. */
 export async function textOf(pieces: AsyncIterable<Uint8Array>): Promise<string> {
   const read: Uint8Array[] = [];
   for await (const piece of pieces) read.push(piece);

@@ -3,7 +3,7 @@ import { visibleJson, visibleLines } from '../../format/visible.js';
 import type { Difference } from './compare-definitions.js';
 import { differenceJson, fieldsText, objectText } from './difference-text.js';
 
-/** For people, as `diff` does it: - is in the first alone, + in the second alone, ~ in both, but otherwise. Empty when there is nothing. */
+/** Formats differences like `diff`: - only in the first, + only in the second, ~ changed. Empty if there are none. */
 export function differencesText(names: readonly [string, string], differences: readonly Difference[]): string {
   if (differences.length === 0) return '';
   const lines = differences.map((difference) => `${marks[difference.change]} ${lineOf(difference)}\n`);
@@ -15,7 +15,7 @@ const marks: Readonly<Record<Difference['change'], string>> = { removed: '-', ad
 const lineOf = ({ object, fields }: Difference): string =>
   fields.length === 0 ? objectText(object) : `${objectText(object)}: ${fieldsText(fields)}`;
 
-/** For programs: `{"version":1,"equal":false,"first":…,"second":…,"differences":[…]}`. */
+/** Formats differences as JSON: `{"version":1,"equal":false,"first":…,"second":…,"differences":[…]}`. */
 export function differencesJson(
   [first, second]: readonly [string, string],
   differences: readonly Difference[],

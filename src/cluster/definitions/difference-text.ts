@@ -10,7 +10,10 @@ export function objectText({ kind, vhost, name }: DefinedObject): string {
   return `${noun} ${name}${vhost === undefined ? '' : ` in ${vhost}`}`;
 }
 
-/** `priority 0 → 1`; of arguments and definitions only what differs in them. Without passwords, and their hashes. */
+/**
+ * Formats changes as `priority 0 → 1`. Shows only the differing keys of arguments and definitions, and hides passwords
+ * and hashes.
+ */
 export function fieldsText(fields: readonly FieldDifference[]): string {
   const shown = fields.flatMap(apart);
   const secret = shown.some(({ field }) => isPassword(field));
@@ -39,7 +42,7 @@ function shortText(value: unknown): string {
   return text.length <= 120 ? text : `${text.slice(0, 119)}…`;
 }
 
-/** For programs: what it is, how it differs, and from what to what; without passwords and their hashes. */
+/** Returns a difference as JSON: the object, the kind of change, and old and new values. Hides passwords and hashes. */
 export function differenceJson({ object, change, fields }: Difference): object {
   const { kind, vhost, name } = object;
   return {

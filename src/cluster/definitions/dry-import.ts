@@ -10,11 +10,11 @@ import { readDefinitions } from './read-definitions.js';
 interface DryImport {
   readonly signal: AbortSignal;
   readonly json: boolean;
-  /** End with 69 where the server would leave something otherwise than the file has it. */
+  /** Exit with 69 if an object would still differ from the file after the import. */
   readonly verify: boolean;
 }
 
-/** What an import would do, by what the cluster has now; touches nothing. Throws DataError for what is no definitions. */
+/** Previews an import against the cluster's current definitions, changing nothing. Throws DataError for invalid definitions. */
 export async function dryImport(
   api: ManagementApi,
   chunks: () => AsyncIterable<Uint8Array>,

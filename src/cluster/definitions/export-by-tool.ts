@@ -6,7 +6,7 @@ import { CheckFailed, CliError, Unavailable } from '../../errors.js';
 import { runTool } from '../../ssh/rabbitmqctl.js';
 import type { Node } from '../cluster.js';
 
-/** The cause and the way out, where the name of the cluster is the cause; else the error as it is. */
+/** Explains an export failure caused by a non-ASCII cluster name, with a fix. Otherwise returns the error unchanged. */
 export async function explainFailedExport(api: ManagementApi, error: Unavailable): Promise<Unavailable> {
   const name = await api.request('GET', path`cluster-name`).then(
     (answer) => String(asRecord(answer).name ?? ''),
@@ -21,7 +21,8 @@ export async function explainFailedExport(api: ManagementApi, error: Unavailable
 }
 
 /**
- * The definitions as rabbitmqctl exports them, of the first node whose tool can. Throws Unavailable with all reasons when none can.
+ * Exports the definitions with rabbitmqctl on the first node where it succeeds. Throws Unavailable with all reasons if
+ * every node fails.
  */
 export async function exportByTool(
   nodes: readonly Node[],

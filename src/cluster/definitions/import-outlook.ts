@@ -3,20 +3,20 @@ import { differenceJson, fieldsText, objectText } from './difference-text.js';
 import { kinds } from './object-kinds.js';
 import type { DefinedObject, DefinedObjects } from './read-definitions.js';
 
-/** What an import makes of a cluster. */
+/** The predicted effect of an import. */
 export interface ImportOutlook {
   readonly added: readonly DefinedObject[];
-  /** From how it is to how the file has it. */
+  /** Changes from the cluster's values to the file's. */
   readonly changed: readonly Difference[];
-  /** The file has it otherwise, and the server leaves it as it is without a word: queues and exchanges that are there. */
+  /** Existing queues and exchanges that differ from the file. The server silently leaves them unchanged. */
   readonly kept: readonly Difference[];
   readonly same: number;
-  /** In the cluster, and not in the file: nothing happens to these. */
+  /** Number of objects that are only in the cluster; the import does not affect them. */
   readonly left: number;
   readonly stays: readonly DefinedObject[];
 }
 
-/** What an import of the file would do to a cluster that has `now`. */
+/** Predicts the effect of importing `file` into a cluster with the definitions `now`. */
 export function importOutlook(now: DefinedObjects, file: DefinedObjects): ImportOutlook {
   const added: DefinedObject[] = [];
   const changed: Difference[] = [];
@@ -35,7 +35,7 @@ export function importOutlook(now: DefinedObjects, file: DefinedObjects): Import
   return { added, changed, kept, same, left: stays.length, stays };
 }
 
-/** What the server did not take of an import that it said yes to, by what it has now. */
+/** Describes the objects that are missing or differ from the file after an import that the server accepted. */
 export function notImported(now: DefinedObjects, file: DefinedObjects): readonly string[] {
   return [...file].flatMap(([id, object]) => {
     const present = now.get(id);
@@ -47,7 +47,10 @@ export function notImported(now: DefinedObjects, file: DefinedObjects): readonly
   });
 }
 
-/** What the file does not write an import does not touch; of policies, queues and exchanges it stands for the usual, but for a queue's type. */
+/**
+ * Returns the differences that matter to an import. Fields omitted from the file stay unchanged; for policies, queues
+ * and exchanges they mean the default, except for a queue's type.
+ */
 function importedFields(present: DefinedObject, object: DefinedObject): readonly FieldDifference[] {
   const onlyWritten = object.kind === 'users' || object.kind === 'vhosts';
   return differingFields(present, object).filter(
@@ -61,7 +64,7 @@ function importedFields(present: DefinedObject, object: DefinedObject): readonly
 const isHash = ({ fields }: DefinedObject): boolean => fields.password === undefined;
 const isWithPassword = ({ written }: DefinedObject): boolean => written.has('password');
 
-/** For people: a line for each thing, and a line with the numbers. */
+/** Formats the outlook as text: one line per object, then the totals. */
 export function outlookText({ added, changed, kept, same, left }: ImportOutlook): string {
   const lines = [
     ...added.map((object) => `+ ${objectText(object)}`),
@@ -73,7 +76,7 @@ export function outlookText({ added, changed, kept, same, left }: ImportOutlook)
   return [...lines, `${counts}${conflicts}. ${left} more in the cluster are not in the file, and stay.`].join('\n');
 }
 
-/** For programs. */
+/** Formats the outlook as JSON. */
 export function outlookJson({ added, changed, kept, same, left }: ImportOutlook): object {
   return {
     added: added.map((object) => differenceJson({ object, change: 'added', fields: [] })),

@@ -11,24 +11,24 @@ import { visible } from '../../format/visible.js';
 
 export interface Import extends Pick<RequestOptions, 'signal' | 'deadline'> {
   readonly chunks: () => AsyncIterable<Uint8Array>;
-  /** The same as one text, asked for when it is sent; undefined where it was too long to be kept. */
+  /** Returns the definitions as a string after sending; undefined if they were too large to keep. */
   readonly text: () => string | undefined;
   readonly warn: (line: string) => void;
 }
 
 /**
- * Imports definitions and leaves nobody with permissions that they do not grant: over HTTP whoever imports gets full ones in
- * each virtual host that this makes, by the node's own tool nobody does (rabbit_vhost.erl `maybe_grant_full_permissions`).
- * That they could not be taken back is said by `warn`. Throws what `importDefinitions` throws.
+ * Imports definitions and revokes implicit permissions. Over HTTP, unlike with the node tool, the importing user gets
+ * full permissions on each new virtual host (rabbit_vhost.erl `maybe_grant_full_permissions`). Calls `warn` if revoking
+ * fails. Throws like `importDefinitions`.
  */
 export async function importWithoutGrants(
   api: ManagementApi,
   { chunks, text, warn, ...waiting }: Import,
 ): Promise<void> {
-  // Before: the definitions may change our own password.
+  // Fetch these first: the import may change rabbitctl's own password.
   const [before, user] = await Promise.all([vhostNames(api), whoAmI(api)]);
   const imported = importDefinitions(api, chunks, waiting);
-  // What the server does not take ends it half-way, and the virtual hosts come first.
+  // Revoke after a failure too: a rejected object stops the import halfway, and virtual hosts are created first.
   const failed = await imported.then(
     () => false,
     () => true,
@@ -75,7 +75,7 @@ interface Defined {
   readonly permissions: readonly Permission[];
 }
 
-/** Undefined where we cannot read it: the server may have. */
+/** Returns undefined if parsing fails; the server may still have accepted the text. */
 function objectsOf(text: string): Defined | undefined {
   try {
     const { vhosts, permissions } = asRecord(parseJson(text));

@@ -2,7 +2,7 @@ import { asRecord } from '../../api/shapes.js';
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** What definitions hold, in the order in which the server imports it. */
+/** The kinds of object in definitions, in the server's import order. */
 export const objectKinds = [
   'users',
   'vhosts',
@@ -18,15 +18,15 @@ export const objectKinds = [
 
 export type ObjectKind = (typeof objectKinds)[number];
 
-/** How objects of one kind are told apart and compared. */
+/** How objects of one kind are identified and compared. */
 export interface Kind {
-  /** One of it, in words. */
+  /** Singular name for messages. */
   readonly noun: string;
-  /** Fields that name it; the first ones of what is in a virtual host are that and the name. */
+  /** The identifying fields. For objects in a virtual host, `vhost` comes first, then the name. */
   readonly key: readonly string[];
-  /** Its other fields, with what a version that does not write one means by that. */
+  /** Returns the other fields, with defaults for those that a version omits. */
   readonly fields: (object: Fields) => Fields;
-  /** An import leaves one that is there as it is, whatever the file says. */
+  /** An import never changes an existing object of this kind. */
   readonly kept?: true;
 }
 
@@ -42,7 +42,7 @@ export const kinds: Readonly<Record<ObjectKind, Kind>> = {
   vhosts: {
     noun: 'virtual host',
     key: ['name'],
-    // Up to 3.8 it has a name alone; later the same stands in it twice.
+    // Up to 3.8 a virtual host has only a name; later versions export its metadata twice.
     fields: (vhost) => {
       const { description, tags, default_queue_type } = { ...asRecord(vhost.metadata), ...defined(vhost) };
       const type = default_queue_type === 'undefined' ? undefined : default_queue_type;
@@ -78,7 +78,7 @@ export const kinds: Readonly<Record<ObjectKind, Kind>> = {
     noun: 'queue',
     key: ['vhost', 'name'],
     kept: true,
-    // The type stands among the arguments, beside them, or nowhere when it is classic.
+    // The type is an argument, a separate field, or absent for a classic queue.
     fields: ({ type, durable = true, auto_delete = false, arguments: given = {} }) => {
       const { 'x-queue-type': written, ...rest } = asRecord(given);
       return { durable, auto_delete, type: written ?? type, arguments: rest };
@@ -98,7 +98,7 @@ function only(...names: readonly string[]): Kind['fields'] {
 
 const algorithm = (name: unknown): unknown => name ?? 'rabbit_password_hashing_sha256';
 
-/** `a,b` of old versions, and the list of new ones; in order. */
+/** Normalises tags (`a,b` in old versions, a list in new ones) to a sorted list. */
 function listed(tags: unknown): readonly string[] {
   const list = Array.isArray(tags) ? tags.map(String) : String(tags).split(',');
   return list

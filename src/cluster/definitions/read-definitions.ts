@@ -3,30 +3,30 @@ import { asRecord } from '../../api/shapes.js';
 import { DataError } from '../../errors.js';
 import { kinds, type ObjectKind, objectKinds } from './object-kinds.js';
 
-/** One object of definitions, told apart from all others by `id`. */
+/** An object in definitions, uniquely identified by `id`. */
 export interface DefinedObject {
   readonly kind: ObjectKind;
   readonly id: string;
-  /** Undefined of what is in no virtual host, or does not say in which. */
+  /** Undefined if the object is global or names no virtual host. */
   readonly vhost?: string;
   /** `orders`, `shop.orders → queue orders (key new)`. */
   readonly name: string;
-  /** What is compared; what a version does not write has the value that this means. */
+  /** The fields to compare, with defaults for those that a version omits. */
   readonly fields: Readonly<Record<string, unknown>>;
-  /** Fields that are written there, of whatever kind. */
+  /** The names of all fields explicitly present in the input. */
   readonly written: ReadonlySet<string>;
 }
 
 export type DefinedObjects = ReadonlyMap<string, DefinedObject>;
 
 export interface Reading {
-  /** Global parameters that are none of this cluster's definitions. */
+  /** Global parameters to exclude from the definitions. */
   readonly without?: ReadonlySet<string>;
 }
 
 /**
- * The objects of exported definitions, of whatever version. What differs from cluster to cluster by nature is left out: the
- * version, internal parameters, and those of `without`. Throws DataError for what is no definitions.
+ * Parses exported definitions of any version. Omits cluster-specific data: the version, internal parameters and those
+ * in `without`. Throws DataError for invalid definitions.
  */
 export function readDefinitions(text: string, name: string, { without = new Set() }: Reading = {}): DefinedObjects {
   const whole = parsed(text, name);
@@ -71,13 +71,13 @@ function objectOf(kind: ObjectKind, item: object, types: ReadonlyMap<string, str
     ...(typeof vhost === 'string' && { vhost }),
     name: nameOf(kind, record),
     written: new Set([...Object.keys(record), ...Object.keys(asRecord(record.metadata)), ...writtenType(record)]),
-    // One without a type is of the virtual host's.
+    // A queue without a type has its virtual host's default type.
     fields:
       kind === 'queues' ? { ...compared, type: compared.type ?? types.get(String(vhost)) ?? 'classic' } : compared,
   };
 }
 
-/** The type of a queue stands among its arguments. */
+/** A queue's type may be given in its arguments. */
 const writtenType = (record: Readonly<Record<string, unknown>>): readonly string[] =>
   asRecord(record.arguments)['x-queue-type'] === undefined ? [] : ['type'];
 
@@ -92,7 +92,7 @@ function nameOf(kind: ObjectKind, record: Readonly<Record<string, unknown>>): st
   return `${word('source')} → ${word('destination_type')} ${word('destination')} (key ${word('routing_key')}${more})`;
 }
 
-/** JSON that is equal where the values are: keys in order, and of a list the order counts. */
+/** Returns canonical JSON for comparison: keys are sorted, list order is kept. */
 export function canonical(value: unknown): string {
   return printJson(inOrder(value));
 }

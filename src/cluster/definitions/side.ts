@@ -9,14 +9,14 @@ import type { Cluster } from '../cluster.js';
 import { definitionsOf } from './definitions-of.js';
 import { type DefinedObjects, type Reading, readDefinitions } from './read-definitions.js';
 
-/** One side of a comparison, as it was typed. */
+/** One side of a comparison, named as on the command line. */
 export interface Side {
   readonly name: string;
   readonly objects: DefinedObjects;
 }
 
 export interface Clusters {
-  /** The one of -C or -n. */
+  /** The cluster selected with -C or -n. */
   readonly own: Cluster;
   readonly other: (asked: {
     readonly cluster: string | undefined;
@@ -26,9 +26,9 @@ export interface Clusters {
 }
 
 /**
- * A file (one that is there, or whose name has a slash or ends in .json), a backup's directory, a node (`rabbit@mq1`), or
- * a cluster of the config file; nothing is the cluster that the command line is about. Throws FileError for a file that
- * cannot be read, DataError for what is in it, ConfigError for a cluster that is not configured, and what asking throws.
+ * Loads definitions from a file (an existing path, or a name with a slash or ending in .json), a backup directory, a
+ * node (`rabbit@mq1`) or a configured cluster. Undefined means the selected cluster. Throws FileError for an unreadable
+ * file, DataError for invalid content, ConfigError for an unknown cluster, and request errors.
  */
 export async function sideOf(word: string | undefined, clusters: Clusters, reading: Reading): Promise<Side> {
   const { own, signal } = clusters;

@@ -4,21 +4,21 @@ import { definitionsOf } from './definitions-of.js';
 import { notImported } from './import-outlook.js';
 import { readDefinitions } from './read-definitions.js';
 
-/** Bytes: a larger import is compared only where that was asked for, for it is held in memory (docs/backup.md). */
+/** In bytes. A larger import is verified only on request, because that holds it in memory (docs/backup.md). */
 const most = 16 * 1024 ** 2;
 
 export interface Verification {
-  /** In the place of the pieces: the same, remembered as they are sent. */
+  /** Replaces the original `chunks` and records the data as it is sent. */
   readonly chunks: () => AsyncIterable<Uint8Array>;
-  /** What was sent; undefined where it is too large. */
+  /** Returns the sent data; undefined if it is too large. */
   readonly text: () => string | undefined;
-  /** Compares what the server has now with what was sent. Throws CheckFailed where it was asked for and there is a difference. */
+  /** Compares the server's definitions with the sent data. Throws CheckFailed on a difference if verification was requested. */
   readonly compare: (api: ManagementApi, signal: AbortSignal) => Promise<void>;
 }
 
 /**
- * The server says yes to definitions and leaves queues and exchanges that are there as they are: what it did not take is said
- * on stderr, and with `asked` it is an error.
+ * Verifies an import: the server reports success but leaves existing queues and exchanges unchanged. Differences are
+ * warnings on stderr, or an error with `asked`.
  */
 export function verification(
   chunks: () => AsyncIterable<Uint8Array>,

@@ -3,14 +3,14 @@ import type { Node } from '../cluster.js';
 import { isServerError } from '../http-cannot-answer.js';
 
 export interface OwnExport {
-  /** Nodes whose own tool may be asked, the best one first. Undefined with --api-only. */
+  /** Nodes for the fallback, in order of preference. Undefined with --api-only. */
   readonly nodes: (() => Promise<readonly Node[]>) | undefined;
   readonly warn: (line: string) => void;
 }
 
 /**
- * The same API; but when its export of definitions fails with HTTP 5xx, a node's own tool exports them. RabbitMQ fails so
- * whenever the name of the cluster is not ASCII. Everything that reads the definitions of a cluster comes through here.
+ * Wraps an API to fall back to a node tool if exporting definitions fails with HTTP 5xx, as it always does with a
+ * non-ASCII cluster name. All reads of a cluster's definitions go through here.
  */
 export function withOwnExport(api: ManagementApi, { nodes, warn }: OwnExport): ManagementApi {
   const told = new Set<string>();
@@ -42,7 +42,7 @@ async function* exported(
   try {
     yield* overHttp;
   } catch (error) {
-    // With such an answer no piece was handed out yet.
+    // A 5xx response fails before any chunk is yielded.
     if (!isServerError(error)) throw error;
     const { exportByTool, explainFailedExport } = await import('./export-by-tool.js');
     const explained = await explainFailedExport(api, error);

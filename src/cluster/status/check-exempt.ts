@@ -1,10 +1,10 @@
-/** Why a check of what others would lose does not apply to a node, in the words of the real tool's text and JSON. */
+/** Why a check of a node's importance to its peers does not apply, in the node tool's text and JSON wording. */
 export interface Exempt {
   readonly text: string;
   readonly json: string;
 }
 
-/** The server's reason is told only where the node is alone (rabbit_mgmt_wm_health_check_node_is_quorum_critical). */
+/** The server gives a reason only for a single-node cluster (rabbit_mgmt_wm_health_check_node_is_quorum_critical). */
 export function singleNodeExempt(reason: string, node: string): Exempt | undefined {
   if (reason !== 'single node cluster') return undefined;
   const end = 'seems to be the only one in a single node cluster, the check does not apply';

@@ -54,7 +54,7 @@ const alarmsOf = (status: ClusterStatus, name: string): Term =>
     .filter(({ node }) => node === name)
     .map(({ node, resource }) => new Tuple(new Atom('resource_limit'), new Atom(resource), new Atom(node)));
 
-/** An empty map is an empty list in the real tool: an Elixir keyword list has lost the difference. */
+/** rabbitmqctl prints an empty map as an empty list: Elixir keyword lists do not distinguish them. */
 const emptyAsList = (tags: Properties): Term => (Object.keys(tags).length === 0 ? [] : tags);
 
 const listenerJson =

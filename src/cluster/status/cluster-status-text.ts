@@ -2,7 +2,7 @@ import { has } from '../capabilities.js';
 import type { ClusterStatus, Listener } from './cluster-status.js';
 import { listenerInterface, listenerPurpose } from './listener-purpose.js';
 
-/** The text of the node's version, section by section (rabbitmq_cli `cluster_status_command.ex`); no newline at the end. */
+/** Formats the status like the node's version (rabbitmq_cli `cluster_status_command.ex`), without a trailing newline. */
 export function clusterStatusText(status: ClusterStatus): string {
   const version = status.rabbitmqVersion;
   const cores = status.nodes.reduce((sum, node) => sum + (node.cpuCores ?? 0), 0);
@@ -58,7 +58,7 @@ export const alarmLine = ({ node, resource }: ClusterStatus['alarms'][number]): 
 
 const alarmNames = { memory: 'Memory', disk: 'Free disk space', file_descriptors: 'File descriptor limit' } as const;
 
-/** Only with --api-only: else the node's own tool fills the gaps. */
+/** Appears only with --api-only; otherwise the node tool fills the gaps. */
 const unknown = '(unknown)';
 
 const orNone = (lines: readonly string[]): readonly string[] => (lines.length === 0 ? ['(none)'] : lines);

@@ -1,6 +1,6 @@
 import type { FeatureFlag } from '../../api/feature-flags.js';
 
-/** What `cluster_status` tells, in our words: gathered over HTTP, printed three ways. */
+/** The data of `cluster_status`, gathered over HTTP and printed in three formats. */
 export interface ClusterStatus {
   readonly clusterName: string;
   readonly clusterTags: Readonly<Record<string, unknown>>;
@@ -13,7 +13,7 @@ export interface ClusterStatus {
   readonly partitions: readonly (readonly [string, readonly string[]])[];
   readonly featureFlags: readonly FeatureFlag[];
   readonly rabbitmqVersion: string;
-  /** What HTTP could not tell, each as the end of a sentence; the fields it concerns are undefined. */
+  /** Reasons for missing HTTP data, each phrased to end a sentence. The affected fields are undefined. */
   readonly gaps: readonly string[];
 }
 

@@ -9,12 +9,12 @@ import type { ClusterStatus, MemberStatus } from './cluster-status.js';
 import { getAlarms } from './get-alarms.js';
 
 /**
- * Asks the node for its view of the cluster, and each other running member for what only it knows. One that does not answer
- * (it may be drained, or its port closed to us) leaves a gap. Throws what the node's own API throws.
+ * Fetches the node's view of the cluster, and node-local facts from the other running members. A member that does not
+ * answer (drained, or its port is blocked) leaves a gap. Propagates errors from the node's own API.
  */
 export async function gatherClusterStatus(node: Node, cluster: Cluster): Promise<ClusterStatus> {
   const { api, overview } = await whoAnswers(node);
-  // At once those that settings name and that run, for they listen; of the others a tunnel would be opened in vain.
+  // Query configured nodes early if they have listeners, and so are running. A tunnel to any other would be wasted.
   const alive = new Set(overview.listeners?.map((listener) => listener.node));
   const toldOfAll = isPlainProduct(overview) && has(overview.rabbitmq_version ?? '', 'erlang_release_of_members');
   const early = toldOfAll ? [] : cluster.nodes.filter(({ name }) => alive.has(name) && name !== node.name);
@@ -31,7 +31,7 @@ export async function gatherClusterStatus(node: Node, cluster: Cluster): Promise
   const heard = await Promise.all(
     others.map((member): ReturnType<typeof hear> | Heard => {
       const name = nameOf(member);
-      // One of an older version tells it only by itself.
+      // A member on an older version must be queried directly.
       if (toldOfAll && member.erlang_version !== undefined) return [name, member];
       return listening.get(name) ?? hear(name, () => peerNamed(name));
     }),
@@ -62,24 +62,27 @@ export async function gatherClusterStatus(node: Node, cluster: Cluster): Promise
   };
 }
 
-/** What of /api/nodes is printed; all of it is 70 numbers a node. */
+/** The printed columns of /api/nodes. The full response has 70 numbers per node. */
 const columns = 'name type running being_drained processors partitions erlang_version rabbitmq_version'.split(' ');
 
-/** Of a distribution with a name or numbers of its own only each node itself tells these. */
+/** False for a distribution with its own product name or version, which each node reports only for itself. */
 const isPlainProduct = ({ product_name, product_version, rabbitmq_version }: Overview): boolean =>
   product_name === 'RabbitMQ' && product_version === rabbitmq_version;
 
 type Heard = readonly [name: string, answer: Pick<Overview, ToldOfMember> | CliError];
 type ToldOfMember = 'product_name' | 'product_version' | 'rabbitmq_version' | 'erlang_version';
 
-/** The overview tells who gave it, so nobody has to be asked first; and a wrong password is one failed login, not many. */
+/**
+ * Fetches the overview first. It names the answering node, which saves an identity check, and a wrong password causes
+ * only one failed login.
+ */
 async function whoAnswers(node: Node): Promise<{ readonly api: ManagementApi; readonly overview: Overview }> {
   const overview = await getWholeOverview(node.address);
   if (overview.node === node.name) return { api: node.address, overview };
   return { api: node.api, overview: await getWholeOverview(node.api) };
 }
 
-/** Before 4.3 only a node itself tells its Erlang release. */
+/** Queries a peer directly: before 4.3, each node reports only its own Erlang release. */
 async function hear(name: string, find: () => Promise<Node | undefined>): Promise<Heard> {
   try {
     const peer = await find();
@@ -100,9 +103,10 @@ function memberStatus(member: ClusterNode, view: Overview, answer: Heard[1] | un
     productName: own?.product_name ?? 'RabbitMQ',
     rabbitmqVersion: own?.product_version ?? own?.rabbitmq_version,
     erlangRelease: own?.erlang_version,
-    // A node that has just joined has no statistics for some seconds: none of its cores would be a lie.
+    // A node that has just joined has no statistics for a few seconds; zero cores would be wrong.
     cpuCores: member.processors || undefined,
-    // A drained node suspends its HTTP listener: one that answered is in service. 4.x also says so.
+    // A drained node suspends its HTTP listener, so a node that answered is in service. 4.x also reports this
+    // explicitly.
     underMaintenance: member.being_drained === true,
     listeners: (view.listeners ?? []).flatMap(({ node, protocol, ip_address, port }) =>
       node === name && protocol !== undefined && port !== undefined

@@ -5,8 +5,9 @@ import { NotFound, NotOverHttp } from '../../errors.js';
 import type { Alarm } from './cluster-status.js';
 
 /**
- * Every alarm of the cluster. The health check knows file descriptors too; before 3.8.10, where it is not there, /api/nodes
- * answers. Throws CheckFailed when the check fails without naming an alarm, NotOverHttp where a node does not tell.
+ * Returns all alarms of the cluster from the health check, which also covers file descriptors. Before 3.8.10, uses
+ * /api/nodes instead. Throws CheckFailed if the check fails without naming an alarm, and NotOverHttp if a node reports
+ * no alarm state.
  */
 export async function getAlarms(api: ManagementApi): Promise<readonly Alarm[]> {
   try {
@@ -20,7 +21,7 @@ export async function getAlarms(api: ManagementApi): Promise<readonly Alarm[]> {
     const silent = nodes.find(
       ({ running, mem_alarm, disk_free_alarm }) => running && !(isTold(mem_alarm) && isTold(disk_free_alarm)),
     );
-    // No news is no good news: a node that keeps no statistics tells of no alarm either.
+    // A node without statistics reports no alarms even if it has some.
     if (silent !== undefined) throw new NotOverHttp(`${silent.name} does not tell HTTP of its alarms`);
     return nodes.flatMap(({ name = '', mem_alarm, disk_free_alarm }) => [
       ...(mem_alarm === true ? [{ node: name, resource: 'memory' as const }] : []),
@@ -29,7 +30,7 @@ export async function getAlarms(api: ManagementApi): Promise<readonly Alarm[]> {
   }
 }
 
-/** As the health check calls them (seen on 4.0.5). */
+/** The health check's resource names (seen on 4.0.5). */
 const resources: Readonly<Record<string, Alarm['resource']>> = { memory: 'memory', disk: 'disk', 'disk space': 'disk' };
 
 const isTold = (alarm: unknown): boolean => typeof alarm === 'boolean';

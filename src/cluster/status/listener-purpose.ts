@@ -22,7 +22,10 @@ const purposes: Readonly<Record<string, string>> = {
   'clustering/ssl': 'inter-node and CLI tool communication over TLS',
 };
 
-/** What a listener is for, in the words of that version's tool (rabbitmq_cli `core/listeners.ex`); an unknown protocol is its own purpose. */
+/**
+ * Returns a listener's purpose in the wording of that version's node tool (rabbitmq_cli `core/listeners.ex`). An
+ * unknown protocol is returned unchanged.
+ */
 export function listenerPurpose(protocol: string, version: string): string {
   const purpose = purposes[protocol] ?? protocol;
   return has(version, 'one_websocket') ? purpose : purpose.replace('WebSocket', 'WebSockets');
@@ -31,13 +34,13 @@ export function listenerPurpose(protocol: string, version: string): string {
 /** `::` → `[::]`; IPv4 as it is. */
 export const listenerInterface = (address: string): string => (address.includes(':') ? `[${address}]` : address);
 
-/** A listener as the text of that version's tool shows it. */
+/** Formats a listener as text, like that version's node tool. */
 export const listenerLine =
   (version: string) =>
   ({ ip_address: address = '', port = 0, protocol = '' }: Listener): string =>
     `Interface: ${listenerInterface(address)}, port: ${port}, protocol: ${protocol}, purpose: ${listenerPurpose(protocol, version)}`;
 
-/** The same as its JSON shows it. */
+/** Formats a listener as JSON, like that version's node tool. */
 export const listenerJson =
   (version: string) =>
   ({ node = '', port = 0, protocol = '', ip_address: address = '' }: Listener) => ({

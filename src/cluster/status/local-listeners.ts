@@ -3,8 +3,8 @@ import { NotOverHttp, NotPermitted } from '../../errors.js';
 import type { Node } from '../cluster.js';
 
 /**
- * Listeners of this one node. Throws NotPermitted when none is told: users without the tag monitoring see none; and
- * NotOverHttp where HTTP has none for anybody, because the node keeps no statistics.
+ * Returns this node's listeners. If HTTP lists none, throws NotOverHttp if the node keeps no statistics, and otherwise
+ * NotPermitted: users without the tag monitoring see none.
  */
 export async function localListeners({ api, name }: Node): Promise<readonly Listener[]> {
   const listeners = (await getListeners(api)).filter(({ node }) => node === name);
@@ -13,7 +13,7 @@ export async function localListeners({ api, name }: Node): Promise<readonly List
   throw new NotPermitted(`${name} tells none of its listeners`, { hint: 'The user needs the tag monitoring.' });
 }
 
-/** The same for an error that is one without them, too. */
+/** Like `localListeners`, but returns [] if HTTP lists none. For optional detail in an error message. */
 export async function toldListeners(node: Node): Promise<readonly Listener[]> {
   try {
     return await localListeners(node);

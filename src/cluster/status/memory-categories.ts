@@ -1,8 +1,8 @@
-/** What uses how much of a node's memory. */
+/** One category of a node's memory use. */
 export interface MemoryCategory {
   readonly name: string;
   readonly bytes: number;
-  /** Of the largest of the totals, so that all together may be more than 1 (rabbitmq_cli `core/memory.ex`). */
+  /** Fraction of the largest total; the shares may add up to more than 1 (rabbitmq_cli `core/memory.ex`). */
   readonly share: number;
 }
 

@@ -5,13 +5,13 @@ import { nothing, type Result, value } from '../../format/result.js';
 import type { Node } from '../cluster.js';
 
 interface Said {
-  /** The text when all is well. */
+  /** The message on success. */
   readonly well: string;
   readonly json: boolean;
   readonly silent: boolean;
 }
 
-/** One of a node's own checks. Throws CheckFailed with the server's reason, NotOverHttp where this version has no such check. */
+/** Runs a node's health check. Throws CheckFailed with the server's reason, or NotOverHttp if this version lacks the check. */
 export async function nodeCheck(node: Node, check: Path, { well, json, silent }: Said): Promise<Result> {
   const verdict = await healthCheckIfAny(node.api, check);
   if (verdict === undefined) throw new NotOverHttp('this version of RabbitMQ has no such check over HTTP');

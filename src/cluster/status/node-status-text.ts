@@ -18,7 +18,7 @@ export const bytesIn = {
   tib: 2 ** 40,
 } as const;
 
-/** The sections of the real tool's text, with those lines that HTTP knows. */
+/** Formats the sections of `rabbitmqctl status`, with the lines that the HTTP API has data for. */
 export function nodeStatusText(status: NodeStatus, unit: Unit): string {
   const { node, overview } = status;
   const amount = (bytes: number): string => `${decimal((bytes / bytesIn[unit]) * 1e4, 1e4)} ${unit}`;
@@ -72,7 +72,7 @@ function memoryLines({ node, memory }: NodeStatus, amount: (bytes: number) => st
   ];
 }
 
-/** `scaled` whole, divided by `by`, as Elixir prints a float: 0.0, not 0. */
+/** Rounds `scaled`, divides it by `by` and formats the result like an Elixir float: 0.0, not 0. */
 export function decimal(scaled: number, by: number): string {
   const rounded = Math.round(scaled) / by;
   return Number.isInteger(rounded) ? rounded.toFixed(1) : String(rounded);

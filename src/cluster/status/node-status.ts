@@ -6,7 +6,7 @@ import type { Alarm } from './cluster-status.js';
 import { getAlarms } from './get-alarms.js';
 import { listenerJson } from './listener-purpose.js';
 
-/** What HTTP knows of `status`: the keys of the real tool's JSON, without those that only the node has. Amounts are bytes. */
+/** The part of rabbitmqctl's `status` JSON that is available over HTTP. Amounts are in bytes. */
 export interface NodeStatus {
   readonly node: ClusterNode;
   readonly overview: Overview;
@@ -14,7 +14,7 @@ export interface NodeStatus {
   readonly memory: Readonly<Record<string, unknown>>;
 }
 
-/** Three requests at once, all answered by the node itself. */
+/** Sends three parallel requests, all to the node itself. */
 export async function gatherNodeStatus(node: Node): Promise<NodeStatus> {
   const [overview, whole, alarms] = await Promise.all([
     getWholeOverview(node.api),
@@ -25,7 +25,7 @@ export async function gatherNodeStatus(node: Node): Promise<NodeStatus> {
   return { node: whole, overview, alarms, memory: memory as Readonly<Record<string, unknown>> };
 }
 
-/** The JSON object of `status`, as far as HTTP knows it. */
+/** Builds the JSON object of `status` from the fields available over HTTP. */
 export function nodeStatusJson({ node, overview, alarms, memory }: NodeStatus): Properties {
   const known = {
     pid: node.os_pid === undefined ? undefined : Number(node.os_pid),
@@ -55,7 +55,7 @@ export function nodeStatusJson({ node, overview, alarms, memory }: NodeStatus): 
   return withoutUndefined(known) as Properties;
 }
 
-/** An unknown fact is left out, at every depth, rather than printed as something it may not be. */
+/** Recursively omits unknown fields rather than printing a possibly wrong value. */
 function withoutUndefined(value: unknown): Term {
   if (Array.isArray(value)) return value.map(withoutUndefined);
   if (typeof value !== 'object' || value === null) return value as Term;

@@ -1,4 +1,4 @@
-/** Other words for protocols, and the name that each becomes (rabbitmq_cli `core/listeners.ex` normalize_protocol). */
+/** Protocol aliases and their canonical names (rabbitmq_cli `core/listeners.ex` normalize_protocol). */
 const aliases: readonly (readonly [RegExp, string])[] = [
   [/^amqp(?:0([._-]?)9\1(?:1)|1[._-]?0)$/, 'amqp'],
   [/^mqtt3([._]?)1(?:\1(?:1))?$/, 'mqtt'],
@@ -12,7 +12,7 @@ const aliases: readonly (readonly [RegExp, string])[] = [
   [/^web-?(mqtt|stomp)[/+](?:tls|ssl)$/, 'https/web-$1'],
 ];
 
-/** How listeners call the protocol that somebody typed: AMQP and amqp091 are amqp. */
+/** Normalises a protocol name to the one that listeners use: AMQP and amqp091 become amqp. */
 export function protocolName(typed: string): string {
   const word = typed.toLowerCase();
   const [pattern, name] = aliases.find(([alias]) => alias.test(word)) ?? [word, word];
