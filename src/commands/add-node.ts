@@ -9,7 +9,7 @@ export default class AddNode extends BaseCommand<typeof AddNode> {
   static override args = nodeArguments;
   static override flags = addNodeFlags;
   static override stopsInOrder = true;
-  // Of one request: a machine that lost its power says nothing at all, and others are to be asked.
+  // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
@@ -22,7 +22,7 @@ export default class AddNode extends BaseCommand<typeof AddNode> {
     checkAskedOfNode('add-node', this.args.node, this.flags);
   }
 
-  // All else of it is loaded when it runs.
+  // Loads the implementation lazily.
   async run(): Promise<Result> {
     return (await import('../operations/node-operation.js')).nodeOperation('add-node', this.context);
   }

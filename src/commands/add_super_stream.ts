@@ -46,7 +46,8 @@ export default class AddSuperStream extends BaseCommand<typeof AddSuperStream> {
       throw new NotOverHttp('HTTP makes no super streams before 4.1.1');
     const keys = flags['binding-keys'] ?? flags['routing-keys'];
     const options = superStreamArguments(flags);
-    // Without a key the tool makes one without partitions; what it takes for an amount may be more than we know of.
+    // Given no key, the node tool creates a super stream without partitions. It may also accept more size formats than
+    // rabbitctl.
     if (options === undefined || (keys !== undefined && !/[^\s,]/.test(keys)))
       throw new NotOverHttp('only the tool reads an option as this one');
     const parts = keys === undefined ? { partitions: flags.partitions ?? 3 } : { 'binding-keys': keys };
@@ -56,7 +57,7 @@ export default class AddSuperStream extends BaseCommand<typeof AddSuperStream> {
     );
     await refusedSuperStream(request);
     const done = `Super stream ${name} has been created`;
-    // The tool's own text is a list of characters, which JSON has bare and Erlang without brackets.
+    // The node tool returns a charlist, which prints unquoted as JSON and without brackets as Erlang.
     if (face === 'erlang') return value([...done].map((letter) => letter.codePointAt(0) ?? 0));
     return value(face === 'json' ? new Atom(done) : done);
   }

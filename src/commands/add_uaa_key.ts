@@ -19,7 +19,7 @@ export default class AddUaaKey extends NodeToolCommand<typeof AddUaaKey> {
   }
 
   override async banner(): Promise<Banner> {
-    // The key may have been added by now: a version that cannot be had must not make that look failed.
+    // The key may already be added, so a failed version lookup must not fail the command.
     const isOfOauth = await this.version().then(
       ({ rabbitmq }) => has(rabbitmq, 'signing_key_of_oauth'),
       () => true,

@@ -38,7 +38,7 @@ export default class AddUser extends BaseCommand<typeof AddUser> {
     await orAgainstRules(putUser(cluster.api, args.username, { ...credential, tags: '' }));
     if (!has(rabbitmq, 'add_user_done_line')) return nothing;
     if (face === 'json') {
-      // The user is made: that the name of the node cannot be had any more is no failure.
+      // The user already exists at this point, so a failed lookup of the node name is not an error.
       const node = await cluster.answering().then(
         ({ name }) => ({ node: name }),
         () => ({}),
@@ -55,7 +55,7 @@ const reminder =
 function checkHash(hash: string, rabbitmq: string): void {
   if (!has(rabbitmq, 'pre_hashed_password')) throw new UsageError(`RabbitMQ ${rabbitmq} has no --pre-hashed-password`);
   if (!/^[A-Za-z0-9+/]+={0,2}$/.test(hash) || hash.length % 4 !== 0) {
-    // The real tool refuses it before its banner.
+    // rabbitmqctl refuses an invalid hash before it prints the banner.
     throw new UsageError('the password hash is not valid Base64', { exitCode: 65 });
   }
 }

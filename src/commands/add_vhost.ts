@@ -68,7 +68,7 @@ async function checkDefaultQueueType(version: Context<unknown, unknown>['version
   if (!has(rabbitmq, 'default_queue_type')) throw new UsageError(`RabbitMQ ${rabbitmq} has no --default-queue-type`);
 }
 
-/** One more than the broker's vhost_max is 64 in the real tool. */
+/** Like rabbitmqctl: exceeding the broker's vhost_max exits with 64. */
 async function withinLimit(put: Promise<void>): Promise<void> {
   try {
     await put;
@@ -78,11 +78,14 @@ async function withinLimit(put: Promise<void>): Promise<void> {
   }
 }
 
-/** Nobody heard how it ended. */
+/** True if the outcome of the request is unknown. */
 const mayBeMade = (error: unknown): boolean =>
   error instanceof TimedOut || error instanceof Interrupted || (error instanceof Unavailable && error.reached);
 
-/** Over HTTP the creator gets full permissions, which rabbitmqctl gives nobody. A second run would find the virtual host and do nothing. */
+/**
+ * Revokes the full permissions that HTTP, unlike rabbitmqctl, grants the creator. Repeating the command would not do
+ * this, because the virtual host already exists.
+ */
 async function takeBackPermissions(
   api: ManagementApi,
   vhost: string,

@@ -28,10 +28,10 @@ export default class AuthenticateUser extends BaseCommand<typeof AuthenticateUse
       await this.cluster.api.request('GET', path`whoami`, { login: { username, password } });
     } catch (error) {
       if (error instanceof LoginRefused) throw refused(username, error);
-      // No word about the password: basic authentication is off, or a gateway stands before the API.
+      // The password was not checked: basic authentication is off, or a gateway is in front of the API.
       if (error instanceof NotPermitted && !(error instanceof TagNeeded))
         throw new NotOverHttp(error.message, { cause: error });
-      // Known, but without a tag of the management plugin.
+      // TagNeeded means that the login is valid but the user has no management tag.
       if (!(error instanceof TagNeeded)) throw error;
     }
     return value('Success');
@@ -39,7 +39,7 @@ export default class AuthenticateUser extends BaseCommand<typeof AuthenticateUse
 }
 
 function refused(username: string, cause: LoginRefused): Error {
-  // The broker has not looked at the password then.
+  // In this case the broker has not checked the password.
   if (/only from the node/.test(cause.message)) return new NotOverHttp(cause.message, { cause });
   return new DataError(`failed to authenticate user "${username}": invalid credentials`, { cause });
 }

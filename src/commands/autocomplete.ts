@@ -13,7 +13,7 @@ export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
   async run(): Promise<Result> {
     const { prefix } = this.args;
     const words = prefix.startsWith('-') ? options : this.context.commands;
-    // A name that is complete has nothing to be completed, for the real tool either.
+    // Like rabbitmqctl: a complete name has no completions.
     const found = words.includes(prefix) ? [] : words.filter((word) => word.startsWith(prefix));
     if (this.context.face === 'text') return found.length === 0 ? silence : value(found.toSorted());
     return { kind: 'rows', columns: ['message'], rows: found.toSorted().map((word) => [word]), streamed: true };

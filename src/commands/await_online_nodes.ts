@@ -14,7 +14,7 @@ export default class AwaitOnlineNodes extends BaseCommand<typeof AwaitOnlineNode
   static override readonly tool = 'rabbitmqctl';
   static override readonly about = 'node';
   static override allNodes = true;
-  // The limit is kept here, from the first answer to the last.
+  // The command applies this timeout to the whole wait.
   static override timeout = seconds;
   static override args = { count: text('how many nodes, the node itself among them') };
   static override examples = ['rabbitctl await_online_nodes 3 --timeout 60'];
@@ -50,7 +50,7 @@ export default class AwaitOnlineNodes extends BaseCommand<typeof AwaitOnlineNode
   }
 }
 
-/** None when there is no answer within the time that is allowed for all. */
+/** Lists the members. Returns [] if the node does not answer within the command's timeout. */
 async function membersInTime(api: ManagementApi): Promise<readonly ClusterNode[]> {
   try {
     return await listNodes(api, ['name', 'running']);

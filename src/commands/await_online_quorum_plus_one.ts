@@ -13,7 +13,7 @@ export default class AwaitOnlineQuorumPlusOne extends BaseCommand<typeof AwaitOn
   static override readonly tool = 'rabbitmq-upgrade';
   static override readonly about = 'node';
   static override allNodes = true;
-  // The limit is kept here, from the first answer to the last.
+  // The command applies this timeout to the whole wait.
   static override timeout = seconds;
   static override examples = ['rabbitctl -n rabbit@mq2 await_online_quorum_plus_one --timeout 300'];
 

@@ -13,7 +13,7 @@ export default class AwaitOnlineSynchronizedMirror extends BaseCommand<typeof Aw
   static override readonly tool = 'rabbitmq-upgrade';
   static override readonly about = 'node';
   static override allNodes = true;
-  // The limit is kept here, from the first answer to the last.
+  // The command applies this timeout to the whole wait.
   static override timeout = seconds;
   static override examples = ['rabbitctl -n rabbit@mq2 await_online_synchronized_mirror --timeout 300'];
 
@@ -23,7 +23,7 @@ export default class AwaitOnlineSynchronizedMirror extends BaseCommand<typeof Aw
 
   async run(): Promise<Result> {
     const { node, face, settings, signal } = this.context;
-    // It went with mirrored queues: the node's own tool says so.
+    // The command was removed along with mirrored queues; the node tool reports that.
     if (!has((await this.version()).rabbitmq, 'mirrored_queues')) return this.ownTool();
     const { answer } = await awaitCheck(node.api, {
       check: path`health/checks/node-is-mirror-sync-critical`,

@@ -11,7 +11,8 @@ export default class AwaitStartup extends BaseCommand<typeof AwaitStartup> {
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 await_startup'];
 
-  // The management listener opens late in the boot: once it answers, the node is up. Until then the node's own tool waits.
+  // The management listener opens late in the boot, so an answer means that the node is up. Otherwise the node tool
+  // does the waiting.
   async run(): Promise<Result> {
     await heardOverHttp(getOverview(this.node.api));
     return nothing;

@@ -12,7 +12,7 @@ export default class ChangeClusterNodeType extends NodeToolCommand<typeof Change
 
   override validate(): void {
     const { 'disc|ram': type } = this.args;
-    // In this spelling alone.
+    // No other spelling is accepted.
     if (type !== 'disc' && type !== 'ram')
       throw new DataError('Bad argument: The node type must be either disc or ram.');
   }

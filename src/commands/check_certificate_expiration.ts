@@ -50,7 +50,7 @@ type Listener = Readonly<Record<string, unknown>>;
 const recordsIn = (listeners: unknown): readonly Listener[] =>
   Array.isArray(listeners) ? listeners.map(asRecord) : [];
 
-/** HTTP writes "2026-12-22 4:28:36", the tool 04. */
+/** Pads hours to two digits like the node tool; HTTP returns "2026-12-22 4:28:36". */
 const withWholeHours = (listener: Listener): Listener =>
   Object.fromEntries(
     Object.entries(listener).map(([key, value]) => [key, key.endsWith('_expires_on') ? datesOf(value) : value]),

@@ -30,9 +30,9 @@ export default class CheckForQuorumQueuesWithoutAnElectedLeader extends BaseComm
         ? path`health/checks/quorum-queues-without-elected-leaders/all-vhosts/pattern/${args.pattern}`
         : path`health/checks/quorum-queues-without-elected-leaders/vhost/${flags.vhost}/pattern/${args.pattern}`,
     );
-    // An unknown virtual host is not found either.
+    // An unknown virtual host also gives a 404.
     if (verdict === undefined) throw new NotOverHttp('HTTP does not check the leaders of that virtual host');
-    // Of its kind this check alone says nothing with -q either.
+    // Unlike the other checks, this one is also silent with -q.
     const tersely = flags.silent || flags.quiet;
     if (!verdict.ok) {
       const { reason, queues } = verdict.answer;

@@ -46,7 +46,7 @@ export default class CheckIfNodeIsQuorumCritical extends BaseCommand<typeof Chec
 const kinds = (version: string): string =>
   has(version, 'quorum_check_of_streams') ? 'queues/streams' : 'quorum queues';
 
-/** Why the check does not apply, in the real tool's words. */
+/** Returns the node tool's explanation of why the check does not apply. */
 function exempt(reason: string, node: string): Exempt | undefined {
   const alone = singleNodeExempt(reason, node);
   if (alone !== undefined || !reason.includes('maintenance')) return alone;

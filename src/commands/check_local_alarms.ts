@@ -22,7 +22,7 @@ export default class CheckLocalAlarms extends BaseCommand<typeof CheckLocalAlarm
 
   async run(): Promise<Result> {
     const { node, face, flags } = this.context;
-    // Where the tool looks at nothing any more, it says so itself.
+    // In versions where the check is a no-op, let the node tool report that.
     if (!has((await this.version()).rabbitmq, 'local_alarms_check')) return this.ownTool();
     const alarms = (await getAlarms(node.api)).filter((alarm) => alarm.node === node.name);
     if (alarms.length === 0) {

@@ -34,7 +34,7 @@ export default class CheckPortListener extends BaseCommand<typeof CheckPortListe
     const port = String(Number(typed));
     const verdict = await healthCheckIfAny(node.api, path`health/checks/port-listener/${port}`);
     if (verdict?.ok !== true) {
-      // Before 3.8.10 there is no such check: the node's own listeners tell.
+      // Before 3.8.10 this check does not exist, so use the node's list of listeners.
       const asking = verdict === undefined ? localListeners(node) : toldListeners(node);
       const [listeners, { rabbitmq }] = await Promise.all([asking, this.version()]);
       const ports = listeners.length > 0 ? listeners.map((listener) => listener.port ?? 0) : portsIn(verdict?.answer);
@@ -51,6 +51,6 @@ export default class CheckPortListener extends BaseCommand<typeof CheckPortListe
   }
 }
 
-/** The check itself names them to users who may not see the listeners. */
+/** The ports from the check's response, for users who may not list the listeners. */
 const portsIn = (answer: Verdict['answer'] = {}): readonly number[] =>
   Array.isArray(answer.ports) ? answer.ports.map(Number) : [];

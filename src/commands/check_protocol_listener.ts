@@ -26,13 +26,14 @@ export default class CheckProtocolListener extends BaseCommand<typeof CheckProto
     const { node, face } = this.context;
     const { protocol: typed } = this.args;
     const protocol = protocolName(typed);
-    // From 4.1.1 on the server reads a comma as "one of these", and beyond ASCII it fails: no protocol has either.
+    // Since 4.1.1 the server reads a comma as "any of these", and it fails on non-ASCII characters. No protocol name
+    // contains either.
     const asked = typed.replace(/[^ -~]|,/g, '?');
     const verdict = await healthCheckIfAny(node.api, path`health/checks/protocol-listener/${asked}`);
     if (verdict === undefined) throw new NotOverHttp('before 3.8.10 HTTP has no check of protocols');
     if (!verdict.ok) {
       const [listeners, { rabbitmq }] = await Promise.all([toldListeners(node), this.version()]);
-      // The check itself names them to users who may not see the listeners.
+      // The check's response names the protocols even to users who may not list the listeners.
       const inAnswer = Array.isArray(verdict.answer.protocols) ? verdict.answer.protocols.map(String) : [];
       const protocols = listeners.length > 0 ? listeners.map(({ protocol = '' }) => protocol) : inAnswer;
       const found = protocols.toSorted().join(', ');

@@ -16,7 +16,8 @@ export default class CheckRunning extends BaseCommand<typeof CheckRunning> {
     return `Checking if RabbitMQ is running on node ${this.node.name} ...`;
   }
 
-  // The management listener opens at the end of the boot. While it is shut, the node's own tool tells booting from stopped.
+  // The management listener opens at the end of the boot. While it is closed, the node tool distinguishes booting from
+  // stopped.
   async run(): Promise<Result> {
     await heardOverHttp(getOverview(this.node.api));
     return value(`RabbitMQ on node ${this.node.name} is fully booted and running`);

@@ -31,7 +31,10 @@ export default class CheckVirtualHosts extends BaseCommand<typeof CheckVirtualHo
   }
 }
 
-/** Before 3.8.10 there is no such check: the list of virtual hosts tells of each node. */
+/**
+ * Returns the virtual hosts that are down. Before 3.8.10 the check does not exist, so this uses the per-node state in
+ * the list of virtual hosts.
+ */
 async function downVhosts({ api, name }: Node): Promise<readonly string[]> {
   const verdict = await healthCheckIfAny(api, path`health/checks/virtual-hosts`);
   if (verdict?.ok === true) return [];

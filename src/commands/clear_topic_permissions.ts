@@ -27,7 +27,7 @@ export default class ClearTopicPermissions extends BaseCommand<typeof ClearTopic
     const { args, flags } = this;
     const { api } = this.cluster;
     if (await isFound(deleteTopicPermissions(api, flags.vhost, args.username, args.exchange))) return nothing;
-    // Nothing was there to be taken, which is no failure.
+    // There were no permissions to clear, which is not an error.
     if (has((await this.version()).rabbitmq, 'clear_permissions_of_nobody')) return nothing;
     await missingForPermission(api, { user: args.username, vhost: flags.vhost });
     return nothing;

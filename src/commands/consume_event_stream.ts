@@ -14,7 +14,7 @@ export default class ConsumeEventStream extends NodeToolCommand<typeof ConsumeEv
   };
   static override examples = ['rabbitctl -n rabbit@mq1 consume_event_stream'];
 
-  // A limit of the environment or the config file is meant for what ends by itself.
+  // A timeout from the environment or the config file does not apply to an endless command.
   override async run(): Promise<Result> {
     return this.ownTool({ endless: true });
   }

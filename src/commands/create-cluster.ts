@@ -12,7 +12,7 @@ export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
   static override args = clusterArguments;
   static override flags = createClusterFlags;
   static override stopsInOrder = true;
-  // Of one request: a machine that lost its power says nothing at all, and others are to be asked.
+  // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
@@ -29,7 +29,7 @@ export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
     }
   }
 
-  // All else of it is loaded when it runs.
+  // Loads the implementation lazily.
   async run(): Promise<Result> {
     return (await import('../operations/node-operation.js')).nodeOperation('create-cluster', this.context);
   }

@@ -100,7 +100,7 @@ const endsOf = (vhost: string, { source = '', destination = '', destination_type
 const shownOf = ({ source, destination, destination_type, routing_key }: Binding): string =>
   `${JSON.stringify(source)} → ${destination_type} ${JSON.stringify(destination)} by ${JSON.stringify(routing_key)}`;
 
-/** What is there instead may be what was meant. */
+/** Builds the error for a missing binding. The hint lists existing bindings that the user may have meant. */
 function notBound(key: string, sameKey: readonly Binding[], between: readonly Binding[]): DataError {
   const others = between.length === 0 ? undefined : between.map(({ routing_key }) => JSON.stringify(routing_key));
   const hint =

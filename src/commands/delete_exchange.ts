@@ -70,7 +70,7 @@ interface Asked {
 async function deleteOne({ api }: Cluster, { vhost, ...flags }: Asked, name: string): Promise<void> {
   const request = flags['dry-run'] ? getExchange(api, vhost, name) : deleteExchange(api, vhost, name);
   if (await isFound(request)) return;
-  // RabbitMQ says the same at a wrong path prefix.
+  // Rule out a wrong path prefix, for which RabbitMQ returns the same 404.
   await whoAmI(api);
   if (!flags.idempotently) throw new DataError(`There is no exchange "${name}" in virtual host "${vhost}"`);
 }

@@ -30,7 +30,10 @@ export default class DeleteMember extends BaseCommand<typeof DeleteMember> {
   }
 }
 
-/** A node outside the cluster has no member to lose: the real tool of every version is content, HTTP of 4.3 is not. */
+/**
+ * Ignores the error that the HTTP API of 4.3 returns for a node outside the cluster. The node tool succeeds in every
+ * version, as there is no member to remove.
+ */
 function doneIfNowhere(error: unknown): void {
   if (!(error instanceof DataError) || !/not a cluster member/.test(error.message)) throw error;
 }

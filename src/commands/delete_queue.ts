@@ -50,7 +50,7 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
       if (!settings.apiOnly.value) throw new NotOverHttp(reason);
       note(`${reason}: the number is some seconds old.`);
     }
-    // Before: what is done then must not look failed because the version cannot be had.
+    // Fetch the version first, so that a failed lookup cannot make a completed deletion look failed.
     const { rabbitmq } = await this.version();
     const messages = queue.type === 'stream' ? 0 : (queue.messages_ready ?? (await readyMessages(api, vhost, name)));
     try {

@@ -29,7 +29,7 @@ export default class DeleteShovel extends BaseCommand<typeof DeleteShovel> {
     const runs = shovels?.some((shovel) => shovel.name === name && shovel.vhost === flags.vhost);
     const defined = await isFound(deleteParameter(node.api, { component: 'shovel', vhost: flags.vhost, name }));
     if (runs ?? defined) return face === 'json' ? silence : nothing;
-    // As the real tool: what did not run was not found, although it is gone now.
+    // Like rabbitmqctl: a shovel that was not running is reported as not found, although it has been deleted.
     throw new CheckFailed(
       `Shovel with the given name was not found on the target node '${node.name}' and/or virtual host '${flags.vhost}'.`,
       {
@@ -40,7 +40,7 @@ export default class DeleteShovel extends BaseCommand<typeof DeleteShovel> {
   }
 }
 
-/** A policymaker may delete one and not see whether it runs: undefined. */
+/** Returns undefined if listing is forbidden: a policymaker may delete a shovel but not see its status. */
 async function orUnseen<T>(list: Promise<T>): Promise<T | undefined> {
   try {
     return await list;

@@ -23,7 +23,7 @@ export default class DeleteVhost extends BaseCommand<typeof DeleteVhost> {
     try {
       await orNotFound(deleteVhost(cluster.api, args.vhost), noSuchVhost(args.vhost));
     } catch (error) {
-      // Protected from deletion: bad data to the real tool.
+      // 412 means protected from deletion, which rabbitmqctl reports as a data error.
       if (!(error instanceof ApiRefused) || error.status !== 412) throw error;
       const { message } = error;
       throw new DataError(message, { exitCode: face === 'json' ? 69 : 65, details: { reason: message }, cause: error });

@@ -31,7 +31,7 @@ export default class DiffDefinitions extends BaseCommand<typeof DiffDefinitions>
     ignored(this.flags.ignore);
   }
 
-  // All of it is loaded when it runs.
+  // Loads the implementation lazily.
   async run(): Promise<Result> {
     const { runDiff } = await import('../operations/definitions-diff.js');
     return runDiff(this.context, ignored(this.flags.ignore));

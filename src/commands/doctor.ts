@@ -7,7 +7,7 @@ export default class Doctor extends BaseCommand<typeof Doctor> {
   static override summary =
     'Finds out why nodes cannot be reached, or cannot join: names, ports, TLS, login, SSH, service, cookie, disk, log';
   static override args = { nodes: words('nodes, such as mq3 or rabbit@mq3; all of the cluster when none is named') };
-  // Of one request: a node that hangs is what is looked for.
+  // Per request, and short because the command looks for hanging nodes.
   static override timeout = 10;
   static override readonly formatter = 'table';
   static override examples = [
@@ -16,7 +16,7 @@ export default class Doctor extends BaseCommand<typeof Doctor> {
     'rabbitctl doctor rabbit@mq3 --ssh ops@10.0.0.3',
   ];
 
-  // All of it is loaded when it runs.
+  // Loads the implementation lazily.
   async run(): Promise<Result> {
     return (await import('../doctor/run-doctor.js')).runDoctor(this.context);
   }

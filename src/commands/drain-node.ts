@@ -10,7 +10,7 @@ export default class DrainNode extends BaseCommand<typeof DrainNode> {
   static override args = nodeArguments;
   static override flags = drainNodeFlags;
   static override stopsInOrder = true;
-  // Of one request: a machine that lost its power says nothing at all, and others are to be asked.
+  // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
@@ -23,7 +23,7 @@ export default class DrainNode extends BaseCommand<typeof DrainNode> {
     checkAskedOfNode('drain-node', this.args.node, this.flags);
   }
 
-  // All else of it is loaded when it runs.
+  // Loads the implementation lazily.
   async run(): Promise<Result> {
     return (await import('../operations/node-operation.js')).nodeOperation('drain-node', this.context);
   }

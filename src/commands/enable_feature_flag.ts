@@ -48,7 +48,7 @@ export default class EnableFeatureFlag extends BaseCommand<typeof EnableFeatureF
   }
 }
 
-/** The guard is the tool's: over HTTP the server enables an experimental flag without a question. */
+/** Checks the opt-in on the client, like rabbitmqctl: the HTTP API enables experimental flags unconditionally. */
 async function enableOne(api: ManagementApi, name: string, optIn: boolean): Promise<void> {
   const found = (await listFeatureFlags(api)).find((one) => one.name === name);
   if (found === undefined) {
@@ -72,7 +72,7 @@ async function enableOne(api: ManagementApi, name: string, optIn: boolean): Prom
   }
 }
 
-/** HTTP has no "all": every stable flag that is not enabled yet, one after another, as the server would do it. */
+/** HTTP has no "all", so this enables the remaining stable flags one by one, as the server would. */
 async function enableAll(api: ManagementApi): Promise<void> {
   const wanted = (await listFeatureFlags(api)).filter(
     ({ state, stability = 'stable' }) => state !== 'enabled' && stability === 'stable',
@@ -90,5 +90,5 @@ async function enableAll(api: ManagementApi): Promise<void> {
   }
 }
 
-/** HTTP 400 `unsupported`: by some node of the cluster. */
+/** HTTP 400 `unsupported` means that some node of the cluster does not support the flag. */
 const codeOf = ({ message }: DataError): number => (message === 'unsupported' ? 64 : 69);

@@ -21,7 +21,7 @@ export default class EnableVhostDeletionProtection extends BaseCommand<typeof En
   async run(): Promise<Result> {
     const { cluster, args } = this;
     const { rabbitmq } = await this.version();
-    // Else the 404 of an old version would pass for a virtual host that is not there.
+    // Otherwise the 404 of an old version would look like a missing virtual host.
     if (!has(rabbitmq, 'vhost_deletion_protection')) {
       throw new UsageError(`RabbitMQ ${rabbitmq} cannot protect virtual hosts from deletion`);
     }

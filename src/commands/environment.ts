@@ -21,7 +21,7 @@ export default class Environment extends BaseCommand<typeof Environment> {
 
   async run(): Promise<Result> {
     const { node, face, settings } = this.context;
-    // Erlang prints the keys of a map in an order that each virtual machine has for itself.
+    // The order in which Erlang prints map keys differs between virtual machines.
     if (face !== 'json' && !settings.apiOnly.value) throw new NotOverHttp('HTTP has the keys of maps in another order');
     const text = await getEffectiveConfiguration(node.api).catch((cause: unknown) => {
       throw cause instanceof NotFound ? new NotOverHttp('this version does not tell it over HTTP', { cause }) : cause;

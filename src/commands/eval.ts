@@ -21,17 +21,17 @@ export default class Eval extends NodeToolCommand<typeof Eval> {
 
   override validate(): void {
     const { expression } = this.args;
-    // Behind a % there may be anything.
+    // A % may start a comment, which can end in any character.
     if (expression !== undefined && !expression.includes('%') && !/\.\s*$/.test(expression))
       throw new UsageError('syntax error: an expression ends with a full stop', { hint: `${expression.trim()}.` });
   }
 
-  // The words stay words: what is read from stdin ends with other exit codes.
+  // Arguments are forwarded as arguments: an expression read from stdin gives different exit codes.
   override async run(): Promise<Result> {
     const { args, flags, stdin } = this.context;
     if (args.expression !== undefined) return this.ownTool();
     const input = await textOf(stdin());
-    // What the other options say is kept here, too.
+    // The other options need not be forwarded: rabbitctl applies them too.
     if (askedFormatter(flags) === undefined) return this.ownTool({ input, forward: [] });
     if (has((await this.version()).rabbitmq, 'stdin_beside_options')) return this.ownTool({ input });
     throw new UsageError("the node's own tool reads an expression from stdin only without a formatter", {

@@ -30,7 +30,7 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
     return bannerOf(this.args.file, this.flags.format);
   }
 
-  // The node's tool would write to the node's own disk: it writes to stdout, and we to the file.
+  // The node tool would write to the node's disk, so it writes to stdout and rabbitctl writes the file.
   override fallback(): Result {
     const { args, flags, face, announced } = this.context;
     const inErlang = flags.format === 'erlang' && args.file !== '-';
@@ -53,7 +53,7 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
   }
 }
 
-/** What the tool writes into a file; its stdout takes text alone, on which it dies. */
+/** Produces the node tool's file content as Base64: the tool crashes if it writes binary data to stdout. */
 const externalTerm = 'base64:encode(term_to_binary(rabbit_definitions:all_definitions(), [{compressed, 9}])).';
 
 function bannerOf(file: string, format: 'json' | 'erlang'): string | undefined {
@@ -61,7 +61,7 @@ function bannerOf(file: string, format: 'json' | 'erlang'): string | undefined {
   return `Exporting definitions in ${format === 'json' ? 'JSON' : 'Erlang term format'} to a file at "${file}" ...`;
 }
 
-/** Another one is bad data to the real tool, not a bad option. */
+/** Like rabbitmqctl: an unknown format is a data error, not a usage error. */
 function formatOf(word: string): 'json' | 'erlang' {
   if (word === 'json' || word === 'erlang') return word;
   throw new DataError(`--format takes json or erlang, not "${word}"`);

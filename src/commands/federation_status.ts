@@ -25,7 +25,7 @@ export default class FederationStatus extends BaseCommand<typeof FederationStatu
     const { node, flags, face, version } = this.context;
     const links = await orPluginOff('rabbitmq_federation_management', listFederationLinks(node.api));
     const wanted = links.filter((link) => link.node === node.name && (!flags['only-down'] || isDown(link)));
-    // The real tool's own formatter is Erlang's.
+    // rabbitmqctl uses the Erlang formatter by default here.
     if (face === 'text' && flags.formatter === undefined) {
       const { erlang } = await version();
       if (wanted.length === 0 || mapsAreSorted(erlang)) return value(printedLinks(wanted, erlang));

@@ -56,6 +56,6 @@ const rowOf = (message: Message) => [
   ...[message.redelivered ?? false, propertiesOf(message)],
 ];
 
-/** HTTP writes no properties as an empty list. */
+/** HTTP encodes empty properties as an empty list. */
 const propertiesOf = ({ properties }: Message): AmqpTable =>
   new AmqpTable((Array.isArray(properties) ? {} : (properties ?? {})) as Properties);

@@ -19,12 +19,12 @@ export default class HashPassword extends BaseCommand<typeof HashPassword> {
     refuseEmpty(this.args.cleartext_password);
   }
 
-  // The real tool repeats a password of the command line: ours never.
+  // Unlike rabbitmqctl, never echo a password from the command line.
   override banner(): Banner {
     return 'Will hash provided password';
   }
 
-  // Base64(salt ++ hash(salt ++ password)), as rabbit_password does it. Nothing is asked of a node.
+  // Base64(salt ++ hash(salt ++ password)), as in rabbit_password. Contacts no node.
   async run(): Promise<Result> {
     const { args, flags, face, readSecret } = this.context;
     const password = args.cleartext_password ?? (await readSecret('Password: '));

@@ -13,7 +13,7 @@ export default class Health extends BaseCommand<typeof Health> {
     skip: ours(option('checks to leave out, separated by commas')),
     ...thresholdFlags,
   };
-  // Of one request: a node that hangs is a finding, and not to be waited for.
+  // Per request: a hanging node is reported as a finding rather than waited for.
   static override timeout = 10;
   static override readonly formatter = 'table';
   static override examples = [
@@ -28,7 +28,7 @@ export default class Health extends BaseCommand<typeof Health> {
     return { line: unknownLine(error.message, this.flags.cluster), exitCode: 3 };
   }
 
-  // All of it is loaded when it runs.
+  // Loads the implementation lazily.
   async run(): Promise<Result> {
     return (await import('../health/run-health.js')).runHealth(this.context);
   }

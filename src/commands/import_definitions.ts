@@ -39,7 +39,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     return `Importing definitions in ${this.flags.format === 'json' ? 'JSON' : 'Erlang term format'} from ${isStdin(file) ? 'standard input' : `a file at "${file}"`} ...`;
   }
 
-  // The node's tool would read a file of the node's own, and its stdin is closed since 4.0.
+  // The node tool would read a file on the node's machine, and its stdin is closed since 4.0.
   override fallback(): Result {
     return { kind: 'passed', start: () => Promise.reject(onlyHere()) };
   }
@@ -58,8 +58,8 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     }
     const { compare, ...sent } = verification(chunks, flags.verify, note);
     const silent = face === 'json' || flags.quiet || flags.silent;
-    // Before: what is done then must not look failed because the version cannot be had, and a token that has ended is renewed
-    // while the file is still whole.
+    // Fetch the version first, so that a failed lookup cannot make a completed import look failed. This also renews an
+    // expired token before the input is consumed.
     const { rabbitmq } = await version();
     await orNoMirrors(orRefusedImport(importWithoutGrants(cluster.api, { ...sent, warn: note, signal })), version);
     await compare(cluster.api, signal);
@@ -79,21 +79,21 @@ const onlyHere = (): Unavailable =>
     hint: `Copy it to a node. Then: ${importThere()}`,
   });
 
-/** Another one is bad data to the real tool; upper case is not. */
+/** Like rabbitmqctl: any case is accepted, other formats exit with 65. */
 function formatOf(word: string): 'json' | 'erlang' {
   const format = word.trim().toLowerCase();
   if (format === 'json' || format === 'erlang') return format;
   throw new DataError('Bad argument: Format should be either json or erlang');
 }
 
-/** What the server does not take is 69; what it cannot read is bad data. */
+/** Definitions that the server refuses exit with 69; unparsable ones are a data error. */
 async function orRefusedImport(request: Promise<void>): Promise<void> {
   try {
     await request;
   } catch (cause) {
     if (!(cause instanceof DataError) || cause.cause !== undefined) throw cause;
     if (/^(failed_to_parse_json|not_json)/.test(cause.message)) throw notDeserialised();
-    // The words of 3.x, an Erlang tuple.
+    // 3.x reports this as an Erlang tuple.
     const [, vhost] = /^no_such_vhost, (.*)$/s.exec(cause.message) ?? [];
     if (vhost !== undefined) throw noSuchVhost(vhost)();
     const large = /size limit/i.test(cause.message);

@@ -16,7 +16,7 @@ export default class IsRunning extends BaseCommand<typeof IsRunning> {
     return `Asking node ${this.node.name} for its status ...`;
   }
 
-  // Where the management listener is shut, the node's own tool tells booting, stopped and down apart.
+  // If the management listener is closed, the node tool distinguishes booting, stopped and down.
   async run(): Promise<Result> {
     await heardOverHttp(getOverview(this.node.api));
     const message = `RabbitMQ on node ${this.node.name} is fully booted and running`;

@@ -29,7 +29,8 @@ export default class JoinCluster extends BaseCommand<typeof JoinCluster> {
 
   async run(): Promise<Result> {
     const { node, args, settings, interactive, confirm, note } = this.context;
-    // Since 4.0 the tool stops a running application without asking; an older one refuses, so there is nothing to ask.
+    // Since 4.0 rabbitmqctl stops a running application without asking. Older versions refuse, so they need no
+    // confirmation.
     if (interactive && !settings.apiOnly.value && (await restartsWithoutAsking(node))) {
       const agreed = await confirm(
         `Joining ${args.member} stops RabbitMQ on ${node.name} and deletes all of its data. Go on?`,
@@ -40,7 +41,7 @@ export default class JoinCluster extends BaseCommand<typeof JoinCluster> {
   }
 }
 
-/** What to do where the node did not reach the member; undefined where the tool's own words say enough. */
+/** Returns a hint if the node could not reach the member, or undefined if the node tool's message is enough. */
 function whyNotJoined(node: string, member: string, said: string): string | undefined {
   const [machine, ownMachine] = [hostOf(member), hostOf(node)];
   if (isLoopback(machine) && !isLoopback(ownMachine)) {
@@ -53,13 +54,13 @@ function whyNotJoined(node: string, member: string, said: string): string | unde
   return `${node} cannot talk to ${member}. To find out why: ${commandToType('doctor', [node, member])}`;
 }
 
-/** 4.0 and later delete the data of a running application, whatever their store is; older ones refuse. */
+/** 4.0 and later delete the data of a running application, with either metadata store; older versions refuse. */
 async function restartsWithoutAsking(node: Node): Promise<boolean> {
   const { rabbitmq } = (await isRunning(node)) ? await node.version() : { rabbitmq: undefined };
   return rabbitmq !== undefined && has(rabbitmq, 'join_restarts_application');
 }
 
-/** A node that does not answer over HTTP is stopped, or its port or login is closed to us: its own tool knows. */
+/** Asks the node tool if HTTP fails: the node may be stopped, its port unreachable or the login refused. */
 async function isRunning(node: Node): Promise<boolean> {
   try {
     await getOverview(node.api);

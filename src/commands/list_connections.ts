@@ -33,7 +33,7 @@ export default class ListConnections extends ListCommand<typeof ListConnections>
   }
 }
 
-/** HTTP lists those of every protocol, and those inside the nodes. */
+/** HTTP lists connections of all protocols, including those internal to the nodes. */
 function isAmqp({ type, protocol }: Connection): boolean {
   if (protocol === undefined) throw new NotOverHttp('HTTP does not tell of which protocol the connections are');
   return type === 'network' && /^(Web )?AMQP /.test(protocol);

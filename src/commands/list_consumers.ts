@@ -29,7 +29,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
   async run(): Promise<Result> {
     const { cluster, settings, args, flags, note } = this.context;
     notInGroups('consumers', flags.formatter, settings);
-    // The real tool keeps its own order, whatever the order asked for.
+    // rabbitmqctl prints the columns in a fixed order, regardless of the order requested.
     const names = Object.keys(consumerColumns).filter((name) => args.columns.includes(name));
     return rowsOverHttp(this.context, consumerColumns, names, (fields) =>
       asShown(cluster.api, note, begunOrNone(cluster.api, consumerItems(cluster.api, flags.vhost, fields))),

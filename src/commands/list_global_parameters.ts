@@ -19,7 +19,7 @@ export default class ListGlobalParameters extends ListCommand<typeof ListGlobalP
     return {
       kind: 'rows',
       columns: ['name', 'value'],
-      // One without a name is null in HTTP's list.
+      // HTTP returns null for an empty name.
       rows: (await listGlobalParameters(this.cluster.api)).map(({ name, value }) => [
         new Atom(name ?? ''),
         printJson(value ?? null),

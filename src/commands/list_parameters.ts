@@ -21,7 +21,7 @@ export default class ListParameters extends ListCommand<typeof ListParameters> {
     const { cluster, flags } = this;
     const all = await listParameters(cluster.api);
     const parameters = all.filter((parameter) => parameter.vhost === flags.vhost);
-    // The list leaves out what is not there as it does what may not be seen.
+    // An empty list may also mean that the virtual host is missing or not visible to the user.
     if (parameters.length === 0) await checkVhost(cluster.api, flags.vhost);
     return {
       kind: 'rows',

@@ -60,7 +60,7 @@ async function queueIfAny(api: ManagementApi, vhost: string, name: string): Prom
   return ifAny(asAnyone(api, getQueue(api, vhost, name)));
 }
 
-/** The real tool looks for no virtual host. */
+/** rabbitmqctl does not check that the virtual host exists. */
 const policiesIfAny = async (api: ManagementApi, vhost: string): Promise<readonly Policy[]> =>
   (await ifAny(listPolicies(api, vhost))) ?? [];
 

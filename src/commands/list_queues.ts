@@ -54,7 +54,7 @@ export default class ListQueues extends ListCommand<typeof ListQueues> {
     const { cluster, settings, args, flags, face, note } = this.context;
     const names = [...new Set(args.columns)];
     const columns = pickColumns(queueColumns, names);
-    // Of the arguments HTTP has lost the AMQP types, which all but tables and CSV print.
+    // HTTP drops the AMQP types of arguments, which every format except table and CSV prints.
     const typed = face !== 'text' || !['table', 'csv'].includes(flags.formatter ?? 'table');
     const lacking = (name: string) => queueColumns[name]?.fields === undefined || (name === 'arguments' && typed);
     httpLacks(names.filter(lacking), { settings, note });

@@ -4,7 +4,7 @@ import { pickColumns } from '../cli/pick-columns.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
 
-/** Which of them a version has its own tool says. */
+/** The node tool decides which of these columns its version supports. */
 const columns = Object.fromEntries(
   ['name', 'durable', 'auto_delete', 'arguments', 'pid', 'recoverable_slaves'].map((name) => [name, name]),
 );

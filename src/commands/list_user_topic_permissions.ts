@@ -11,7 +11,7 @@ export default class ListUserTopicPermissions extends ListCommand<typeof ListUse
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'table';
   static override args = { username: text('name of the user') };
-  // The real tool prints none unless it is told to.
+  // rabbitmqctl prints no header row by default here.
   static override flags = { 'table-headers': flag('print the header row') };
   static override examples = ['rabbitctl list_user_topic_permissions alice'];
 

@@ -23,7 +23,7 @@ const columns: Readonly<Record<string, (vhost: Vhost) => Term>> = {
   metadata: (vhost) => (vhost.metadata ?? {}) as Term,
 };
 
-/** Versions without that feature refuse the column. */
+/** The feature that each column requires. Versions without it refuse the column. */
 const since: Readonly<Record<string, Feature>> = {
   default_queue_type: 'default_queue_type',
   protected_from_deletion: 'vhost_deletion_protection',
@@ -49,7 +49,7 @@ export default class ListVhosts extends ListCommand<typeof ListVhosts> {
   async run(): Promise<Result> {
     const { cluster, args, settings, face, note } = this.context;
     const names = [...new Set(args.columns)];
-    // A map, of which only JSON does not show the order of the keys.
+    // `metadata` is a map, and every format except JSON shows the order of its keys.
     if (face !== 'json')
       httpLacks(
         names.filter((name) => name === 'metadata'),

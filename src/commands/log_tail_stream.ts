@@ -11,7 +11,7 @@ export default class LogTailStream extends NodeToolCommand<typeof LogTailStream>
   static override flags = { duration: integer('seconds to stream for', undefined, 'd') };
   static override examples = ['rabbitctl -n rabbit@mq2 log_tail_stream --duration 60'];
 
-  // A limit of the environment or the config file is meant for what ends by itself.
+  // A timeout from the environment or the config file does not apply to an endless command.
   override async run(): Promise<Result> {
     return this.ownTool({ endless: true });
   }

@@ -42,12 +42,12 @@ export default class MemoryBreakdown extends BaseCommand<typeof MemoryBreakdown>
     const lines = categories.map(
       ({ name, bytes, share }) => `${name}: ${amountIn(unit, bytes)} ${unit} (${percentage(share)}%)`,
     );
-    // The real tool ends it with an empty line.
+    // The node tool ends its output with an empty line.
     return value(`${lines.join('\n')}\n`);
   }
 }
 
-/** Those that every version knows. */
+/** Units that every version supports. */
 const oldUnits: readonly Unit[] = ['bytes', 'kb', 'mb', 'gb', 'tb'];
 
 const amountIn = (unit: Unit, bytes: number): string =>

@@ -45,7 +45,7 @@ export default class NodeHealthCheck extends BaseCommand<typeof NodeHealthCheck>
   }
 }
 
-/** What a node that is not well answers: with the status 200 or, as 3.10.8 does, with 503. */
+/** Recovers the response of an unhealthy node, which has status 200 or, as in 3.10.8, 503. */
 function failure(error: unknown): unknown {
   if (error instanceof ApiRefused && error.answer.status === 'failed') return error.answer;
   throw error;

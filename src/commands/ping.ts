@@ -17,7 +17,7 @@ export default class Ping extends BaseCommand<typeof Ping> {
     return `Will ping ${this.node.name}. This only checks if the OS process is running and registered with epmd. Timeout: ${(this.settings.timeout.value ?? 60) * 1000} ms.`;
   }
 
-  // An answer over HTTP proves more than a ping does; without one the node's own tool decides.
+  // An HTTP response proves more than a ping. Without one, the node tool decides.
   async run(): Promise<Result> {
     await heardOverHttp(getOverview(this.node.api));
     return value('Ping succeeded');

@@ -31,7 +31,7 @@ export default class QuorumStatus extends BaseCommand<typeof QuorumStatus> {
     if (face !== 'json' && formatter !== 'pretty_table' && !settings.apiOnly.value)
       throw new NotOverHttp('HTTP has not the terms that the real tool prints');
     const members = await orRefusedByQueue(quorumStatus(cluster.api, { vhost, queue }), { queue, vhost, version });
-    // A member that cannot be asked has other keys.
+    // An unreachable member has different keys.
     const columns = [...new Set(members.flatMap((member) => Object.keys(member)))];
     const isWhole = members.every((member) => columns.every((column) => isPlain(member[column])));
     if (!isWhole && !settings.apiOnly.value) throw new NotOverHttp('HTTP does not say it as the real tool does');

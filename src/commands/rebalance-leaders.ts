@@ -32,7 +32,7 @@ export default class RebalanceLeaders extends BaseCommand<typeof RebalanceLeader
     'rabbitctl -C prod rebalance-leaders --type quorum --vhost-pattern "^shop$"',
   ];
 
-  // All else of it is loaded when it runs.
+  // Loads the implementation lazily.
   async run(): Promise<Result> {
     return (await import('../operations/leaders/run-rebalance.js')).runRebalance(this.context);
   }

@@ -5,7 +5,7 @@ import { outcomeUntold } from '../cli/outcome-untold.js';
 import { DataError, NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
 
-/** Of every version; which of them a version has its own tool says. */
+/** The types of all versions. The node tool decides which ones its version supports. */
 const types = ['all', 'quorum', 'stream', 'classic'];
 
 export default class Rebalance extends BaseCommand<typeof Rebalance> {
@@ -25,14 +25,14 @@ export default class Rebalance extends BaseCommand<typeof Rebalance> {
     if (types.includes(type)) return;
     throw new DataError(`type ${type} is not supported. Try one of ${types.join(', ')}.`, {
       exitCode: 69,
-      // `rabbitmqadmin rebalance queues`.
+      // For users who know `rabbitmqadmin rebalance queues`.
       ...(type === 'queues' && { hint: "Did you mean 'rebalance all'?" }),
     });
   }
 
   async run(): Promise<Result> {
     const { args, flags, cluster } = this.context;
-    // HTTP spreads those of all queues or none.
+    // HTTP can only rebalance all queues.
     const isPart = args.type !== 'all' || flags['vhost-pattern'] !== undefined || flags['queue-pattern'] !== undefined;
     if (isPart) throw new NotOverHttp('HTTP does not rebalance some queues alone');
     return outcomeUntold(reason, this.context, () => rebalanceLeaders(cluster.api));

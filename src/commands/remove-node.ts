@@ -10,7 +10,7 @@ export default class RemoveNode extends BaseCommand<typeof RemoveNode> {
   static override args = nodeArguments;
   static override flags = removeNodeFlags;
   static override stopsInOrder = true;
-  // Of one request: a machine that lost its power says nothing at all, and others are to be asked.
+  // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
@@ -22,7 +22,7 @@ export default class RemoveNode extends BaseCommand<typeof RemoveNode> {
     checkAskedOfNode('remove-node', this.args.node, this.flags);
   }
 
-  // All else of it is loaded when it runs.
+  // Loads the implementation lazily.
   async run(): Promise<Result> {
     return (await import('../operations/node-operation.js')).nodeOperation('remove-node', this.context);
   }

@@ -15,7 +15,7 @@ export default class RemoveClassicQueueMirroringFromPolicies extends BaseCommand
   }
 
   async run(): Promise<Result> {
-    // In the order of the real tool: one that fails leaves the later ones as they are.
+    // Same order as rabbitmqctl, because a failure leaves the remaining policies unchanged.
     for (const kind of ['policies', 'operator-policies'] as const) {
       const policies = await policiesThatMirror(this.context, kind);
       if (policies === undefined) return this.ownTool();

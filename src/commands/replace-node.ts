@@ -10,7 +10,7 @@ export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
   static override args = replaceArguments;
   static override flags = replaceNodeFlags;
   static override stopsInOrder = true;
-  // Of one request: a machine that lost its power says nothing at all, and others are to be asked.
+  // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
@@ -22,7 +22,7 @@ export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
     checkAskedOfNode('replace-node', this.args.node, this.flags);
   }
 
-  // All else of it is loaded when it runs.
+  // Loads the implementation lazily.
   async run(): Promise<Result> {
     return (await import('../operations/node-operation.js')).nodeOperation('replace-node', this.context);
   }

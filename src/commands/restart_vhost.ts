@@ -21,9 +21,9 @@ export default class RestartVhost extends BaseCommand<typeof RestartVhost> {
     const { api } = this.cluster;
     const { name: node } = this.node;
     const { vhost } = this.flags;
-    // HTTP answers the same whether it was running or not.
+    // The response to a start request does not show whether the virtual host was already running.
     const { cluster_state: states = {} } = await orNotFound(getVhost(api, vhost), (cause) => {
-      // 70 whatever the formatter: to the real tool this is a start that failed.
+      // Exit code 70 with every formatter: rabbitmqctl treats this as a failed start.
       return new Unavailable(`Virtual host '${vhost}' does not exist`, { exitCode: 70, reached: true, cause });
     });
     if (states[node] === 'running') return value(`Vhost '${vhost}' is already running on node '${node}'`);

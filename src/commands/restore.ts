@@ -10,7 +10,7 @@ export default class Restore extends BaseCommand<typeof Restore> {
   static override args = restoreArguments;
   static override flags = restoreFlags;
   static override stopsInOrder = true;
-  // Of one request: a machine that lost its power says nothing at all, and others are to be asked.
+  // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
@@ -23,7 +23,7 @@ export default class Restore extends BaseCommand<typeof Restore> {
     checkBackup('restore', this);
   }
 
-  // All else of it is loaded when it runs.
+  // Loads the implementation lazily.
   async run(): Promise<Result> {
     return (await import('../operations/backup/run-backup.js')).runRestore(this.context);
   }

@@ -9,7 +9,7 @@ export default class RollingRestart extends BaseCommand<typeof RollingRestart> {
   static override args = rollingArguments;
   static override flags = rollingFlags;
   static override stopsInOrder = true;
-  // Of one request: a machine that lost its power says nothing at all, and others are to be asked.
+  // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
@@ -21,7 +21,7 @@ export default class RollingRestart extends BaseCommand<typeof RollingRestart> {
     checkAsked('restart', this);
   }
 
-  // All else of it is loaded when it runs.
+  // Loads the implementation lazily.
   async run(): Promise<Result> {
     return (await import('../operations/operation.js')).operation('restart', this.context, () =>
       runOptionsOf('restart', this.flags),

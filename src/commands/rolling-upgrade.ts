@@ -11,7 +11,7 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
   static override args = rollingArguments;
   static override flags = { to, ...rollingFlags, ...ofUpgrade };
   static override stopsInOrder = true;
-  // Of one request: a machine that lost its power says nothing at all, and others are to be asked.
+  // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
@@ -24,7 +24,7 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
     checkAsked('upgrade', this);
   }
 
-  // All else of it is loaded when it runs.
+  // Loads the implementation lazily.
   async run(): Promise<Result> {
     return (await import('../operations/operation.js')).operation('upgrade', this.context, () =>
       runOptionsOf('upgrade', this.flags),

@@ -2,7 +2,7 @@ import { NodeToolCommand } from '../cli/base-command.js';
 import { columnsOf } from '../cli/input.js';
 import { pickColumns } from '../cli/pick-columns.js';
 
-/** What Mnesia tells of a table. */
+/** Mnesia's info keys of a table. */
 const names = [
   'name snmp load_order active_replicas all_nodes attributes checkpoints disc_copies',
   'disc_only_copies external_copies frag_properties master_nodes ram_copies storage_properties',

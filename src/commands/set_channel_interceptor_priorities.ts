@@ -17,7 +17,8 @@ export default class SetChannelInterceptorPriorities extends NodeToolCommand<typ
     'rabbitctl -n rabbit@mq2 set_channel_interceptor_priorities rabbit_sharding_interceptor 10',
   ];
 
-  // One priority is no option that is missing: the tool says 65 where a pair is not complete, and 64 for no word at all.
+  // A missing priority is not a usage error: rabbitmqctl exits with 65 for an incomplete pair and with 64 for no
+  // arguments.
   override validate(): void {
     const { priority } = this.args;
     if (priority.length % 2 === 0) throw new DataError('Bad argument: each interceptor needs its priority after it');

@@ -38,9 +38,9 @@ export default class SetPermissionsGlobally extends BaseCommand<typeof SetPermis
         await refusedPermission(api, putPermission(api, vhost, user, rights), { user, vhost });
         done.push(vhost);
       } catch (error) {
-        // Somebody deleted it meanwhile.
+        // The virtual host was deleted in the meantime.
         if (error instanceof DataError && !(await isFound(getVhost(api, vhost)))) continue;
-        // The node's own tool sets them all.
+        // Unavailable triggers the fallback, and the node tool then sets all permissions.
         if (done.length === 0 || (error instanceof Unavailable && !this.settings.apiOnly.value)) throw error;
         throw halfDone(error, `Set before that in ${done.length} of ${vhosts.length} virtual hosts.`);
       }

@@ -35,7 +35,7 @@ export default class SetUserLimits extends BaseCommand<typeof SetUserLimits> {
   }
 }
 
-/** HTTP takes one limit at a time: what is refused should be so before anything is changed. */
+/** Puts possibly invalid limits first. HTTP sets one limit at a time, and a refusal should come before any change. */
 function doubtfulFirst(limits: Limits): readonly (readonly [string, unknown])[] {
   const isUsual = (limit: string, value: unknown) =>
     ['max-connections', 'max-channels'].includes(limit) && Number.isInteger(value);

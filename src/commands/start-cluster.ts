@@ -10,7 +10,7 @@ export default class StartCluster extends BaseCommand<typeof StartCluster> {
   static override args = stopArguments;
   static override flags = startFlags;
   static override stopsInOrder = true;
-  // Of one request: a machine that lost its power says nothing at all, and others are to be asked.
+  // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = ['rabbitctl -C prod start-cluster plan', 'rabbitctl -C prod start-cluster --yes'];
@@ -19,7 +19,7 @@ export default class StartCluster extends BaseCommand<typeof StartCluster> {
     checkStop('start-cluster', this);
   }
 
-  // All else of it is loaded when it runs.
+  // Loads the implementation lazily.
   async run(): Promise<Result> {
     return (await import('../operations/operation.js')).operation('start-cluster', this.context, () =>
       stopOptionsOf('start-cluster', this.flags),

@@ -16,7 +16,7 @@ export default class StartNode extends BaseCommand<typeof StartNode> {
   static override readonly formatter = 'table';
   static override examples = ['rabbitctl -C prod start-node rabbit@mq2'];
 
-  // All else of it is loaded when it runs.
+  // Loads the implementation lazily.
   async run(): Promise<Result> {
     return (await import('../operations/one-broker.js')).startNode(this.context);
   }

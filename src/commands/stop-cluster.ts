@@ -9,7 +9,7 @@ export default class StopCluster extends BaseCommand<typeof StopCluster> {
   static override args = stopArguments;
   static override flags = stopFlags;
   static override stopsInOrder = true;
-  // Of one request: a machine that lost its power says nothing at all, and others are to be asked.
+  // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
@@ -22,7 +22,7 @@ export default class StopCluster extends BaseCommand<typeof StopCluster> {
     checkStop('stop-cluster', this);
   }
 
-  // All else of it is loaded when it runs.
+  // Loads the implementation lazily.
   async run(): Promise<Result> {
     return (await import('../operations/operation.js')).operation('stop-cluster', this.context, () =>
       stopOptionsOf('stop-cluster', this.flags),

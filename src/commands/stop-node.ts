@@ -16,7 +16,7 @@ export default class StopNode extends BaseCommand<typeof StopNode> {
   static override readonly formatter = 'table';
   static override examples = ['rabbitctl -C prod stop-node rabbit@mq2 --yes'];
 
-  // All else of it is loaded when it runs.
+  // Loads the implementation lazily.
   async run(): Promise<Result> {
     return (await import('../operations/one-broker.js')).stopNode(this.context);
   }

@@ -32,7 +32,7 @@ export default class SyncQueue extends BaseCommand<typeof SyncQueue> {
     const missing = () => noSuchQueue(name, vhost, rabbitmq);
     if (name === '') throw missing();
     const queue = await orNotFound(getQueue(api, vhost, name), missing);
-    // HTTP says yes to any queue.
+    // HTTP accepts the request even for a queue that is not mirrored.
     if (!Array.isArray(queue.slave_nodes)) throw new DataError(`queue '${name}' is not mirrored`, { exitCode: 69 });
     await synchroniseQueue(api, vhost, name);
     return nothing;

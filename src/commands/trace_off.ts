@@ -18,7 +18,7 @@ export default class TraceOff extends BaseCommand<typeof TraceOff> {
 
   async run(): Promise<Result> {
     const { cluster, face, flags } = this.context;
-    // The real tool does not look whether there is such a virtual host.
+    // rabbitmqctl does not check that the virtual host exists.
     await isFound(changeVhost(cluster, flags.vhost, { tracing: false }));
     return okValue({ cluster, face }, `Trace disabled for vhost ${flags.vhost}`);
   }

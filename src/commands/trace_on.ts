@@ -18,7 +18,7 @@ export default class TraceOn extends BaseCommand<typeof TraceOn> {
 
   async run(): Promise<Result> {
     const { cluster, face, flags } = this.context;
-    // The real tool does not look whether there is such a virtual host.
+    // rabbitmqctl does not check that the virtual host exists.
     await isFound(changeVhost(cluster, flags.vhost, { tracing: true }));
     return okValue({ cluster, face }, `Trace enabled for vhost ${flags.vhost}`);
   }

@@ -26,7 +26,7 @@ export default class Version extends BaseCommand<typeof Version> {
       throw new UsageError('--client is about this machine: it goes with neither --all-nodes nor --nodes');
   }
 
-  // Without an answer over HTTP the node's own tool tells its version, which is that of the package on the disk.
+  // If HTTP does not answer, the node tool reports its own version: that of the installed package.
   async run(): Promise<Result> {
     const { node, flags, face } = this.context;
     if (flags.client) return ofClient(await clientVersion(), face);
@@ -36,6 +36,6 @@ export default class Version extends BaseCommand<typeof Version> {
   }
 }
 
-/** Its first line is the version alone, for scripts. */
+/** The first line contains only the version, for scripts. */
 const ofClient = ({ version, commit, build }: ClientVersion, face: string): Result =>
   face === 'text' ? value([version, `commit: ${commit}`, `build: ${build}`]) : value({ version, commit, build });

@@ -17,7 +17,7 @@ export default class Watch extends BaseCommand<typeof Watch> {
     report: ours(option('file for a page of HTML with charts of all that was seen')),
   };
   static override outlivesTerminal = true;
-  // Of one request: a node that hangs is given up, and looked at again.
+  // Per request: a hanging node times out and is polled again.
   static override timeout = 5;
   static override examples = [
     'rabbitctl -C prod watch',
@@ -31,7 +31,7 @@ export default class Watch extends BaseCommand<typeof Watch> {
     checkWatch(this.flags);
   }
 
-  // All of it is loaded when it runs.
+  // Loads the implementation lazily.
   async run(): Promise<Result> {
     return (await import('../watch/run-watch.js')).runWatch(this.context);
   }
