@@ -1,5 +1,5 @@
 import { homedir } from 'node:os';
 
-/** A path that may begin with `~`, as a shell reads it. */
+/** Expands a leading `~` like a shell. */
 export const atHome = (path: string): string =>
   path === '~' || path.startsWith('~/') ? `${homedir()}${path.slice(1)}` : path;

@@ -5,19 +5,19 @@ import type { Layer, Setting } from './layer.js';
 import { completeNodeName, hostOf, isThisMachine, type Machine, matchingNode } from './node-name.js';
 import type { Environment, SettingsFlags } from './outer-layers.js';
 
-/** Which cluster entry and which node a command line is about. */
+/** The cluster entry and the node that a command line targets. */
 export interface Choice {
   readonly entry?: ClusterEntry;
   readonly entryOrigin?: string;
-  /** Full name; absent when nobody named one. */
+  /** Full node name; absent if none was given. */
   readonly node?: Setting<string>;
 }
 
 /**
- * `-C` or RABBITCTL_CLUSTER names the entry; else the node given, or one of those of --nodes, is looked for in every entry; else `default` of the
- * file stands. An address (--url, but for -C beside it) or a local node that was given by itself has no entry: its password
- * is not for those.
- * ConfigError for an unknown cluster, DataError for a bad node name or one that two clusters have.
+ * Chooses the cluster entry: the one named by `-C` or RABBITCTL_CLUSTER, else the one that lists the given node or one
+ * of --nodes, else the file's `default`. An address (--url without -C) or a local node given on its own gets no entry,
+ * so that it is not sent the entry's password.
+ * Throws ConfigError for an unknown cluster, DataError for a node name that is invalid or is in two clusters.
  */
 export function choose(
   flags: SettingsFlags,
@@ -28,7 +28,7 @@ export function choose(
 ): Choice {
   const longnames =
     outer.map((layer) => layer.general.longnames).find((setting) => setting !== undefined)?.value ?? false;
-  // An address typed by hand is stronger than the environment's cluster, whose password is not for it.
+  // --url overrides the environment's cluster, whose password must not go to that address.
   const named = flags.url !== undefined && flags.cluster === undefined ? undefined : namedCluster(flags, env, config);
   const addressed = outer.some((layer) => layer.api.url !== undefined);
   const given = givenNode(flags, env, named !== undefined || addressed);
@@ -58,13 +58,14 @@ function defaultCluster(config: Config) {
 }
 
 /**
- * The entry that lists the node: by its whole name, else by a part of it; of several the default cluster.
- * Throws DataError for several without it: which one is meant decides whose node is touched.
+ * Finds the entry that lists the node, by full name or else by partial name. If several match, the default cluster
+ * wins.
+ * Throws DataError if none of them is the default, because a guess could affect the wrong cluster.
  */
 function entryWith(name: string, config: Config, fallback: ClusterEntry | undefined) {
   const exact = [...config.clusters.values()].filter((entry) => entry.nodes.includes(name));
   const matches = (exact.length > 0 ? exact : [...config.clusters.values()]).flatMap((entry) => {
-    // `-n rabbit` by itself is the local node, as for rabbitmqctl.
+    // Like rabbitmqctl: a bare `-n rabbit` means the local node.
     const node = matchingNode(name, entry.nodes, name !== 'rabbit');
     return node === undefined ? [] : [{ entry, entryOrigin: entry.origin, node }];
   });
@@ -77,7 +78,7 @@ function entryWith(name: string, config: Config, fallback: ClusterEntry | undefi
   );
 }
 
-/** The entry of the first of these that one lists. Throws DataError as `entryWith` does. */
+/** Returns the entry of the first name that any entry lists. Throws DataError like `entryWith`. */
 function entryOfSome(names: readonly string[] = [], config: Config, fallback: ClusterEntry | undefined) {
   for (const name of names) {
     const listed = entryWith(name, config, fallback);
@@ -89,7 +90,7 @@ function entryOfSome(names: readonly string[] = [], config: Config, fallback: Cl
 function givenNode(flags: SettingsFlags, env: Environment, elsewhere: boolean): Setting<string> | undefined {
   if (flags.node !== undefined) return { value: flags.node, origin: 'flag --node' };
   if (env.RABBITCTL_NODE) return { value: env.RABBITCTL_NODE, origin: 'environment RABBITCTL_NODE' };
-  // Theirs names the node of this machine: it says nothing once a cluster or an address is chosen.
+  // RABBITMQ_NODENAME names the local node, so it is ignored once a cluster or an address is chosen.
   if (env.RABBITMQ_NODENAME && !elsewhere)
     return { value: env.RABBITMQ_NODENAME, origin: 'environment RABBITMQ_NODENAME' };
   return undefined;
@@ -98,7 +99,7 @@ function givenNode(flags: SettingsFlags, env: Environment, elsewhere: boolean): 
 function memberOf(entry: ClusterEntry, name: string, complete: (name: string) => string): string {
   const match = matchingNode(name, entry.nodes, true);
   if (match !== undefined) return match;
-  // Completed with our own host name it would be no member of a cluster elsewhere.
+  // Completing the name with the local host name would not give a member of a remote cluster.
   if (!name.includes('@') && entry.nodes.length > 0) {
     throw new DataError(`no node of ${entry.name} is called '${name}'`, {
       hint: `It has ${entry.nodes.join(', ')}. Give the full name of a node that is not listed.`,

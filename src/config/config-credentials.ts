@@ -5,14 +5,14 @@ export const passwordKeys = ['password', 'password_env', 'password_file', 'passw
 export const tokenKeys = ['token_env', 'token_file', 'token_command', 'oauth'] as const;
 const secretKeys = ['client_secret_env', 'client_secret_file', 'client_secret_command'] as const;
 
-/** Where a section says that the password is, and the key that says it. */
+/** Returns the section's password source and the key that sets it. */
 export function passwordOf(section: ConfigSection): [PasswordSource, string] | [] {
   const key = onlyOne(section, passwordKeys);
   if (key === 'password') return [{ from: 'text', text: section.text(key) ?? '' }, key];
   return key === undefined ? [] : [outside(section, key), key];
 }
 
-/** Where a section says that a token is, and the key that says it. */
+/** Returns the section's token source and the key that sets it. */
 export function tokenOf(section: ConfigSection): [TokenSource, string] | [] {
   const key = onlyOne(section, tokenKeys);
   if (key === undefined) return [];
@@ -69,7 +69,7 @@ function onlyOne<K extends string>(section: ConfigSection, keys: readonly K[]): 
   return key;
 }
 
-/** What ends in `_env`, `_file` or `_command`. */
+/** Reads a key that ends in `_env`, `_file` or `_command`. */
 function outside(section: ConfigSection, key: string): OutsideSource {
   if (key.endsWith('_env')) return { from: 'environment', variable: section.text(key) ?? '' };
   if (key.endsWith('_file')) return { from: 'file', file: section.path(key) ?? '' };

@@ -10,7 +10,7 @@ import { passwordIn, splitUrl } from './url.js';
 
 const shared = ['timeout', 'accept_new_host_keys', 'api_only', 'longnames', 'api', 'ssh', 'health'] as const;
 
-/** The whole file, checked. Throws ConfigError with file and line. */
+/** Reads and validates the whole file. Throws ConfigError with file and line. */
 export function readEntries(file: string, top: ConfigSection): Config {
   top.allow('default', 'defaults', 'clusters');
   const clusters = top.child('clusters');
@@ -35,7 +35,7 @@ export function readEntries(file: string, top: ConfigSection): Config {
   };
 }
 
-/** True when a password stands in the file itself. */
+/** True if the file contains a literal password. */
 export function holdsPassword({ defaults, clusters }: Config): boolean {
   const entries = [...clusters.values()];
   const layers = [defaults, ...entries.flatMap(({ layer, overrides }) => [layer, ...overrides.values()])];
@@ -153,7 +153,7 @@ function sshValues(section: ConfigSection | undefined, owner: string): Known<Ssh
   });
 }
 
-/** What ssh gets as an argument: it must not look like an option. */
+/** Reads a value that becomes an argument of ssh and so must not look like an option. */
 function word(section: ConfigSection, key: string): string | undefined {
   const value = section.text(key);
   if (value !== undefined && (value.startsWith('-') || /\s/.test(value)))

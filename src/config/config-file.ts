@@ -8,8 +8,8 @@ import type { Environment, SettingsFlags } from './outer-layers.js';
 import { readWhole } from './read-whole.js';
 
 /**
- * Reads the config file: --config, RABBITCTL_CONFIG, $XDG_CONFIG_HOME/rabbitctl/config.toml or ~/.config/…; where there
- * is none, the config is empty. ConfigError names file and line; a file that was asked for must exist.
+ * Reads the config file: --config, RABBITCTL_CONFIG, $XDG_CONFIG_HOME/rabbitctl/config.toml or ~/.config/…. A missing
+ * default file gives an empty config; an explicitly named file must exist. Throws ConfigError with file and line.
  */
 export async function readConfig(flags: Pick<SettingsFlags, 'config'>, env: Environment): Promise<Config> {
   const asked = flags.config ?? (env.RABBITCTL_CONFIG || undefined);
@@ -24,7 +24,7 @@ export async function readConfig(flags: Pick<SettingsFlags, 'config'>, env: Envi
     : config;
 }
 
-/** Where the config file is looked for when nobody names one. */
+/** Returns the default path of the config file. */
 export function usualConfigFile(env: Environment): string {
   const base = env.XDG_CONFIG_HOME;
   // The XDG specification: a relative path is to be ignored.

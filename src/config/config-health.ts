@@ -17,5 +17,5 @@ export function healthValues(section: ConfigSection | undefined, owner: string):
   return known<HealthValues>((key) => section.origin(keyOf(key), owner), { ...values, skip: section.texts('skip') });
 }
 
-/** Keys of the file have no dashes. */
+/** Config keys use underscores instead of dashes. */
 const keyOf = (name: string): string => name.replaceAll('-', '_');

@@ -9,7 +9,7 @@ export interface ConfigSource {
   readonly line: (path: readonly string[]) => number;
 }
 
-/** One table of the config file while it is read. Every method throws ConfigError with file and line for a wrong value. */
+/** Reader for one table of the config file. Every method throws ConfigError with file and line for an invalid value. */
 export class ConfigSection {
   readonly #source: ConfigSource;
   readonly #path: readonly string[];
@@ -90,7 +90,7 @@ export class ConfigSection {
     return value;
   }
 
-  /** A number, or several; false is none at all. */
+  /** Reads a number or a list of numbers; `false` gives an empty list. */
   numbers(key: string): readonly number[] | undefined {
     const value = this.#table[key];
     if (value === undefined) return undefined;

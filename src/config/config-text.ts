@@ -4,7 +4,10 @@ import { ConfigSection } from './config-section.js';
 import { parseToml } from './toml.js';
 import { lineFinder } from './toml-lines.js';
 
-/** The text of a config file, checked. Throws ConfigError with file and line, and the column of a syntax error. */
+/**
+ * Parses and validates the text of a config file. Throws ConfigError with file and line, plus the column for a syntax
+ * error.
+ */
 export async function configFrom(text: string, file: string): Promise<{ config: Config; holdsPassword: boolean }> {
   const table = await parseToml(text, file);
   const config = readEntries(file, new ConfigSection({ file, line: lineFinder(text) }, [], table));

@@ -12,7 +12,7 @@ export interface ClusterEntry {
   readonly overrides: ReadonlyMap<string, Layer>;
 }
 
-/** The config file, read and checked; without a file, empty. */
+/** The parsed and validated config file; empty if there is no file. */
 export interface Config {
   readonly file?: string;
   readonly default?: { readonly value: string; readonly origin: string };

@@ -2,8 +2,8 @@ import type { Setting } from './layer.js';
 import type { Environment } from './outer-layers.js';
 
 /**
- * The proxy that the environment names for a URL, as curl and Go read it: HTTPS_PROXY or HTTP_PROXY, else ALL_PROXY, in
- * small letters too, unless NO_PROXY names the host. This very machine is never asked through a proxy.
+ * Returns the environment's proxy for a URL, like curl and Go: HTTPS_PROXY or HTTP_PROXY, else ALL_PROXY (also in lower
+ * case), unless NO_PROXY matches the host. Loopback hosts never use a proxy.
  */
 export function environmentProxy(url: string, env: Environment): Setting<string> | undefined {
   const { protocol, hostname, port } = new URL(url);
@@ -26,7 +26,10 @@ function excepted(host: string, port: string, list: string): boolean {
     .some((entry) => entry === '*' || names(entry, host, port));
 }
 
-/** `example.com` and `.example.com` name what is below as well; `mq1:15671` one port; addresses and networks themselves. */
+/**
+ * Matches a NO_PROXY entry. `example.com` and `.example.com` include subdomains, `mq1:15671` matches one port, and IP
+ * addresses and networks match only themselves.
+ */
 function names(entry: string, host: string, port: string): boolean {
   const network = /^([\da-f.:]+)\/(\d+)$/.exec(entry);
   if (network) return inNetwork(host, network[1] ?? '', Number(network[2]));
@@ -49,8 +52,8 @@ const isLoopback = (host: string): boolean =>
   host === 'localhost' ||
   host.endsWith('.localhost') ||
   host === '::1' ||
-  // A URL has such an address in its usual form.
+  // URL parsing has already normalised an IPv4 address.
   /^127(\.\d+){3}$/.test(host);
 
-/** Few have a proxy: the others need not load it. */
+/** Loaded lazily: only users with a proxy need it. */
 const net = (): typeof import('node:net') => process.getBuiltinModule('node:net');

@@ -1,20 +1,20 @@
-/** From which value on something is a warning, and from which it is critical; undefined is never. */
+/** The values at which a finding becomes a warning or critical; undefined means never. */
 export interface Threshold {
   readonly warning: number | undefined;
   readonly critical: number | undefined;
 }
 
 interface Measure {
-  /** What is measured, and in what. */
+  /** Description of the measured quantity. */
   readonly says: string;
   readonly unit: string;
-  /** Whether a higher value is worse than a lower one, or the other way round. */
+  /** The direction in which values get worse. */
   readonly worse: 'more' | 'less';
-  /** Warning, and critical if there is one. */
+  /** Default thresholds: warning and, optionally, critical. */
   readonly usual: readonly number[];
 }
 
-/** What `health` measures, by the names of the options; in the config file these have `_` for `-`. */
+/** The metrics of `health`, keyed by option name. The config file uses `_` instead of `-`. */
 export const thresholds = {
   memory: { says: 'memory in use, of its limit', unit: '%', worse: 'more', usual: [80, 95] },
   disk: { says: 'MB free above the disk limit', unit: 'MB', worse: 'less', usual: [1024, 128] },
@@ -30,17 +30,17 @@ export const thresholds = {
 export type ThresholdName = keyof typeof thresholds;
 export const thresholdNames = Object.keys(thresholds) as readonly ThresholdName[];
 
-/** What somebody set: `[80]`, `[80, 95]`, or nothing at all to judge by. */
+/** A configured threshold: `[80]`, `[80, 95]`, or `[]` for off. */
 export type Given = readonly number[];
 
-/** `80`, `80,95` or `off`. Undefined when the text is none of these. */
+/** Parses `80`, `80,95` or `off`. Returns undefined for invalid text. */
 export function readThreshold(text: string): Given | undefined {
   if (text === 'off') return [];
   const numbers = text.split(',').map((part) => part.trim());
   return numbers.every((part) => /^\d+(\.\d+)?$/.test(part)) ? numbers.map(Number) : undefined;
 }
 
-/** Why such a threshold cannot be; undefined when it can. */
+/** Returns why a threshold is invalid, or undefined if it is valid. */
 export function wrongThreshold(name: ThresholdName, [warning, critical, ...rest]: Given): string | undefined {
   if (rest.length > 0) return `${name} has at most two values, a warning and a critical one`;
   if (warning === undefined || critical === undefined || !isWorse(name, warning, critical)) return undefined;
@@ -48,7 +48,10 @@ export function wrongThreshold(name: ThresholdName, [warning, critical, ...rest]
   return `of ${name} the warning, ${warning}, must not be ${way} the critical value, ${critical}`;
 }
 
-/** The critical value stays as it was when the warning alone is set, but is never passed by it. */
+/**
+ * If only the warning is set, the critical value keeps its default. If the warning is beyond that default, both get the
+ * warning's value.
+ */
 export function thresholdOf(name: ThresholdName, given: Given | undefined): Threshold {
   const usual: Given = thresholds[name].usual;
   if (given !== undefined && given.length === 0) return { warning: undefined, critical: undefined };

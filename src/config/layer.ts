@@ -7,41 +7,41 @@ export interface Setting<T> {
   readonly origin: string;
 }
 
-/** A secret that neither the command line nor the config file holds. */
+/** The source of a secret stored outside the command line and the config file. */
 export type OutsideSource =
   | { readonly from: 'environment'; readonly variable: string }
   | { readonly from: 'file'; readonly file: string }
   | { readonly from: 'command'; readonly argv: readonly string[] };
 
-/** Where a password is to be had; it is fetched when the first request is sent, not before. */
+/** The source of a password. It is read lazily, at the first request. */
 export type PasswordSource =
   | OutsideSource
   | { readonly from: 'text'; readonly text: string }
   | { readonly from: 'stdin' }
   | { readonly from: 'prompt' };
 
-/** Where a bearer token is to be had. */
+/** The source of a bearer token. */
 export type TokenSource = OutsideSource | { readonly from: 'oauth'; readonly client: OAuthClient };
 
-/** Who we are to the server that gives tokens (OAuth 2), and what for. */
+/** Settings of an OAuth 2 client: its identity and the access it requests. */
 export interface OAuthClient {
-  /** A service with a secret of its own, or a person with a browser somewhere. */
+  /** `client_credentials` for a service with its own secret, `device_code` for a person with a browser. */
   readonly flow: 'client_credentials' | 'device_code';
-  /** Names its addresses itself (OpenID Connect Discovery); else they are given. */
+  /** Base URL for OpenID Connect Discovery. Without it, the endpoint URLs must be given. */
   readonly issuer?: string;
   readonly tokenUrl?: string;
   readonly deviceUrl?: string;
   readonly clientId: string;
   readonly clientSecret?: OutsideSource;
-  /** Sent in the header, as every server must take it, or in the form. */
+  /** Where the secret is sent: in the header, which every server must support, or in the form. */
   readonly clientAuth: 'basic' | 'post';
   readonly scopes: readonly string[];
   readonly audience?: string;
-  /** PEM file of the CA that signed its certificate. */
+  /** PEM file of the CA that signed the token server's certificate. */
   readonly ca?: string;
 }
 
-/** What can be said about a node's HTTP API. */
+/** Settings for a node's HTTP API. */
 export interface ApiValues {
   /** May hold `{host}`, the host part of the node's name. */
   readonly url: string;
@@ -55,12 +55,12 @@ export interface ApiValues {
   readonly key: string;
   readonly serverName: string;
   readonly tlsMinVersion: TlsVersion;
-  /** `none` goes around the one of the environment. */
+  /** `none` bypasses the environment's proxy. */
   readonly proxy: string;
   readonly tunnel: boolean;
 }
 
-/** What can be said about a node's machine. */
+/** Settings for reaching a node's machine. */
 export interface SshValues {
   readonly host: string;
   readonly port: number;
@@ -71,11 +71,11 @@ export interface SshValues {
   readonly knownHosts: readonly string[];
   readonly configFile: string;
   readonly acceptNewHostKeys: boolean;
-  /** argv prefix that leads into a container. */
+  /** argv prefix that runs a command inside a container. */
   readonly exec: readonly string[];
 }
 
-/** Seconds: what a clock of Node can still hold, 11 days. A longer time would run out after 1 ms. */
+/** Maximum timeout in seconds (11 days). It fits in a Node.js timer, which fires after 1 ms on overflow. */
 export const longestTimeout = 1_000_000;
 
 export interface GeneralValues {
@@ -85,26 +85,26 @@ export interface GeneralValues {
   readonly longnames: boolean;
 }
 
-/** What `health` judges by. */
+/** Thresholds and other settings of `health`. */
 export type HealthValues = { readonly [Name in ThresholdName]: Given } & {
-  /** Checks to be left out. */
+  /** Checks to skip. */
   readonly skip: readonly string[];
 };
 
 export type Known<T> = { readonly [K in keyof T]?: Setting<T[K]> };
 
-/** One place that settings come from: the flags, the environment, a section of the file. */
+/** One source of settings: the flags, the environment or a section of the config file. */
 export interface Layer {
   readonly api: Known<ApiValues>;
   readonly ssh: Known<SshValues>;
   readonly general: Known<GeneralValues>;
-  /** Only the config file has it; the options are those of the command `health` alone. */
+  /** Set only by the config file; the matching flags belong to the `health` command. */
   readonly health?: Known<HealthValues>;
 }
 
 export const emptyLayer: Layer = { api: {}, ssh: {}, general: {} };
 
-/** The values that are there, each with its origin; undefined and empty ones are left out. */
+/** Pairs each value with its origin and omits undefined values. */
 export function known<T>(
   origin: (key: keyof T) => string,
   values: { readonly [K in keyof T]?: T[K] | undefined },

@@ -1,7 +1,7 @@
 import { hostname, userInfo } from 'node:os';
 import type { Machine } from './node-name.js';
 
-/** This machine, as rabbitmqctl would see it. The full name costs a process: only --longnames needs it. */
+/** Describes this machine as rabbitmqctl sees it. Looking up the FQDN spawns a process, so it is done only for --longnames. */
 export async function thisMachine(longnames: boolean): Promise<Machine> {
   return { hostname: hostname(), user: userName(), ...(longnames && { fqdn: await fullName() }) };
 }

@@ -2,7 +2,7 @@ import { DataError } from '../errors.js';
 
 /** The machine that this process runs on. */
 export interface Machine {
-  /** As `hostname` says it, short or full. */
+  /** The output of `hostname`, short or fully qualified. */
   readonly hostname: string;
   readonly user: string;
   /** `hostname -f`; only --longnames needs it. */
@@ -10,9 +10,9 @@ export interface Machine {
 }
 
 /**
- * The full name, as RabbitMQ's own tools complete it (rabbitmq_cli `core/node_name.ex`): without a host part the local
- * host, with --longnames its full name; without a head `rabbit`. Unlike theirs, a name with dots needs no --longnames:
- * no Erlang distribution is involved here. DataError when it cannot be a node name.
+ * Completes a node name like the node tools (rabbitmq_cli `core/node_name.ex`). The host defaults to the local host
+ * (its FQDN with --longnames), the part before `@` to `rabbit`. A dotted name needs no --longnames here, because
+ * rabbitctl does not use Erlang distribution. Throws DataError for an invalid name.
  */
 export function completeNodeName(name: string, machine: Machine, longnames: boolean): string {
   const at = name.indexOf('@');
@@ -28,8 +28,8 @@ export function completeNodeName(name: string, machine: Machine, longnames: bool
 }
 
 /**
- * The node of a list that a person means by `rabbit@mq2`, `mq2` or, with `heads`, `test_rabbit_2`. DataError when it is
- * two.
+ * Finds the node that matches `rabbit@mq2`, `mq2` or, with `heads`, `test_rabbit_2`. Throws DataError if the name is
+ * ambiguous.
  */
 export function matchingNode(name: string, nodes: readonly string[], heads: boolean): string | undefined {
   if (nodes.includes(name)) return name;
@@ -45,7 +45,7 @@ export function matchingNode(name: string, nodes: readonly string[], heads: bool
   throw new DataError(`'${name}' may be ${matches.join(' or ')}`, { hint: 'Give the full name.' });
 }
 
-/** `head@host`, both with characters that a node name may have. */
+/** True for `head@host` with valid characters in both parts. */
 export function isFullName(name: string): boolean {
   return /^[0-9A-Za-z_-]+@[A-Za-z0-9._:-]+$/.test(name);
 }
@@ -54,16 +54,16 @@ export const headOf = (node: string): string => node.slice(0, node.indexOf('@'))
 export const hostOf = (node: string): string => node.slice(node.indexOf('@') + 1);
 export const shortHost = (host: string): string => (isAddress(host) ? host : (host.split('.')[0] ?? host));
 
-/** True for a name or address by which this machine calls itself. */
+/** True if `host` is a name or address of this machine. */
 export function isThisMachine(host: string, machine: Machine): boolean {
   const name = host.toLowerCase();
   if (isLoopback(name)) return true;
   const ours = machine.hostname.toLowerCase();
-  // A dotted name must match whole: mq1.staging is not mq1.production, though both call themselves mq1.
+  // A dotted name must match in full: mq1.staging and mq1.production share the short name mq1.
   return name === ours || name === machine.fqdn?.toLowerCase() || (!name.includes('.') && name === shortHost(ours));
 }
 
-/** Whether it names whatever machine is asked. */
+/** True for a loopback name or address. */
 export const isLoopback = (host: string): boolean => ['localhost', '127.0.0.1', '::1', '[::1]'].includes(host);
 
 const fullHost = (machine: Machine): string => machine.fqdn ?? machine.hostname;

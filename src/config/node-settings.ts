@@ -7,7 +7,7 @@ import { withPort } from './url.js';
 
 /** How one node is reached; each value with its origin. */
 export interface NodeSettings {
-  /** Undefined when only an address is known: then it is the node that answers there. */
+  /** Undefined if only an address is known; the target is then the node that answers there. */
   readonly name: Setting<string | undefined>;
   readonly api: ApiChoice;
   readonly ssh: SshChoice;
@@ -17,31 +17,31 @@ export type Chosen<T> = Setting<T | undefined>;
 
 export interface ApiChoice {
   readonly url: Setting<string>;
-  /** The address was given for this very node: no other port is tried when another node answers there. */
+  /** True if the address was set for this specific node. No other port is then tried if a different node answers. */
   readonly fixed: boolean;
   readonly username: Setting<string>;
   readonly password: Setting<PasswordSource>;
-  /** In the place of both. */
+  /** Replaces username and password. */
   readonly token: Chosen<TokenSource>;
-  /** False when guest/guest is only our default. */
+  /** False if guest/guest is only the built-in default. */
   readonly credentialsGiven: boolean;
   readonly ca: Chosen<string>;
   readonly cert: Chosen<string>;
   readonly key: Chosen<string>;
   readonly serverName: Chosen<string>;
   readonly tlsMinVersion: Chosen<TlsVersion>;
-  /** With its login, if it has one. */
+  /** Proxy URL, including any credentials. */
   readonly proxy: Chosen<string>;
   readonly tunnel: Setting<boolean>;
 }
 
 export interface SshChoice {
-  /** Undefined: this very machine. */
+  /** Undefined means the local machine. */
   readonly host: Chosen<string>;
   readonly port: Chosen<number>;
   readonly user: Chosen<string>;
   readonly jump: Chosen<string>;
-  /** Undefined: as the machine needs it. */
+  /** Undefined means: use sudo if the machine requires it. */
   readonly sudo: Chosen<boolean>;
   readonly identity: Chosen<readonly string[]>;
   readonly knownHosts: Chosen<readonly string[]>;
@@ -51,15 +51,15 @@ export interface SshChoice {
 }
 
 export interface NodeLayers {
-  /** URL or port were given for this very node. */
+  /** True if the URL or port was set for this specific node. */
   readonly fixed: boolean;
-  /** Flags, environment, the node's own part of the file: what they say holds for this one node. */
+  /** The layers specific to this node: flags, environment and the node's section of the config file. */
   readonly own: readonly Layer[];
   /** The cluster entry and [defaults]. */
   readonly shared: readonly Layer[];
 }
 
-/** Chooses every value for one node from its layers, the first one that has it winning. Pure. */
+/** Resolves the settings of one node. The first layer that has a value wins. Pure. */
 export function nodeSettings(
   name: Setting<string | undefined>,
   { fixed, own, shared }: NodeLayers,
@@ -74,7 +74,7 @@ export function nodeSettings(
   const fill = (text: string): string => text.replaceAll('{short_host}', shortHost(host)).replaceAll('{host}', host);
 
   const url = first(api, 'url') ?? builtIn(sshHost === undefined && isThisMachine(host, machine) ? localUrl : nodeUrl);
-  // A port stands for that of a URL which is said as loudly or less: never for that of --url.
+  // `port` overrides only a URL from a layer of equal or lower precedence, never --url.
   const port = first(api.slice(0, api.findIndex((values) => values.url) + 1 || api.length), 'port');
   const address = url.value.replaceAll('{host}', host.includes(':') ? `[${host}]` : host);
   const ownUrl = port === undefined ? address : withPort(address, port.value);
@@ -102,7 +102,7 @@ export function nodeSettings(
   };
 }
 
-// guest may only log in from localhost, so our own default asks there.
+// guest may log in only from localhost, so the default URL uses it.
 const localUrl = 'http://localhost:15672';
 const nodeUrl = 'http://{host}:15672';
 
@@ -122,14 +122,14 @@ function sshChoice(ssh: readonly Known<SshValues>[]): Omit<SshChoice, 'host' | '
 type Credentials = Pick<ApiChoice, 'username' | 'password' | 'token' | 'credentialsGiven'>;
 
 function credentials(api: readonly Known<ApiValues>[]): Credentials {
-  // Whoever is named by the stronger layer logs in: a user of a flag, though the file has a token.
+  // The highest-precedence layer decides the login: a username from a flag beats a token from the file.
   const strongest = api.find(({ token, username, password }) => token ?? username ?? password);
   const unused: PasswordSource = { from: 'text', text: '' };
   if (strongest?.token) {
     return { token: strongest.token, username: builtIn(''), password: builtIn(unused), credentialsGiven: true };
   }
   const username = first(api, 'username');
-  // A password that stands beside another user's name is that user's.
+  // Ignore a password from a layer that names a different user.
   const isTheirs = (values: Known<ApiValues>): boolean =>
     values.username === undefined || values.username.value === username?.value;
   const password = api.find((values) => values.password !== undefined && isTheirs(values))?.password;
@@ -143,11 +143,14 @@ function credentials(api: readonly Known<ApiValues>[]): Credentials {
   };
 }
 
-/** `none` is said to go around that of the environment. */
+/** `none` bypasses the environment's proxy. */
 const proxySetting = (given: Setting<string> | undefined): Chosen<string> | undefined =>
   given?.value === 'none' ? { value: undefined, origin: given.origin } : given;
 
-/** A container is entered from this machine unless `host` says otherwise: its own name is no name of a machine. */
+/**
+ * Returns the default SSH host. A container is entered from this machine unless `host` is set, because its host name
+ * does not name a machine.
+ */
 function machineOf(
   name: Setting<string | undefined>,
   url: string,

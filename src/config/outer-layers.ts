@@ -4,10 +4,10 @@ import { known, type Layer, longestTimeout, type PasswordSource, type TokenSourc
 import { parseSshTarget } from './ssh-target.js';
 import { passwordIn, splitUrl } from './url.js';
 
-/** The global flags that settings are made from, as the command line has them. */
+/** The global flags that provide settings, as given on the command line. */
 export interface SettingsFlags {
   readonly node?: string | undefined;
-  /** Names that --nodes gives: they tell which cluster is meant, where nothing else does. */
+  /** The names from --nodes. They select the cluster if nothing else does. */
   readonly nodes?: readonly string[] | undefined;
   readonly cluster?: string | undefined;
   readonly config?: string | undefined;
@@ -32,7 +32,7 @@ export interface SettingsFlags {
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** The settings that the command line gives. UsageError for what cannot be read. */
+/** Reads settings from the command line. Throws UsageError for invalid values. */
 export function flagLayer(flags: SettingsFlags): Layer {
   if (flags['password-stdin'] && flags['password-file'] !== undefined) {
     throw new UsageError('--password-file and --password-stdin exclude each other');
@@ -81,7 +81,7 @@ export function flagLayer(flags: SettingsFlags): Layer {
   };
 }
 
-/** The settings that RABBITCTL_* and RabbitMQ's own variables give. ConfigError for what cannot be read. */
+/** Reads settings from RABBITCTL_* and RabbitMQ's own variables. Throws ConfigError for invalid values. */
 export function environmentLayer(env: Environment): Layer {
   const text = (name: string): string | undefined => env[name] || undefined;
   const rawUrl = text('RABBITCTL_URL');
@@ -148,7 +148,7 @@ function switchOf(env: Environment, name: string): boolean | undefined {
 function secondsOf(env: Environment, name: string): number | undefined {
   const text = env[name];
   if (text === undefined || text === '') return undefined;
-  // Over HTTP 0 would be no limit, for the node's own tool no time at all.
+  // 0 would mean no timeout over HTTP, but an immediate timeout for the node tool.
   if (!/^0*[1-9]\d*$/.test(text))
     throw new ConfigError(`${name} must be a number of seconds, 1 or more, not '${text}'`);
   if (Number(text) > longestTimeout) throw new ConfigError(tooLong(name, Number(text)));

@@ -3,7 +3,7 @@ import type { OutsideSource, Setting } from './layer.js';
 import type { Environment } from './outer-layers.js';
 import { readWhole } from './read-whole.js';
 
-/** Fetches it; `what` is its name for messages. Throws ConfigError (no file, empty, the command failed). */
+/** Fetches a secret; `what` names it in messages. Throws ConfigError (missing file, empty value, failed command). */
 export async function outsideSecret(
   { value, origin }: Setting<OutsideSource>,
   what: 'password' | 'token' | 'client secret',
@@ -37,7 +37,7 @@ async function commandOutput([command, ...args]: readonly string[], what: string
   const { execFile } = await import('node:child_process');
   const { ourStream } = await import('../ssh/terminal.js');
   return new Promise((resolve, reject) => {
-    // Without a shell; what the command says to the person (a touch of a key, a passphrase) goes through.
+    // Runs without a shell. Prompts on stderr (touch a key, enter a passphrase) reach the user.
     const child = execFile(command ?? '', args, { timeout: 60_000, maxBuffer: 1 << 20 }, (error, stdout) => {
       if (error === null) resolve(stdout);
       else reject(failure(`the ${what} command ${command} failed: ${commandFailure(error)}`, origin, error));
@@ -52,7 +52,7 @@ function commandFailure(error: Error & { code?: unknown; killed?: boolean; signa
   return typeof error.code === 'number' ? `exit code ${error.code}` : reason(error);
 }
 
-// Never error.message: of a child process it holds the whole command line.
+// Avoid error.message: for a child process it contains the whole command line.
 const reason = (cause: unknown): string => {
   const code = (cause as NodeJS.ErrnoException).code;
   const words: Readonly<Record<string, string>> = {
@@ -68,7 +68,7 @@ const firstLine = (text: string): string => text.split(/\r?\n/, 1)[0] ?? '';
 const failure = (message: string, origin: string, cause?: unknown): ConfigError =>
   new ConfigError(message, { hint: `It is named by ${origin}.`, cause });
 
-/** Throws ConfigError, with the place that names the source. */
+/** Throws ConfigError with a hint that says where the source is configured. */
 export function refuseSecret(message: string, origin: string, cause?: unknown): never {
   throw failure(message, origin, cause);
 }

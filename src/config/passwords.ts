@@ -3,16 +3,16 @@ import type { PasswordSource, Setting } from './layer.js';
 import type { Environment } from './outer-layers.js';
 import { outsideSecret, refuseSecret } from './outside-secret.js';
 
-/** How a password may be fetched; what is missing cannot be done here. */
+/** The available ways to fetch a password. */
 export interface PasswordMeans {
   readonly env: Environment;
   /** Asks without echo; absent when there is no terminal. */
   readonly askSecret?: ((prompt: string) => Promise<string>) | undefined;
-  /** The first line of stdin, without its end. */
+  /** Reads the first line of stdin, without the line ending. */
   readonly readFirstLine?: (() => Promise<string>) | undefined;
 }
 
-/** The passwords of a run: each one fetched once for all nodes that share its source and user, one prompt at a time. */
+/** Fetches each password once for all nodes that share its source and user. Shows one prompt at a time. */
 export class Passwords {
   readonly #means: PasswordMeans;
   readonly #fetched = new Map<string, Promise<string>>();
@@ -32,7 +32,7 @@ export class Passwords {
     return fetched;
   }
 
-  /** Two prompts at once would share one keyboard. */
+  /** Queues prompts, because concurrent ones would compete for input. */
   #ask(source: Setting<PasswordSource>, username: string): Promise<string> {
     const asked = this.#asking.then(() => this.#fetch(source, username));
     this.#asking = asked.catch(() => undefined);

@@ -6,15 +6,15 @@ import { dirname, join } from 'node:path';
 import { makeFolder } from '../make-folder.js';
 import type { Environment } from './outer-layers.js';
 
-/** `$XDG_CACHE_HOME/rabbitctl`; the XDG specification has a relative path ignored. */
+/** Returns `$XDG_CACHE_HOME/rabbitctl`. Ignores a relative path, as the XDG specification requires. */
 export function cacheFolder(env: Environment): string {
   const base = env.XDG_CACHE_HOME?.startsWith('/') ? env.XDG_CACHE_HOME : join(env.HOME ?? homedir(), '.cache');
   return join(base, 'rabbitctl');
 }
 
-/** Undefined when others could have written it, or read it. Throws what the file system throws, ENOENT among it. */
+/** Returns undefined if other users can read or write the file. Throws file system errors, including ENOENT. */
 export async function readPrivate(file: string): Promise<string | undefined> {
-  // What is looked at is what is read: another file may have its name by then.
+  // Check and read through one handle, because the file could be replaced in between.
   const opened = await open(file, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
   try {
     const found = await opened.stat();
@@ -25,7 +25,7 @@ export async function readPrivate(file: string): Promise<string | undefined> {
   }
 }
 
-/** Writes it at once or not at all, for its owner alone. Throws what the file system throws. */
+/** Writes the file atomically, with access for its owner only. Throws file system errors. */
 export async function writePrivate(file: string, text: string): Promise<void> {
   const folder = dirname(file);
   const unfinished = `${file}.${randomBytes(4).toString('hex')}.part`;

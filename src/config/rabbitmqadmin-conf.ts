@@ -3,10 +3,10 @@ import { ConfigError, DataError } from '../errors.js';
 import { atHome } from './at-home.js';
 import { isTable, parseToml, type Table } from './toml.js';
 
-/** A section of rabbitmqadmin's file, with the keys of both generations told apart by name. */
+/** A section of rabbitmqadmin's config file. The keys of v1 and v2 are distinguished by name. */
 type Section = Readonly<Record<string, string | undefined>>;
 
-/** Reads such a file and converts it. DataError when it cannot be read or is none. */
+/** Reads and converts a rabbitmqadmin config file. Throws DataError if it is unreadable or invalid. */
 export async function importRabbitmqadminConf(file: string): Promise<string> {
   const path = atHome(file);
   const text = await readFile(path, 'utf8').catch((cause: NodeJS.ErrnoException) => {
@@ -18,8 +18,9 @@ export async function importRabbitmqadminConf(file: string): Promise<string> {
 }
 
 /**
- * Writes rabbitmqadmin's config file as one of ours: a cluster a section. Reads v2's TOML (rabbitmqadmin-ng `config.rs`)
- * and v1's INI (`bin/rabbitmqadmin`, Python's ConfigParser). Passwords are not copied. DataError when it is neither.
+ * Converts rabbitmqadmin's config file to rabbitctl's format, one cluster per section. Reads v2's TOML
+ * (rabbitmqadmin-ng `config.rs`) and v1's INI (`bin/rabbitmqadmin`, Python's ConfigParser). Does not copy passwords.
+ * Throws DataError for any other format.
  */
 export async function convertRabbitmqadminConf(text: string, file: string): Promise<string> {
   const { sections, generation } = await sectionsOf(text, file);
@@ -59,7 +60,7 @@ function tomlSections(table: Table): Map<string, Section> {
   );
 }
 
-/** As ConfigParser reads it: `key = value` or `key: value`, keys in any case, [DEFAULT] for all, %% for one %. */
+/** Parses INI like ConfigParser: `key = value` or `key: value`, case-insensitive keys, [DEFAULT] for all sections, %% for %. */
 function iniSections(text: string): Map<string, Section> | undefined {
   const sections = new Map<string, Record<string, string>>();
   let section: Record<string, string> | undefined;
@@ -81,7 +82,7 @@ function iniSections(text: string): Map<string, Section> | undefined {
   return new Map([...sections].map(([name, own]) => [name, { ...defaults, ...own }]));
 }
 
-// Ours on the left, theirs on the right: v1's name, then v2's.
+// Maps rabbitctl's key to rabbitmqadmin's keys: [v1, v2].
 const files = {
   ca: ['ssl_ca_cert_file', 'ca_certificate_bundle_path'],
   cert: ['ssl_cert_file', 'client_certificate_file_path'],
@@ -119,10 +120,10 @@ function urlOf(section: Section, generation: Generation): string {
   const given = base === undefined ? undefined : tryUrl(base);
   const isSecure = secure || given?.protocol === 'https:';
   const host = given?.hostname ?? (hostname.includes(':') && !hostname.startsWith('[') ? `[${hostname}]` : hostname);
-  // v1 has one default port, with TLS too.
+  // v1 has the same default port with and without TLS.
   const usual = isSecure && generation === 'v2' ? '15671' : '15672';
   const port = given ? given.port || usual : (section.port ?? usual);
-  // v2's prefix ends in /api, v1's stands before it.
+  // v2's prefix includes the final /api; v1's does not.
   const prefix = (section.path_prefix ?? '')
     .replace(/\/+$/, '')
     .replace(generation === 'v2' ? /\/?api$/ : /$^/, '')
@@ -149,7 +150,7 @@ const reasons: Readonly<Record<string, string>> = {
   table_style: 'use --formatter',
 };
 
-/** What becomes a setting of ours. */
+/** Keys that are converted to rabbitctl settings. */
 const taken: ReadonlySet<string> = new Set([
   ...['hostname', 'port', 'path_prefix', 'base_uri', 'scheme', 'ssl', 'tls', 'username', 'password'],
   ...Object.values(files).flat(),
@@ -161,7 +162,7 @@ function notTaken(section: Section): string[] {
       ? []
       : [`# Not taken over: ${key} = ${JSON.stringify(section[key])} (${reasons[key]}).`],
   );
-  // Of a value that nobody here knows it may be a secret.
+  // Omit the values of unknown keys: they may be secrets.
   const unknown = Object.keys(section).filter((key) => !taken.has(key) && reasons[key] === undefined);
   return [...lines, ...unknown.map((key) => `# Not taken over: ${key.replaceAll(/[^\w-]/g, '?')} (not known here).`)];
 }

@@ -5,14 +5,14 @@ import type { Settings } from './settings.js';
 
 /** One line of `rabbitctl settings`. */
 export interface SettingRow {
-  /** The node it is about; of a whole run where there is none. */
+  /** The node that the setting applies to; absent for a global setting. */
   readonly node?: string;
   readonly name: string;
   readonly value: string | number | boolean | readonly string[] | undefined;
   readonly origin: string;
 }
 
-/** Every setting with its origin, passwords hidden; of further nodes only what differs from the first. */
+/** Lists every setting with its origin and hides passwords. For further nodes, lists only differences from the first. */
 export function settingsReport(settings: Settings): SettingRow[] {
   const [first, ...others] = settings.nodes;
   const firstRows = nodeRows(first);
@@ -64,7 +64,7 @@ function nodeRows(settings: NodeSettings): SettingRow[] {
   return node === undefined ? rows : rows.map((line) => ({ node, ...line }));
 }
 
-/** Never the secret itself; where it comes from is no secret. */
+/** Describes the source of a secret, never its value. */
 function shownSecret(source: PasswordSource | TokenSource): string {
   switch (source.from) {
     case 'text':

@@ -10,26 +10,26 @@ export type { Machine } from './node-name.js';
 export type { NodeSettings } from './node-settings.js';
 export type { Environment, SettingsFlags } from './outer-layers.js';
 
-/** Everything that decides where a run goes, each value with its origin. */
+/** All settings that determine a command's target, each with its origin. */
 export interface Settings {
   /** The entry of the config file, else the node's name, else its URL. */
   readonly cluster: Setting<string>;
-  /** That entry's name; undefined where no entry is meant. */
+  /** Name of the config entry; undefined if none applies. */
   readonly entry: string | undefined;
-  /** In order of preference; the first is the one that a command about a node is about. */
+  /** In order of preference. A command for a single node targets the first. */
   readonly nodes: readonly [NodeSettings, ...NodeSettings[]];
-  /** A node was asked for by name: then no other one answers for it. */
+  /** True if a node was named explicitly, which disables failover. */
   readonly nodeGiven: boolean;
   /** Never use SSH. */
   readonly apiOnly: Setting<boolean>;
-  /** Seconds; undefined is without limit. */
+  /** Timeout in seconds; undefined means no limit. */
   readonly timeout: Setting<number | undefined>;
   readonly longnames: Setting<boolean>;
-  /** What the config file says that `health` judges by. */
+  /** The config file's settings for `health`. */
   readonly health: Known<HealthValues>;
   /** The config file that was read. */
   readonly config: Setting<string | undefined>;
-  /** Settings of a member that nobody configured, made like those of the others. */
+  /** Derives settings for an unconfigured member in the same way as for the others. */
   readonly forMember: (name: string) => NodeSettings;
   /** Lines for stderr. */
   readonly warnings: readonly string[];
@@ -40,13 +40,14 @@ export interface SettingsInput {
   readonly env: Environment;
   readonly config: Config;
   readonly machine: Machine;
-  /** Seconds that the command gives itself where nothing else says. */
+  /** The command's default timeout in seconds. */
   readonly commandTimeout?: number | undefined;
 }
 
 /**
- * Flags over environment over cluster entry (a node's own part first) over [defaults] over built in. Touches nothing.
- * Throws UsageError (flags), DataError (node name), ConfigError (unknown cluster, unreadable variable).
+ * Resolves settings in order of precedence: flags, environment, cluster entry (the node's section first), [defaults],
+ * built-in values. Has no side effects.
+ * Throws UsageError (flags), DataError (node name), ConfigError (unknown cluster, invalid variable).
  */
 export function resolveSettings({ flags, env, config, machine, commandTimeout }: SettingsInput): Settings {
   const outer = [flagLayer(flags), environmentLayer(env)];
@@ -86,7 +87,7 @@ export function resolveSettings({ flags, env, config, machine, commandTimeout }:
   };
 }
 
-/** `value: undefined` is whoever answers at the address that was given; undefined is the node of this machine. */
+/** Returns `value: undefined` for the node that answers at the given address, and undefined for the local node. */
 function targetName(
   entry: ClusterEntry | undefined,
   node: Setting<string> | undefined,
@@ -103,7 +104,7 @@ function targetName(
   return place && { value: undefined, origin: place.origin };
 }
 
-/** --url and --ssh are about one node. Its neighbours are reached alike: same scheme, port and user, at their own host. */
+/** --url and --ssh address one node. The other members get the same scheme, port and user with their own host. */
 function forOthers(layer: Layer, machine: Machine): Layer {
   const { host: _, port: __, ...ssh } = layer.ssh;
   const url = layer.api.url;
@@ -115,7 +116,7 @@ function forOthers(layer: Layer, machine: Machine): Layer {
   return { ...layer, ssh, api: { ...api, url: { value: template, origin: url.origin } } };
 }
 
-/** A variable left over from other work must not silently turn `-C prod` into another broker. */
+/** Warns if a leftover environment variable redirects `-C prod` to another broker. */
 function overruled(entry: ClusterEntry | undefined, flags: SettingsFlags, [given, env]: readonly Layer[]): string[] {
   if (entry === undefined || flags.cluster === undefined) return [];
   const overrules = [

@@ -4,7 +4,7 @@ export interface SshTarget {
   readonly port?: number;
 }
 
-/** Reads `[user@]host[:port]`, an IPv6 address with a port in brackets. Throws what `refuse` makes of the reason. */
+/** Parses `[user@]host[:port]`; an IPv6 address with a port needs brackets. Throws the error that `refuse` builds. */
 export function parseSshTarget(text: string, refuse: (why: string) => Error): SshTarget {
   const at = text.lastIndexOf('@');
   const user = at === -1 ? undefined : text.slice(0, at);

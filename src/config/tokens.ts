@@ -3,7 +3,7 @@ import type { Setting, TokenSource } from './layer.js';
 import { outsideSecret } from './outside-secret.js';
 import type { Surroundings } from './surroundings.js';
 
-/** The bearer tokens of a run: each fetched once for all nodes that share its source, and again when a node refuses it. */
+/** Fetches each bearer token once for all nodes that share its source, and again when a node refuses it. */
 export class Tokens {
   readonly #surroundings: Surroundings;
   readonly #fetched = new Map<string, Promise<string>>();
@@ -12,17 +12,20 @@ export class Tokens {
     this.#surroundings = surroundings;
   }
 
-  /** Throws ConfigError (no file, empty, no token), NotPermitted (no login) or UsageError (no terminal to log in on). */
+  /**
+   * Throws ConfigError (missing file, empty or invalid token), NotPermitted (login failed) or UsageError (no terminal
+   * for the login).
+   */
   async fetch(source: Setting<TokenSource>, refused?: string): Promise<string> {
     const key = JSON.stringify(source.value);
     const known = this.#fetched.get(key);
     if (known && (refused === undefined || (await known) !== refused)) return known;
-    // Other nodes may have refused it as well, and a new one is on its way: to refresh twice may end the login.
+    // Another node's refusal may already have started a refresh. Refreshing twice can invalidate the login.
     const newer = this.#fetched.get(key);
     if (newer && newer !== known) return newer;
     const fetched = this.#fetch(source, refused);
     this.#fetched.set(key, fetched);
-    // Whoever asks later may have more luck.
+    // Do not cache a failure: a later attempt may succeed.
     fetched.catch(() => this.#fetched.get(key) === fetched && this.#fetched.delete(key));
     return fetched;
   }
@@ -40,5 +43,5 @@ export class Tokens {
   }
 }
 
-/** What may stand in a header (RFC 6750 b68token, and a little more). */
+/** True if the text is valid in a header (a superset of RFC 6750 b64token). */
 export const isToken = (text: string): boolean => /^[\x21-\x7e]+$/.test(text);

@@ -1,6 +1,7 @@
 /**
- * Tells the line of a key, since the parser does not: `line(['clusters', 'prod', 'api', 'url'])`, the nearest table's
- * when the key itself is not found. Reads a text that has been parsed, so it may be simple.
+ * Returns a function that finds a key's line number, which the parser does not report: `line(['clusters', 'prod',
+ * 'api', 'url'])`. It falls back to the line of the nearest table. The text must be valid TOML, so a simple scan is
+ * enough.
  */
 export function lineFinder(text: string): (path: readonly string[]) => number {
   const lines = text.split('\n');
@@ -27,7 +28,7 @@ export function lineFinder(text: string): (path: readonly string[]) => number {
   };
 }
 
-/** An inline table may go over several lines. */
+/** Finds a key in an inline table, which may span several lines. */
 function inside(lines: readonly string[], start: number, key: string): number {
   const pattern = new RegExp(`(^|[\\s,{."'])${key.replace(/[^\w]/g, '\\$&')}["']?\\s*[=.]`);
   for (let line = start; line <= lines.length; line++) {

@@ -2,7 +2,7 @@ import { ConfigError } from '../errors.js';
 
 export type Table = Readonly<Record<string, unknown>>;
 
-/** Parses a TOML file's text. The parser is loaded here and nowhere else. ConfigError with line and column. */
+/** Parses TOML text. Only this function loads the parser. Throws ConfigError with line and column. */
 export async function parseToml(text: string, file: string): Promise<Table> {
   const { parse, TomlError } = await import('smol-toml');
   try {

@@ -7,7 +7,10 @@ export interface SplitUrl {
   readonly password?: PasswordSource;
 }
 
-/** Takes credentials out of an http(s) URL. Throws what `refuse` makes of the reason, which never shows a password. */
+/**
+ * Separates the credentials from an http(s) URL. Throws the error that `refuse` builds; the reason never contains a
+ * password.
+ */
 export function splitUrl(text: string, refuse: (why: string) => Error): SplitUrl {
   const example = 'such as https://mq1:15671';
   if (!/^[a-z][a-z0-9+.-]*:\/\//i.test(text)) throw refuse(`must be a URL, ${example}`);
@@ -23,7 +26,7 @@ export function splitUrl(text: string, refuse: (why: string) => Error): SplitUrl
   };
 }
 
-/** The password in a URL, unless the user was named otherwise: it is not that one's. */
+/** Returns the URL's password, unless a different user was given separately. */
 export function passwordIn(url: SplitUrl | undefined, username: string | undefined): PasswordSource | undefined {
   return username === undefined || url?.username === username ? url?.password : undefined;
 }
@@ -34,7 +37,7 @@ export function withPort(url: string, port: number): string {
   return `${parsed.protocol}//${parsed.hostname}:${port}${path}`;
 }
 
-// No real host can be called so; lower case, as URL makes hosts.
+// Not a real host name. Lower case, because URL lowercases hosts.
 const marker = 'rabbitctl-host-placeholder';
 
 function parse(text: string): URL | undefined {

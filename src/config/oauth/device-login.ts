@@ -6,7 +6,7 @@ import type { Granted } from './granted.js';
 import { OAuthRefused } from './oauth-refused.js';
 import type { TokenServer } from './token-server.js';
 
-/** Has the person log in with a browser, on whatever machine has one, and waits for that (RFC 8628). */
+/** Asks the user to log in with a browser on any machine, and waits for the login (RFC 8628). */
 export async function deviceLogin(server: TokenServer, { warn, askSecret, signal }: Surroundings): Promise<Granted> {
   if (askSecret === undefined) {
     throw new UsageError('somebody must log in with a browser, and there is no terminal to say so on', {
@@ -44,7 +44,7 @@ async function poll(
     try {
       return await server.grant({ grant_type: deviceGrant, device_code: deviceCode });
     } catch (error) {
-      // The person at the browser need not begin anew for a server that was away for a moment (RFC 8628, 3.5).
+      // Back off, so that a brief server outage does not force the user to start again (RFC 8628, 3.5).
       if (error instanceof NoTokenNow) pause *= 2;
       else if (!(error instanceof OAuthRefused)) throw error;
       else if (error.error === 'slow_down') pause += 5;
@@ -60,5 +60,5 @@ const deviceGrant = 'urn:ietf:params:oauth:grant-type:device_code';
 
 const seconds = (given: unknown, usual: number): number => (Number(given) > 0 ? Number(given) : usual);
 
-/** Nothing a terminal would obey. */
+/** Keeps only printable ASCII, so that the text cannot control the terminal. */
 const plain = (text: string): string => text.replace(/[^\x20-\x7e]/g, '');

@@ -1,7 +1,7 @@
-/** What a login gave. */
+/** The tokens from a login. */
 export interface Granted {
   readonly accessToken: string;
-  /** ms since 1970; undefined where the server does not say: then it is good until a node refuses it. */
+  /** Epoch time in ms. Undefined if the server gives no expiry; the token is then used until a node refuses it. */
   readonly expiresAt?: number;
   readonly refreshToken?: string;
 }

@@ -1,8 +1,11 @@
 import { type ErrorFacts, NotPermitted } from '../../errors.js';
 
-/** The server that gives tokens gives none. */
+/** The token server refused to issue a token. */
 export class OAuthRefused extends NotPermitted {
-  /** `invalid_client`, `authorization_pending` … (RFC 6749, RFC 8628); empty when it does not say. */
+  /**
+   * OAuth error code, such as `invalid_client` or `authorization_pending` (RFC 6749, RFC 8628); empty if the server
+   * sent none.
+   */
   readonly error: string;
 
   constructor(message: string, facts: ErrorFacts & { readonly error: string }) {

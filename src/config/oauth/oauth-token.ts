@@ -7,8 +7,8 @@ import { TokenCache } from './token-cache.js';
 import { TokenServer } from './token-server.js';
 
 /**
- * A token that no node has refused: the one kept from an earlier run, else one that its server gives.
- * Throws NotPermitted (no login), ConfigError (the client's secret), UsageError (no terminal to log in on).
+ * Returns the cached token unless it has expired or was refused, else a new one from the token server.
+ * Throws NotPermitted (login failed), ConfigError (client secret), UsageError (no terminal for the login).
  */
 export async function oauthToken(
   client: OAuthClient,
@@ -35,7 +35,7 @@ function login(server: TokenServer, surroundings: Surroundings): Promise<Granted
   });
 }
 
-/** Undefined when there is nothing to refresh, or its server does not want to any more. */
+/** Returns undefined if there is no refresh token or the server refuses it. */
 async function refreshed(server: TokenServer, kept: Granted | undefined): Promise<Granted | undefined> {
   const token = kept?.refreshToken;
   if (token === undefined) return undefined;
@@ -48,5 +48,5 @@ async function refreshed(server: TokenServer, kept: Granted | undefined): Promis
   }
 }
 
-/** A token that ends on its way is none. */
+/** Leaves a margin, so that the token does not expire in transit. */
 const isFresh = ({ expiresAt }: Granted): boolean => expiresAt === undefined || Date.now() + 10_000 < expiresAt;

@@ -6,7 +6,7 @@ import type { Surroundings } from '../surroundings.js';
 import { isToken } from '../tokens.js';
 import type { Granted } from './granted.js';
 
-/** The token of one client, kept for the next run in a file that nobody else can read. */
+/** Caches one client's token between invocations, in a file that only its owner can read. */
 export class TokenCache {
   readonly #file: string;
   readonly #warn: Surroundings['warn'];
@@ -16,7 +16,7 @@ export class TokenCache {
     this.#warn = warn;
   }
 
-  /** Undefined when there is none that can be used. */
+  /** Returns undefined if no usable token is cached. */
   async read(): Promise<Granted | undefined> {
     try {
       const text = await readPrivate(this.#file);
@@ -31,7 +31,7 @@ export class TokenCache {
     }
   }
 
-  /** What cannot be kept is no failure: the next run logs in anew, and this says so. */
+  /** A failed write only warns: the next invocation logs in again. */
   async write(kept: Granted): Promise<void> {
     try {
       await writePrivate(this.#file, JSON.stringify(kept));
@@ -41,7 +41,7 @@ export class TokenCache {
   }
 }
 
-/** Who asks whom for what; a secret that changed makes no other client. */
+/** The cache key. It excludes the secret, because a new secret does not make a different client. */
 function fingerprint({ flow, issuer, tokenUrl, clientId, scopes, audience }: OAuthClient): string {
   const facts = JSON.stringify([flow, issuer, tokenUrl, clientId, scopes, audience]);
   return createHash('sha256').update(facts).digest('hex').slice(0, 32);
@@ -57,5 +57,5 @@ function granted(found: unknown): Granted | undefined {
   };
 }
 
-/** Never the message of a parser: it quotes what it read. */
+/** Never uses the parser's message, which quotes the file's content. */
 const reason = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? 'it is damaged';

@@ -12,7 +12,10 @@ import { OAuthRefused } from './oauth-refused.js';
 
 type Form = Readonly<Record<string, string>>;
 
-/** The server that gives tokens to one client. Everything throws NotPermitted when it cannot be asked, NoTokenNow where that may pass. */
+/**
+ * The token server of one client. All methods throw NotPermitted if a request fails, or NoTokenNow if the failure may
+ * be temporary.
+ */
 export class TokenServer {
   readonly client: OAuthClient;
   readonly #origin: string;
@@ -25,7 +28,7 @@ export class TokenServer {
     this.#surroundings = surroundings;
   }
 
-  /** Throws OAuthRefused, with the server's word for why. */
+  /** Requests a token. Throws OAuthRefused with the server's error code. */
   async grant(form: Form): Promise<Granted> {
     const url = this.client.tokenUrl ?? (await this.#address('token_endpoint'));
     const answer = await this.#post(url, form);
@@ -41,7 +44,7 @@ export class TokenServer {
     };
   }
 
-  /** Asks for a login by a person (RFC 8628). */
+  /** Starts a device login (RFC 8628). */
   async askForDevice(form: Form): Promise<WebAnswer['answer']> {
     return this.#post(this.client.deviceUrl ?? (await this.#address('device_authorization_endpoint')), form);
   }
@@ -58,7 +61,7 @@ export class TokenServer {
     });
   }
 
-  /** A client without a secret only names itself (RFC 6749, 2.3.1 and 3.2.1). */
+  /** Adds client authentication. A client without a secret sends only its id (RFC 6749, 2.3.1 and 3.2.1). */
   async #identified(form: Form): Promise<{ readonly form: Form; readonly authorization?: string }> {
     const { clientId, clientSecret, clientAuth } = this.client;
     if (clientSecret === undefined) return { form: { client_id: clientId, ...form } };
@@ -100,7 +103,7 @@ export class TokenServer {
   }
 }
 
-/** Its own, which may pass: no word about the client. */
+/** True for a possibly temporary server problem, as opposed to a refusal of the client. */
 const isTrouble = (status: number): boolean => status >= 500 || status === 429;
 
 const isSecure = (url: string): boolean => new URL(url).protocol === 'https:';
