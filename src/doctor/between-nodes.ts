@@ -6,13 +6,16 @@ import { CliError, Interrupted } from '../errors.js';
 import { type Branch, failure, type Item, ok, skipped, warning } from './item.js';
 import type { Machine } from './machine.js';
 
-/** One node with what its machine told. */
+/** A node and the facts collected from its machine. */
 export interface Looked {
   readonly node: Node;
   readonly machine: Machine;
 }
 
-/** What a cluster needs between its nodes, from this one's side: names, ports 4369 and 25672, the same cookie, one version. */
+/**
+ * Checks the clustering requirements from this node's side: name resolution, ports 4369 and 25672, same cookie, same
+ * version.
+ */
 export async function betweenNodes(one: Looked, others: readonly Looked[]): Promise<Branch> {
   const title = 'to the other nodes';
   if (others.length === 0) return { title, items: [skipped('others', 'no other node is known: name two, or more')] };
@@ -38,7 +41,7 @@ async function lineTo(from: Node, { node, machine }: Looked): Promise<Item> {
   }
 }
 
-// /dev/tcp is bash's own: nothing need be installed.
+// /dev/tcp is built into bash, so nothing needs to be installed.
 const lineScript = `
 host=$1; shift
 address=$(getent hosts "$host" | awk '{ print $1; exit }')
@@ -78,7 +81,7 @@ function cookies({ machine }: Looked, others: readonly Looked[]): readonly Item[
     : [ok('cookie', `the same as that of ${known.map(({ node }) => node.name).join(', ')}`)];
 }
 
-/** As packages have them: what runs may be older. */
+/** Compares the installed package versions; the running version may be older. */
 function versions({ machine }: Looked, others: readonly Looked[]): readonly Item[] {
   const own = machine.facts?.version;
   if (own === undefined) return [];

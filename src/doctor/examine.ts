@@ -8,8 +8,8 @@ import { lookAtMachine } from './machine.js';
 import { onMachine } from './on-machine.js';
 
 /**
- * Looks at nodes from all sides and touches nothing: their machines, the lines between them, HTTP from here. Whatever does
- * not work is an item of the answer. Throws DataError for names that no member has.
+ * Examines nodes read-only: their machines, the connections between them, and HTTP from this machine. Failures become
+ * items of the result. Throws DataError for a name that matches no member.
  */
 export async function examine(
   cluster: Cluster,
@@ -18,7 +18,7 @@ export async function examine(
 ): Promise<readonly Examined[]> {
   const asked = names.length > 0 ? await cluster.named(names) : await everyNode(cluster);
   const looked = new Map<Node, Looked>();
-  // Where nobody named a cluster, its node is that of this machine: nothing to do with those that were named.
+  // Without a cluster, the default node is the local one, which is unrelated to the named nodes.
   const ours = names.length > 0 && settings.nodes[0].name.origin === 'built in';
   const peers = ours ? [] : await everyNode(cluster);
   await Promise.all(
@@ -44,7 +44,7 @@ async function examineOne(node: Node, looked: ReadonlyMap<Node, Looked>, setting
   return { node: node.name, branches };
 }
 
-/** Members, as far as anybody tells, and the nodes of the config file. */
+/** Returns the nodes of the config file plus, if any node answers, the members. */
 async function everyNode(cluster: Cluster): Promise<readonly Node[]> {
   try {
     return [...new Set([...cluster.nodes.filter(({ name }) => name.includes('@')), ...(await cluster.members())])];

@@ -8,7 +8,7 @@ import type { NodeSettings } from '../config/settings.js';
 import { type CliError, NotPermitted, Unavailable } from '../errors.js';
 import { attempt, type Branch, failure, type Item, ok, skipped, warning } from './item.js';
 
-/** The Management HTTP API from this machine: name, port, TLS, login, tags. Each needs the one before. */
+/** Checks the Management HTTP API from this machine: name, port, TLS, login, tags. Each check depends on the previous one. */
 export async function fromHere({ api }: Node, settings: NodeSettings): Promise<Branch> {
   const { hostname, port, protocol } = new URL(api.url);
   const number = Number(port) || (protocol === 'https:' ? 443 : 80);
@@ -77,7 +77,7 @@ function opened(host: string, port: number): Promise<true> {
   });
 }
 
-/** Refused by TLS, by the login, or by something that is no RabbitMQ. */
+/** Attributes a failure to TLS, the login, or a server that is not RabbitMQ. */
 function whyNot(item: Item, error: CliError): readonly Item[] {
   if (error instanceof NotPermitted) {
     return [ok('HTTP', 'something answers'), { ...item, name: 'login' }];

@@ -1,15 +1,15 @@
 import { CliError, Interrupted } from '../errors.js';
 
-/** One thing that was looked at. */
+/** The result of one check. */
 export interface Item {
   readonly name: string;
   readonly state: 'ok' | 'warning' | 'failed' | 'skipped';
   readonly says: string;
-  /** What to do. */
+  /** How to fix the problem. */
   readonly advice?: string;
 }
 
-/** What belongs together, in the order in which one thing needs the other. */
+/** A group of related checks, in dependency order. */
 export interface Branch {
   readonly title: string;
   readonly items: readonly Item[];
@@ -34,7 +34,7 @@ export interface Attempt<T> {
   readonly error?: CliError;
 }
 
-/** What an attempt ends with, as an item: its value's, or its error. */
+/** Runs `work` and converts its value or error to an item. */
 export async function attempt<T>(name: string, work: () => Promise<T>, fine: (value: T) => Item): Promise<Attempt<T>> {
   try {
     const value = await work();
@@ -45,6 +45,6 @@ export async function attempt<T>(name: string, work: () => Promise<T>, fine: (va
   }
 }
 
-/** The first thing that does not work; what comes after it may only be its consequence. */
+/** Returns the first failed check; later failures may be its consequences. */
 export const firstFailure = ({ branches }: Examined): Item | undefined =>
   branches.flatMap(({ items }) => items).find(({ state }) => state === 'failed');

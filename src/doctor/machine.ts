@@ -7,9 +7,9 @@ import { type ClockOffset, clockOffset } from '../ssh/clock-offset.js';
 import { nodeBroker } from '../ssh/node-broker.js';
 import { attempt, type Item, ok, skipped } from './item.js';
 
-/** What a machine tells of its node, as far as one gets there. */
+/** The facts about a node that could be collected from its machine. */
 export interface Machine {
-  /** How far one gets: login, then root. */
+  /** Results of the access checks: SSH login, then root. */
   readonly items: readonly Item[];
   readonly probe?: BrokerProbe;
   readonly facts?: Facts;
@@ -17,23 +17,23 @@ export interface Machine {
   readonly log?: string;
 }
 
-/** Undefined where there is none. */
+/** Missing facts are undefined. */
 export interface Facts {
-  /** `rabbitmq 400`. */
+  /** Owner and mode, such as `rabbitmq 400`. */
   readonly cookieOwner: string | undefined;
-  /** SHA-256: only ever compared. */
+  /** SHA-256, used only for comparison. */
   readonly cookieHash: string | undefined;
-  /** Of the package that is installed, as a whole or by half. */
+  /** Version of the fully or partly installed package. */
   readonly version: string | undefined;
-  /** What dpkg says of it where it was cut short: `half-configured`. */
+  /** The dpkg status after an interrupted installation, such as `half-configured`. */
   readonly halfInstalled?: string | undefined;
-  /** `rabbit` → 25672, as epmd has them. */
+  /** Names and ports registered with epmd: `rabbit` → 25672. */
   readonly epmd: ReadonlyMap<string, number>;
   readonly diskFree: number | undefined;
   readonly diskPercent: number | undefined;
 }
 
-/** Looks at a node's machine over SSH, and touches nothing. */
+/** Inspects a node's machine over SSH without changing anything. */
 export async function lookAtMachine({ host, name }: Node, apiOnly: boolean): Promise<Machine> {
   if (apiOnly) return { items: [skipped('SSH', '--api-only: nothing is run on the machines')] };
   const login = await attempt(
@@ -63,7 +63,7 @@ export async function lookAtMachine({ host, name }: Node, apiOnly: boolean): Pro
   };
 }
 
-/** What one question is not allowed, or does not get in time, others may. */
+/** Returns undefined if a probe is refused or times out, because the other probes may still succeed. */
 async function had<T>(asked: Promise<T>): Promise<T | undefined> {
   try {
     return await asked;
@@ -103,7 +103,7 @@ function factsIn(text: string): Facts {
   };
 }
 
-/** A package that was removed still has its version in dpkg's list, and one that waits for triggers is whole. */
+/** dpkg still lists the version of a removed package. A package that awaits triggers counts as installed. */
 function packageIn({
   Package: state = 'installed',
   Version: version = '',

@@ -4,7 +4,7 @@ import { reasonInLog } from '../operations/tables/boot-failures.js';
 import { type Branch, failure, type Item, ok, skipped, warning } from './item.js';
 import type { Machine } from './machine.js';
 
-/** What the machine says of the node: whether it can run, runs, and what it last complained of. */
+/** Reports from the machine's facts whether the node can run, whether it runs, and its latest logged errors. */
 export function onMachine(node: string, machine: Machine): Branch {
   const { probe, facts } = machine;
   return {
@@ -48,7 +48,7 @@ function cookie({ facts }: Machine): Item {
   const advice = 'chown rabbitmq:rabbitmq and chmod 400 /var/lib/rabbitmq/.erlang.cookie';
   if (user !== 'rabbitmq')
     return failure('cookie', `.erlang.cookie belongs to ${user}: the node cannot read it`, advice);
-  // Erlang refuses one that others may read.
+  // Erlang refuses a cookie file that other users can read.
   if (!/^[4-7]00$/.test(mode))
     return failure('cookie', `.erlang.cookie has mode ${mode}: Erlang wants nobody else to read it`, advice);
   return ok('cookie', `there, of rabbitmq, mode ${mode}`);

@@ -7,7 +7,7 @@ import { examine } from './examine.js';
 import { type Examined, firstFailure } from './item.js';
 import { treeText } from './tree-text.js';
 
-/** What `doctor` is given of its command. */
+/** The part of the command context that `doctor` uses. */
 export interface AskedDoctor {
   readonly cluster: Cluster;
   readonly settings: Settings;
@@ -16,7 +16,7 @@ export interface AskedDoctor {
   readonly colour: StreamColours;
 }
 
-/** Looks, prints, and ends with 0, or 69 where something does not work. */
+/** Examines the nodes and prints the report. Exits with 0, or 69 if a check failed. */
 export function runDoctor({ cluster, settings, args, face, colour }: AskedDoctor): Result {
   return {
     kind: 'passed',

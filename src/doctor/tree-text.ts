@@ -2,7 +2,7 @@ import { type Paint, painter } from '../format/colours.js';
 import { visible } from '../format/visible.js';
 import { type Examined, firstFailure, type Item } from './item.js';
 
-/** For people: each node's tree, and the first thing in it that does not work. */
+/** Formats each node's tree of checks and its first failure as text. */
 export function treeText(nodes: readonly Examined[], colour: boolean): string {
   const paint = painter(colour);
   return nodes.map((node) => treeOf(node, paint)).join('\n\n');
