@@ -1,8 +1,8 @@
 import { Dictionary, type Term, Tuple } from './term.js';
 
 /**
- * A term as the JSON of 4.3 shows it: lists that are characters, with texts and lists of them in between, become one text
- * (rabbitmq_cli `core/json.ex`). One or two numbers above 255 are ports, say, and stay numbers.
+ * Converts charlists, including nested strings and lists, to strings like the JSON formatter of 4.3 (rabbitmq_cli
+ * `core/json.ex`). Lists of one or two numbers above 255, such as ports, stay numbers.
  */
 export function charlistsAsText(term: Term): Term {
   if (term instanceof Tuple) return new Tuple(...term.items.map(charlistsAsText));
@@ -10,7 +10,7 @@ export function charlistsAsText(term: Term): Term {
     return new Dictionary(term.entries.map(([key, value]) => [charlistsAsText(key), charlistsAsText(value)]));
   if (!Array.isArray(term) || term.length === 0) return term;
   const items = term as readonly Term[];
-  // A list that begins with a text is one of texts.
+  // A list that starts with a string is a list of strings.
   if (typeof items[0] === 'string' || arePorts(items)) return items.map(charlistsAsText);
   return characters(items) ?? items.map(charlistsAsText);
 }
@@ -30,7 +30,7 @@ function characters(items: readonly Term[]): string | undefined {
 
 const nested = (item: Term): string | undefined => (Array.isArray(item) ? characters(item) : undefined);
 
-/** Not a half of a pair of UTF-16, which is no character. */
+/** Excludes UTF-16 surrogates, which are not characters. */
 const character = (code: number): string | undefined =>
   Number.isInteger(code) && code >= 0 && code <= 0x10ffff && (code < 0xd800 || code > 0xdfff)
     ? String.fromCodePoint(code)

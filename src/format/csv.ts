@@ -3,7 +3,7 @@ import { keysAndValues } from './rows-of-value.js';
 import { tableCell } from './table-cell.js';
 import type { Term } from './term.js';
 
-/** A single value's lines end as the real tools' library ends them, and the printer adds a newline of its own. */
+/** Like the node tools for a single value: their CSV library ends lines with CRLF, and their printer adds a newline. */
 export function formatValue(value: Term): string {
   const pairs = keysAndValues(value);
   if (pairs !== undefined) return `${[record(pairs.columns), record(pairs.row)].join('\r\n')}\r\n\n`;

@@ -11,7 +11,10 @@ import {
   Tuple,
 } from './term.js';
 
-/** What Elixir's `inspect` prints, on one line; the tools fall back to it for what is no text. Long lists are not cut. */
+/**
+ * Formats a term on one line like Elixir's `inspect`, the node tools' fallback for non-strings. Does not truncate long
+ * lists.
+ */
 export function inspectTerm(term: Term, { otp }: { readonly otp: number }): string {
   const inspect = (part: Term): string => inspectTerm(part, { otp });
   if (typeof term === 'string') return binaryText(Buffer.from(term));
@@ -29,7 +32,7 @@ export function inspectTerm(term: Term, { otp }: { readonly otp: number }): stri
   return printErlangLine(term);
 }
 
-/** Text as it is, and what Elixir's `to_string` cannot turn into text, inspected. */
+/** Converts a term like Elixir's `to_string`, or inspects it if that is not possible. */
 export function stringOrInspect(term: Term, options: { readonly otp: number }): string {
   if (typeof term === 'string') return term;
   if (term instanceof Uint8Array) return Buffer.from(term).toString('utf8');

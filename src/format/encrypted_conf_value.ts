@@ -3,11 +3,11 @@ import type { FormatOptions, Heading, RowFormatter } from './formatter.js';
 import * as string from './string.js';
 import type { Term } from './term.js';
 
-/** As rabbitmq.conf wants what is encrypted; the real tools know it since 4.0, for text alone. */
+/** Formats an encrypted value for rabbitmq.conf. The node tools have this formatter since 4.0, for strings only. */
 export const formatValue = (value: Term, options: FormatOptions): string =>
   `${prefix}${stringOrInspect(value, options)}\n`;
 
-/** Rows as the `string` formatter has them, each with that word before it: the real tools crash over them. */
+/** Formats rows like the `string` formatter, each with the prefix. The node tools crash on rows. */
 export function formatRows(heading: Heading, options: FormatOptions): RowFormatter {
   const { row, end } = string.formatRows(heading, options);
   const prefixed = (text: string): string => (text === '' ? '' : `${prefix}${text}`);

@@ -7,13 +7,13 @@ export interface BinaryText {
 }
 
 const plainAscii = /^[ !#-[\]-~]+$/;
-/** 27 still reads all of a binary before it decides, 29 does not; 28 is not known. */
+/** OTP 27 reads the whole binary before it decides, OTP 29 does not. The behaviour of 28 is unknown. */
 const firstOtpThatStopsEarly = 28;
 const replacementCharacter = '\ufffd';
 const encoder = new TextEncoder();
 const lossyDecoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** A binary: `<<"text">>` if it is printable, else its bytes. `~p` takes bytes for latin1, `~tp` tries UTF-8 first. */
+/** Prints a binary as `<<"text">>` if it is printable, else as bytes. `~p` reads bytes as Latin-1; `~tp` tries UTF-8 first. */
 export function printBinary(value: string | Uint8Array, otp: number, unicode: boolean): BinaryText {
   if (value.length === 0) return { text: '<<>>', breakable: false };
   if (typeof value === 'string' && plainAscii.test(value)) return { text: `<<"${value}">>`, breakable: false };
@@ -34,7 +34,10 @@ function asBytes(bytes: Uint8Array): BinaryText {
   return { text: `<<${bytes.join(',')}>>`, breakable: true };
 }
 
-/** Is a binary with an unprintable character followed by a broken one unprintable Unicode, or no Unicode at all? */
+/**
+ * Decodes UTF-8. If an unprintable character precedes invalid bytes, the result is 'unprintable' with `stopEarly`, else
+ * 'not UTF-8'.
+ */
 function readUnicode(bytes: Uint8Array, stopEarly: boolean): readonly number[] | 'unprintable' | 'not UTF-8' {
   const codes: number[] = [];
   let offset = 0;

@@ -2,21 +2,21 @@ import type { Node } from './erlang-node.js';
 
 export interface Page {
   readonly columns: number;
-  /** How far the items of a tagged tuple are indented; if not given, they stand behind the tag. */
+  /** Indentation of a tagged tuple's items; if undefined, they align after the tag. */
   readonly tupleIndent: number | undefined;
-  /** The column that no tuple's items may be indented beyond. */
+  /** Maximum column to which tuple items may be indented. */
   readonly middle: number;
 }
 
-/** Where a node goes. */
+/** The position of a node in the layout. */
 interface Place {
-  /** Erlang counts from 1, and by its own rules: this is not always the column where the text lands. */
+  /** The 1-based column as Erlang counts it, which may differ from the actual column. */
   readonly column: number;
-  /** Blanks before a line that continues the node. */
+  /** Indentation of the node's continuation lines. */
   readonly indent: number;
-  /** Brackets of its parents to be closed right after it. */
+  /** Number of parent brackets that close directly after the node. */
   readonly closing: number;
-  /** `check`: not to be printed, only to see whether its tuples indent too far. */
+  /** `check` prints nothing and only tests whether tuples indent too far. */
   readonly purpose: 'print' | 'check' | 'both';
 }
 
@@ -27,7 +27,7 @@ export interface Placed extends Place {
 /** Text, a node still to be laid out, or a node to be written on one line. */
 export type Piece = string | Placed | Node;
 
-/** Lays out a node that does not fit on its line; children come back placed, to be laid out in turn. */
+/** Breaks a node that does not fit on its line. Returns its children with positions, to be laid out next. */
 export function breakNode(place: Placed, page: Page): Piece[] {
   switch (place.node.shape) {
     case 'text':
@@ -54,7 +54,7 @@ export function isTooDeep({ node, column, purpose }: Placed, page: Page): boolea
   return behindTag ? column + indent >= page.middle : column + indent > page.middle;
 }
 
-/** Items in a row: atomic ones are packed, others get lines of their own. `reached` is given if text stands before them. */
+/** Lays out items: atomic ones share lines, others get their own. `reached` is the end column of any preceding text. */
 function sequence(parent: Pick<Node, 'items' | 'tail'>, at: Place, page: Page, reached?: number): Piece[] {
   const pieces: Piece[] = [];
   let end = reached;
@@ -78,7 +78,7 @@ function improperTail(node: Node, at: Place, page: Page, end: number): Piece[] {
   const closing = at.closing + 1;
   if (node.atomic && node.length + 1 < page.columns - end - closing) return [node];
   const printed: Placed = { ...at, node, closing, purpose: 'print' };
-  // Erlang judges the depth of a tail at the end of the line that it then does not stand on.
+  // Erlang checks a tail's depth at the end of the current line, but prints it on the next.
   const checked: Placed = { ...at, node, closing, column: end, purpose: 'check' };
   if (at.purpose === 'check') return [checked];
   return at.purpose === 'print' ? [newLine(at.indent), printed] : [newLine(at.indent), printed, checked];
@@ -105,7 +105,7 @@ function breakPair(place: Placed, page: Page): Piece[] {
   return [{ ...place, node: key }, ' =>', newLine(valuePlace.indent), { ...valuePlace, node: value }];
 }
 
-/** Bytes are broken behind commas, and never into lines of less than eight characters. */
+/** Wraps bytes after commas, at a width of at least eight characters. */
 function breakBytes({ node, column, indent, closing }: Placed, page: Page): string {
   const width = Math.max(8, page.columns - column - 2 - closing);
   const parts = node.text.slice(2, -2).match(/[^,]+,?/g) ?? [];

@@ -2,8 +2,8 @@ import { breakNode, isTooDeep, type Page, type Piece, type Placed } from './erla
 import type { Node } from './erlang-node.js';
 
 /**
- * Breaks a term over lines as Erlang does. The items of a tagged tuple stand behind the tag; should that
- * take one of them to the middle of the page, all tuples indent by four instead, and at worst by one.
+ * Breaks a term over lines as Erlang does. The items of a tagged tuple align after the tag. If that pushes any of them
+ * to the middle of the page, all tuples indent by four instead, or by one as a last resort.
  */
 export function layOut(root: Node, columns: number): string {
   const middle = Math.floor(columns / 2);
@@ -15,7 +15,7 @@ export function layOut(root: Node, columns: number): string {
   );
 }
 
-/** Nothing if a tuple indents too far. The stack is our own, as terms may be nested deeply. */
+/** Returns undefined if a tuple indents too far. Uses an explicit stack, because terms may be deeply nested. */
 function print(root: Node, page: Page): string | undefined {
   const output: string[] = [];
   const pending: Piece[] = [{ node: root, column: 1, indent: 0, closing: 0, purpose: 'both' }];
@@ -55,7 +55,7 @@ const frames = {
   pair: ['', ' => ', ''],
 } as const;
 
-/** Pushes the parts of a node backwards; leaves need no detour over the stack. */
+/** Pushes the parts of a node in reverse order. Leaves are pushed directly as text. */
 function pushOnOneLine(pending: Piece[], node: Node): void {
   if (node.shape === 'text' || node.shape === 'bytes') {
     pending.push(node.text);

@@ -25,7 +25,7 @@ export function printAtom(name: string, otp: number, unicode: boolean): string {
   return printQuoted(Array.from(name, codePoint), "'", unicode);
 }
 
-/** The shortest text that reads back as this float; a tie between `0.001` and `1.0e-3` goes to the decimal form. */
+/** Returns the shortest text that round-trips to this float. On a tie, the decimal form wins over the scientific one. */
 export function printFloat(value: number, otp: number): string {
   if (value === 0) return Object.is(value, -0) ? '-0.0' : '0.0';
   const sign = value < 0 ? '-' : '';
@@ -33,7 +33,7 @@ export function printFloat(value: number, otp: number): string {
   const exponent = Number(exponentText);
   const digits = mantissa.replace('.', '');
   const scientific = `${digits.slice(0, 1)}.${digits.slice(1) || '0'}e${exponent}`;
-  // OTP 23 still compared lengths only; 25 writes what a float cannot count exactly with an exponent.
+  // OTP 23 only compares lengths; OTP 25 always uses an exponent beyond the range of exact integers.
   if (otp >= 25 && Math.abs(value) >= 2 ** 53) return sign + scientific;
   const decimal = decimalForm(digits, exponent);
   return sign + (decimal.length <= scientific.length ? decimal : scientific);
@@ -47,7 +47,7 @@ export function printQuoted(codes: Iterable<number>, quote: '"' | "'", unicode: 
   return text + quote;
 }
 
-/** What a list of integers may contain to be shown as a string (the virtual machine's default range, even for `~tp`). */
+/** True if the code may occur in a list that prints as a string (the virtual machine's default range, even for `~tp`). */
 export function isPrintable(code: number): boolean {
   return (code >= 32 && code <= 126) || (code >= 160 && code <= 255) || (code >= 8 && code <= 13) || code === 27;
 }

@@ -7,14 +7,14 @@ import { AmqpTable, Atom, Dictionary, Float, ImproperList, Opaque, type Term, Tu
 /** A term made ready for layout: its leaves are text, its length on one line is known. */
 export interface Node {
   readonly shape: Shape;
-  /** Only of `text` and `bytes`. */
+  /** Set only for `text` and `bytes`. */
   readonly text: string;
   readonly items: readonly Node[];
-  /** Only of an improper list. */
+  /** Set only for an improper list. */
   readonly tail?: Node;
-  /** May stand beside others on a line of a broken term. */
+  /** May share a line with other items when its parent wraps. */
   readonly atomic: boolean;
-  /** Characters on one line. */
+  /** Length in characters when printed on one line. */
   readonly length: number;
 }
 
@@ -40,11 +40,11 @@ export function buildNode(term: Term, options: NodeOptions): Node {
   return root;
 }
 
-/** From this release on the order of map keys is the virtual machine's secret. */
+/** Since this release, the order of map keys is internal to the virtual machine. */
 const firstOtpWithUnsortedMaps = 26;
 const largestSortedMap = 32;
 
-/** What stands around the items; a comma for each further item and the bar of an improper list come on top. */
+/** Length of each shape's delimiters, excluding commas and the bar of an improper list. */
 const frameLengths = { text: 0, bytes: 0, list: 2, tuple: 2, taggedTuple: 2, map: 3, pair: 3 };
 
 class Pair {
@@ -115,7 +115,7 @@ function mapDraft(map: Dictionary, otp: number): Draft {
   );
 }
 
-/** The characters of a list that Erlang takes for a string, if it does. */
+/** Returns the character codes if Erlang prints the list as a string, else undefined. */
 function printableCodes(items: readonly Term[]): number[] | undefined {
   const codes: number[] = [];
   for (const item of items) {
@@ -134,7 +134,7 @@ function measure(node: Draft): void {
   if (node.shape === 'pair') node.atomic = node.items.every((item) => item.atomic);
 }
 
-/** Erlang counts what a reader sees as one character, once a text leaves Latin-1. */
+/** Erlang counts graphemes if the text has characters outside Latin-1. */
 function displayLength(text: string): number {
   if (!/[^\u0000-\u00ff]/.test(text)) return text.length;
   return Array.from(new Intl.Segmenter(undefined, { granularity: 'grapheme' }).segment(text)).length;

@@ -1,7 +1,7 @@
 import { propertyList } from './erlang-proplist.js';
 import { AmqpTable, Atom, Dictionary, Float, ImproperList, isProperties, Opaque, type Term, Tuple } from './term.js';
 
-/** Erlang's order of terms as map keys have it: by kind, then by value; all integers come before all floats. */
+/** Compares terms in Erlang's map key order: by kind, then by value, with all integers before all floats. */
 export function compareTerms(left: Term, right: Term): number {
   const byKind = rankOf(left) - rankOf(right);
   if (byKind !== 0) return byKind;
@@ -68,7 +68,7 @@ function isFloat(term: number | bigint | Float): boolean {
 }
 
 interface Bits {
-  /** The last byte filled up with zeros. */
+  /** The last byte is padded with zeros. */
   readonly bytes: Uint8Array;
   readonly length: number;
 }

@@ -7,7 +7,7 @@ const widestSegment = 64;
 const encoder = new TextEncoder();
 const strictDecoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** Reads a binary whose `<<` was taken: texts, UTF-8 texts and integers of some bits, in any mixture. */
+/** Parses a binary after its `<<`: any mix of strings, UTF-8 strings and sized integers. */
 export function parseBinary(scanner: Scanner): Term {
   const bytes: number[] = [];
   if (scanner.take('>>')) return '';
@@ -22,7 +22,7 @@ export function parseBinary(scanner: Scanner): Term {
   }
 }
 
-/** Characters are bytes unless `/utf8` says otherwise or one of them cannot be a byte. */
+/** Each character is one byte, unless the string has `/utf8` or a character above 255. */
 function parseText(scanner: Scanner, bytes: number[]): undefined {
   const text = scanner.quoted('"');
   const type = scanner.match(typeSuffix)?.[1];
@@ -34,7 +34,7 @@ function parseText(scanner: Scanner, bytes: number[]): undefined {
   }
 }
 
-/** Adds the whole bytes of an integer; gives back the bits that are left over, as Erlang writes them: `5:3`. */
+/** Appends the whole bytes of an integer. Returns the remaining bits in Erlang notation: `5:3`. */
 function parseInteger(scanner: Scanner, bytes: number[]): string | undefined {
   const match = scanner.match(integer);
   if (match === undefined) throw scanner.error('no part of a binary');

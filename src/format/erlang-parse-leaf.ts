@@ -6,7 +6,7 @@ const unquotedAtom = /\p{Ll}[\p{L}\p{N}_@]*/uy;
 /** `<0.1.0>`, `<rabbit@host.1.2.3>`, `#Port<0.5>`, `#Ref<0.1.2.3>`, `#Fun<module.1.2>`, `fun module:function/2`. */
 const opaque = /<[^\s<>,"[\]{}|]+>|#[A-Z]\w*<[^<>"]*>|fun [^\s,"[\]{}|]+\/\d+/y;
 
-/** Reads what has no items: a number, an atom, a string, a pid and the like. Blanks before it are skipped already. */
+/** Parses a leaf, such as a number, atom, string or pid. The caller has skipped leading whitespace. */
 export function parseLeaf(scanner: Scanner): Term {
   const digits = scanner.match(number);
   if (digits !== undefined) return parseNumber(scanner, digits);
@@ -19,7 +19,7 @@ export function parseLeaf(scanner: Scanner): Term {
   throw scanner.error(scanner.atEnd() ? 'the text ends too early' : 'no term starts here');
 }
 
-/** The number a pattern match stands for, whole or with a fraction. */
+/** Converts a regex match to an integer or float. */
 function parseNumber(scanner: Scanner, match: RegExpExecArray): Term {
   const [, sign = '', whole = '', fraction, based] = match;
   if (fraction !== undefined) return float(scanner, Number(`${sign}${whole}${fraction}`));

@@ -4,12 +4,11 @@ import { Scanner } from './erlang-scan.js';
 import { Dictionary, ImproperList, type Term, Tuple } from './term.js';
 
 /**
- * Reads one term as Erlang prints it, and a little more: blanks anywhere, a final dot, integers with a base.
- *
- * `true` and `false` become booleans; every other atom, `undefined` too, stays an Atom. A string becomes a list
- * of numbers, as it is one. A binary becomes a string if its bytes are UTF-8, else a Uint8Array. Integers beyond
- * 2^53 become bigints. A whole float becomes a Float, another a number. Pids, ports, references, funs and bit
- * strings become Opaque. So printing the result gives the text back.
+ * Parses one term as Erlang prints it. Also accepts extra whitespace, a final dot and integers with a base.
+ * `true` and `false` become booleans; all other atoms, including `undefined`, stay Atoms. A string becomes a list of
+ * numbers, as in Erlang. A binary becomes a string if it is UTF-8, else a Uint8Array. Integers beyond 2^53 become
+ * bigints. Whole floats become Floats, other floats numbers. Pids, ports, references, funs and bit strings become
+ * Opaque. Printing the result therefore reproduces the text.
  */
 export function parseErlang(text: string): Term {
   const scanner = new Scanner(text);
@@ -24,7 +23,7 @@ export function parseErlang(text: string): Term {
   }
 }
 
-/** A list, tuple or map whose closing bracket was not read yet. In a map keys and values take turns. */
+/** A list, tuple or map that is still open. A map's items alternate between keys and values. */
 interface Container {
   readonly close: ']' | '}';
   readonly kind: 'list' | 'tuple' | 'map';
@@ -49,7 +48,7 @@ function parseScalar(scanner: Scanner): Term {
   return scanner.take('<<') ? parseBinary(scanner) : parseLeaf(scanner);
 }
 
-/** Hands a value to its container, closes all containers that end here; gives back the whole term at the end. */
+/** Adds a value to its container and closes all containers that end here. Returns the whole term once it is complete. */
 function closeContainers(scanner: Scanner, open: Container[], first: Term | undefined): Term | undefined {
   let value = first;
   for (;;) {

@@ -2,17 +2,17 @@ import { type AmqpTable, Atom, Float, isProperties, type Properties, type Term, 
 
 const largestSignedInt = 2 ** 31 - 1;
 
-/** A plain object as Erlang keeps it: `[{key,Value}]`. */
+/** Converts a plain object to a property list: `[{key,Value}]`. */
 export function propertyList(properties: Properties): Tuple[] {
   return Object.entries(properties).map(([key, value]) => new Tuple(new Atom(key), value));
 }
 
-/** Arguments as the server keeps them, `{Key,Type,Value}`, as far as the types can be guessed from JSON. */
+/** Converts arguments to the server's `{Key,Type,Value}` form, guessing the types from JSON. */
 export function typedArguments(table: AmqpTable): Term {
   return Object.entries(table.fields).map(([key, value]) => new Tuple(key, ...typed(value)));
 }
 
-/** Arguments as the real tool shows them in table cells: without types, texts as lists of characters. */
+/** Converts arguments to the form in rabbitmqctl's table cells: no types, strings as charlists. */
 export function plainArguments(table: AmqpTable): Term {
   return plain(table.fields);
 }

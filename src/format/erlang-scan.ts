@@ -14,7 +14,7 @@ const simpleEscapes: Readonly<Record<string, string>> = {
 };
 const escapeSequence = /\\(?:x\{([0-9a-fA-F]{1,6})\}|x([0-9a-fA-F]{2})|([0-7]{1,3})|\^([\s\S])|([\s\S]))/y;
 
-/** Walks over Erlang text once, from left to right. */
+/** Single-pass scanner for Erlang text. */
 export class Scanner {
   #position = 0;
 
@@ -30,13 +30,13 @@ export class Scanner {
     return this.#position >= this.text.length;
   }
 
-  /** True if this text comes next, blanks aside. */
+  /** Skips whitespace and returns true if `token` comes next. */
   comesNext(token: string): boolean {
     this.skipSpace();
     return this.text.startsWith(token, this.#position);
   }
 
-  /** Steps over this very text, and the blanks before it, if it comes next. */
+  /** Skips whitespace and consumes `token` if it comes next. */
   take(token: string): boolean {
     if (!this.comesNext(token)) return false;
     this.#position += token.length;
@@ -47,7 +47,7 @@ export class Scanner {
     if (!this.take(token)) throw this.error(`expected ${token}`);
   }
 
-  /** What a sticky pattern matches here, stepped over. */
+  /** Matches a sticky pattern at the current position and consumes the match. */
   match(pattern: RegExp): RegExpExecArray | undefined {
     pattern.lastIndex = this.#position;
     const found = pattern.exec(this.text);
@@ -56,7 +56,7 @@ export class Scanner {
     return found;
   }
 
-  /** The rest of a quoted text whose opening quote was taken, escapes resolved. */
+  /** Reads quoted text after its opening quote and resolves escapes. */
   quoted(quote: string): string {
     const opened = this.#position - 1;
     let value = '';

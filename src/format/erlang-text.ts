@@ -4,9 +4,9 @@ import { plainArguments, typedArguments } from './erlang-proplist.js';
 import type { Term } from './term.js';
 
 export interface ErlangTextOptions {
-  /** The OTP release that would print: 27 quotes `'maybe'`, 25 sorts the keys of small maps. */
+  /** The OTP release to emulate: 27 quotes `'maybe'`, 25 sorts the keys of small maps. */
   readonly otp: number;
-  /** As `~tp` prints, not `~p`. */
+  /** Print like `~tp` instead of `~p`. */
   readonly unicode?: boolean;
   /** Width of the page; Erlang's own default is 80. */
   readonly columns?: number;
@@ -14,13 +14,13 @@ export interface ErlangTextOptions {
 
 const newestKnownOtp = 29;
 
-/** What Erlang's `io:format("~p", [Term])` prints, byte for byte, line breaks included; no newline at the end. */
+/** Formats a term byte for byte like Erlang's `io:format("~p", [Term])`, with line breaks but no final newline. */
 export function printErlang(term: Term, options: ErlangTextOptions): string {
   const { otp, unicode = false, columns = 80 } = options;
   return layOut(buildNode(term, { otp, unicode, argumentsAs: typedArguments }), columns);
 }
 
-/** The same on one line and in Unicode, as the real tool prints terms into table cells: `[{"x-queue-type","quorum"}]`. */
+/** Like `printErlang`, but on one line and in Unicode, as in rabbitmqctl's table cells: `[{"x-queue-type","quorum"}]`. */
 export function printErlangLine(term: Term, otp: number = newestKnownOtp): string {
   return layOut(buildNode(term, { otp, unicode: true, argumentsAs: plainArguments }), Number.POSITIVE_INFINITY);
 }

@@ -6,7 +6,7 @@ import type { Term } from './term.js';
 /** The term as Erlang's `~p` prints it. */
 export const formatValue = (value: Term, { otp }: FormatOptions): string => `${printErlang(value, { otp })}\n`;
 
-/** One list of property lists, printed as a whole, streamed or not: the real formatter (3.10, 4.0) collects its stream. */
+/** Prints all rows at the end as one list of property lists: rabbitmqctl's formatter (3.10, 4.0) also buffers streams. */
 export function formatRows({ columns }: Heading, { otp }: FormatOptions): RowFormatter {
   const rows: Term[] = [];
   return {

@@ -11,18 +11,18 @@ export interface ErrorOptions {
   /** stderr is a terminal: nothing in a message may move its cursor. */
   readonly terminal?: boolean;
   readonly node?: string;
-  /** Print where it happened, too. */
+  /** Also print the stack trace. */
   readonly stack?: boolean;
 }
 
-/** What stderr gets of an error, line end included: prose, or one JSON object where a JSON formatter was asked for. */
+/** Formats an error for stderr, with a final newline: as text, or as one object for a JSON formatter. */
 export function errorText(error: unknown, options: ErrorOptions): string {
   const facts = factsOf(error, options);
   if (options.json) return `${jsonText({ result: 'error', ...facts, ...detailsOf(error) })}\n`;
   return prose(facts, painter(options.colour), options.terminal ? visibleLines : (text) => text);
 }
 
-/** A bug of ours, whatever else was thrown. */
+/** Any exception other than a CliError is a bug in rabbitctl. */
 const bugExitCode = 70;
 
 export const exitCodeOf = (error: unknown): number => (error instanceof CliError ? error.exitCode : bugExitCode);
@@ -46,14 +46,14 @@ function factsOf(error: unknown, options: ErrorOptions): Facts & Record<string, 
   };
 }
 
-/** What only JSON shows of an error. */
+/** Returns the error fields that appear only in JSON. */
 const detailsOf = (error: unknown): Properties => (error instanceof CliError ? (error.details as Properties) : {});
 
 const bugHint = ({ stack }: ErrorOptions): string =>
   `This is a bug in rabbitctl${stack ? '' : '; --print-stacktrace shows where it is'}`;
 
 function prose({ message, hint, stack }: Facts, paint: Paint, safe: (text: string) => string): string {
-  // A silent check says no by its exit code alone.
+  // A silent check reports failure only through its exit code.
   if (message === '') return '';
   const lines = [`${paint('Error:', 'bad')} ${safe(message)}`];
   if (hint !== undefined)
@@ -66,7 +66,7 @@ function prose({ message, hint, stack }: Facts, paint: Paint, safe: (text: strin
   return `${lines.join('\n')}\n`;
 }
 
-/** With the errors that led to it. */
+/** Returns the stack trace, including the chain of causes. */
 function stackOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const own = error.stack ?? error.message;

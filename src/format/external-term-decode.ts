@@ -1,6 +1,9 @@
 import { Atom, Dictionary, Float, ImproperList, type Term, Tuple } from './term.js';
 
-/** What `term_to_binary` has written. Throws RangeError for bytes that are no such thing, compressed ones and pids among them. */
+/**
+ * Decodes the output of `term_to_binary`. Throws RangeError for invalid or unsupported input, including compressed
+ * terms and pids.
+ */
 export function decodeTerm(bytes: Uint8Array): Term {
   const reader = new Reader(Buffer.from(bytes));
   if (reader.unsigned(1) !== 131) throw new RangeError('not an Erlang term');
@@ -83,7 +86,7 @@ function atom(name: string): Term {
   return name === 'undefined' ? null : new Atom(name);
 }
 
-/** Text where it is UTF-8, as the parser of Erlang's own text has it. */
+/** Returns a string for valid UTF-8, like `parseErlang`. */
 function binary(bytes: Buffer): Term {
   const text = bytes.toString();
   return Buffer.from(text).equals(bytes) ? text : new Uint8Array(bytes);

@@ -1,8 +1,8 @@
 import { Atom, Dictionary, Float, ImproperList, isProperties, type Term, Tuple } from './term.js';
 
 /**
- * A term as Erlang's `term_to_binary` writes it (Erlang external term format, version 131). Throws TypeError for what has no
- * such form here: pids, references, funs, and tables whose types HTTP has lost.
+ * Encodes a term like Erlang's `term_to_binary` (external term format, version 131). Throws TypeError for unsupported
+ * terms: pids, references, funs, and tables whose types HTTP has dropped.
  */
 export const encodeTerm = (term: Term): Buffer => Buffer.concat([Buffer.from([131]), encode(term)]);
 
@@ -29,7 +29,7 @@ function encode(term: Term): Buffer {
 
 const nil = Buffer.from([106]);
 
-/** Up to 65535 bytes are written as a string. */
+/** A list of up to 65535 bytes is encoded as a string. */
 function encodeList(items: readonly Term[]): Buffer {
   if (items.length === 0) return nil;
   const bytes = items.filter((item) => typeof item === 'number' && Number.isInteger(item) && item >= 0 && item < 256);

@@ -1,8 +1,8 @@
 import { inflateSync } from 'node:zlib';
 
 /**
- * Definitions in Erlang's external term format (`export_definitions --format erlang`) as JSON text: binaries and atoms are
- * strings, maps objects, floats stay floats. Throws RangeError or Error for anything that is not such a term.
+ * Converts definitions from Erlang's external term format (`export_definitions --format erlang`) to JSON text. Binaries
+ * and atoms become strings, maps become objects, floats stay floats. Throws RangeError or Error for invalid input.
  */
 export function externalTermJson(bytes: Uint8Array): string {
   const whole = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -14,7 +14,7 @@ export function externalTermJson(bytes: Uint8Array): string {
   return text;
 }
 
-/** One term after another, each as JSON; the tags are those of the external term format. */
+/** Reads terms in the external term format one by one and returns each as JSON. */
 class Reader {
   readonly #bytes: Buffer;
   #at = 0;
@@ -61,7 +61,7 @@ class Reader {
     }
   }
 
-  /** One of pairs is an object: so the server keeps the values of parameters. */
+  /** A list of pairs becomes an object: the server stores parameter values in that form. */
   #list(length: number): string {
     const isObject = length > 0 && this.#bytes[this.#at] === 104;
     const items = Array.from({ length }, () => (isObject ? this.#pair() : this.term()));
@@ -106,5 +106,5 @@ function atomText(bytes: Buffer): string {
   return name === 'undefined' || name === 'null' ? 'null' : JSON.stringify(name);
 }
 
-/** 1.0 is no integer: the type of an argument counts. */
+/** Keeps 1.0 a float, because the type of an argument matters. */
 const floatText = (value: number): string => (Number.isInteger(value) ? `${value.toFixed(1)}` : String(value));

@@ -8,16 +8,16 @@ export interface FormatOptions {
   readonly silent: boolean;
   readonly tableHeaders: boolean;
   readonly padToHeader: boolean;
-  /** Erlang's release on the node: its printer changed over time. */
+  /** The node's OTP release; term printing differs between releases. */
   readonly otp: number;
-  /** Columns of the terminal; only drawings for people look at it. */
+  /** Terminal width in columns, used only by human-readable layouts. */
   readonly width: number;
   readonly paint: Paint;
 }
 
 /** Turns a Result into text and does no I/O. */
 export interface Formatter {
-  /** One value, line end included. */
+  /** Formats one value, with a final newline. */
   formatValue(value: Term, options: FormatOptions): string;
   formatRows(rows: Heading, options: FormatOptions): RowFormatter;
 }
@@ -25,9 +25,9 @@ export interface Formatter {
 export type Heading = Pick<Rows, 'columns' | 'streamed'>;
 
 export interface RowFormatter {
-  /** The text of one more row and of what stands before it; empty for a format that draws at the end. */
+  /** Formats the next row with any text that precedes it. Returns '' if the format prints everything at the end. */
   row(row: Row): string;
-  /** What closes the list, be it empty. */
+  /** Returns the text that closes the list, even an empty list. */
   end(): string;
 }
 
@@ -47,7 +47,7 @@ const formatters: Readonly<Record<string, () => Promise<Formatter>>> = {
 
 export const formatterNames: readonly string[] = Object.keys(formatters);
 
-/** The formatter of that name. */
+/** Loads a formatter by name. */
 export async function loadFormatter(name: string): Promise<Formatter> {
   requireFormatter(name);
   const load = formatters[name];
@@ -55,12 +55,12 @@ export async function loadFormatter(name: string): Promise<Formatter> {
   return load();
 }
 
-/** A banner would spoil these for the program that reads them. Erlang terms are not among them, as in the real tools. */
+/** True if a banner would break parsing of the output. As in the node tools, this excludes Erlang terms. */
 export const isMachineReadable = (formatter: string): boolean => ['csv', 'json', 'json_stream'].includes(formatter);
 
 export const isJson = (formatter: string): boolean => ['json', 'json_stream'].includes(formatter);
 
-/** Throws UsageError when there is no such formatter: before anything is asked of a cluster. */
+/** Throws UsageError for an unknown formatter. Called before any request to the cluster. */
 export function requireFormatter(name: string): void {
   if (formatterNames.includes(name)) return;
   const likely = nearest(name, formatterNames);

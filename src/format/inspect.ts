@@ -4,7 +4,7 @@ import { list } from './list.js';
 import { proplist } from './rows-of-value.js';
 import type { Term } from './term.js';
 
-/** Everything but text as Elixir inspects it. */
+/** Prints strings unchanged and other terms like Elixir's `inspect`. */
 export const formatValue = (value: Term, options: FormatOptions): string =>
   `${typeof value === 'string' ? value : inspectTerm(value, options)}\n`;
 

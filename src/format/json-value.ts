@@ -2,7 +2,7 @@ import { printFloat } from './erlang-leaves.js';
 import { tableCell } from './table-cell.js';
 import { AmqpTable, Atom, Dictionary, Float, ImproperList, isProperties, Opaque, type Term, Tuple } from './term.js';
 
-/** A term as JSON text on one line. What is sound in the real tools' JSON is kept, what is lossy there is not. */
+/** Formats a term as one line of JSON. Matches the node tools' JSON except where that loses data. */
 export function jsonText(term: Term): string {
   if (term === null || typeof term === 'boolean') return String(term);
   if (typeof term === 'string') return quote(term);
@@ -21,7 +21,7 @@ export function jsonText(term: Term): string {
   return isProplist(list) ? jsonObject(list.map(proplistEntry)) : arrayText(list);
 }
 
-/** A JSON object of these entries; of several with one key the last one counts, as in the real tools. */
+/** Formats entries as a JSON object. As in the node tools, the last duplicate key wins. */
 export function jsonObject(entries: Iterable<readonly [string, Term]>): string {
   const members = Array.from(new Map(entries), ([key, value]) => `${quote(key)}:${jsonText(value)}`);
   return `{${members.join(',')}}`;
@@ -29,14 +29,14 @@ export function jsonObject(entries: Iterable<readonly [string, Term]>): string {
 
 const arrayText = (items: readonly Term[]): string => `[${items.map(jsonText).join(',')}]`;
 
-/** DEL and the C1 controls may stand bare in JSON, but a terminal obeys them. */
+/** Also escapes DEL and the C1 controls: JSON allows them, but terminals interpret them. */
 const quote = (text: string): string =>
   JSON.stringify(text).replace(
     /[\x7f-\x9f]/g,
     (control) => `\\u${control.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );
 
-/** The real tools write floats as Erlang does: 7.78e-6 where JavaScript has 0.00000778. */
+/** The node tools print floats as Erlang does: 7.78e-6 instead of JavaScript's 0.00000778. */
 const numberText = (value: number): string =>
   Number.isInteger(value) ? String(BigInt(value)) : Number.isFinite(value) ? printFloat(value, 25) : 'null';
 
@@ -46,7 +46,7 @@ function floatText(value: number): string {
   return /^-?\d+$/.test(text) ? `${text}.0` : text;
 }
 
-/** Text where the bytes are text, else Base64. */
+/** Returns text for valid UTF-8, else Base64. */
 function bytesText(bytes: Uint8Array): string {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
@@ -62,7 +62,7 @@ const sortedEntries = (dictionary: Dictionary): [string, Term][] =>
 
 type Pair = Tuple & { readonly items: readonly [Atom, Term] };
 
-/** `[{key,Value}]`, as terms read from a node's own output have it. */
+/** True for `[{key,Value}]`, as found in terms parsed from a node's output. */
 const isProplist = (list: readonly Term[]): list is readonly Pair[] =>
   list.length > 0 &&
   list.every((item) => item instanceof Tuple && item.items.length === 2 && item.items[0] instanceof Atom);

@@ -8,7 +8,7 @@ import type { Term } from './term.js';
 export const formatValue = (value: Term): string =>
   `${jsonText(typeof value === 'string' ? { message: value } : value)}\n`;
 
-/** An array with one object a line: a JSON text as a whole. */
+/** Prints a single JSON array with one object per line. */
 export const formatRows = ({ columns, streamed }: Heading): RowFormatter =>
   list(streamed, (row) => rowObject(columns, row));
 

@@ -3,7 +3,7 @@ import { rowObject } from './json.js';
 
 export { formatValue } from './json.js';
 
-/** One object after the other, each followed by an empty line as the real tools do it; a list in one piece may be empty. */
+/** Prints each object followed by an empty line, like the node tools. An empty list that is not streamed prints `[]`. */
 export function formatRows({ columns, streamed }: Heading): RowFormatter {
   let empty = true;
   return {

@@ -1,6 +1,6 @@
 import type { Outlet } from './outlet.js';
 
-/** Hands whole lines on, each with the prefix before it; `end` completes a last line that was left open. */
+/** Forwards complete lines, each with the prefix. `end` flushes an unterminated last line. */
 export function linesTo(target: Outlet, prefix: string): Outlet & { end(): Promise<void> } {
   const before = Buffer.from(prefix);
   let open: Buffer[] = [];
@@ -11,7 +11,7 @@ export function linesTo(target: Outlet, prefix: string): Outlet & { end(): Promi
       return target.closed;
     },
     write(chunk) {
-      // A copy: whoever wrote the chunk may use it again.
+      // Copy the chunk, because the writer may reuse it.
       const bytes = Buffer.from(chunk);
       const end = bytes.lastIndexOf(lineEnd) + 1;
       const lines = end === 0 ? Buffer.alloc(0) : Buffer.concat([...open, bytes.subarray(0, end)]);
@@ -25,7 +25,7 @@ export function linesTo(target: Outlet, prefix: string): Outlet & { end(): Promi
   };
 }
 
-/** Keeps in memory what is written. */
+/** Returns an outlet that buffers its output in memory. */
 export function memory({ gone }: Pick<Outlet, 'gone'>): Outlet & { text(): string } {
   const chunks: Buffer[] = [];
   return {

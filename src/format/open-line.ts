@@ -1,12 +1,12 @@
-/** Text as it comes, with what is not to be cut kept whole. */
+/** Buffers streamed text so that certain sequences are not split between chunks. */
 export interface OpenLine {
-  /** What of this text, and of what was held back before it, can be looked at. */
+  /** Adds a chunk and returns the text that is ready for processing. */
   take(text: string): string;
-  /** The rest, when no more comes. */
+  /** Returns the remaining text at the end of the stream. */
   end(): string;
 }
 
-/** Holds the line that is still open back from the first of these characters on: what belongs to it may still come. */
+/** Holds back an unterminated line from the first match of `sign`, because the rest of the sequence may still arrive. */
 export function openLine(sign: RegExp): OpenLine {
   let held: string[] = [];
   const release = (): string => {

@@ -1,10 +1,10 @@
 import { fileError } from '../file-error.js';
 
-/** Where text goes: a stream, a prefix before one, or memory. */
+/** An output destination: a stream, a stream with a line prefix, or memory. */
 export interface Outlet {
-  /** Resolves when the chunk has been taken, so that nobody runs ahead of a slow reader. */
+  /** Resolves when the chunk has been accepted, so a slow reader applies backpressure. */
   write(chunk: string | Uint8Array): Promise<void>;
-  /** The reader has gone (`| head`): what is written from now on is dropped. */
+  /** True if the reader has closed the pipe (`| head`); further writes are dropped. */
   readonly closed: boolean;
   readonly gone: Promise<void>;
   /** The stream is a terminal, not a pipe or a file. */
@@ -16,7 +16,7 @@ export interface Outlets {
   readonly stderr: Outlet;
 }
 
-/** As much of a Writable as is needed here. */
+/** The subset of Writable that an outlet needs. */
 export interface OutStream {
   readonly isTTY?: boolean;
   readonly columns?: number;
@@ -29,7 +29,7 @@ export interface OutStream {
 
 const known = new WeakMap<OutStream, Outlet>();
 
-/** The outlet of a stream: always the same one, for its error listener must outlive a single print. */
+/** Returns the stream's outlet. It is cached, because its error listener must outlive a single print. */
 export function outlet(stream: OutStream): Outlet {
   const found = known.get(stream) ?? open(stream);
   known.set(stream, found);
@@ -46,7 +46,7 @@ function open(stream: OutStream): Outlet {
     };
   });
   if (stream.destroyed) close();
-  // Every error also reaches the callback of the write that met it; without a listener it would end the process.
+  // The callback of the failed write also gets every error, but without a listener the error would end the process.
   stream.on('error', (error) => isGone(error) && close());
   stream.on('close', close);
   return {

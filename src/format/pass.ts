@@ -4,8 +4,8 @@ import type { Passed, Sink } from './result.js';
 import { screenCopy } from './screen-copy.js';
 
 /**
- * Copies a tool's output as it comes. When the reader goes away the tool is told by a sink that throws,
- * and has a moment to end: whatever it started elsewhere must not stay.
+ * Streams a tool's output. If the reader closes the pipe, the sink throws and the tool gets time to exit, so that it
+ * leaves no remote process behind.
  */
 export async function pass({ start, verbatim, writesFiles }: Passed, outlets: Outlets): Promise<number> {
   const filterFor = ({ terminal }: Outlet) => (verbatim === true ? undefined : terminal ? screenCopy() : plainCopy());
@@ -21,7 +21,7 @@ export async function pass({ start, verbatim, writesFiles }: Passed, outlets: Ou
   const sink: Sink = (stream, chunk) => {
     const written = copy(stream, chunk);
     copied = Promise.all([copied, written]);
-    // A sink may be called without being awaited; the failure is met below.
+    // The caller may not await the sink; the failure is handled below.
     copied.catch(() => {});
     return written;
   };
@@ -37,7 +37,7 @@ export async function pass({ start, verbatim, writesFiles }: Passed, outlets: Ou
       await finish();
       return first;
     }
-    // A full disk closes our end, too: that is no reader that has seen enough.
+    // A full disk also closes stdout, but unlike a closed pipe it is an error.
     const failure: unknown = await copied.catch((error: unknown) => error);
     const isUnwritten = failure instanceof Error && !(failure instanceof ReaderGone);
     if (writesFiles === true) await ended;
@@ -46,7 +46,7 @@ export async function pass({ start, verbatim, writesFiles }: Passed, outlets: Ou
     return 0;
   } catch (error) {
     if (error instanceof ReaderGone) return 0;
-    // A line that was broken off is shown, too; the error says more than a failure to write it.
+    // Flush any partial line. The original error matters more than a failure to write it.
     await finish().catch(() => {});
     throw error;
   }
@@ -55,7 +55,7 @@ export async function pass({ start, verbatim, writesFiles }: Passed, outlets: Ou
 /** Never shown. */
 class ReaderGone extends Error {}
 
-/** Waits for the end, or so many ms: TERM, KILL and letting go take a busy host twelve seconds at most. */
+/** Waits for `ended`, at most `time` ms. TERM, KILL and detaching take up to twelve seconds on a busy host. */
 async function endOr(time: number, ended: Promise<unknown>): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<void>((resolve) => {

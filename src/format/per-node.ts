@@ -11,7 +11,7 @@ import { visibleJson, visibleLines } from './visible.js';
 
 type Print = (result: Result, options: PrintOptions, outlets: Outlets) => Promise<number>;
 
-/** Runs and prints the nodes' results side by side, then says who failed; the exit code is the highest of theirs. */
+/** Runs and prints the nodes' results in parallel, then lists the failed nodes. Returns the highest exit code. */
 export async function printPerNode(
   { results, parallel }: PerNode,
   options: PrintOptions,
@@ -29,7 +29,7 @@ export async function printPerNode(
 type Entry = readonly [node: string, ask: () => Result | Promise<Result>];
 type Options = PrintOptions & Pick<PerNode, 'parallel'>;
 
-/** Each line with its node before it. Nodes alternate by whole lines, in the order in which they come. */
+/** Prefixes each line with its node. Whole lines are interleaved in order of arrival. */
 async function printLines(nodes: Entry[], options: Options, outlets: Outlets, print: Print): Promise<number[]> {
   const widest = options.forPeople ? Math.max(0, ...nodes.map(([node]) => displayWidth(node))) : 0;
   const onStdout = prefixes(widest, options.colour.stdout && outlets.stdout.terminal);
@@ -44,7 +44,7 @@ async function printLines(nodes: Entry[], options: Options, outlets: Outlets, pr
   });
 }
 
-/** Results in the order of `nodes`, so many of them under way at a time. */
+/** Runs `work` for at most `parallel` nodes at a time. Returns the results in the order of `nodes`. */
 async function sideBySide<T>(
   nodes: Entry[],
   { parallel = nodes.length }: Options,
@@ -71,7 +71,7 @@ function prefixes(widest: number, colour: boolean) {
     `${paint(`${node}:`, 'label')}${' '.repeat(Math.max(0, widest - displayWidth(node)))} `;
 }
 
-/** A node that cannot be reached is one more line, and does not keep the others from theirs. */
+/** Prints a node's result or error, so that an unreachable node does not stop the others. */
 async function printNode(ask: Entry[1], options: PrintOptions, outlets: Outlets, print: Print): Promise<number> {
   try {
     return await print(await ask(), options, outlets);
@@ -82,7 +82,7 @@ async function printNode(ask: Entry[1], options: PrintOptions, outlets: Outlets,
   }
 }
 
-/** One object with a member for each node, written when the last one is done. */
+/** Prints one JSON object keyed by node, after all nodes have finished. */
 async function printObject(nodes: Entry[], options: Options, outlets: Outlets, print: Print): Promise<number[]> {
   const members = await sideBySide(nodes, options, (entry) => collect(entry, options, outlets, print));
   const object = `{${members.map(({ node, json }) => `${jsonText(node)}:${json}`).join(',')}}\n`;
@@ -99,11 +99,11 @@ interface Member {
   readonly node: string;
   readonly code: number;
   readonly json: string;
-  /** What has no place in the JSON. */
+  /** Text for stderr that is not part of the JSON. */
   readonly warnings: string;
 }
 
-/** The node's own JSON as it stands, so that no large number is rounded; else what its tool printed, or the error. */
+/** Returns the node's JSON as text, so that large numbers are not rounded. Falls back to the tool's raw output or the error. */
 async function collect([node, ask]: Entry, options: PrintOptions, outlets: Outlets, print: Print): Promise<Member> {
   const stdout = memory(outlets.stdout);
   const stderr = memory(outlets.stdout);
@@ -119,7 +119,7 @@ async function collect([node, ask]: Entry, options: PrintOptions, outlets: Outle
   }
 }
 
-/** The text on one line if it is JSON. Inside a JSON string a line cannot end. */
+/** Joins valid JSON into one line, else returns undefined. This is safe because JSON strings contain no raw newlines. */
 function asJson(text: string): string | undefined {
   try {
     JSON.parse(text);

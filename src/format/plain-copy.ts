@@ -1,16 +1,16 @@
 import { openLine } from './open-line.js';
 
-/** Copies bytes without the escapes that tools up to 3.12 write even into pipes; one for each stream. */
+/** Strips the escape sequences that node tools up to 3.12 write even into pipes. Use one per stream. */
 export interface PlainCopy {
-  /** What of this chunk, and of what was held back before it, can be written. */
+  /** Adds a chunk and returns the bytes that are ready to write. */
   take(chunk: Uint8Array): Uint8Array;
-  /** The rest, when no more comes. */
+  /** Returns the remaining bytes at the end of the stream. */
   end(): Uint8Array;
 }
 
 /**
- * Bold and coloured words lose their escapes; letters between the two that switch to VT100's drawing characters and
- * back become the Unicode ones. Only what is closed on its line is the tool's: names may hold escapes, too, and keep them.
+ * Strips bold and colour escapes and converts VT100 line drawing to Unicode. Only sequences closed on the same line
+ * count as the tool's; other escapes may belong to a name and are kept.
  */
 export function plainCopy(): PlainCopy {
   const line = openLine(/\x1b/);
@@ -28,7 +28,7 @@ const plain = (text: string): string =>
     // Bold, a colour or both, as the tools' ANSI module and its library of tables put them around a word.
     .replace(/(?:\x1b\[(?:1|3[1-7])m){1,2}([^\x1b\n]*)\x1b\[0m/g, '$1');
 
-/** Latin-1 carries bytes through unchanged; only the boxes are characters of ours. */
+/** Latin-1 passes bytes through unchanged; only the inserted box characters need UTF-8. */
 const encode = (text: string): Uint8Array =>
   Buffer.concat(
     text.split(/([\u2500-\u257f]+)/).map((part, index) => Buffer.from(part, index % 2 === 1 ? 'utf8' : 'latin1')),

@@ -15,7 +15,7 @@ export function formatValue(value: Term, options: FormatOptions): string {
   return box(['Output'], [[visibleLines(text)]], options);
 }
 
-/** Lines around every cell, drawn in Unicode, as the real tool has them; the widths are known when all rows are. */
+/** Draws Unicode borders around every cell, like rabbitmqctl. Buffers all rows to compute the widths. */
 export function formatRows({ columns, streamed }: Heading, options: FormatOptions): RowFormatter {
   const cells: string[][] = [];
   return {
@@ -32,7 +32,7 @@ export function formatRows({ columns, streamed }: Heading, options: FormatOption
 
 const cell = (value: Term): string => visible(tableCell(value));
 
-/** The library takes time by the square of the rows, hence pieces, all drawn with the widths of the widest. */
+/** cli-table3 needs quadratic time in the number of rows, so the table is drawn in pieces with shared column widths. */
 const rowsPerPiece = 250;
 
 function box(columns: readonly string[], cells: readonly string[][], { paint }: FormatOptions): string {
@@ -48,7 +48,7 @@ function box(columns: readonly string[], cells: readonly string[][], { paint }: 
 
 interface Piece {
   readonly rows: readonly string[][];
-  /** Empty but for the first piece. */
+  /** Empty except in the first piece. */
   readonly head: string[];
   readonly last: boolean;
 }
@@ -66,12 +66,12 @@ const widestOf = (all: readonly (readonly (number | null)[])[]): number[] =>
 
 function tableOf({ rows, head, last }: Piece, colWidths: number[]): Table.Table {
   const chars = { ...(head.length > 0 ? {} : ruleAbove), ...(last ? {} : noBottom) };
-  // The library colours by itself unless both its styles are empty.
+  // cli-table3 adds its own colours unless both styles are empty.
   const table = new Table({ head, chars, colWidths, style: { head: [], border: [] } });
   for (const row of rows) table.push(row);
   return table;
 }
 
-/** Between all rows there is a rule, so between pieces, too. */
+/** Separates pieces with the same rule as rows. */
 const ruleAbove = { top: '─', 'top-mid': '┼', 'top-left': '├', 'top-right': '┤' };
 const noBottom = { bottom: '', 'bottom-mid': '', 'bottom-left': '', 'bottom-right': '' };

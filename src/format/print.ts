@@ -15,9 +15,9 @@ export interface PrintOptions {
   readonly padToHeader: boolean;
   /** Erlang's release on the node. */
   readonly otp: number;
-  /** The name that JSON gives for the node. */
+  /** The node name for JSON output. */
   readonly node?: string;
-  /** stdout is a terminal, and nobody asked for a formatter. */
+  /** True if stdout is a terminal and no formatter was requested. */
   readonly forPeople: boolean;
   /** Scripts parse a piped stdout: the formatters leave it plain even if colour is forced. */
   readonly colour: StreamColours;
@@ -29,12 +29,12 @@ export interface Streams {
   readonly stderr: OutStream;
 }
 
-/** Prints what a command gave back and resolves to the exit code, when all of it has been written. */
+/** Prints a command's Result and resolves to the exit code once everything is written. */
 export function print(result: Result, options: PrintOptions, streams: Streams): Promise<number> {
   return printTo(result, options, { stdout: outlet(streams.stdout), stderr: outlet(streams.stderr) });
 }
 
-/** The lines that announce a command; the real tools print them on stdout before it runs. */
+/** Prints the banner. The node tools print it on stdout before the command runs. */
 export async function printBanner(options: PrintOptions, streams: Streams): Promise<void> {
   if (options.quiet || options.silent || isMachineReadable(options.formatter)) return;
   await outlet(streams.stdout).write((options.banner ?? []).map((line) => `${line}\n`).join(''));
@@ -78,7 +78,7 @@ async function printRows(list: Rows, options: PrintOptions, { stdout }: Outlets)
   return 0;
 }
 
-/** Rows are written some at a time; those that come from afar as they come, without delay. */
+/** Formats rows in batches. Asynchronous rows are yielded as soon as they arrive. */
 async function* texts(rows: Rows['rows'], format: (row: readonly Term[]) => string): AsyncGenerator<string> {
   if (Symbol.asyncIterator in rows) {
     for await (const some of rows) yield some.map(format).join('');

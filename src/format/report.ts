@@ -1,3 +1,3 @@
-/** A report's sections are text and tables that the command has put together; nothing is left to add. */
+/** The command has already assembled the report's text and tables, so this formatter adds nothing. */
 export { formatValue } from './string.js';
 export { formatRows } from './table.js';

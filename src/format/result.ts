@@ -3,9 +3,9 @@ import type { Term } from './term.js';
 export type Row = readonly Term[];
 export type Sink = (stream: 'stdout' | 'stderr', chunk: Uint8Array) => void | Promise<void>;
 
-/** All that a command can give back. Formatters know these shapes and no command. */
+/** Everything that a command can return. Formatters depend only on these shapes, not on commands. */
 export type Result =
-  /** Done, nothing to say: text prints no line, JSON prints `{"node":…,"result":"ok"}`. */
+  /** Success without output: text prints nothing, JSON prints `{"node":…,"result":"ok"}`. */
   | { readonly kind: 'nothing' }
   /** One value. */
   | { readonly kind: 'value'; readonly value: Term }
@@ -15,36 +15,42 @@ export type Result =
   | Passed
   | PerNode;
 
-/** One result a node. Each is asked for when its turn comes, and what it throws is that node's alone. */
+/** One result per node. Each is computed lazily, and an error affects only its node. */
 export interface PerNode {
   readonly kind: 'perNode';
   readonly results: ReadonlyMap<string, () => Result | Promise<Result>>;
-  /** At most so many at a time; all when it is not given. */
+  /** Maximum number of concurrent nodes; unlimited by default. */
   readonly parallel?: number | undefined;
 }
 
-/** A node's own tool, unchanged: `start` runs it, hands on what it prints, and resolves to its exit code. */
+/** Pass-through output of a node tool: `start` runs it, forwards its output and resolves to its exit code. */
 export interface Passed {
   readonly kind: 'passed';
   readonly start: (sink: Sink) => Promise<number>;
-  /** The bytes as they are; else pipes do not get the escapes that old tools write there, and terminals none but the tools' own. */
+  /**
+   * Forward bytes unfiltered. By default, the escapes of old tools are stripped for pipes, and terminals get only the
+   * tools' own escapes.
+   */
   readonly verbatim?: boolean;
-  /** Writes files of its own besides: its end is waited for though nobody reads any more. */
+  /** The command also writes files, so wait for it even after the reader has closed stdout. */
   readonly writesFiles?: boolean;
 }
 
 export interface Rows {
   readonly kind: 'rows';
   readonly columns: readonly string[];
-  /** Those that come from afar come some at a time. */
+  /** Asynchronous rows arrive in batches. */
   readonly rows: Iterable<Row> | AsyncIterable<readonly Row[]>;
-  /** The real tool streams this list from its nodes: then an empty one prints nothing (JSON: `[` and `]` on two lines), else an empty line (JSON: `[]`). */
+  /**
+   * True if rabbitmqctl streams this list. An empty streamed list prints nothing (JSON: `[` and `]` on two lines); any
+   * other empty list prints an empty line (JSON: `[]`).
+   */
   readonly streamed: boolean;
-  /** How this version prints the list where no formatter was asked for, when that is not as the command declares. */
+  /** The default formatter in this RabbitMQ version, if it differs from the command's. */
   readonly usual?: 'pretty_table';
 }
 
-/** Not even JSON: what the real tool prints where a plugin's command has nothing to say. */
+/** No output, even in JSON, like rabbitmqctl for a plugin command without a result. */
 export const silence: Result = { kind: 'bytes', chunks: (async function* () {})() };
 export const nothing: Result = { kind: 'nothing' };
 export const value = (term: Term): Result => ({ kind: 'value', value: term });

@@ -1,15 +1,15 @@
 import { openLine } from './open-line.js';
 import { visibleOutput } from './visible.js';
 
-/** Copies bytes to a terminal as text that cannot take it over; one for each stream. */
+/** Converts bytes to text that is safe for a terminal. Use one per stream. */
 export interface ScreenCopy {
-  /** What of this chunk, and of what was held back before it, can be written. */
+  /** Adds a chunk and returns the text that is ready to write. */
   take(chunk: Uint8Array): string;
-  /** The rest, when no more comes. */
+  /** Returns the remaining text at the end of the stream. */
   end(): string;
 }
 
-/** Bold, colours and boxes stay; every other control character shows as an escape. Bytes that are no UTF-8 become `\ufffd`. */
+/** Keeps bold, colours and boxes, and escapes all other control characters. Invalid UTF-8 becomes `\ufffd`. */
 export function screenCopy(): ScreenCopy {
   const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
   const line = openLine(/[\x1b\r]/);

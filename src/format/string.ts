@@ -3,13 +3,13 @@ import type { FormatOptions, Heading, RowFormatter } from './formatter.js';
 import { proplist } from './rows-of-value.js';
 import type { Term } from './term.js';
 
-/** Text as it is; a list one item a line. */
+/** Prints a string unchanged and a list with one item per line. */
 export function formatValue(value: Term, options: FormatOptions): string {
   const items = Array.isArray(value) && value.length > 0 ? value : [value];
   return items.map((item: Term) => `${stringOrInspect(item, options)}\n`).join('');
 }
 
-/** Each row as Elixir would inspect it, for a row has no text of its own. */
+/** Prints each row like Elixir's `inspect`, because a row has no string form. */
 export function formatRows({ columns, streamed }: Heading, options: FormatOptions): RowFormatter {
   let empty = true;
   return {

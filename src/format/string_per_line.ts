@@ -5,7 +5,7 @@ import type { Term } from './term.js';
 
 export { formatValue } from './string.js';
 
-/** The pairs of a row one after the other, and an empty line between rows, as the real tools do it. */
+/** Concatenates the pairs of each row and separates rows with an empty line, like the node tools. */
 export function formatRows({ columns, streamed }: Heading, options: FormatOptions): RowFormatter {
   let separator = '';
   return {

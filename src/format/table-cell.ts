@@ -1,7 +1,7 @@
 import { printErlangLine } from './erlang-text.js';
 import { Atom, Dictionary, Float, isProperties, Opaque, type Term, Tuple } from './term.js';
 
-/** How the real tools' tables and CSV show a term: strings bare and unescaped, the rest close to Erlang. */
+/** Formats a table or CSV cell like the node tools: strings unquoted and unescaped, other terms close to Erlang syntax. */
 export function tableCell(term: Term): string {
   if (typeof term === 'string') return term;
   if (typeof term === 'bigint' || typeof term === 'boolean') return String(term);
@@ -17,11 +17,11 @@ export function tableCell(term: Term): string {
   return printErlangLine(term);
 }
 
-/** True for what Erlang counts as a number; such columns are set to the right on terminals. */
+/** True for an Erlang number. Numeric columns are right-aligned on terminals. */
 export const isNumber = (term: Term): term is number | bigint | Float =>
   typeof term === 'number' || typeof term === 'bigint' || term instanceof Float;
 
-/** The first item decides for the whole list, as in the real formatter: `[a, b]` but `[1,2]`. */
+/** Like rabbitmqctl: the first item determines the style of the list, `[a, b]` or `[1,2]`. */
 function listCell(items: readonly Term[]): string {
   const [first] = items;
   const whole = first === undefined || isNumber(first) || first instanceof Dictionary;

@@ -5,7 +5,7 @@ import { keysAndValues } from './rows-of-value.js';
 import { tableCell } from './table-cell.js';
 import type { Term } from './term.js';
 
-/** A map or proplist as a table of one row, a list one item a line, the rest as it is. */
+/** Prints a map or proplist as a one-row table, a list with one item per line, and other values directly. */
 export function formatValue(value: Term, options: FormatOptions): string {
   const pairs = keysAndValues(value);
   if (pairs !== undefined) return oneRow(pairs.columns, pairs.row, options);

@@ -55,8 +55,8 @@ export class Dictionary {
 }
 
 /**
- * Arguments as HTTP gives them: the AMQP types of the numbers are lost, so only text formats can print it truly. A whole
- * float comes as a Number object (api/json.ts), and is a Float in `fields`.
+ * Arguments from HTTP. The AMQP types of numbers are lost, so only text formats print them exactly. A whole float
+ * arrives as a Number object (api/json.ts) and becomes a Float in `fields`.
  */
 export class AmqpTable {
   readonly fields: Properties;

@@ -8,14 +8,14 @@ import { isNumber, tableCell } from './table-cell.js';
 import { Float, type Term } from './term.js';
 import { visible, visibleJson, visibleLines, visibleText } from './visible.js';
 
-/** The formatter that a person at a terminal gets in place of the plain one: same content, easier on the eye. */
+/** Returns a more readable variant of the formatter for a terminal, with the same content. */
 export function forPeople(name: string, plain: Formatter): Formatter {
   return name === 'table' ? { formatValue, formatRows } : forTerminal(name, plain);
 }
 
-/** The plain formatter, whose text cannot take the terminal over. */
+/** Wraps a formatter so that its output is safe for a terminal. */
 export function forTerminal(name: string, plain: Formatter): Formatter {
-  // It makes its cells visible by itself, and paints its titles.
+  // pretty_table already escapes its cells, and it styles its titles.
   if (name === 'pretty_table') return plain;
   const shown = isJson(name) ? visibleJson : visibleText;
   return {
@@ -84,7 +84,7 @@ function column(name: string, index: number, rows: readonly Row[], headed: boole
 
 const narrowest = 8;
 
-/** Takes from the widest column of text until the table fits. Numbers are never cut: a table of them alone may overflow. */
+/** Shrinks the widest text column until the table fits. Numbers are never truncated, so a numeric table may overflow. */
 function narrow(columns: readonly Column[], width: number): void {
   let excess = columns.reduce((sum, column) => sum + column.width + gap.length, -gap.length) - width;
   const texts = columns.filter(({ numeric }) => !numeric);
@@ -120,7 +120,10 @@ const borderless: Table.TableConstructorOptions = {
   style: { head: [], border: [], 'padding-left': 0, 'padding-right': gap.length },
 };
 
-/** The columns that cli-table3 counts too many. It gives the marks of Thai or Hebrew a column each, and would cut such names. */
+/**
+ * Returns by how many columns cli-table3 overestimates the width. It counts Thai and Hebrew combining marks and would
+ * truncate such names.
+ */
 function widthError(text: string): number {
   if (isNarrow(text)) return 0;
   const probe = new Table(borderless);
@@ -129,7 +132,7 @@ function widthError(text: string): number {
   return (probe.options.colWidths[0] ?? 0) - gap.length - displayWidth(text);
 }
 
-/** Sizes where the name says bytes, digits alone where the number is a name and not an amount, else thousands apart. */
+/** Picks a number format by column name: sizes for bytes, plain digits for identifiers, else thousands separators. */
 function numberStyle(name: string): (value: Term) => string {
   if (/(^|[_ ])bytes($|[_ ])/i.test(name)) return readableSize;
   return /(^|[_ ])(port|pid|id|at|timestamp)$/i.test(name) ? tableCell : groupThousands;

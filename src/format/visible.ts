@@ -1,19 +1,19 @@
-/** Controls, lone surrogates, line separators, and the marks that reorder or hide what stands beside them. */
+/** Control characters, lone surrogates, line separators, and marks that reorder or hide adjacent text. */
 const unsafe = /[\x00-\x1f\x7f-\x9f\u061c\u200b\u200e\u200f\u2028-\u202e\u2060-\u206f\ufeff]|\p{Surrogate}/gu;
 
-/** Text that cannot move the cursor, recolour the screen or turn the writing direction: such characters show as escapes. */
+/** Escapes characters that could move the cursor, change colours or reverse the writing direction. */
 export const visible = (text: string): string => text.replace(unsafe, escaped);
 
-/** The same for text of several lines, which may also keep its tabs. */
+/** Like `visible`, but keeps newlines and tabs. */
 export const visibleLines = keeping(/[\n\t]/);
 
-/** The same for a whole formatter's text: CSV ends lines as files do. */
+/** Like `visibleLines`, for formatter output: also keeps the CRLF of CSV. */
 export const visibleText = keeping(/\r?\n|\t/);
 
-/** The same for what a node's own tool writes: colours stay, and boxes that are closed on their line. */
+/** Like `visibleText`, for node tool output: also keeps colours and box sequences that close on the same line. */
 export const visibleOutput = keeping(/\r?\n|\t|\x1b\[[\d;:]*m|\x1b\(0[j-x]+\x1b\(B/);
 
-/** The same for JSON, which stays JSON. */
+/** Like `visibleLines`, but the result stays valid JSON. */
 export const visibleJson = (text: string): string =>
   text.replace(unsafe, (found) => (/[\n\t]/.test(found) ? found : `\\u${hexadecimal(found).padStart(4, '0')}`));
 
