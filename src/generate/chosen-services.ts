@@ -8,8 +8,8 @@ export interface BoundService extends Service {
 }
 
 /**
- * Those of the protocols that are spoken. Throws DataError for one that was named and that no node speaks, and where two
- * services would have the same port.
+ * Selects the services for the requested protocols. Throws DataError if no node listens for an explicitly named
+ * protocol, or if two services would share a port.
  */
 export function chosenServices(
   { services, cluster }: ClusterServices,

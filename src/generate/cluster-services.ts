@@ -6,15 +6,15 @@ import { hostOf } from '../config/node-name.js';
 import { CheckFailed } from '../errors.js';
 import { toldAddress, toldPort } from './told.js';
 
-/** One protocol of the cluster, and where each node speaks it. */
+/** One protocol of the cluster and each node's endpoint for it. */
 export interface Service {
   /** `amqp`; `amqp-2` where every node has a second port for it. */
   readonly name: string;
   readonly protocol: ProtocolWord;
-  /** Of most nodes. */
+  /** The port that most nodes use. */
   readonly port: number;
   readonly servers: readonly Server[];
-  /** Nodes that are down, and whose port cannot be told from the others. */
+  /** Nodes that are down and whose port cannot be inferred from the others. */
   readonly leftOut: readonly string[];
 }
 
@@ -23,11 +23,11 @@ export interface Server {
   /** A host name, or an address without brackets. */
   readonly address: string;
   readonly port: number;
-  /** It is down now, and taken to listen on the port that all others have. */
+  /** True if the node is down and is assumed to use the same port as all others. */
   readonly assumed: boolean;
 }
 
-/** Of a cluster: what its running nodes listen on, told by one of them. */
+/** The listeners of a cluster's running nodes, as reported by one of them. */
 export interface ClusterServices {
   readonly cluster: string;
   readonly members: readonly string[];
@@ -35,8 +35,8 @@ export interface ClusterServices {
 }
 
 /**
- * Asks for members and listeners. A node is reached where its HTTP API is, if that host is its alone, else by the host of its
- * name. Throws CheckFailed where listeners are not told, DataError for what is no address or port, and what the API throws.
+ * Fetches members and listeners. A node's address is its API host or, if several nodes share that, the host in its
+ * name. Throws CheckFailed if no listeners are reported, DataError for an invalid address or port, and API errors.
  */
 export async function clusterServices(cluster: Cluster): Promise<ClusterServices> {
   const [members, listeners] = [await memberNames(cluster.api), await getListeners(cluster.api)];
@@ -44,7 +44,7 @@ export async function clusterServices(cluster: Cluster): Promise<ClusterServices
     throw new CheckFailed(`${cluster.name} tells no listeners`, {
       hint: 'They are told to users with the tag monitoring or administrator alone.',
     });
-  // One that is known by its address alone is a member.
+  // Resolve the name of a node that is known only by address: it is one of the members.
   if (cluster.nodes.some(({ name }) => !name.includes('@'))) await cluster.target();
   const addresses = addressesOf(await cluster.named(members));
   const services = protocolNames.flatMap((protocol) => servicesOf(protocol, members, listeners, addresses));
@@ -80,11 +80,11 @@ function servicesOf(
 
 interface Endpoint {
   readonly port: number;
-  /** Where it listens on one address alone. */
+  /** Set if the listener is bound to a single address. */
   readonly address: string | undefined;
 }
 
-/** Ports of one node for one protocol, the lowest first. What only the node itself can reach is left out. */
+/** Returns a node's endpoints for a protocol, lowest port first. Omits loopback listeners. */
 function endpointsOf(node: string, protocol: ProtocolWord, listeners: readonly Listener[]): readonly Endpoint[] {
   const byPort = new Map<number, Endpoint>();
   for (const { node: of, protocol: spoken, port: told, ip_address = '' } of listeners) {
@@ -99,7 +99,7 @@ function endpointsOf(node: string, protocol: ProtocolWord, listeners: readonly L
   return [...byPort.values()].toSorted((a, b) => a.port - b.port);
 }
 
-/** A host that several nodes share is a balancer, a tunnel's end, or this machine: no node's own. */
+/** Maps nodes to their API hosts. Omits shared hosts, which are a load balancer, a tunnel endpoint or this machine. */
 function addressesOf(nodes: readonly Node[]): ReadonlyMap<string, string> {
   const hosts = nodes.map(({ name, api }) => ({ name, host: new URL(api.url).hostname.replaceAll(/[[\]]/g, '') }));
   return new Map(

@@ -1,6 +1,6 @@
 import type { Result } from '../format/result.js';
 
-/** A file's text on stdout, as it is. */
+/** Prints a file's text unchanged on stdout. */
 export const fileResult = (text: string): Result => ({
   kind: 'bytes',
   chunks: (async function* () {

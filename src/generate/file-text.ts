@@ -2,8 +2,8 @@ import { visible } from '../format/visible.js';
 import type { ClusterServices, Server, Service } from './cluster-services.js';
 
 /**
- * Comment lines that say what the file is made of, and which nodes its services lack. Without a time: the same cluster gives the
- * same file.
+ * Builds the header comment that names the file's source and any missing nodes. It has no timestamp, so the output is
+ * reproducible.
  */
 export function madeOf(
   what: string,
@@ -19,7 +19,7 @@ export function madeOf(
   return lines.map((line) => `# ${visible(line)}\n`).join('');
 }
 
-/** What the file has of the nodes that are down: a line for those with an assumed port, and one for those that are left out. */
+/** Describes the nodes that are down: one line for those with an assumed port, one for those omitted. */
 export function nodesDown(services: readonly Service[], when: 'now' | 'when this was made'): readonly string[] {
   const assumed = services.flatMap(({ servers }) => servers.filter((server) => server.assumed).map(({ node }) => node));
   const leftOut = services.flatMap((service) => service.leftOut);
@@ -31,7 +31,7 @@ export function nodesDown(services: readonly Service[], when: 'now' | 'when this
   ];
 }
 
-/** `mq1`, of `rabbit@mq1`; the whole name, with `-` for what a name there cannot have, where two nodes share a host. */
+/** Returns `mq1` for `rabbit@mq1`, or the full name if nodes share a host. Invalid characters become `-`. */
 export function serverName({ node }: Server, all: readonly Server[]): string {
   const host = (name: string) => name.slice(name.indexOf('@') + 1);
   const shared = all.filter((other) => host(other.node) === host(node)).length > 1;

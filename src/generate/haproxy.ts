@@ -9,8 +9,8 @@ export interface HaproxyOptions {
 }
 
 /**
- * Sections for haproxy.cfg (2.4 and later): one frontend and one backend a service, TLS passed through as it is. A node
- * that is drained closes its listeners, so that a check of the port takes it out.
+ * Generates sections for haproxy.cfg (2.4 and later): one frontend and backend per service, with TLS passthrough. A
+ * drained node closes its listeners, so the port check removes it.
  */
 export function haproxy(of: ClusterServices, services: readonly BoundService[], options: HaproxyOptions): string {
   return [madeOf('haproxy', of, services), defaults, ...services.map((service) => sections(service, options))].join(
@@ -18,7 +18,7 @@ export function haproxy(of: ClusterServices, services: readonly BoundService[], 
   );
 }
 
-/** Idle connections are the usual thing: heartbeats of AMQP (60 s) are what finds dead ones. */
+/** Idle connections are normal; AMQP heartbeats (60 s) detect dead ones. */
 const defaults = `global
     log stderr format raw local0
 

@@ -8,8 +8,8 @@ export interface NginxOptions {
 }
 
 /**
- * A `stream` block for the outermost level of nginx.conf: one upstream and one server a service, TLS passed through as it
- * is. nginx finds out that a node is away when a client's connection fails there, and hands the client to the next one.
+ * Generates a `stream` block for the top level of nginx.conf: one upstream and server per service, with TLS
+ * passthrough. nginx detects that a node is down when a client's connection fails, and then tries the next node.
  */
 export function nginx(of: ClusterServices, services: readonly BoundService[], options: NginxOptions): string {
   const note = ['Include it at the outermost level of nginx.conf, beside http { }; it needs the stream module.'];

@@ -5,18 +5,18 @@ import { endpoint, madeOf } from './file-text.js';
 
 export interface PrometheusOptions {
   readonly job: string;
-  /** ms. */
+  /** Scrape interval in ms. */
   readonly interval: number;
   readonly path: string;
-  /** The TLS listeners, where there are both. */
+  /** Use the TLS listeners if both kinds exist. */
   readonly tls: boolean;
-  /** On Prometheus' own machine. */
+  /** Path on the Prometheus server. */
   readonly caFile: string | undefined;
 }
 
 /**
- * A whole prometheus.yml, or its part `scrape_configs`: every node by itself, for each has metrics of its own. Throws
- * DataError where no node has such a listener.
+ * Generates `scrape_configs`, which is also a complete prometheus.yml. Each node is a separate target, because metrics
+ * are per node. Throws DataError if no node has a Prometheus listener.
  */
 export function prometheus(of: ClusterServices, options: PrometheusOptions): string {
   const { job, interval, path, caFile } = options;
@@ -37,7 +37,7 @@ export function prometheus(of: ClusterServices, options: PrometheusOptions): str
   return `${madeOf('prometheus', of, [service])}${lines.flat().join('\n')}\n`;
 }
 
-/** Nodes whose plugin is off, which no target stands for. */
+/** Returns the nodes that have no target because their plugin is disabled. */
 export function withoutMetrics(of: ClusterServices, tls: boolean): readonly string[] {
   const { servers, leftOut } = chosenService(of, tls);
   return of.members.filter((name) => !leftOut.includes(name) && !servers.some(({ node }) => node === name));
@@ -53,7 +53,7 @@ export function chosenService({ services, cluster }: ClusterServices, tls: boole
   });
 }
 
-/** Strings of JSON are strings of YAML. */
+/** A JSON string is also a valid YAML string. */
 const quoted = (text: string): string => JSON.stringify(text);
 
 const seconds = (ms: number): string => (ms % 1000 === 0 ? `${ms / 1000}s` : `${ms}ms`);

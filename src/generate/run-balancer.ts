@@ -23,7 +23,10 @@ type Write = (
   options: { readonly bindAddress: string; readonly maxConnections: number | undefined },
 ) => string;
 
-/** A balancer's configuration for the cluster as it is now. Throws what `clusterServices` and `chosenServices` throw. */
+/**
+ * Generates a load balancer configuration for the current cluster. Throws the errors of `clusterServices` and
+ * `chosenServices`.
+ */
 export async function runBalancer({ cluster, flags, note }: AskedBalancer, write: Write): Promise<Result> {
   const of = await clusterServices(cluster);
   const services = chosenServices(of, { protocols: flags.protocols, usual: balanced, ports: flags.port });

@@ -18,7 +18,7 @@ export interface AskedOverride {
   note(line: string): void;
 }
 
-/** The drop-in for every node; what is too little for what they use now is said on stderr. */
+/** Generates one systemd drop-in for all nodes. Warns on stderr about limits that are too low for their current use. */
 export async function runOverride({ cluster, flags, note }: AskedOverride): Promise<Result> {
   const nodes = await listNodes(cluster.api, ['name', 'running', 'fd_used', 'fd_total', 'mem_limit']);
   const descriptors = flags['file-descriptors'];
@@ -38,7 +38,7 @@ export async function runOverride({ cluster, flags, note }: AskedOverride): Prom
   return fileResult(text);
 }
 
-/** Of `12G`; a share of the machine's memory is not known from here. */
+/** Parses a size such as `12G`. Returns undefined for a percentage, because the machine's memory is unknown. */
 function bytesOf(amount: string | undefined): number | undefined {
   const [, number, unit = ''] = /^(\d+)([KMGT]?)$/.exec(amount ?? '') ?? [];
   return number === undefined ? undefined : Number(number) * 1024 ** ' KMGT'.indexOf(unit || ' ');

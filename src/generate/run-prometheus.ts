@@ -9,7 +9,7 @@ export interface AskedPrometheus {
   readonly cluster: Cluster;
   readonly flags: {
     readonly job: string;
-    /** ms. */
+    /** Scrape interval in ms. */
     readonly interval: number;
     readonly path: string;
     readonly tls: boolean;
@@ -18,7 +18,7 @@ export interface AskedPrometheus {
   note(line: string): void;
 }
 
-/** Prometheus' configuration for the cluster as it is now; who has no metrics is named on stderr. */
+/** Generates the Prometheus configuration for the current cluster. Lists nodes without metrics on stderr. */
 export async function runPrometheus({ cluster, flags, note }: AskedPrometheus): Promise<Result> {
   const of = await clusterServices(cluster);
   const text = prometheus(of, { ...flags, caFile: flags['ca-file'] });

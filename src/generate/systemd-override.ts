@@ -3,7 +3,7 @@ import { visible } from '../format/visible.js';
 
 export interface OverrideOptions {
   readonly fileDescriptors: number | undefined;
-  /** As systemd writes it: `12G`, `90%`. */
+  /** In systemd syntax: `12G`, `90%`. */
   readonly memoryMax: string | undefined;
   readonly tasks: number | undefined;
   /** Seconds. */
@@ -13,7 +13,7 @@ export interface OverrideOptions {
   readonly coreDumps: boolean;
 }
 
-/** What RabbitMQ's production checklist asks for at least. */
+/** The minimum from RabbitMQ's production checklist. */
 const least = 65_536;
 
 /** File descriptors: twice what the busiest node has open now, at least 65,536, a power of two. */
@@ -22,7 +22,7 @@ export function enoughDescriptors(nodes: readonly ClusterNode[]): number {
   return Math.max(least, 2 ** Math.ceil(Math.log2(Math.max(1, busiest * 2))));
 }
 
-/** A drop-in for rabbitmq-server.service, and what its limits are now on each node. */
+/** Generates a drop-in for rabbitmq-server.service, with each node's current limits as comments. */
 export function systemdOverride(cluster: string, nodes: readonly ClusterNode[], options: OverrideOptions): string {
   const { fileDescriptors, memoryMax, tasks, startSeconds, stopSeconds, restart, coreDumps } = options;
   const now = nodes.map(
@@ -34,7 +34,7 @@ export function systemdOverride(cluster: string, nodes: readonly ClusterNode[], 
     ...(memoryMax === undefined ? [] : [`MemoryMax=${memoryMax}`]),
     ...(tasks === undefined ? [] : [`TasksMax=${tasks}`]),
     ...(coreDumps ? ['LimitCORE=infinity'] : []),
-    // A node that waits for its peers, or closes large queues, is not to be killed in the midst of it.
+    // systemd must not kill a node while it waits for its peers or closes large queues.
     ...[`TimeoutStartSec=${startSeconds}`, `TimeoutStopSec=${stopSeconds}`],
     ...[`Restart=${restart}`, ...(restart === 'no' ? [] : ['RestartSec=10'])],
   ];
@@ -46,5 +46,5 @@ ${lines.join('\n')}
 `;
 }
 
-/** What somebody else answers in the broker's place must not leave its comment. */
+/** Accepts only numbers, so that a forged response cannot break out of the generated comment. */
 const count = (value: unknown): string => (typeof value === 'number' ? String(value) : '?');

@@ -1,15 +1,15 @@
 import { DataError } from '../errors.js';
 
 /**
- * An address that a node told, or that its name holds. It goes into files that root loads: what could end a line or a
- * directive there is refused. Throws DataError.
+ * Validates an address from a node's response or name. It goes into files that root loads, so characters that could end
+ * a line or directive are refused. Throws DataError.
  */
 export function toldAddress(node: string, address: unknown): string {
   if (typeof address === 'string' && /^[A-Za-z0-9._:%-]+$/.test(address)) return address;
   throw odd(node, 'address', address);
 }
 
-/** A port, likewise. */
+/** Validates a port from a node's response. Throws DataError. */
 export function toldPort(node: string, port: unknown): number {
   if (Number.isInteger(port) && Number(port) >= 1 && Number(port) <= 65_535) return Number(port);
   throw odd(node, 'port', port);
