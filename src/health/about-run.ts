@@ -5,10 +5,10 @@ import { answering, type NodeAnswers } from './ask-nodes.js';
 import type { Finding } from './finding.js';
 import { membersOf } from './members-of.js';
 
-/** `hidden`: the user may not see whether there is one. */
+/** `hidden` means that the user is not permitted to see runs. */
 export type RunSeen = RunUnderWay | 'hidden' | undefined;
 
-/** The whole-cluster operation that has this cluster now. A node that does not tell is asked about everything else, too. */
+/** Returns the run that currently holds the cluster. Ignores a failed request, because the other checks query the same node. */
 export async function seeRun(nodes: readonly NodeAnswers[]): Promise<RunSeen> {
   const [first] = answering(nodes);
   if (first === undefined) return undefined;
@@ -20,7 +20,7 @@ export async function seeRun(nodes: readonly NodeAnswers[]): Promise<RunSeen> {
   }
 }
 
-/** What a run stops or drains must not be started or revived by somebody else: the advice is to look at the run. */
+/** Changes the advice to point at the current run: the user must not start or revive a node that a run stopped or drained. */
 export function aboutRun(finding: Finding, run: RunSeen): Finding {
   if (run === undefined || !(finding.check === 'running' || finding.check === 'maintenance')) return finding;
   if (run === 'hidden') {

@@ -5,38 +5,38 @@ import type { Cluster, Node } from '../cluster/cluster.js';
 import { CliError, Interrupted } from '../errors.js';
 import type { Limits } from './finding.js';
 
-/** One node by its own word, or why there is none. */
+/** One node's own responses, or the error that prevented them. */
 export interface NodeAnswers {
   readonly name: string;
   readonly node: Node;
   readonly overview?: Overview;
-  /** All nodes as it sees them. */
+  /** This node's view of all nodes. */
   readonly view?: readonly ClusterNode[];
   readonly problem?: CliError;
-  /** It told who we are, for which it asks no peer: what else it does not tell may wait for a peer. */
+  /** True if the node answered `whoami`, which needs no peer. Its other requests may be waiting for a peer. */
   readonly speaks: boolean;
 }
 
 /** A node that has answered. */
 export type Answering = NodeAnswers & Required<Pick<NodeAnswers, 'overview' | 'view'>>;
 
-/** What the checks are given: every node's own view, and what to judge by. */
+/** Input of the checks: each node's view and the thresholds. */
 export interface Asked {
   readonly cluster: Cluster;
   readonly limits: Limits;
   readonly nodes: readonly NodeAnswers[];
-  /** Nobody may be asked over SSH. */
+  /** True if SSH must not be used. */
   readonly apiOnly: boolean;
 }
 
-/** All nodes at once, each over its own listener. A node that does not answer is an answer. */
+/** Queries all nodes in parallel, each through its own listener. A failure is recorded, not thrown. */
 export const askNodes = (nodes: readonly Node[]): Promise<readonly NodeAnswers[]> => Promise.all(nodes.map(askNode));
 
-/** Those that answered. */
+/** Returns the nodes that answered. */
 export const answering = (nodes: readonly NodeAnswers[]): readonly Answering[] =>
   nodes.filter((of): of is Answering => of.view !== undefined);
 
-/** What is known of a node: by itself, else by the first peer that sees it. */
+/** Returns a node's row from its own view, else from the first peer that sees it running. */
 export function rowOf(name: string, nodes: readonly NodeAnswers[]): ClusterNode | undefined {
   const own = nodes.filter((of) => of.name === name);
   return [...own, ...nodes].flatMap(({ view = [] }) => view).find((row) => row.name === name && row.running === true);
@@ -44,7 +44,7 @@ export function rowOf(name: string, nodes: readonly NodeAnswers[]): ClusterNode 
 
 async function askNode(node: Node): Promise<NodeAnswers> {
   const { name, api } = node;
-  // Even the question which node it is waits for a peer that is frozen (seen on 4.0.5).
+  // Even the request that identifies the node waits for a frozen peer (seen on 4.0.5).
   const speaks = whoAmI(node.address).then(
     () => true,
     () => false,

@@ -11,7 +11,7 @@ import { eachNode } from './each-node.js';
 import { type Finding, type Limits, type Outcome, outcome } from './finding.js';
 import { judge } from './judge.js';
 
-/** Certificates of listeners, and of the authorities that they name, that expire soon or have expired. */
+/** Finds listener and CA certificates that have expired or expire soon. */
 export async function certificates(asked: Asked): Promise<Outcome> {
   const { warning } = asked.limits.certificates;
   if (warning === undefined) return outcome([]);
@@ -22,13 +22,13 @@ export async function certificates(asked: Asked): Promise<Outcome> {
   });
 }
 
-/** Listeners with such a certificate. Where HTTP cannot tell the node's own tool is asked. */
+/** Returns the listeners with an expiring certificate. Falls back to the node tool. */
 async function expiringOn({ node, name }: Answering, days: number): Promise<readonly Record<string, unknown>[]> {
   const answer = (await overHttp(node, days)) ?? (await byOwnTool({ node, name }, days));
   return Array.isArray(answer.expired) ? answer.expired.map(asRecord) : [];
 }
 
-/** Undefined before 3.8.10, and where the server fails: up to 4.0.5 it does for a listener without cacertfile. */
+/** Returns undefined before 3.8.10 and on a server error, which a listener without cacertfile causes up to 4.0.5. */
 async function overHttp({ api }: Node, days: number): Promise<Readonly<Record<string, unknown>> | undefined> {
   try {
     return (await healthCheckIfAny(api, path`health/checks/certificate-expiration/${String(days)}/days`))?.answer;
@@ -57,7 +57,7 @@ function findingsOf(node: string, listener: Readonly<Record<string, unknown>>, l
   });
 }
 
-/** Times are the server's, in UTC: `2026-12-02 9:20:30`. What it cannot read it says in other words. */
+/** `time` comes from the server, in UTC: `2026-12-02 9:20:30`. For an unreadable certificate it is an error text. */
 function expiring(node: string, file: string, time: string, limits: Limits): Finding {
   const [, day = '', clock = ''] = /^(\d{4}-\d\d-\d\d) (\d{1,2}:\d\d:\d\d)$/.exec(time) ?? [];
   const advice = `Put a new one in its place. The listener reads it within a minute or so, or at once after this: ${commandToType('eval', ['ssl:clear_pem_cache().'], { node })}`;

@@ -4,7 +4,7 @@ import { type Asked, answering } from './ask-nodes.js';
 import { type Finding, type Limits, type Outcome, outcome } from './finding.js';
 import { inGroups, judge, passed } from './judge.js';
 
-/** Clients that connect, or open channels, over and over. Each node's own rate of the last seconds. */
+/** Checks connection and channel churn, using each node's own rate over the last few seconds. */
 export const churn = async ({ nodes, limits }: Asked): Promise<Outcome> =>
   outcome(
     answering(nodes).flatMap(({ name, view }) => {

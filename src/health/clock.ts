@@ -4,7 +4,7 @@ import type { Asked, NodeAnswers } from './ask-nodes.js';
 import { type Finding, type NotChecked, type Outcome, outcome } from './finding.js';
 import { inGroups, judge, passed } from './judge.js';
 
-/** Clocks that go differently, over SSH: HTTP does not tell the time. */
+/** Checks clock skew over SSH, because the HTTP API does not report the time. */
 export async function clock({ nodes, limits, apiOnly }: Asked): Promise<Outcome> {
   if (limits.clock.warning === undefined) return outcome([]);
   if (apiOnly) return outcome([], [{ check: 'clock', reason: 'it is read over SSH, which --api-only forbids' }]);
@@ -13,7 +13,7 @@ export async function clock({ nodes, limits, apiOnly }: Asked): Promise<Outcome>
   const notChecked = read.flatMap((one) => ('reason' in one ? [one] : []));
   const middle = middleOf(offsets.map(({ offset }) => offset));
   const found = offsets.flatMap(({ node, offset, within }): readonly Finding[] => {
-    // What the line may have added is no skew.
+    // Subtract the uncertainty caused by network latency.
     const apart = Math.max(0, Math.abs(offset - middle) - within);
     const level = judge('clock', apart, limits);
     if (level === 'ok') return [];
@@ -38,7 +38,7 @@ async function offsetOf({ name, node }: NodeAnswers): Promise<(ClockOffset & { r
   }
 }
 
-/** One of the values, so that of two nodes one is measured by the other. */
+/** Returns the lower median, so that with two nodes one is the reference for the other. */
 function middleOf(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);
   return sorted[Math.floor((sorted.length - 1) / 2)] ?? 0;

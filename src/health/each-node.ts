@@ -4,7 +4,10 @@ import { CliError, Interrupted, TimedOut } from '../errors.js';
 import { type Answering, type Asked, answering } from './ask-nodes.js';
 import { type CheckName, type Finding, type Outcome, outcome, together } from './finding.js';
 
-/** What is found on each node that answers, asked side by side. One that cannot tell is not checked; one that hangs is a finding. */
+/**
+ * Runs a check in parallel on each answering node. A timeout becomes a finding; a node that cannot provide the data
+ * counts as not checked.
+ */
 export async function eachNode(
   { nodes }: Pick<Asked, 'nodes'>,
   check: CheckName,
@@ -13,7 +16,7 @@ export async function eachNode(
   return together(await Promise.all(answering(nodes).map((of) => found(check, of.name, () => ask(of)))));
 }
 
-/** The same of one question: what the first node that answers says of the whole cluster. */
+/** Like `eachNode`, but asks only the first answering node about the whole cluster. */
 export async function firstNode(
   { nodes }: Pick<Asked, 'nodes'>,
   check: CheckName,
@@ -33,7 +36,7 @@ async function found(check: CheckName, node: string, ask: () => Promise<readonly
   }
 }
 
-/** It answered a moment ago: what hangs now is not well. */
+/** The node answered a moment ago, so a request that hangs now indicates a problem. */
 const unanswered = (check: CheckName, node: string, { message }: CliError): Finding => ({
   ...{ check, node, level: 'warning' },
   message: `did not answer this question: ${message}`,

@@ -13,7 +13,7 @@ export const features = async (asked: Asked): Promise<Outcome> =>
 
 const flags = (asked: Asked): Promise<Outcome> =>
   firstNode(asked, 'feature-flags', async ({ node }) => {
-    // While an upgrade is half-way, those of the newer version cannot be on yet.
+    // During an upgrade, the newer version's flags cannot be enabled yet.
     if (new Set(answering(asked.nodes).map(({ overview }) => overview.rabbitmq_version)).size > 1) return [];
     const off = (await listFeatureFlags(node.api)).filter(
       ({ state, stability }) => state === 'disabled' && stability === 'stable',

@@ -1,6 +1,6 @@
 import type { Threshold, ThresholdName } from '../config/health-thresholds.js';
 
-/** In the order in which they are shown when all is well. */
+/** In the order in which passed checks are listed. */
 export const checkNames = [
   ...['reach', 'members', 'running', 'partitions', 'maintenance', 'alarms', 'memory', 'disk', 'file-descriptors'],
   ...['listeners', 'vhosts', 'leaders', 'quorum', 'mirrors', 'metadata-store', 'queue-length', 'unacknowledged'],
@@ -10,23 +10,23 @@ export const checkNames = [
 export type CheckName = (typeof checkNames)[number];
 export type Level = 'ok' | 'warning' | 'critical';
 
-/** One thing that is not well. */
+/** One problem that `health` reports. */
 export interface Finding {
   readonly check: CheckName;
   readonly level: Exclude<Level, 'ok'>;
-  /** Of the whole cluster where there is none. */
+  /** Absent for a cluster-wide finding. */
   readonly node?: string;
-  /** Goes on after the node's name: `is down`. */
+  /** Text that follows the node's name: `is down`. */
   readonly message: string;
-  /** What to do: a line or more. */
+  /** How to fix the problem, in one or more lines. */
   readonly advice: string;
-  /** What was measured, where something was. */
+  /** The measured value, if any. */
   readonly value?: number;
-  /** All that it is about, where the message names only some: queues, virtual hosts, flags. */
+  /** All affected queues, virtual hosts or flags; the message may list only some. */
   readonly names?: readonly string[];
 }
 
-/** What could not be found out, and why. It is no finding: nobody knows whether all is well there. */
+/** A check that could not run, with the reason. It is not a finding, because the result is unknown. */
 export interface NotChecked {
   readonly check: CheckName;
   readonly node?: string;
@@ -38,7 +38,7 @@ export interface Outcome {
   readonly notChecked: readonly NotChecked[];
 }
 
-/** What every measure is judged by. */
+/** The thresholds of all metrics. */
 export type Limits = Readonly<Record<ThresholdName, Threshold>>;
 
 export const outcome = (found: readonly Finding[], notChecked: readonly NotChecked[] = []): Outcome => ({
@@ -46,7 +46,7 @@ export const outcome = (found: readonly Finding[], notChecked: readonly NotCheck
   notChecked,
 });
 
-/** All of several outcomes. */
+/** Merges several outcomes. */
 export const together = (outcomes: readonly Outcome[]): Outcome => ({
   found: outcomes.flatMap(({ found }) => found),
   notChecked: outcomes.flatMap(({ notChecked }) => notChecked),

@@ -5,14 +5,14 @@ import type { NodeAnswers } from './ask-nodes.js';
 
 type Silence = Pick<NodeAnswers, 'problem' | 'speaks'>;
 
-/** Its port takes connections, and not even who we are comes back: a broker that is frozen, or out of processor time. */
+/** True if the port accepts connections but even `whoami` times out: the broker is frozen or starved of CPU. */
 export const hangs = ({ problem, speaks }: Silence): boolean =>
   !speaks && problem instanceof TimedOut && !(problem instanceof NoConnectionInTime);
 
-/** It says who we are and nothing of its cluster, for which it asks its peers: one of them holds it up. */
+/** True if the node answers `whoami` but cluster-wide requests time out: a peer is blocking them. */
 export const isHeldUp = ({ problem, speaks }: Silence): boolean => speaks && problem instanceof TimedOut;
 
-/** The pid file bears the node's name, so this spares the machine's other brokers. `beam` guards against a reused pid. */
+/** The pid file is named after the node, so other brokers on the machine are unaffected. `beam` guards against a reused pid. */
 const killArgv = (node: string) => [
   'pkill',
   '--signal=KILL',
@@ -21,7 +21,7 @@ const killArgv = (node: string) => [
   'beam',
 ];
 
-/** What to do with a broker that hangs. The others answer again when they have given it up. */
+/** Advice for a hanging broker. The other nodes answer again once they consider it down. */
 export const hangingAdvice = (node: string): string =>
   [
     `Look whether the machine is busy: ${commandOnMachine(node, ['top'])}`,

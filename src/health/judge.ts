@@ -1,7 +1,7 @@
 import { isWorse, type ThresholdName, thresholds } from '../config/health-thresholds.js';
 import type { Level, Limits } from './finding.js';
 
-/** How bad a value is. One that just reaches its threshold is not: 80 % of memory is still well with a threshold of 80. */
+/** Returns the level of a value. It must pass the threshold: 80 % of memory is still ok with a threshold of 80. */
 export function judge(name: ThresholdName, value: number | undefined, limits: Limits): Level {
   const { warning, critical } = limits[name];
   const passes = (limit: number | undefined) =>
@@ -10,7 +10,7 @@ export function judge(name: ThresholdName, value: number | undefined, limits: Li
   return passes(warning) ? 'warning' : 'ok';
 }
 
-/** `more than 80 %`: what the value has passed. */
+/** Describes the threshold that was passed: `more than 80 %`. */
 export function passed(name: ThresholdName, level: Exclude<Level, 'ok'>, limits: Limits): string {
   const { worse, unit } = thresholds[name];
   const limit = limits[name][level] ?? 0;

@@ -8,7 +8,7 @@ import type { Answering, Asked } from './ask-nodes.js';
 import { eachNode } from './each-node.js';
 import type { Finding, Outcome } from './finding.js';
 
-/** Ports that a node's own configuration wants open, and on which it does not listen. */
+/** Finds configured ports on which a node does not listen. */
 export const listeners = (asked: Asked): Promise<Outcome> =>
   eachNode(asked, 'listeners', async (of) => {
     const open = (of.overview.listeners ?? []).filter(({ node }) => node === of.name).map(({ port }) => port);
@@ -23,7 +23,10 @@ const findingOf = (node: string, { protocol, port }: Configured): Finding => ({
   advice: `A restart of the node opens it again. What became of it: ${commandToType('log_tail', [], { node })}`,
 });
 
-/** Configuration as Erlang terms. It holds secrets: nothing but ports is taken from it. Before 3.10.13 HTTP has it not. */
+/**
+ * Fetches the configuration as Erlang terms. It contains secrets, so only ports are extracted. HTTP provides it since
+ * 3.10.13.
+ */
 async function environmentOf({ node, name }: Answering): Promise<string> {
   try {
     return await getEffectiveConfiguration(node.api);
@@ -50,7 +53,7 @@ function configuredPorts(terms: string): readonly Configured[] {
   });
 }
 
-/** Where applications keep their ports. What is not set at all has a default, and is not looked for. */
+/** Maps port settings to protocols. Unset settings have defaults and are not checked. */
 const protocols: Readonly<Record<string, string>> = {
   'rabbit.tcp_listeners': 'amqp',
   'rabbit.ssl_listeners': 'amqp/ssl',
@@ -70,7 +73,7 @@ const protocols: Readonly<Record<string, string>> = {
   'rabbitmq_web_stomp.ssl_config.port': 'https/web-stomp',
 };
 
-/** `15672`, `[5672]`, `[{"127.0.0.1",5672}]`; ports that are letters, too, Erlang prints as text: `"P"`. */
+/** Parses `15672`, `[5672]` or `[{"127.0.0.1",5672}]`. Erlang prints ports in the printable range as a string: `"P"`. */
 function portsIn(value: string): readonly number[] {
   const letters = /^"(.*)"$/s.exec(value)?.[1];
   if (letters !== undefined) return Array.from(letters, (letter) => letter.charCodeAt(0));

@@ -1,8 +1,8 @@
 import type { NodeAnswers } from './ask-nodes.js';
 
 /**
- * The members as most nodes count them; of equals the larger cluster, for a node that was reset counts itself alone.
- * Empty when nobody answers.
+ * Returns the member list that most nodes report. On a tie the longer list wins, because a reset node lists only
+ * itself. Empty if no node answered.
  */
 export function membersOf(nodes: readonly Pick<NodeAnswers, 'view'>[]): readonly string[] {
   const counts = new Map<string, { readonly names: readonly string[]; votes: number }>();

@@ -8,7 +8,7 @@ import { hangingAdvice, hangs } from './hanging.js';
 import { membersOf } from './members-of.js';
 import { reach } from './reach.js';
 
-/** Who is a member, who says otherwise, who is down, apart from the others, or drained. Each by every node's own view. */
+/** Compares the nodes' views to find membership conflicts and nodes that are down, partitioned or drained. */
 export async function membership(asked: Asked): Promise<Outcome> {
   const members = membersOf(asked.nodes);
   const seen = asked.nodes.map(({ name, view }) => ({
@@ -20,7 +20,7 @@ export async function membership(asked: Asked): Promise<Outcome> {
   const odd = new Set(compared.flatMap(({ kind, node }) => (kind === 'members' ? [node] : [])));
   const found = compared.filter((one) => {
     if (one.kind === 'down') return members.includes(one.node);
-    // One that was reset is not seen by those that still list it: that is no matter of the network.
+    // Nodes that still list a reset node cannot see it, but that is not a network partition.
     return one.kind !== 'apart' || !(odd.has(one.node) || odd.has(one.from));
   });
   const drained = await maintenance(asked);
@@ -61,7 +61,7 @@ function findingOf(found: Disagreement, hanging: ReadonlySet<string>): Finding {
   }
 }
 
-/** Named by the config file, and by no node. One that answers for itself has told already what it counts. */
+/** Finds nodes of the config file that are not members and do not answer. The comparison of views covers those that answer. */
 const strangers = ({ nodes }: Asked, members: readonly string[]): readonly Finding[] =>
   nodes
     .filter(({ name, view }) => view === undefined && !members.includes(name) && members.length > 0)

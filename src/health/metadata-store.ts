@@ -4,7 +4,7 @@ import type { Asked } from './ask-nodes.js';
 import { eachNode } from './each-node.js';
 import type { Outcome } from './finding.js';
 
-/** Nodes whose metadata store is not there, or empty (4.0.6+ tells). */
+/** Finds nodes whose metadata store is missing or empty (reported since 4.0.6). */
 export const metadataStore = (asked: Asked): Promise<Outcome> =>
   eachNode(asked, 'metadata-store', async ({ node, name }) => {
     const problem = await metadataStoreProblem({ node, name });

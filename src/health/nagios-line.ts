@@ -2,7 +2,7 @@ import { visibleLines } from '../format/visible.js';
 import { type Limits, worstOf } from './finding.js';
 import type { HealthReport } from './report.js';
 
-/** One line as Nagios and its like read them: the state, what is wrong, and behind a bar what was measured. */
+/** Formats a Nagios plugin line: the state, the problems, and performance data after a `|`. */
 export function nagiosLine(report: HealthReport, limits: Limits): string {
   const { cluster, level, nodes, findings, passed, notChecked } = report;
   const running = nodes.filter((node) => node.running).length;
@@ -17,14 +17,14 @@ export function nagiosLine(report: HealthReport, limits: Limits): string {
   return `RABBITMQ ${level.toUpperCase()} - ${onOneLine(text)} | ${measured(report, limits)}`;
 }
 
-/** Nothing could be looked at; perhaps nobody said at which cluster. */
+/** Formats the UNKNOWN line for when nothing could be checked. The cluster may be unspecified. */
 export const unknownLine = (reason: string, cluster?: string): string =>
   visibleLines(`RABBITMQ UNKNOWN - ${onOneLine(cluster === undefined ? reason : `${cluster}: ${reason}`)}`);
 
-/** A bar ends the text, and a line break the line. */
+/** Replaces `|` and newlines, which Nagios treats as delimiters. */
 const onOneLine = (text: string): string => text.replaceAll('|', '/').replaceAll(/\s+/g, ' ');
 
-/** `'rabbit@mq1 memory'=12.5%;80;95;0;100`: label, value, warning, critical, least, most. */
+/** Formats performance data as label, value, warning, critical, min, max: `'rabbit@mq1 memory'=12.5%;80;95;0;100`. */
 function measured({ nodes, totals }: HealthReport, limits: Limits): string {
   const { warning, critical } = limits.memory;
   const ofNodes = nodes.flatMap(({ name, memory, disk }) => [

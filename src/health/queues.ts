@@ -9,7 +9,10 @@ import { firstNode } from './each-node.js';
 import { type Finding, type Limits, type Outcome, together } from './finding.js';
 import { inGroups, judge, passed } from './judge.js';
 
-/** Queues and streams that are down, lead by nobody, mirrored and not synchronised, long, or with much unacknowledged. */
+/**
+ * Finds queues and streams that are down, leaderless or long, or have unsynchronised mirrors or many unacknowledged
+ * messages.
+ */
 export async function queues(asked: Asked): Promise<Outcome> {
   const unelected = firstNode(asked, 'leaders', async ({ node, name }) => {
     const names = ((await withoutElectedLeader({ node, name })) ?? []).map((queue) =>
@@ -46,7 +49,7 @@ interface Amount {
   readonly count: number;
 }
 
-/** One pass, as they come: a cluster may have a hundred thousand. */
+/** Streams the queues in one pass: a cluster may have 100,000 of them. */
 async function oddQueues(items: AsyncIterable<readonly Queue[]>, limits: Limits): Promise<Odd> {
   const odd: Odd = { leaderless: [], mirrors: [], long: [], unacknowledged: [] };
   for await (const some of items) {
@@ -74,7 +77,7 @@ const unsynchronised = (names: readonly string[]): Finding => ({
   advice: `Wait until consumers have emptied them, or copy each one, which blocks it meanwhile: ${commandToType('sync_queue', ['NAME'])}`,
 });
 
-/** The longest first; the level is that of the longest. */
+/** Lists the longest queue first; it determines the level. */
 function measured(
   check: 'queue-length' | 'unacknowledged',
   amounts: readonly Amount[],
@@ -100,7 +103,7 @@ const advice = {
     `Consumers take messages and do not acknowledge them: ${commandToType('list_channels', ['name', 'prefetch_count', 'messages_unacknowledged'])}`,
 } as const;
 
-/** Two ways to know the same are one finding. */
+/** Merges the leaderless queues from both sources into one finding. */
 function onceLeaderless({ found, notChecked }: Outcome): Outcome {
   const both = found.filter(({ check, names }) => check === 'leaders' && names !== undefined);
   const names = new Set(both.flatMap((one) => one.names ?? []));

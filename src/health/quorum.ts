@@ -8,7 +8,10 @@ import { eachNode } from './each-node.js';
 import type { Finding, Outcome } from './finding.js';
 import { membersOf } from './members-of.js';
 
-/** Nodes that queues, streams or RabbitMQ's own parts cannot lose now; what no waiting helps is told apart. */
+/**
+ * Finds nodes that are quorum-critical for queues, streams or RabbitMQ's own components. Cases that waiting cannot fix
+ * are reported separately.
+ */
 export const quorum = (asked: Asked): Promise<Outcome> =>
   eachNode(asked, 'quorum', async ({ node, name }) => {
     const critical = await quorumCritical({ node, name });

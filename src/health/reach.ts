@@ -8,8 +8,8 @@ import { type Finding, type Outcome, outcome } from './finding.js';
 import { hangingAdvice, hangs, isHeldUp } from './hanging.js';
 
 /**
- * Members whose own view cannot be had, although nobody says that they are out. With nobody to say it, all that do not
- * answer; but where some only wait for one that hangs, that one is told, and the others are not checked.
+ * Finds members that do not answer although no peer reports them as out. If no node answers, reports them all. If some
+ * only wait for a hanging node, reports that node and marks them as not checked.
  */
 export function reach({ nodes }: Asked, members: readonly string[], isOut: ReadonlySet<string>): Outcome {
   const silent = nodes.filter(
@@ -68,7 +68,7 @@ function ofOneThatRuns({ name, problem }: NodeAnswers, nodes: readonly NodeAnswe
   const protocols = protocolsOf(name, nodes);
   const listens = protocols.some((protocol) => /^https?$/.test(protocol));
   const plugins = rowOf(name, nodes)?.enabled_plugins;
-  // Without the agent, which goes with it, a node tells its peers of no plugin; they know its listeners all the same.
+  // Disabling the management plugin also disables its agent. Peers then know the node's listeners, but not its plugins.
   const isOff = plugins === undefined ? protocols.length > 0 && !listens : !plugins.includes('rabbitmq_management');
   if (isOff) {
     return {
@@ -85,7 +85,7 @@ function ofOneThatRuns({ name, problem }: NodeAnswers, nodes: readonly NodeAnswe
   return { ...finding, message, advice };
 }
 
-/** Of its listeners, as its peers have them in a list of all. A suspended one stays in it. */
+/** Returns the protocols of a node's listeners as its peers report them, including suspended listeners. */
 const protocolsOf = (name: string, nodes: readonly NodeAnswers[]): readonly string[] =>
   answering(nodes).flatMap(({ overview }) =>
     (overview.listeners ?? []).flatMap(({ node, protocol }) => (node === name && protocol ? [protocol] : [])),

@@ -1,6 +1,6 @@
 import type { HealthReport, NodeHealth } from './report.js';
 
-/** For programs: one object, `version` 1. What is not known is null. */
+/** Builds the JSON report (`version` 1). Unknown values are null. */
 export function reportJson(report: HealthReport): object {
   const { cluster, level, nodes, totals, run, findings, passed, notChecked } = report;
   return {

@@ -6,7 +6,7 @@ import { runText } from './about-run.js';
 import type { Finding, NotChecked } from './finding.js';
 import type { HealthReport } from './report.js';
 
-/** For people: how it stands in a line, then the worst first, each with what to do; what is well is counted. */
+/** Formats the text report: a summary line, the findings with advice (worst first), and the count of passed checks. */
 export function reportText(report: HealthReport, colour: boolean): string {
   const paint = painter(colour);
   const { findings, passed, notChecked } = report;
@@ -47,11 +47,11 @@ function heading({ cluster, level, nodes, findings }: HealthReport, paint: Paint
 
 const tones = { ok: 'good', warning: 'active', critical: 'bad' } as const;
 
-/** Findings with the same words are told once, for all their nodes. */
+/** Grouping key: identical findings are printed once for all their nodes. */
 const words = ({ check, message }: Finding): readonly string[] => [check, message];
 
 interface Told extends Grouped<Finding> {
-  /** Of each node: its commands name that node. */
+  /** One entry per node, because the suggested commands name the node. */
   readonly advice: readonly string[];
 }
 

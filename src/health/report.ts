@@ -11,13 +11,13 @@ import {
   worstOf,
 } from './finding.js';
 
-/** What `health` found. The JSON of the command is this, its keys in small letters with `_`. */
+/** The result of `health`. The JSON output has the same fields in snake_case. */
 export interface HealthReport {
   readonly cluster: string;
   readonly level: Level;
   readonly nodes: readonly NodeHealth[];
   readonly totals: Totals;
-  /** The whole-cluster operation that has the cluster now. */
+  /** The run that currently holds the cluster. */
   readonly run: RunUnderWay | undefined;
   /** The worst first. */
   readonly findings: readonly Finding[];
@@ -28,9 +28,9 @@ export interface HealthReport {
 
 export interface NodeHealth {
   readonly name: string;
-  /** As itself or any other node sees it. */
+  /** True if the node or any peer reports it as running. */
   readonly running: boolean;
-  /** Its own view was had. */
+  /** True if the node returned its own view. */
   readonly answers: boolean;
   readonly version: string | undefined;
   readonly erlang: string | undefined;
@@ -40,7 +40,7 @@ export interface NodeHealth {
   readonly fileDescriptors: { readonly used: number | undefined; readonly limit: number | undefined };
 }
 
-/** Of the whole cluster; undefined when nobody tells. */
+/** Cluster-wide totals; undefined if no node reports them. */
 export interface Totals {
   readonly messages: number | undefined;
   readonly unacknowledged: number | undefined;
@@ -49,7 +49,7 @@ export interface Totals {
   readonly channels: number | undefined;
 }
 
-/** Puts it all together. `skipped` checks are neither passed nor found. */
+/** Assembles the report. `skipped` checks appear neither as passed nor as findings. */
 export function healthReport({
   cluster,
   nodes,

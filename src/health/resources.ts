@@ -18,11 +18,11 @@ export async function resources(asked: Asked): Promise<Outcome> {
     return row === undefined ? [] : [row];
   });
   const near = rows.flatMap((row) => measured(row, asked.limits));
-  // What an alarm says already need not be measured as well.
+  // Omit threshold findings that an alarm already covers.
   return together([raised, outcome(near.filter(({ node, check }) => !loud.has(`${node} ${check}`)))]);
 }
 
-/** Each node knows those of all: told once, whoever says it. */
+/** Deduplicates the alarms, because each node reports those of the whole cluster. */
 async function alarms(asked: Asked): Promise<Outcome> {
   const told = await eachNode(asked, 'alarms', async ({ node }) => (await getAlarms(node.api)).map(alarmFinding));
   return { ...told, found: [...new Map(told.found.map((one) => [`${one.node} ${one.message}`, one])).values()] };

@@ -13,7 +13,7 @@ import { reportJson } from './report-json.js';
 import { reportText } from './report-text.js';
 import { takeHealth } from './take-health.js';
 
-/** What `health` is given of its command. */
+/** The part of the command context that `health` uses. */
 export interface AskedHealth {
   readonly cluster: Cluster;
   readonly settings: Settings;
@@ -25,7 +25,7 @@ export interface AskedHealth {
   readonly colour: StreamColours;
 }
 
-/** Looks, prints, and ends with 0, 1 or 2. Throws UsageError and ConfigError for checks that there are not. */
+/** Runs the checks, prints the report and exits with 0, 1 or 2. Throws UsageError or ConfigError for an unknown check. */
 export function runHealth(asked: AskedHealth): Result {
   const { cluster, settings, flags, face, colour } = asked;
   const options = { limits: limitsOf(asked), skip: skippedBy(asked), apiOnly: settings.apiOnly.value };
@@ -43,7 +43,7 @@ export function runHealth(asked: AskedHealth): Result {
   };
 }
 
-/** An option over the config file over what is usual. */
+/** Precedence: flag, config file, default. */
 function limitsOf({ settings, flags }: AskedHealth): Limits {
   const entries = thresholdNames.map((name) => [name, thresholdOf(name, flags[name] ?? settings.health[name]?.value)]);
   return Object.fromEntries(entries) as Limits;

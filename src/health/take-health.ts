@@ -18,7 +18,7 @@ import { resources } from './resources.js';
 import { versions } from './versions.js';
 import { vhosts } from './vhosts.js';
 
-/** Which checks each function makes: it is not called when all of them are left out. */
+/** The checks of each function. A function is not called if all its checks are skipped. */
 const groups: readonly (readonly [readonly CheckName[], (asked: Asked) => Promise<Outcome>])[] = [
   [['reach', 'members', 'running', 'partitions', 'maintenance'], membership],
   [['alarms', 'memory', 'disk', 'file-descriptors'], resources],
@@ -41,8 +41,8 @@ export interface HealthOptions {
 }
 
 /**
- * Asks every node, side by side, and touches nothing. A node that does not answer is a finding.
- * Throws NotPermitted when none lets us in, and what settings alone get wrong.
+ * Queries all nodes in parallel and changes nothing. A node that does not answer becomes a finding.
+ * Throws NotPermitted if every node refuses access, and errors for invalid settings.
  */
 export async function takeHealth(cluster: Cluster, { limits, skip, apiOnly }: HealthOptions): Promise<HealthReport> {
   const nodes = await askNodes(await everyNode(cluster));
@@ -56,14 +56,14 @@ export async function takeHealth(cluster: Cluster, { limits, skip, apiOnly }: He
   return healthReport({ cluster: cluster.name, nodes: healthOfNodes(nodes), first, outcome, skipped: skip, run });
 }
 
-/** Those of the config file and those that the cluster names; when nobody tells, the former alone. */
+/** Returns the nodes of the config file plus, if any node answers, the members. */
 async function everyNode(cluster: Cluster): Promise<readonly Node[]> {
   const named = () => cluster.nodes.filter(({ name }) => name.includes('@'));
   try {
     const members = await cluster.members();
     return [...new Map([...members, ...named()].map((node) => [node.name, node])).values()];
   } catch (error) {
-    // Whoever knows us not, or hangs, or whose own tool says that it is down, is told node by node.
+    // Refused logins, timeouts and nodes that the node tool finds down are reported per node later.
     const ofNodes = [Unavailable, NotPermitted, TimedOut, CheckFailed];
     if (!ofNodes.some((Kind) => error instanceof Kind)) throw error;
     return named().length > 0 ? named() : cluster.nodes;
