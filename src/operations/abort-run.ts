@@ -14,8 +14,8 @@ import { lockMachine, resumable } from './resume-run.js';
 import { commandOf, type RunKind } from './run-kind.js';
 
 /**
- * Ends a run for good: half-way nodes go back into service as they were, done ones stay done, the lock is given up.
- * Resolves to the exit code. Throws what `resumeRun` throws, and what a way back throws: the run is then still there.
+ * Aborts a run: returns half-done nodes to service as they were, leaves finished nodes alone and releases the lock.
+ * Resolves to the exit code. Throws the errors of `resumeRun` and of a rollback; the run then remains open.
  */
 export async function abortRun(
   console: Console,
@@ -76,7 +76,10 @@ async function giveUp(engine: Engine, ways: readonly Retreat[]): Promise<number>
   }
 }
 
-/** A machine may be gone for good: with --allow-unreached-node its node is left as it is. Throws the error, with that way out. */
+/**
+ * With --allow-unreached-node, skips an unreachable node: its machine may be permanently gone. Otherwise throws,
+ * suggesting that option.
+ */
 function unlessLeft(engine: Engine, { name }: NodePlan, error: unknown, takeOver: boolean): Retreat {
   if (mayBeLeft(engine, error)) {
     return { words: `${name} is not reached, and is left as it is: ${error.message}`, go: async () => {} };

@@ -13,7 +13,7 @@ import type { NodePlan } from './plan.js';
 import { verify } from './verify.js';
 import { waitUntil } from './wait-until.js';
 
-/** What is left when every node is done: flags, leaders, the comparison with how it was, and letting go. */
+/** Runs the final steps after all nodes are done: feature flags, rebalancing, comparison with the baseline, release. */
 export async function afterNodes(engine: Engine): Promise<void> {
   if (engine.plan.options.kind === 'upgrade')
     await clusterState(engine, 'flags', (timeout) => enableFlags(engine, timeout));
@@ -22,7 +22,10 @@ export async function afterNodes(engine: Engine): Promise<void> {
   await clusterState(engine, 'release', (timeout) => inTime(engine.clock, timeout, release(engine)));
 }
 
-/** Leaders are where nodes were not: the server spreads them again, in the background, and says nothing (facts: hard fact 14). */
+/**
+ * Rebalances the leaders, which moved off the stopped nodes. The server does it in the background and reports nothing
+ * (facts: hard fact 14).
+ */
 async function rebalance(engine: Engine, timeout: number): Promise<void> {
   const { clock, signal, cluster } = engine;
   const before = await leadersByNode(engine);
@@ -53,10 +56,10 @@ async function leadersByNode({ cluster }: Engine): Promise<ReadonlyMap<string, n
   return leaders;
 }
 
-/** Packages are held or not as they were found, units are forgotten, the lock is gone. */
+/** Restores the package holds, clears the job units and releases the lock. */
 export async function release(engine: Engine): Promise<void> {
   const { plan } = engine;
-  // Whoever took this run over wants packages as they are.
+  // If another process has taken over this run, the packages must stay as they are.
   await engine.lock.check();
   await Promise.all(
     plan.nodes.map(async (node) => {
@@ -73,11 +76,11 @@ export async function release(engine: Engine): Promise<void> {
 
 async function letGo(engine: Engine, member: Member, node: NodePlan): Promise<void> {
   const { kind, hold } = engine.plan.options;
-  // Said again of those that stay held: dnf locks the very version that is there.
+  // Renew existing holds too: dnf locks the exact installed version.
   if (kind === 'upgrade') await member.packages.hold(node.held || hold);
   await dropLeftCopy(engine, member, node);
   await forgetUnits(member, engine).catch((error: unknown) => {
-    // The machine of a node that is no member any more may be gone for good.
+    // The machine of a former member may be permanently gone.
     if (!isUnreached(error) || !engine.outsiders.includes(member)) throw error;
   });
 }
@@ -85,11 +88,11 @@ async function letGo(engine: Engine, member: Member, node: NodePlan): Promise<vo
 const isUnreached = (error: unknown): error is Unavailable | TimedOut =>
   error instanceof Unavailable || error instanceof TimedOut;
 
-/** The node's machine does not answer, and the operator says that it may be left as it is. */
+/** True if the node's machine is unreachable and the operator allows skipping it. */
 export const mayBeLeft = ({ plan }: Engine, error: unknown): error is Unavailable | TimedOut =>
   isUnreached(error) && plan.options.overrides.includes('unreached-node');
 
-/** Of a node that was up again before its way back was needed. One that is down keeps it, and that is told. */
+/** Removes the unused rollback copy of a running node. A node that is down keeps its copy, with a warning. */
 async function dropLeftCopy(engine: Engine, member: Member, node: NodePlan): Promise<void> {
   const context = nodeContext(engine, member, node, 'backup');
   if (!wantsDataCopy(context)) return;

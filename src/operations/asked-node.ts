@@ -4,22 +4,22 @@ import { type Action, type AskedOptions, actions, checkOptions, nothingAsked, ru
 import { commandOf, type NodeKind } from './run-kind.js';
 import type { RunOptions } from './run-options.js';
 
-/** What was asked of an operation on one node: `NODE`, `plan NODE`, `status`, `history RUN` … */
+/** Parsed arguments of a node operation: `NODE`, `plan NODE`, `status`, `history RUN` … */
 export interface AskedOfNode {
   readonly action: Action;
   readonly nodes: readonly string[];
-  /** With `history`: one run. */
+  /** The run that `history` shows. */
   readonly run: string | undefined;
 }
 
-/** The options of such an operation: each command has some of them. */
+/** Options of node operations; each command has a subset. */
 export type NodeOptions = Partial<Omit<AskedOptions, 'nodes' | 'canary'>>;
 
-/** Reads the words of the command line. Throws UsageError where they do not fit. */
+/** Parses the command-line arguments. Throws UsageError. */
 export function askedOfNode(kind: NodeKind, words: readonly string[]): AskedOfNode {
   const { least, most } = countOf(kind);
   const [first = '', ...rest] = words;
-  // A node of such a name has its head: rabbit@plan.
+  // A node named like a subcommand needs its full name: rabbit@plan.
   const action = actions.find((known) => known === first);
   const nodes = action === undefined ? words : action === 'plan' || action === 'run' ? rest : [];
   const surplus = action === undefined || nodes === rest ? nodes.slice(most) : rest.slice(action === 'history' ? 1 : 0);
@@ -45,13 +45,13 @@ function usage(kind: NodeKind): string {
   return `${commandToType(commandOf[kind], example)}, or first: ${commandToType(commandOf[kind], ['plan', ...example])}. Of a run that is under way: status, resume, abort`;
 }
 
-/** Refuses what the command line alone shows to be wrong. Throws UsageError. */
+/** Validates the command line without contacting the cluster. Throws UsageError. */
 export function checkAskedOfNode(kind: NodeKind, words: readonly string[], flags: NodeOptions): void {
   const { action, nodes } = askedOfNode(kind, words);
   checkOptions(action, flags, () => nodeOptionsOf(kind, nodes, flags));
 }
 
-/** What a run is asked to do. Throws UsageError for what does not go together. */
+/** Builds the run options. Throws UsageError for invalid combinations. */
 export function nodeOptionsOf(kind: NodeKind, nodes: readonly string[], flags: NodeOptions): RunOptions {
   return runOptionsOf(kind, { ...nothingAsked, ...flags, nodes });
 }

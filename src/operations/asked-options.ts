@@ -7,7 +7,7 @@ import type { RunKind, StopKind } from './run-kind.js';
 import { type Hook, type Override, overrides, type RunOptions } from './run-options.js';
 import { defaultTimeouts, type StateName } from './state-name.js';
 
-/** What can be asked of every operation. */
+/** The subcommands of every operation. */
 export const actions = ['plan', 'run', 'status', 'resume', 'abort', 'history'] as const;
 export type Action = (typeof actions)[number];
 
@@ -46,7 +46,7 @@ export interface AskedOptions {
   readonly [allow: `allow-${string}`]: boolean | undefined;
 }
 
-/** Refuses what the command line alone shows to be wrong. Throws UsageError. */
+/** Validates the command line without contacting the cluster. Throws UsageError. */
 export function checkAsked(
   kind: RunKind,
   { args, flags }: { readonly args: { readonly action: Action | undefined }; readonly flags: AskedOptions },
@@ -54,16 +54,16 @@ export function checkAsked(
   checkOptions(args.action, flags, () => runOptionsOf(kind, flags));
 }
 
-/** The options of a run that begins, or those that `resume` and `abort` can change of one. Throws UsageError. */
+/** Validates the options of a new run, or those that `resume` and `abort` can change. Throws UsageError. */
 export function checkOptions(action: Action = 'run', flags: Partial<AskedOptions>, ofRun: () => unknown): void {
   if (action === 'plan' || action === 'run') ofRun();
   if (action === 'resume' || action === 'abort') timeoutsOf(flags['state-timeout'] ?? {});
 }
 
-/** The options of a stop or a start of all nodes: each command has some of them. */
+/** Options for stopping or starting all nodes; each command has a subset. */
 export type StopOptions = Partial<Omit<AskedOptions, 'nodes' | 'canary'>>;
 
-/** The same of a stop or a start. Throws UsageError. */
+/** Validates the command line of a cluster stop or start. Throws UsageError. */
 export function checkStop(
   kind: StopKind,
   { args, flags }: { readonly args: { readonly action: Action | undefined }; readonly flags: StopOptions },
@@ -71,17 +71,17 @@ export function checkStop(
   checkOptions(args.action, flags, () => stopOptionsOf(kind, flags));
 }
 
-/** What it is asked to do. Throws UsageError. */
+/** Builds the run options of a cluster stop or start. Throws UsageError. */
 export const stopOptionsOf = (kind: StopKind, flags: StopOptions): RunOptions =>
   runOptionsOf(kind, { ...nothingAsked, ...flags, nodes: undefined });
 
-/** What a command asks that has no such options. */
+/** Defaults for commands that lack these options. */
 export const nothingAsked: AskedOptions = {
   ...{ nodes: undefined, canary: undefined, soak: undefined, 'hook-before': undefined, 'hook-after': undefined },
   ...{ 'hook-on': 'local', 'state-timeout': {}, 'backup-dir': undefined, 'cold-backup': false },
 };
 
-/** What a run is asked to do. Throws UsageError for what does not go together. */
+/** Builds the run options. Throws UsageError for invalid combinations. */
 export function runOptionsOf(kind: RunKind, asked: AskedOptions): RunOptions {
   if (kind === 'upgrade' && asked.to === undefined) {
     throw new UsageError('to which version?', {
@@ -113,7 +113,7 @@ export function runOptionsOf(kind: RunKind, asked: AskedOptions): RunOptions {
   };
 }
 
-/** What a cluster that is created gets. Whoever goes on with the run may be in another directory. */
+/** Returns the options for a new cluster. Paths are absolute because the run may be resumed from another directory. */
 function creationOf(asked: AskedOptions) {
   const { admin, guest = 'keep' } = asked;
   const [adminPasswordFile, guestPasswordFile] = [asked['admin-password-file'], asked['guest-password-file']];
@@ -173,7 +173,7 @@ export function timeoutsOf(asked: Readonly<Record<string, number>>): RunOptions[
   return asked as Partial<Record<StateName, number>>;
 }
 
-/** Without the fields that are undefined. */
+/** Drops undefined fields. */
 function given<T extends object>(fields: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as never;
 }

@@ -1,10 +1,10 @@
-/** How the cluster was before the run: what the verification compares with. */
+/** The state of the cluster before the run, for the final verification. */
 export interface Baseline {
   /** Durable queues that outlive a restart, as `VHOST\0NAME`, sorted. */
   readonly queues: readonly string[];
-  /** Of these, those without a leader. */
+  /** The `queues` that have no leader. */
   readonly leaderless: readonly string[];
-  /** Those with mirrors that lack some of it, and that nobody fills. */
+  /** The `queues` with unsynchronised mirrors that do not synchronise automatically. */
   readonly unsynchronised?: readonly string[];
   readonly messages: number;
   /** Leaders by node, of queues and streams of every type. */

@@ -27,8 +27,8 @@ export async function stagePackages(engine: Engine): Promise<void> {
 }
 
 /**
- * For a node that is half-way: what was downloaded for it may have been cleaned away since. Where it was not, it needs no
- * repository, and is not kept waiting for one; where it was, the installation says so.
+ * Downloads the packages of a half-done node again, in case the cache was cleaned. A failure is only a warning: cached
+ * packages need no repository, and the installation reports missing ones.
  */
 export async function stageAgain({ member, plan, engine, warn }: NodeContext): Promise<void> {
   try {
@@ -39,12 +39,12 @@ export async function stageAgain({ member, plan, engine, warn }: NodeContext): P
   }
 }
 
-/** So that nobody's upgrade of everything gets between; in the end they are left as they were found. */
+/** Holds the packages so that a system-wide upgrade cannot interfere. The end of the run restores the original holds. */
 export async function holdPackages(engine: Engine): Promise<void> {
   await eachOf(toChange(engine), engine.plan.options.parallelStage, ({ member }) => member.packages.hold(true));
 }
 
-/** The definitions as they were, without our own lock: in the run's directory, and where the operator wants them. */
+/** Exports the definitions, without rabbitctl's lock, to the run's directory and to the backup directory, if any. */
 export async function exportBefore(engine: Engine): Promise<void> {
   const file = engine.file('definitions.json');
   if (existsSync(file)) return;
@@ -60,7 +60,10 @@ export async function exportBefore(engine: Engine): Promise<void> {
   });
 }
 
-/** The file is there as a whole or not at all, and nobody else may read it. Throws DataError for what is no definitions, FileError, and what the export throws. */
+/**
+ * Writes the definitions atomically, readable only by the owner. Throws DataError for invalid definitions, FileError,
+ * and the errors of the export.
+ */
 export async function writeDefinitions(
   { cluster, signal }: Pick<Engine, 'cluster' | 'signal'>,
   file: string,
@@ -91,7 +94,7 @@ function toChange({ plan, members }: Engine): readonly { readonly member: Member
   });
 }
 
-/** At most so many at a time; the first failure ends it when those under way have ended. */
+/** Runs `work` with limited concurrency. Throws the first failure after all workers have ended. */
 async function eachOf<T>(items: readonly T[], atATime: number, work: (item: T) => Promise<void>): Promise<void> {
   const waiting = [...items];
   const worker = async () => {

@@ -4,18 +4,18 @@ import type { Plan } from './plan.js';
 import type { Override, RunOptions } from './run-options.js';
 import { withoutQueues } from './take-baseline.js';
 
-/** What `resume` and `abort` may change of the options that a run was planned with. */
+/** The run options that `resume` and `abort` may change. */
 export type ChangedOptions = Pick<RunOptions, 'timeouts' | 'overrides'>;
 
 export const nothingChanged: ChangedOptions = { timeouts: {}, overrides: [] };
 
-/** As they were typed. Throws UsageError for a state that does not exist. */
+/** Reads the changed options from the flags. Throws UsageError for an unknown state. */
 export const changedOptionsOf = (flags: Partial<AskedOptions>): ChangedOptions => ({
   timeouts: timeoutsOf(flags['state-timeout'] ?? {}),
   overrides: overridesOf(flags),
 });
 
-/** Options that are fixed when a run is planned, with their values where they are not given. */
+/** Options that are fixed when a run is planned, with their defaults. */
 const fixedOptions: Partial<AskedOptions> = {
   ...{ to: undefined, nodes: undefined, canary: undefined, soak: undefined, 'backup-dir': undefined },
   ...{ 'cold-backup': false, 'hook-before': undefined, 'hook-after': undefined, 'hook-on': 'local' },
@@ -24,7 +24,7 @@ const fixedOptions: Partial<AskedOptions> = {
   ...{ 'parallel-stage': 5, 'feature-flags': 'ask', khepri: false, 'sync-mirrors': false, 'with-replicas': false },
 };
 
-/** Those that were given to `resume` or `abort`, where they change nothing: `--soak`. */
+/** Returns the given options that have no effect on `resume` or `abort`, such as `--soak`. */
 export const fixedOptionsIn = (flags: Partial<AskedOptions>): readonly string[] =>
   Object.entries(fixedOptions).flatMap(([name, usual]) => {
     const value = flags[name as keyof AskedOptions];
@@ -32,8 +32,8 @@ export const fixedOptionsIn = (flags: Partial<AskedOptions>): readonly string[] 
   });
 
 /**
- * The plan with the options that earlier calls of `resume` changed, by the journal, and with those that change now; without
- * the queues of which the operator has said that they were deleted on purpose.
+ * Applies the option changes of earlier `resume` calls (from the journal) and of this call to the plan. Drops from the
+ * baseline the queues that the operator confirmed as deleted on purpose.
  */
 export function withChangedOptions(plan: Plan, events: readonly RunEvent[], now: ChangedOptions): Plan {
   const { options } = plan;

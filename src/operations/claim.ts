@@ -7,37 +7,37 @@ import { mayBeStopped } from './run-kind.js';
 import { stoppedMachine } from './stopping/stopped-machine.js';
 
 /**
- * What `resume` and `abort` need to have a run: nothing more (`ours`), or `--take-over`. `gone`: it has ended elsewhere, or
- * somebody removed its lock. `status` offers its commands by this, and `resume` obeys it.
+ * Whether `resume` and `abort` can claim a run directly (`ours`) or need `--take-over`. `gone` means that the run ended
+ * elsewhere or its lock was removed. `status` suggests commands accordingly, and `resume` enforces it.
  */
 export type Claim = 'ours' | 'take-over' | 'gone';
 
-/** By the lock in the cluster where there is one. */
+/** Returns the claim on a run that holds the cluster lock. */
 export const claimOnHeld = (held: LockRecord, recorded: RecordedRun | undefined): Claim =>
   isOurs(held, recorded) ? 'ours' : 'take-over';
 
-/** Of a run that this machine remembers as not ended, and whose cluster shows no lock. Throws what opening the cluster throws. */
+/** Returns the claim on a run that is unfinished locally but has no cluster lock. Throws if opening the cluster fails. */
 export async function claimWithoutLock(console: Console, recorded: RecordedRun): Promise<Claim> {
   const { kind } = recorded.plan.options;
-  // A stopped cluster shows no lock. What tells of its stop is a record on each machine, which goes when the cluster is started.
+  // A stopped cluster cannot show a lock. Instead, each machine has a stop record, which starting the cluster removes.
   if (kind === 'stop-cluster') return (await isRecordGone(console, recorded)) ? 'gone' : 'ours';
   return mayBeStopped(kind) || wasLettingGo(recorded) ? 'ours' : 'gone';
 }
 
-/** The process that had the run last ran on this machine, for this user or with a journal here, and has ended. */
+/** True if the run's last process ran on this machine, as this user or with a local journal, and has ended. */
 function isOurs({ owner, paused }: LockRecord, recorded: RecordedRun | undefined): boolean {
   const { host, user } = thisOwner();
   if (owner.host !== host || !(paused || isDead(owner.pid))) return false;
   return recorded !== undefined || (owner.user === user && isDead(owner.pid));
 }
 
-/** The lock is removed before the journal ends: a process that died in between has only that left to do. */
+/** The lock is removed before the journal ends. If the process died in between, only the journal remains to be finished. */
 function wasLettingGo({ events }: RecordedRun): boolean {
   const last = events.findLast(({ event }) => event === 'state');
   return last?.event === 'state' && (last.state === 'release' || last.state === 'guest');
 }
 
-/** Every machine answers, and none has the record of this stop any more. */
+/** True if every machine answers and none still has the record of this stop. */
 async function isRecordGone({ cluster }: Console, { run, plan, events }: RecordedRun): Promise<boolean> {
   const hasRemembered = events.some((event) => event.event === 'state-done' && event.state === 'remember');
   if (!hasRemembered) return false;

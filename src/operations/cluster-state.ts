@@ -3,7 +3,10 @@ import type { Engine } from './engine.js';
 import { Paused } from './paused.js';
 import { type ClusterState, defaultTimeouts } from './state-name.js';
 
-/** One state of the whole cluster: announced (where the lock is still ours), performed, told. Throws Paused with what went wrong in it; Locked and Interrupted as they are. */
+/**
+ * Runs a cluster-wide state: announces it in the lock (if still held), performs it and reports it. Wraps failures in
+ * Paused; rethrows Locked and Interrupted.
+ */
 export async function clusterState(
   engine: Engine,
   state: ClusterState,

@@ -8,14 +8,14 @@ import type { RunOptions } from './run-options.js';
 import { seriesOf } from './tables/upgrade-path.js';
 
 /**
- * A new series may convert a node's data at its first start, even at one that fails (seen: 4.3.6 on data of 4.0.5 moves it
- * from Mnesia to Khepri and then does not boot; 4.0.5 cannot read that). So a stopped node's data is kept beside it, on its
- * own disk, until the node is up: without it the old packages would be no way back.
+ * A new release series may convert a node's data on its first start, even a failed one (observed: 4.3.6 migrates 4.0.5
+ * data from Mnesia to Khepri, then fails to boot; 4.0.5 cannot read the result). A rollback needs the old data, so a
+ * copy stays on the stopped node's disk until the node is up.
  */
 export const wantsDataCopy = ({ plan, engine }: NodeContext): boolean =>
   changesSeries(plan, engine.plan.options) && plan.dataElsewhere !== true;
 
-/** The same of a node that is only looked at. */
+/** True if the run upgrades the node's packages to another release series. Needs only the plan. */
 export function changesSeries(plan: NodePlan, { kind, packages }: RunOptions): boolean {
   const target = /\d+\.\d+\.\d+/.exec(plan.candidate ?? '')?.[0];
   return (
@@ -24,8 +24,8 @@ export function changesSeries(plan: NodePlan, { kind, packages }: RunOptions): b
 }
 
 /**
- * Makes way for a copy: one that is none any more goes, and the data bear from now on when the package that wrote them was
- * installed, which a copy inherits (`isDataKept`). Throws CheckFailed.
+ * Removes a stale copy and stamps the data with the install time of the package that wrote it. A copy inherits the
+ * stamp (`isDataKept`). Throws CheckFailed.
  */
 export async function prepareDataCopy(context: NodeContext): Promise<void> {
   const { member, engine, timeout } = context;
@@ -39,7 +39,10 @@ export async function prepareDataCopy(context: NodeContext): Promise<void> {
   throw new CheckFailed(what, { node: member.name, hint: stderr.trim() });
 }
 
-/** Keeps the data of a stopped node; one that is kept already is the older and better one. Throws CheckFailed when there is no room. */
+/**
+ * Copies the data of a stopped node. An existing copy is older and therefore kept. Throws CheckFailed if disk space is
+ * short.
+ */
 export async function keepData(context: NodeContext): Promise<void> {
   const { plan, engine } = context;
   const limit = engine.plan.options.overrides.includes('small-disk') ? 0 : (plan.diskFreeLimit ?? 0);
@@ -51,13 +54,13 @@ export async function keepData(context: NodeContext): Promise<void> {
   });
 }
 
-/** Whether the data as it was before is still there. */
+/** True if a copy of the pre-upgrade data exists. */
 export const hasDataCopy = ({ member, plan, engine }: NodeContext): Promise<boolean> =>
   isDataKept(member, plan, engine.run);
 
 /**
- * The same of a run that is only looked at. A copy counts only when another package may have been at the data since: a machine
- * that was rebooted in between goes on with the old version, whose data are newer than the copy.
+ * Like `hasDataCopy`, without a node context. A copy counts only if another package may have changed the data since. A
+ * machine that rebooted in between resumes the old version, whose data is then newer than the copy.
  */
 export async function isDataKept(
   { node, packages }: Member,
@@ -70,7 +73,7 @@ export async function isDataKept(
   return (await runAsRoot(node.host, argv, { deadline: 60_000 })).code === 0;
 }
 
-/** Puts it back; what is there, as the new version left it, is kept under a name of its own. The broker must be down. Throws CheckFailed. */
+/** Restores the copy and keeps the new version's data under another name. The broker must be down. Throws CheckFailed. */
 export async function restoreData(context: NodeContext): Promise<void> {
   const { code, stdout, stderr } = await asRoot(context, restoreScript, context.timeout);
   if (code === 0) {
@@ -87,17 +90,17 @@ export async function restoreData(context: NodeContext): Promise<void> {
   });
 }
 
-/** The new version is up: there is no way back any more. */
+/** Deletes the copy: once the new version is up, there is no rollback. */
 export async function dropDataCopy(context: NodeContext): Promise<void> {
   await asRoot(context, 'rm -rf -- "$1" "$1.unfinished"', 600);
 }
 
-/** Where a copy lies, be it of use or not; undefined when there is none. */
+/** Returns the path of the copy, usable or not; undefined if there is none. */
 export async function leftCopy(context: NodeContext): Promise<string | undefined> {
   return (await asRoot(context, 'test -d "$1"')).code === 0 ? copyOf(context) : undefined;
 }
 
-/** The same for a person to type. */
+/** Returns the commands for restoring the copy manually. */
 export const restoreDataLines = (run: string, node: string): readonly (readonly string[])[] => [
   ['mv', '/var/lib/rabbitmq/mnesia', `${copyIn(run)}.before`],
   ['rm', '-rf', `/var/lib/rabbitmq/Mnesia.${node}`],

@@ -6,7 +6,7 @@ import { type Clusters, sideOf } from '../cluster/definitions/side.js';
 import type { Result } from '../format/result.js';
 import { lockParameter, planParameter } from './lock-record.js';
 
-/** What `diff-definitions` is given of its command. */
+/** The input of the `diff-definitions` command. */
 export interface AskedDiff {
   readonly args: { readonly first: string; readonly second: string | undefined };
   readonly flags: { readonly 'ignore-passwords': boolean };
@@ -16,7 +16,7 @@ export interface AskedDiff {
   readonly face: 'text' | 'json' | 'erlang';
 }
 
-/** Compares, prints, and ends with 0 or 1. A run's own lock is no definition of either side. */
+/** Compares definitions, prints the differences and exits with 0 or 1. Ignores run locks on both sides. */
 export function runDiff(asked: AskedDiff, ignore: ReadonlySet<ObjectKind>): Result {
   const { args, flags, cluster, signal, face } = asked;
   return {

@@ -4,7 +4,7 @@ import { lockParameter, planParameter } from './lock-record.js';
 
 /** Exported definitions without the lock and the plan of a run: imported elsewhere, they would lock that cluster. */
 export function withoutLock(definitions: string): string {
-  // Only where they are: whatever else is in it stays as the server wrote it.
+  // Rewrite only if the lock or plan is present; otherwise keep the server's exact text.
   if (!definitions.includes(lockParameter) && !definitions.includes(planParameter)) return definitions;
   const whole = asRecord(parseJson(definitions, true));
   const parameters = Array.isArray(whole.global_parameters) ? whole.global_parameters : [];

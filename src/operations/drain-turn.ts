@@ -15,7 +15,10 @@ interface DrainFacts {
   readonly drained: boolean;
 }
 
-/** Before it is touched: the lock is ours, and the others are well. Alarms are no reason: draining may be what they need. */
+/**
+ * Before draining, checks that the lock is still held and the other nodes are healthy. Alarms do not block: draining
+ * may be the remedy.
+ */
 const gate: Step<DrainFacts> = {
   state: 'gate',
   isDone: ({ drained }) => drained,
@@ -27,7 +30,7 @@ const gate: Step<DrainFacts> = {
 
 const untilDrained = (step: Step): Step<DrainFacts> => ({ ...step, isDone: ({ drained }) => drained });
 
-/** What happens to a node that is drained and left so. */
+/** The turn that drains a node and leaves it drained. */
 export const drainTurn: Turn<DrainFacts> = {
   steps: [
     gate,
@@ -40,7 +43,7 @@ export const drainTurn: Turn<DrainFacts> = {
   stopped: howItIs,
 };
 
-/** It is left as it is: whoever wants it drained wants that more than its service. */
+/** Describes the node's state without reviving it: the operator wants it drained rather than in service. */
 async function howItIs({ context, mark }: Stop<DrainFacts>): Promise<string> {
   const { state, member, peers } = context;
   if (state !== 'drain' && state !== 'verify-drain') return stateTruths[state];

@@ -7,7 +7,7 @@ import type { Plan } from './plan.js';
 import type { ClusterLock } from './run-lock.js';
 import type { Stopwatch } from './stopwatch.js';
 
-/** What every step of a run has in common. */
+/** The context shared by all steps of a run. */
 export interface Engine extends Parties {
   /** The run's id. */
   readonly run: string;
@@ -17,18 +17,21 @@ export interface Engine extends Parties {
   readonly signal: AbortSignal;
   readonly stopwatch: Stopwatch;
   readonly lock: ClusterLock;
-  /** What was found when nodes had joined and left: for the last words. */
+  /** Findings after nodes joined or left, for the final summary. */
   closing?: Closing;
-  /** Journals what is journaled, before it returns, and shows it. */
+  /** Displays an event. If it belongs in the journal, writes it there before returning. */
   emit(happening: Happening): void;
-  /** There is a person to be asked: not in a pipeline, not with --yes. */
+  /** True if the user can be prompted: not in a pipeline, not with --yes. */
   readonly person: boolean;
-  /** Asks the person; with --yes the answer is yes. */
+  /** Prompts the user; with --yes the answer is yes. */
   confirm(question: string): Promise<boolean>;
-  /** A secret of the person, or a line of stdin. It is kept nowhere. */
+  /** Reads a secret from a prompt or a line of stdin. It is never stored. */
   readSecret(prompt: string): Promise<string>;
-  /** Where a file of this run goes on this machine, such as `definitions.json`; its directory is there, and nobody else's. */
+  /** Returns the local path for a file of this run, such as `definitions.json`. Its directory exists and is private. */
   file(name: string): string;
-  /** The first answer of the other members, asked in turn: a node that is down or drained is seen from outside. Throws the last failure. */
+  /**
+   * Asks the other members in turn and returns the first answer, to observe a node that is down or drained. Throws the
+   * last failure.
+   */
   fromPeers<T>(of: Member, ask: (peer: Member) => Promise<T>): Promise<T>;
 }

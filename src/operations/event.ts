@@ -7,17 +7,17 @@ import type { Verdict } from './verdict.js';
 
 export type Outcome = 'done' | 'nothing-to-do' | 'blocked' | 'paused' | 'aborted';
 
-/** Where a node stands in a run. */
+/** A node's progress in a run. */
 export type NodeStanding = 'to-do' | 'half-way' | 'done';
 
-/** What happened. With --json each is one line of stdout; all but `waiting` are in the journal, too. */
+/** The body of a run event. With --json each event is one line of stdout. All except `waiting` are also journaled. */
 export type Happening =
   | {
       readonly event: 'started';
       readonly kind: RunKind;
       readonly cluster: string;
       readonly target?: string;
-      /** In the order in which they are taken. */
+      /** In processing order. */
       readonly nodes: readonly string[];
       readonly resumed: boolean;
     }
@@ -29,9 +29,9 @@ export type Happening =
       readonly node?: string;
       readonly state: StateName;
       readonly seconds: number;
-      /** Of these, waiting for the node, its package manager or the cluster. */
+      /** The part of `seconds` spent waiting for the node, its package manager or the cluster. */
       readonly waited: number;
-      /** It was so already. */
+      /** True if the step was already done. */
       readonly already?: boolean;
     }
   /** Not journaled. What is awaited, and why it is not there yet. */
@@ -41,7 +41,7 @@ export type Happening =
       readonly event: 'note';
       readonly node?: string;
       readonly message: string;
-      /** Limits that hold from here on: `resume` was given them. Seconds by state. */
+      /** Timeouts passed to `resume`, in seconds by state. They apply from this event on. */
       readonly timeouts?: RunOptions['timeouts'];
     }
   | {
@@ -62,20 +62,20 @@ export type Happening =
   | {
       readonly event: 'ended';
       readonly outcome: Outcome;
-      /** Of a pause: the state in which it stopped, `canary` or `interrupted`. */
+      /** For a pause: the state in which the run stopped, `canary` or `interrupted`. */
       readonly reason?: string;
       readonly node?: string;
       readonly message: string;
       readonly hint?: string;
       readonly nodes: Readonly<Record<string, NodeStanding>>;
       readonly seconds: number;
-      /** Of these, waiting for the cluster; the rest is our own. */
+      /** The part of `seconds` spent waiting for the cluster; the rest is rabbitctl's own time. */
       readonly waited: number;
-      /** Of a run in which nodes joined or left, when it is done: who is a member now, and what the cluster can lose. */
+      /** After a completed membership change: the current members and the cluster's fault tolerance. */
       readonly afterwards?: Afterwards;
-      /** And of these, this machine was asleep, or the process was stopped. */
+      /** The part of `seconds` during which this machine or process was suspended. */
       readonly asleep?: number;
     };
 
-/** The shape of every event: a stable interface, counted by `version`. */
+/** The shape of every event: a stable interface, versioned by `version`. */
 export type RunEvent = { readonly version: 1; readonly time: string; readonly run: string } & Happening;

@@ -16,13 +16,13 @@ export interface Ended {
   readonly message: string;
   readonly hint?: string;
   readonly afterwards?: Afterwards;
-  /** What made it stop, where that was an error. */
+  /** The error that stopped the run, if any. */
   readonly error?: CliError;
 }
 
 /**
- * Carries a plan out, from wherever the world is: before the first node, node by node, after the last. The lock is ours
- * already. Never throws an error of ours: what stops a run is an outcome.
+ * Executes a plan from the cluster's current state: initial steps, each node's turn, final steps. The lock must already
+ * be held. Returns a CliError as an outcome instead of throwing it.
  */
 export async function execute(engine: Engine, resumed: boolean): Promise<Ended> {
   const { plan, emit } = engine;
@@ -46,7 +46,7 @@ async function attempt(engine: Engine, standing: Map<string, NodeStanding>, resu
     const { plan } = engine;
     const { inOrder, before, after } = procedureOf(plan.options.kind);
     const nodes = resumed && inOrder !== undefined ? await inOrder(engine, standing) : plan.nodes;
-    // What is out of service comes back first: it must not wait for what the others still lack.
+    // Handle out-of-service nodes first: they must not wait for the preparation of the others.
     const out = resumed && inOrder !== undefined ? nodes.filter(({ name }) => standing.get(name) === 'half-way') : [];
     await takeNodes(engine, out, standing);
     await before(engine);
@@ -83,7 +83,7 @@ async function takeNodes(
   }
 }
 
-/** After so many nodes a person looks. A run that is resumed beyond that does not ask again. */
+/** Pauses for the operator after the canary nodes. A run resumed past that point does not ask again. */
 async function canary(engine: Engine, standing: Map<string, NodeStanding>, doneBefore: number): Promise<void> {
   const { alreadyDone = 0, options } = engine.plan;
   const { canary: count } = options;
@@ -91,13 +91,13 @@ async function canary(engine: Engine, standing: Map<string, NodeStanding>, doneB
   const turns = done - alreadyDone;
   if (count === undefined || turns !== count || doneBefore - alreadyDone >= count || done === standing.size) return;
   const question = `${done} of ${standing.size} nodes ${done === 1 ? 'is' : 'are'} done. Go on with the others?`;
-  // --yes is no answer to this: whoever asked for a stop wants to look.
+  // --yes does not answer this prompt: the operator asked for the pause to inspect the cluster.
   if (!engine.person || !(await engine.confirm(question))) {
     throw new Paused('canary', `stopped after ${turns} node${turns === 1 ? '' : 's'}, as asked`);
   }
 }
 
-/** Whatever stopped it: the lock stays, and says that nobody is at work. */
+/** Whatever stopped the run, the lock stays in the cluster, marked as paused. */
 async function stopped(engine: Engine, error: unknown): Promise<Ended> {
   if (!(error instanceof CliError) && !engine.signal.aborted) {
     engine.lock.drop();

@@ -4,8 +4,8 @@ import type { Engine } from './engine.js';
 import { waitUntil } from './wait-until.js';
 
 /**
- * Turns on the stable flags that are off, one by one, after a question that lists them; khepri_db, which nothing undoes
- * and which moves all metadata, is always a question of its own. What stays off is said.
+ * Enables the disabled stable flags one by one, after a prompt that lists them. khepri_db always has its own prompt,
+ * because it irreversibly migrates all metadata. Reports the flags that stay disabled.
  */
 export async function enableFlags(engine: Engine, timeout: number): Promise<void> {
   const { options } = engine.plan;

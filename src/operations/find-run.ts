@@ -4,21 +4,21 @@ import type { Plan } from './plan.js';
 import { commandOf, mayBeStopped, type RunKind } from './run-kind.js';
 
 /**
- * The last run of this cluster and kind, as this machine remembers it, if that is not over. An earlier one that never ended is
- * closed by it: a run begins only where no other one has the lock. Undefined when there is none.
+ * Returns the latest locally recorded run of this cluster and kind if it is unfinished, otherwise undefined. It
+ * supersedes earlier unfinished runs, because a run starts only when no other holds the lock.
  */
 export function unfinishedRun(
   state: string,
   kind: RunKind,
   { cluster, members }: { readonly cluster: string; readonly members: readonly string[] },
 ): RecordedRun | undefined {
-  // A stop ends what a start was at, and the other way about.
+  // A stop supersedes an unfinished start, and vice versa.
   const isAlike = ({ options }: Plan) => options.kind === kind || (mayBeStopped(kind) && mayBeStopped(options.kind));
   const last = runsOf(state, cluster, members).findLast(({ plan }) => isAlike(plan) && !isDataRestore(plan));
   return last?.plan.options.kind === kind && !isOver(last) ? last : undefined;
 }
 
-/** It has no lock, and no turn of a node to go on with: typed once more it finds what is done. */
+/** A data restore has no lock and no turn to resume: repeating the command detects the finished work. */
 export const isDataRestore = ({ options }: Plan): boolean => options.restores?.includes('data') === true;
 
 /** Runs of this cluster, oldest first. */
@@ -26,12 +26,12 @@ export function runsOf(state: string, cluster: string, members: readonly string[
   return recordedRuns(state).filter((run) => isOfCluster(run, cluster, members));
 }
 
-/** Nothing to go on with. Throws CheckFailed. */
+/** Throws CheckFailed because there is no run to continue. */
 export function noRun(kind: RunKind, hint: string): never {
   throw new CheckFailed(`there is no ${commandOf[kind]} of this cluster to go on with`, { hint });
 }
 
-/** By its members, because the same cluster may be called by another name or node. */
+/** Matches by members, because the same cluster may be addressed by another name or node. */
 function isOfCluster({ plan }: RecordedRun, cluster: string, members: readonly string[]): boolean {
   return members.length === 0 ? plan.cluster === cluster : plan.members.some((name) => members.includes(name));
 }

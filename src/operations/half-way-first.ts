@@ -8,9 +8,9 @@ import { lookAt } from './node-facts.js';
 import type { NodePlan } from './plan.js';
 
 /**
- * The nodes of a run that is gone on with, in the order in which they are taken: first those that are out of service, for
- * no other one's turn can end while they are, and whoever took a run over has no journal that tells which ones they are.
- * Says where each one stands: one that nobody can tell of may be half-way.
+ * Orders the nodes of a resumed run with out-of-service nodes first, because no other turn can finish while they are
+ * out. Inspects the nodes, since a run that was taken over has no local journal. Updates `standing`; a node in an
+ * unknown state counts as half-way.
  */
 export async function halfWayFirst(engine: Engine, standing: Map<string, NodeStanding>): Promise<readonly NodePlan[]> {
   const { plan, members } = engine;
@@ -26,7 +26,7 @@ export async function halfWayFirst(engine: Engine, standing: Map<string, NodeSta
   return plan.nodes.toSorted((one, other) => Number(out.has(other.name)) - Number(out.has(one.name)));
 }
 
-/** By its machine; where that is not reached, by what the others see of its broker. Undefined: nothing is known. */
+/** Gets a node's state from its machine or, if that is unreachable, from its peers. Returns undefined if unknown. */
 async function lookFrom(
   engine: Engine,
   member: Member,

@@ -5,7 +5,7 @@ import { runsOf } from './find-run.js';
 import { historyColumns, historyRows } from './progress/history-text.js';
 import { runReport, runReportJson, runReportText } from './progress/report-text.js';
 
-/** Past runs of this cluster as this machine remembers them, or what one of them did on each node. Asks no node. */
+/** Lists the locally recorded runs of this cluster, or the steps of one run on each node. Contacts no node. */
 export function history(console: Console, run: string | undefined, json: boolean): Result {
   const names = console.cluster.nodes.map(({ name }) => name).filter((name) => name.includes('@'));
   const runs = runsOf(console.stateDirectory, console.cluster.name, names);

@@ -1,7 +1,7 @@
 import { TimedOut } from '../errors.js';
 import type { Clock } from './clock.js';
 
-/** What `work` gives within so many seconds. Throws TimedOut else; what was begun may still go on. */
+/** Awaits `work` for at most `seconds`, then throws TimedOut. The work may keep running. */
 export async function inTime<T>(clock: Clock, seconds: number, work: Promise<T>): Promise<T> {
   const over = new AbortController();
   const late = clock.sleep(seconds * 1000, over.signal).then(() => {

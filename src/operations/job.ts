@@ -4,23 +4,26 @@ import type { Engine } from './engine.js';
 import type { NodeContext } from './node-context.js';
 import { Paused } from './paused.js';
 
-/** What runs as a transient unit, which outlives the connection. */
+/** A step that runs as a transient unit, which outlives the connection. */
 export type Job = 'stop' | 'install' | 'start' | 'way-back';
 
-/** Several brokers of a machine have a job each. Nodes called `rabbit` are not named, nor any in runs that 0.1.0 began. */
+/**
+ * Includes the node name, so that brokers on one machine have separate jobs. Omits it for nodes called `rabbit` and in
+ * runs started by 0.1.0.
+ */
 export function jobName({ run, plan }: Pick<Engine, 'run' | 'plan'>, job: Job, node: string): string {
   const head = plan.jobsByNode === true ? headOf(node).replace(/[^A-Za-z0-9.-]/g, '_') : 'rabbit';
   return `rabbitctl-${run}-${head === 'rabbit' ? '' : `${head}-`}${job}`;
 }
 
-/** Whether a job may be begun now; else why not. */
+/** Resolves to true if a job may start now, otherwise to the reason. */
 export type MayBegin = (context: NodeContext) => Promise<true | string>;
 
 /**
- * Begins a job, or finds the one that an earlier try began, and waits for its end. `mayBegin` is asked right before: a
- * machine that was not reached for a while may have changed, and so may the others. `isRunning`: it was seen to run just now,
- * and its end counts. Throws Paused when it says no,
- * CheckFailed with the last lines that the job printed when it fails, TimedOut when it takes too long: it then goes on by itself.
+ * Starts a job, or finds the one from an earlier attempt, and waits for it to end. Calls `mayBegin` just before
+ * starting, because the machine or its peers may have changed while it was unreachable. `isRunning` means that the job
+ * was just seen running, so its result counts. Throws Paused if `mayBegin` refuses, CheckFailed with the last output
+ * lines if the job fails, and TimedOut if it takes too long; the job then keeps running.
  */
 export async function runJob(
   context: NodeContext,
@@ -50,7 +53,10 @@ export async function runJob(
   });
 }
 
-/** Begins it once, however often it is called: a line that was cut meanwhile says nothing of the job, so the machine is asked. */
+/**
+ * Returns a function that starts the job at most once. It asks the machine, because a dropped connection does not show
+ * whether the job started.
+ */
 function beginner(context: NodeContext, name: string, argv: readonly string[], mayBegin: MayBegin, isRunning: boolean) {
   const { launcher } = context.member;
   let [tried, sent, begun] = [false, isRunning, false];
@@ -60,7 +66,7 @@ function beginner(context: NodeContext, name: string, argv: readonly string[], m
     tried = true;
     const { state } = await launcher.state(name);
     if (state !== 'running' && !(sent && state !== 'absent')) {
-      // What ended is of an earlier try: it must not pass for this one.
+      // A finished job belongs to an earlier attempt and must not be mistaken for this one.
       if (state !== 'absent') await launcher.clear(name);
       if (again) await context.engine.lock.check();
       await demand(context, mayBegin);

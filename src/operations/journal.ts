@@ -17,7 +17,7 @@ import type { RunEvent } from './event.js';
 import { runDirectory } from './places.js';
 import type { Plan } from './plan.js';
 
-/** A run as this machine remembers it. */
+/** A run as recorded on this machine. */
 export interface RecordedRun {
   readonly run: string;
   readonly directory: string;
@@ -25,12 +25,15 @@ export interface RecordedRun {
   readonly events: readonly RunEvent[];
 }
 
-/** The events of a run, one JSON line each: each is on the disk before what it announces begins. Only the owner may read it. */
+/**
+ * The events of a run, one JSON line each. Each is synced to disk before the action it announces starts. Only the owner
+ * can read the file.
+ */
 export class Journal {
   readonly directory: string;
   readonly #file: number;
 
-  /** Goes on with the run's journal, or begins it with its plan. Throws FileError. */
+  /** Opens the run's journal, or creates it and saves the plan. Throws FileError. */
   constructor(state: string, run: string, plan: Plan) {
     this.directory = runDirectory(state, run);
     const journal = join(this.directory, journalFile);
@@ -39,7 +42,7 @@ export class Journal {
       if (!existsSync(join(this.directory, planFile))) writeWhole(join(this.directory, planFile), JSON.stringify(plan));
       const isTorn = existsSync(journal) && !/(^|\n)$/.test(readFileSync(journal, 'utf8'));
       const file = openSync(journal, 'a', 0o600);
-      // Whoever died in the middle of a line must not cost the next event.
+      // A partial line left by a crash must not corrupt the next event.
       if (isTorn) writeSync(file, '\n');
       return file;
     });
@@ -81,7 +84,7 @@ function readRun(state: string, run: string): RecordedRun {
   return { run, directory, plan, events: lines.flatMap(eventOf) };
 }
 
-/** The last line may have been cut by the death of whoever wrote it. */
+/** A crash may have truncated the last line. */
 function eventOf(line: string): RunEvent[] {
   try {
     return line === '' ? [] : [JSON.parse(line) as RunEvent];
@@ -100,7 +103,7 @@ function writing<T>(file: string, work: () => T, hint?: string): T {
   }
 }
 
-/** A file is there as a whole or not at all. */
+/** Writes a file atomically. */
 function writeWhole(file: string, text: string): void {
   const unfinished = `${file}.${process.pid}`;
   writeFileSync(unfinished, text, { mode: 0o600 });

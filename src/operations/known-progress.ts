@@ -5,8 +5,8 @@ import type { RunOptions } from './run-options.js';
 import { membershipStates, type NodeState, nodeStates } from './state-name.js';
 
 /**
- * A plan with how far it has come, by the journal and the lock. Nodes that are done need no second look; all others are
- * looked at, if they can be.
+ * Adds the progress from the journal and the lock to a plan. Finished nodes are not inspected again; all others are, if
+ * possible.
  */
 export function withProgress(plan: Plan, recorded: RecordedRun | undefined, held: LockRecord | undefined): Plan {
   const events = recorded?.events ?? [];
@@ -24,8 +24,11 @@ export function withProgress(plan: Plan, recorded: RecordedRun | undefined, held
   return { ...plan, nodes };
 }
 
-/** The unit of a package has started when its broker is up; what a command of the operator's has done by its end, nobody knows. */
+/**
+ * Returns the state whose end proves that the broker is up. A package's unit finishes starting only then; a custom
+ * start command gives no such guarantee.
+ */
 export const proofOfBoot = ({ packages }: RunOptions): NodeState => (packages === 'command' ? 'await-boot' : 'start');
 
-/** From there on a node may be out of service. */
+/** The states in which a node may be out of service. */
 const mayBeOut: ReadonlySet<string> = new Set([...nodeStates.slice(nodeStates.indexOf('drain')), ...membershipStates]);

@@ -1,7 +1,7 @@
 import { Defect } from '../errors.js';
 import type { PackageManager } from '../ssh/packages/package-manager.js';
 
-/** A package manager that is found out on first use: a machine that is not reached fails there, not before. */
+/** Detects the package manager on first use, so an unreachable machine fails only then. */
 export function lazyPackages(name: PackageManager['name'], find: () => Promise<PackageManager>): PackageManager {
   let known: PackageManager | undefined;
   let finding: Promise<PackageManager> | undefined;

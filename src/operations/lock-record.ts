@@ -3,21 +3,21 @@ import { asRecord } from '../api/shapes.js';
 import { changesMembers, mayBeStopped, type RunKind } from './run-kind.js';
 import type { StateName } from './state-name.js';
 
-/** What the cluster's global parameter `rabbitctl_lock` says: who runs what here, and where they are. No secrets. */
+/** The value of the global parameter `rabbitctl_lock`: the run, its owner and its progress. Holds no secrets. */
 export interface LockRecord {
   readonly run: string;
   readonly kind: RunKind;
   readonly target?: string;
-  /** Of this cluster: a lock that came with another cluster's definitions is none. */
+  /** Identifies the cluster: a lock imported with another cluster's definitions is ignored. */
   readonly members: readonly string[];
   readonly owner: { readonly user: string; readonly host: string; readonly pid: number };
   readonly started: string;
-  /** Counts up while the owner lives, whatever the clocks say. */
+  /** Increases while the owner is alive, independently of any clock. */
   readonly beat: number;
-  /** When it last did, by the owner's clock. */
+  /** Time of the last beat, by the owner's clock. */
   readonly heartbeat: string;
   readonly paused: boolean;
-  /** Nodes on which the new version has been up: for whoever takes over, there is no way back for these. */
+  /** Nodes that have booted the new version. A process that takes over must not roll them back. */
   readonly up?: readonly string[];
   readonly node?: string;
   readonly state?: StateName;
@@ -26,12 +26,12 @@ export interface LockRecord {
 export const lockParameter = 'rabbitctl_lock';
 export const planParameter = 'rabbitctl_plan';
 
-/** Whoever runs this process. */
+/** Returns the user, host and id of this process. */
 export function thisOwner(): LockRecord['owner'] {
   return { user: userInfo().username, host: hostname(), pid: process.pid };
 }
 
-/** A lock that the cluster shows, if it is about this cluster. */
+/** Parses a lock parameter. Returns undefined unless it belongs to this cluster. */
 export function lockRecordOf(value: unknown, members: readonly string[]): LockRecord | undefined {
   const record = asRecord(value) as Partial<LockRecord>;
   if (typeof record.run !== 'string' || !Array.isArray(record.members)) return undefined;
@@ -53,8 +53,9 @@ interface Place {
 }
 
 /**
- * A run that works on one node waits for the others: one of them that is down may be started meanwhile. In the end it needs all of
- * them. Before its first node it does not show which one an earlier try has left half-way.
+ * True if a node that is down may be started during the run. A run working on one node waits for the others, and its
+ * final steps need all nodes. Before the first turn, the lock does not show which node an earlier attempt left
+ * half-done.
  */
 export function mayStartBeside({ kind, node, state = '' }: Place, name: string): boolean {
   if (mayBeStopped(kind) || kind === 'restore') return false;
@@ -63,12 +64,12 @@ export function mayStartBeside({ kind, node, state = '' }: Place, name: string):
 
 const needsAll: ReadonlySet<string> = new Set<StateName>(['flags', 'rebalance', 'verify']);
 
-/** The owner ran on this very machine, and its process is gone. */
+/** True if the owner ran on this machine and its process has exited. */
 export function isDeadHere({ owner }: LockRecord): boolean {
   return owner.host === hostname() && isDead(owner.pid);
 }
 
-/** No process of this machine has that id. */
+/** True if no local process has this id. */
 export function isDead(pid: number): boolean {
   try {
     process.kill(pid, 0);

@@ -8,15 +8,15 @@ import { isSilence } from './stopping/is-silence.js';
 import { membersThoughStopped } from './stopping/members-though-stopped.js';
 import { isRestoredLock } from './stopping/restored-lock.js';
 
-/** The cluster's members, and what it shows of a run. */
+/** The cluster's members and its lock, if held. */
 export interface LockSeen {
   readonly names: readonly string[];
   readonly held: LockRecord | undefined;
 }
 
 /**
- * Looks who has the cluster. For a run that may find it stopped nobody needs to answer: then no lock is seen. Throws else
- * what the API throws.
+ * Reads the cluster lock. If the operation allows a stopped cluster and no node answers, reports no lock. Otherwise
+ * throws API errors.
  */
 export async function seeLock(cluster: Cluster, kind: RunKind): Promise<LockSeen> {
   if (!mayBeStopped(kind)) {
@@ -39,7 +39,7 @@ export async function seeLock(cluster: Cluster, kind: RunKind): Promise<LockSeen
   }
 }
 
-/** A run of which all nodes are down by now has nobody who tells of it. */
+/** If all nodes are down, the lock cannot be read: adds a hint to start them. */
 function nobodyAnswers(error: unknown): never {
   if (!(error instanceof Unavailable)) throw error;
   const { message, hint, node, reached } = error;

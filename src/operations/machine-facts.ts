@@ -7,8 +7,8 @@ import type { MemberSurvey } from './survey.js';
 type MachineFacts = Required<Pick<MemberSurvey, 'files' | 'disk'>>;
 
 /**
- * The broker's settings and the space on its disks, in one round trip: where the node says that they are, else where
- * packages put them. Throws what `runAsRoot` throws.
+ * Reads the broker's settings and disk space in one round trip. Uses the paths that the node reports, or the packages'
+ * defaults. Throws the errors of `runAsRoot`.
  */
 export async function machineFacts({ node, name }: Member, own: ClusterNode = {}): Promise<MachineFacts> {
   const directory = own.db_dir ?? '/var/lib/rabbitmq/mnesia';
@@ -32,13 +32,13 @@ export async function machineFacts({ node, name }: Member, own: ClusterNode = {}
   };
 }
 
-/** kB, as df and du count. */
+/** Converts the kB of df and du to bytes. */
 const bytes = (text: string): number => Number(text.trim()) * 1024;
 
-/** No line of a settings file. */
+/** A separator that cannot occur in a config file. */
 const mark = '\u0001rabbitctl\u0001\n';
 
-// $1 is the data directory, the rest are the files of settings in the order in which the broker reads them, if it tells.
+// $1 is the data directory. The rest are the config files in load order, if the broker reports them.
 const script = `
 mark() { printf '\\001rabbitctl\\001\\n'; }
 data=$1; shift

@@ -6,17 +6,17 @@ import { fileError } from '../file-error.js';
 import { makeFolder } from '../make-folder.js';
 
 /**
- * This machine's side of the lock: it keeps one user from two runs on one cluster. A file for each member by its cluster's
- * name: clusters may have the same name, and nodes of two clusters may, too.
+ * The local part of the lock: prevents one user from starting two runs on a cluster. Uses one file per member, named
+ * after both cluster and node, because neither name is unique alone.
  */
 export class MachineLock {
   readonly #files: string[] = [];
 
-  /** By its members, or by the cluster's name where they are not known. Throws Locked while the process that has one of them lives. */
+  /** Locks each member, or the cluster name if the members are unknown. Throws Locked if a live process holds any of them. */
   constructor(state: string, cluster: string, members: readonly string[]) {
     const directory = join(state, 'locks');
     makeFolder(directory);
-    // In one order, so that of two processes that begin at once one gets them all.
+    // Lock in sorted order, so that one of two concurrent processes gets all files.
     for (const name of members.length === 0 ? [cluster] : members.toSorted().map((member) => `${cluster} ${member}`)) {
       const file = join(directory, `${fileName(name)}.lock`);
       try {
@@ -34,7 +34,7 @@ export class MachineLock {
   }
 }
 
-/** File systems take 255 bytes. */
+/** File names are limited to 255 bytes. */
 function fileName(name: string): string {
   const encoded = encodeURIComponent(name);
   return encoded.length < 200 ? encoded : createHash('sha256').update(name).digest('hex');
@@ -67,12 +67,12 @@ function readHolder(file: string): { pid: number; start: string } | undefined {
   try {
     return JSON.parse(readFileSync(file, 'utf8')) as { pid: number; start: string };
   } catch {
-    // Gone meanwhile, or its writer died at once.
+    // The file was removed meanwhile, or its writer died before filling it.
     return undefined;
   }
 }
 
-/** Tells a process from a later one with the same id: on Linux when it started; elsewhere only that it lives. */
+/** Returns the process start time on Linux, to detect reused ids. Elsewhere returns only whether the process is alive. */
 function startOf(pid: number): string {
   try {
     return readFileSync(`/proc/${pid}/stat`, 'utf8').replace(/.*\) /s, '').split(' ')[19] ?? '';

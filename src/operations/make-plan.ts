@@ -14,14 +14,17 @@ import type { MemberSurvey, Survey } from './survey.js';
 import { takeBaseline } from './take-baseline.js';
 import { takeSurvey } from './take-survey.js';
 
-/** By what a plan is judged; without it, as upgrades and restarts are. */
+/** How to evaluate a plan. The defaults are those of upgrades and restarts. */
 export interface Judgement {
   readonly checks?: Readonly<Record<string, Check>>;
-  /** How far a node is before the run begins. */
+  /** Returns a node's progress before the run starts. */
   readonly standing?: (of: MemberSurvey, options: RunOptions, survey: Survey) => NodeStanding | Promise<NodeStanding>;
 }
 
-/** What a run would do, and whether it may. Touches nothing. Throws UsageError for a node that is no member, DataError for a name that fits two, and what asking for the members throws. */
+/**
+ * Builds the plan and runs the preflight. Changes nothing. Throws UsageError for a non-member, DataError for an
+ * ambiguous name, and errors from listing the members.
+ */
 export async function makePlan(
   cluster: Cluster,
   members: readonly Member[],
@@ -34,7 +37,7 @@ export async function makePlan(
   const turns = survey.members.filter(({ name }) => chosen.has(name));
   const [verdicts, baseline, standings] = await Promise.all([
     preflight(survey, options, checks),
-    // One that cannot be had is told by the checks.
+    // If the baseline is unavailable, the checks report the cause.
     takeBaseline(cluster, members).catch(() => undefined),
     Promise.all(turns.map((of) => standing(of, options, survey))),
   ]);
@@ -50,13 +53,13 @@ export async function makePlan(
   return { plan, verdicts };
 }
 
-/** Nodes that are done need no turn; the one with most leaders comes last, so that they move once. */
+/** Finished nodes need no turn. The node with the most leaders comes last, so that they move only once. */
 function inOrder(one: NodePlan, other: NodePlan): number {
   const rank = ({ standing }: NodePlan) => (standing === 'done' ? 0 : standing === 'half-way' ? 1 : 2);
   return rank(one) - rank(other) || one.leaders - other.leaders || (one.name < other.name ? -1 : 1);
 }
 
-/** `mq2` is as good as `rabbit@mq2`; what follows, and the journal, have whole names. */
+/** Expands `mq2` to `rabbit@mq2`: later steps and the journal use full names. */
 function withFullNames(members: readonly Member[], options: RunOptions): RunOptions {
   if (options.nodes === undefined) return options;
   const names = members.map(({ name }) => name);

@@ -3,7 +3,7 @@ import type { BrokerService } from '../ssh/broker-service.js';
 import type { Launcher } from '../ssh/launcher.js';
 import type { PackageManager } from '../ssh/packages/package-manager.js';
 
-/** One member of the cluster with all that the engine needs of its machine. */
+/** A cluster member, with the engine's interfaces to its machine. */
 export interface Member {
   readonly name: string;
   readonly node: Node;
@@ -12,17 +12,17 @@ export interface Member {
   readonly launcher: Launcher;
 }
 
-/** A member as far as it is only asked: over HTTP, or its own tools. */
+/** The part of a member needed for queries over HTTP or the node tool. */
 export type AskedMember = Pick<Member, 'name' | 'node'>;
 
-/** All whom a run has to do with. */
+/** All nodes involved in a run. */
 export interface Parties {
-  /** Of the cluster: they have the lock, and are asked how it is. */
+  /** Cluster members: they store the lock and answer queries about the cluster. */
   readonly members: readonly Member[];
-  /** Nodes that join or leave: whether they are members yet, or still, is what the run is about. */
+  /** Joining and leaving nodes, whose membership the run changes. */
   readonly outsiders: readonly Member[];
 }
 
-/** The one of that name. */
+/** Finds a member or outsider by name. */
 export const memberNamed = ({ members, outsiders }: Parties, name: string): Member | undefined =>
   [...members, ...outsiders].find((member) => member.name === name);

@@ -11,18 +11,21 @@ export interface NodeContext {
   readonly engine: Engine;
   readonly member: Member;
   readonly plan: NodePlan;
-  /** All others of the cluster. */
+  /** All other members. */
   readonly peers: readonly Member[];
   readonly state: NodeState;
-  /** Seconds for the present state. */
+  /** Timeout of the current state in seconds. */
   readonly timeout: number;
-  /** Waits until the answer is true, within the state's time; shows why it is not yet. Throws what waitUntil throws. */
+  /**
+   * Polls until `ask` returns true, within the state's timeout, and shows the reason for waiting. Throws the errors of
+   * `waitUntil`.
+   */
   wait(ask: () => Promise<true | string>, options?: WaitOptions): Promise<void>;
   note(message: string): void;
   warn(message: string): void;
 }
 
-/** A node's turn in one of its states. */
+/** Creates the context for one state of a node's turn. */
 export function nodeContext(engine: Engine, member: Member, plan: NodePlan, state: NodeState): NodeContext {
   const { clock, signal, stopwatch } = engine;
   const node = member.name;

@@ -6,19 +6,23 @@ import { jobName } from './job.js';
 import type { NodeContext } from './node-context.js';
 
 /**
- * How far a node is, as the world shows it: whoever resumes a run goes by this, never by the journal.
- * `untouched` the old process runs · `drained` it runs, under maintenance · `stopping` it was told to stop · `down` no
- * process · `starting` it was told to start · `replaced` the new process runs.
+ * A node's observed progress. A resumed run relies on this, never on the journal.
+ * - `untouched`: the old process runs
+ * - `drained`: it runs under maintenance
+ * - `stopping`: a stop was requested
+ * - `down`: no process runs
+ * - `starting`: a start was requested
+ * - `replaced`: the new process runs
  */
 export type Phase = 'untouched' | 'drained' | 'stopping' | 'down' | 'starting' | 'replaced';
 
 export interface NodeFacts {
   readonly phase: Phase;
-  /** The package on disk is the one that is wanted, whole, and no installation is under way; true for a restart. */
+  /** The target package is fully installed and no installation is running. Always true for a restart. */
   readonly onTarget: boolean;
-  /** It runs, and is under maintenance: before its turn, or since it was replaced. */
+  /** The node runs under maintenance, with either the old or the new process. */
   readonly drained: boolean;
-  /** What this run began there, and how that went. Gone when the machine was rebooted since. */
+  /** The states of this run's jobs on the machine. A reboot clears them. */
   readonly jobs: Jobs;
 }
 
@@ -26,10 +30,10 @@ export type Jobs = Readonly<Record<'stop' | 'install' | 'start', JobState>>;
 
 const order: readonly Phase[] = ['untouched', 'drained', 'stopping', 'down', 'starting', 'replaced'];
 
-/** Whether a node is at least so far. */
+/** True if the node has reached or passed this phase. */
 export const reached = ({ phase }: NodeFacts, wanted: Phase): boolean => order.indexOf(phase) >= order.indexOf(wanted);
 
-/** Looks at the node: its machine, and a peer for what only peers can tell. Throws what they throw. */
+/** Inspects the node's machine and asks a peer for the remaining facts. Throws if either fails. */
 export async function lookAt(context: NodeContext): Promise<NodeFacts> {
   const { member, plan, engine } = context;
   const job = (state: 'stop' | 'install' | 'start') => member.launcher.state(jobName(engine, state, member.name));
@@ -45,7 +49,7 @@ export async function lookAt(context: NodeContext): Promise<NodeFacts> {
     isReplaced(probe, plan.instance, installed, plan.candidate) ||
     (onTarget && start.state === 'succeeded' && isAnother(probe, plan.instance));
   const jobs = { stop, install, start };
-  // What systemd is about to start is what is on the disk.
+  // systemd will start the installed version.
   const coming = start.state !== 'absent' || (installed !== undefined && onTarget);
   const phase = phaseOf(probe, jobs, replaced, coming);
   const runs = phase === 'untouched' || phase === 'replaced';
@@ -53,16 +57,19 @@ export async function lookAt(context: NodeContext): Promise<NodeFacts> {
   return { phase: drained && phase === 'untouched' ? 'drained' : phase, drained, onTarget, jobs };
 }
 
-/** Started by this run: a clock that was set back since makes the start look older than the installation. */
+/**
+ * Detects a process started by this run without timestamps: if the clock was set back, the start looks older than the
+ * installation.
+ */
 const isAnother = ({ instance }: BrokerProbe, before: string | undefined): boolean =>
   instance !== undefined && before !== undefined && !isSameInstance(instance, before);
 
-/** The package on disk is the wanted one, and its installation is not known to hang or to have failed half-way. */
+/** True if the target package is installed and its install job is neither running nor failed. */
 function isOnTarget(installed: Installed, candidate: string | undefined, install: JobState): boolean {
   return installed.version === candidate && install.state !== 'running' && install.state !== 'failed';
 }
 
-/** Done is a node whose broker was started after what it runs was installed; in a restart, one with another process. */
+/** True if the broker started after the target package was installed or, in a restart, is a new process. */
 export function isReplaced(
   probe: BrokerProbe,
   instance: string | undefined,
@@ -72,13 +79,13 @@ export function isReplaced(
   if (probe.instance === undefined) return false;
   if (installed === undefined) return instance === undefined || !isSameInstance(probe.instance, instance);
   if (probe.version !== undefined && probe.version !== installed.rabbitmq) return false;
-  // Both are of that machine's clock, in whole seconds.
+  // Both times come from that machine's clock, in whole seconds.
   return installed.version === candidate && (probe.startedAt ?? 0) >= installed.installedAt - 1;
 }
 
 function phaseOf(probe: BrokerProbe, jobs: Jobs, replaced: boolean, coming: boolean): Phase {
   const activating = probe.service === 'activating';
-  // Between two tries of systemd there is no process.
+  // No process exists between two start attempts of systemd.
   if (jobs.start.state === 'running' || (activating && (replaced || (coming && probe.instance === undefined)))) {
     return 'starting';
   }

@@ -5,13 +5,13 @@ import { askedOfNode, type NodeOptions, nodeOptionsOf } from './asked-node.js';
 import { type Asked, operation, withArguments } from './operation.js';
 import type { NodeKind } from './run-kind.js';
 
-/** What an operation on nodes is given of its command. */
+/** The command input of a node operation. */
 export type AskedOfCommand = Omit<Asked, 'args'> & {
   readonly args: { readonly node: readonly string[] };
   readonly flags: NodeOptions;
 };
 
-/** A run on the nodes that the command line names, or what can be asked of one. Throws UsageError where its words do not fit. */
+/** Runs an operation on the named nodes, or one of its subcommands. Throws UsageError for invalid arguments. */
 export function nodeOperation(kind: NodeKind, context: AskedOfCommand): Result {
   const { action, nodes, run } = askedOfNode(kind, context.args.node);
   const [first] = nodes;
@@ -29,7 +29,7 @@ export function nodeOperation(kind: NodeKind, context: AskedOfCommand): Result {
   };
 }
 
-/** The cluster that this very node is in, though that is but itself yet: whoever else is named is none of it. */
+/** Returns the cluster of this node, even if it is the only member so far. Other named nodes are not included. */
 async function startingFrom(cluster: Cluster, name: string): Promise<Cluster> {
   const [node] = await cluster.named([name]);
   if (node === undefined) return cluster;

@@ -3,7 +3,7 @@ import { isReplaced } from './node-facts.js';
 import type { RunOptions } from './run-options.js';
 import type { MemberSurvey, Survey } from './survey.js';
 
-/** How far a node is before the run begins. In a restart every node has its turn. */
+/** Returns a node's progress before the run starts. In a restart every node gets a turn. */
 export function standingOf(
   { probe, installed, candidate, overview }: MemberSurvey,
   { kind }: RunOptions,
@@ -14,6 +14,6 @@ export function standingOf(
   return installed.version === candidate ? 'half-way' : 'to-do';
 }
 
-/** The members that will have their turn: asked for, and not done already. */
+/** Returns the members that get a turn: selected and not yet done. */
 export const turnsOf = ({ members }: Survey, options: RunOptions): readonly MemberSurvey[] =>
   members.filter((of) => (options.nodes?.includes(of.name) ?? true) && standingOf(of, options) !== 'done');

@@ -8,32 +8,32 @@ import type { NodeState } from './state-name.js';
 import type { Step } from './step.js';
 import { stateTruths } from './tables/state-truths.js';
 
-/** What happens to a node, in order, and how far it may be already. */
+/** The ordered steps for a node, and how to detect its progress. */
 export interface Turn<Facts> {
   readonly steps: readonly Step<Facts>[];
-  /** Asks the world how far the node is. */
+  /** Inspects the node's actual progress. */
   readonly look: (context: NodeContext) => Promise<Facts>;
-  /** Something has been done to it. */
+  /** True if the node has already been changed. */
   readonly isBegun: (facts: Facts) => boolean;
-  /** The first state that changes it. */
+  /** The first state that changes the node. */
   readonly touchesIn: NodeState;
   /** Before the first step. */
   readonly prepare?: (facts: Facts, contextIn: (state: NodeState) => NodeContext) => Promise<void>;
-  /** When it stops in a state: undoes what can be undone at once, and says what is true then. */
+  /** Called when the turn stops in a state. Undoes any immediately reversible change and describes the resulting state. */
   readonly stopped: (stop: Stop<Facts>) => Promise<string>;
 }
 
 export interface Stop<Facts> {
   readonly error: CliError;
-  /** Undefined when looking at it failed. */
+  /** Undefined if `look` failed. */
   readonly facts: Facts | undefined;
   readonly context: NodeContext;
   readonly mark: (standing: NodeStanding) => void;
 }
 
 /**
- * Takes one node from wherever it is to done. What is done already is asked of the node, once, at the beginning: a run
- * that was killed goes on from there. Throws Paused, which says what is true now; Locked and Interrupted likewise.
+ * Takes a node from its current state to done. Inspects the node once at the start, so a killed run continues where it
+ * stopped. Throws Paused, Locked or Interrupted, describing the current state.
  */
 export function turnOf<Facts>(turn: Turn<Facts>): TakeTurn {
   return async (engine, member, plan, mark) => {
@@ -92,7 +92,7 @@ async function paused<Facts>(
   const node = member.name;
   if (engine.signal.aborted)
     return new Interrupted(`interrupted in ${state} of ${node}: ${stateTruths[state]}`, { node, cause: error });
-  // Whoever has the lock now is at work on this node.
+  // The lock's new owner is working on this node.
   if (!(error instanceof CliError) || (error instanceof Locked && error.details.owner !== undefined)) return error;
   const truth = await turn.stopped({ error, facts, context, mark });
   if (error instanceof Locked) return error;

@@ -1,5 +1,5 @@
 import type { Plan } from './plan.js';
 
-/** All that the plan is about is so already. */
+/** True if all work in the plan is already done. */
 export const nothingToDo = ({ nodes, toDo = [] }: Plan): boolean =>
   toDo.length === 0 && nodes.every(({ standing }) => standing === 'done');

@@ -20,7 +20,7 @@ import { lockedBy } from './run-lock.js';
 import { isDown } from './stopping/is-down.js';
 import { reasonInLog } from './tables/boot-failures.js';
 
-/** What `start-node` and `stop-node` are given of their command. */
+/** The input of the `start-node` and `stop-node` commands. */
 export interface AskedOfBroker {
   readonly cluster: Cluster;
   readonly args: { readonly node: string };
@@ -58,7 +58,7 @@ export async function startNode(asked: AskedOfBroker): Promise<Result> {
   return outcome(asked, member, await member.service.probe(), 'runs', 'it is started');
 }
 
-/** Stops the broker of one node, a member or not, and no other one of its machine. */
+/** Stops the broker of one node, member or not. Other brokers on its machine keep running. */
 export async function stopNode(asked: AskedOfBroker): Promise<Result> {
   const { member, probe } = await findBroker(asked, 'stop');
   if (isDown(probe)) return outcome(asked, member, probe, 'stopped', 'it was stopped already');
@@ -77,8 +77,8 @@ export async function stopNode(asked: AskedOfBroker): Promise<Result> {
 }
 
 /**
- * The broker on its machine. Throws Locked while a run has the cluster, unless that run allows this start, and CheckFailed where it
- * cannot be told which process it is.
+ * Finds the broker on its machine. Throws Locked if a run holds the cluster lock and does not allow this start, and
+ * CheckFailed if the process cannot be identified.
  */
 async function findBroker(
   { cluster, args, flags, note }: AskedOfBroker,
@@ -96,7 +96,7 @@ async function findBroker(
   const options = runOptionsOf('restart-node', { ...nothingAsked, nodes: [name], ...commands });
   const [member] = await openOutsiders(cluster, [name], options);
   if (member === undefined) throw new CheckFailed(`${name} is not to be found`);
-  // A cluster that is down, or a node that is in none, shows no lock.
+  // A stopped cluster or an unclustered node shows no lock.
   const held = await seeLock(cluster, 'stop-cluster').then(
     (seen) => seen.held,
     (error: unknown) => {
@@ -116,7 +116,7 @@ async function findBroker(
   return { member, probe };
 }
 
-/** Nothing loses its majority. A node whose RabbitMQ does not run has nothing to lose. */
+/** Throws if stopping the node would break a majority. Skipped if RabbitMQ is not running there. */
 async function demandSpare(member: Member): Promise<void> {
   if (!(await applicationRuns(member))) return;
   const critical = await quorumCriticalByTool(member);
@@ -128,7 +128,7 @@ async function demandSpare(member: Member): Promise<void> {
   });
 }
 
-/** Runs the start or stop. Unless it is the operator's own command, it goes on on the machine when this process ends. */
+/** Runs the start or stop job. Unless it is a custom command, it continues on the machine after this process exits. */
 async function job(
   { flags, signal, note }: AskedOfBroker,
   member: Member,

@@ -23,7 +23,7 @@ export function openEngine(console: Console, run: string, plan: Plan, { members,
   const { cluster, signal, person } = console;
   const stopwatch = new Stopwatch(console.clock);
   const clock = stopwatch.watchedClock;
-  // Begun with the first event: before the lock is ours there is no run to remember.
+  // Opened on the first event: there is no run to record until the lock is held.
   let begun: Journal | undefined;
   const journal = () => {
     begun ??= new Journal(console.stateDirectory, run, plan);
@@ -63,8 +63,8 @@ export function openEngine(console: Console, run: string, plan: Plan, { members,
 }
 
 /**
- * What begins something must be in the journal first: throws FileError when it cannot be. How the run ends is told all the
- * same, when its disk is full as well: undefined, or what else there is to tell.
+ * An action must be journaled before it starts, so a failed write throws FileError. Warnings, notes and the end of the
+ * run are shown even if the disk is full. Returns an extra warning to show, if any.
  */
 function writtenOr(write: () => void, event: RunEvent): string | undefined {
   try {
@@ -78,7 +78,7 @@ function writtenOr(write: () => void, event: RunEvent): string | undefined {
 
 const lastWords: ReadonlySet<RunEvent['event']> = new Set(['warning', 'note', 'ended']);
 
-/** What is shown must not decide what is done: a defect of the display is told when the run has ended. */
+/** Keeps the display from affecting the run: a renderer error is thrown only after the run has ended. */
 class Display {
   readonly renderer: Renderer;
   #defect: unknown;
@@ -114,7 +114,7 @@ async function betweenFrames<T>(renderer: Renderer, ask: () => Promise<T>): Prom
 async function firstAnswer<T>(members: readonly Member[], of: Member, ask: (peer: Member) => Promise<T>): Promise<T> {
   let last: unknown;
   const peers = members.filter((member) => member !== of);
-  // A cluster of one has nobody else to ask.
+  // A single-node cluster has no peer to ask.
   for (const peer of peers.length === 0 ? [of] : peers) {
     try {
       return await ask(peer);

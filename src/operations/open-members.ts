@@ -18,7 +18,10 @@ import type { Member } from './member.js';
 import type { RunOptions } from './run-options.js';
 import { runningBroker } from './running-broker.js';
 
-/** All members with what handles their machines. Asks the cluster for their names and no machine for anything. Throws what that throws. */
+/**
+ * Returns all members with the interfaces to their machines. Only asks the cluster for the member names, and throws if
+ * that fails.
+ */
 export async function openMembers(cluster: Cluster, options: RunOptions): Promise<readonly Member[]> {
   const { commands } = options;
   const [nodes, ours] = await Promise.all([cluster.members(), thisMachine(false)]);
@@ -32,7 +35,7 @@ export async function openMembers(cluster: Cluster, options: RunOptions): Promis
   );
 }
 
-/** The same of nodes that are named, members or not. Asks nobody for anything. Throws DataError for what cannot be a name. */
+/** Like `openMembers` for named nodes, members or not. Sends no request. Throws DataError for an invalid name. */
 export async function openOutsiders(
   cluster: Cluster,
   names: readonly string[],
@@ -50,8 +53,8 @@ export async function openOutsiders(
 }
 
 /**
- * Stopped and started by the operator's own commands, and looked at on its machine: nobody else may tell of a node that joins or
- * leaves, or of a cluster that is stopped. A container that is stopped shows nothing.
+ * A broker that custom commands stop and start. It is probed on its machine, because peers cannot report on a joining
+ * or leaving node or a stopped cluster. A stopped container is invisible to the probe.
  */
 function byMachine({ host, name }: Node, templates: CommandTemplates): BrokerService {
   return {
@@ -80,7 +83,7 @@ function ofPackages(node: Node, { packages }: RunOptions): Member {
 
 interface Around {
   readonly anyNode: ManagementApi;
-  /** It is the only member: when nobody answers, it does not run. */
+  /** The node is the only member: if no node answers, it is down. */
   readonly alone: boolean;
   /** The node runs on this machine. */
   readonly here: boolean;

@@ -8,8 +8,8 @@ import type { RunOptions } from './run-options.js';
 import { membersThoughStopped } from './stopping/members-though-stopped.js';
 
 /**
- * Opens all whom a run has to do with; asks the cluster for its members, and nobody for anything else. Throws what that throws, and CheckFailed when
- * nobody is left to ask but the very node that is to join or leave.
+ * Opens all nodes involved in a run. Only asks the cluster for its members, and throws if that fails. Throws
+ * CheckFailed if the joining or leaving node is the only member.
  */
 export async function openParties(cluster: Cluster, options: RunOptions): Promise<Parties> {
   if (mayBeStopped(options.kind)) {
@@ -19,7 +19,7 @@ export async function openParties(cluster: Cluster, options: RunOptions): Promis
   if (!changesMembers(options.kind)) return { members, outsiders: [] };
   const known = [...new Set([...members, ...cluster.nodes].map(({ name }) => name))];
   const named = (options.nodes ?? []).map((word) => fullName(word, known));
-  // Of a cluster that is created the first one is the cluster.
+  // In create-cluster, the first node is the cluster that the others join.
   const names = options.kind === 'create-cluster' ? named.slice(1) : named;
   const others = members.filter(({ name }) => !names.includes(name));
   if (others.length === 0) throw aloneWith(names);
@@ -27,8 +27,8 @@ export async function openParties(cluster: Cluster, options: RunOptions): Promis
 }
 
 /**
- * `mq4` is the node of a host of that name, called as the others are; beside several nodes that share one machine
- * `test_rabbit_4` is a further one there.
+ * Expands a short node name. `mq4` is a host, and gets the name prefix of the other nodes. If the known nodes share one
+ * machine, `test_rabbit_4` is another node on it.
  */
 export function fullName(word: string, known: readonly string[]): string {
   const found = matchingNode(word, known, true);
@@ -41,7 +41,10 @@ export function fullName(word: string, known: readonly string[]): string {
   throw new UsageError(`${word} is no name of a node`, { hint: 'It is called like rabbit@mq4.' });
 }
 
-/** A single node shows by its name whether it is one of several: test_rabbit_1. */
+/**
+ * True if `word` is the part before the @. With only one known node, a name like test_rabbit_1 shows that it is one of
+ * several.
+ */
 function isHead(word: string, known: readonly string[]): boolean {
   if (new Set(known.map(hostOf)).size > 1 || word.includes('.')) return false;
   const withoutNumber = (name: string) => name.replace(/\d+$/, '');

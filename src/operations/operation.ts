@@ -18,7 +18,7 @@ import { showPlan } from './show-plan.js';
 import { startRun } from './start-run.js';
 import { showStatus } from './status.js';
 
-/** What an operation is given of its command. */
+/** The command input of an operation. */
 export interface Asked {
   readonly cluster: Cluster;
   readonly args: { readonly action: Action | undefined; readonly run: string | undefined };
@@ -42,7 +42,10 @@ export interface Asked {
   note(line: string): void;
 }
 
-/** The context of a command with other arguments. It reads no other property: some throw where a command does not declare them. */
+/**
+ * Copies a command's context with other arguments. Reads only these properties: others throw if the command does not
+ * declare them.
+ */
 export function withArguments(context: Omit<Asked, 'args'>, args: Asked['args']): Asked {
   const { cluster, flags, signal, face, interactive, colour, screen, env } = context;
   return {
@@ -54,8 +57,8 @@ export function withArguments(context: Omit<Asked, 'args'>, args: Asked['args'])
 }
 
 /**
- * A run of that kind, and what can be asked of one: rows and reports, or what runs until it has its exit code. `options` is
- * asked for when a run is to be planned. Throws what that throws.
+ * Dispatches an operation's subcommand. The Result holds rows, a report, or a task that resolves to an exit code. Calls
+ * `options` only to plan a run, and throws its errors.
  */
 export function operation(kind: RunKind, asked: Asked, options: () => RunOptions): Result {
   const { action = 'run', run } = asked.args;
@@ -97,7 +100,7 @@ function act(
 
 export function consoleOf(kind: RunKind, asked: Asked, sink: Sink): Console {
   const { cluster, flags, face, screen, interactive, colour, env } = asked;
-  // Whoever read our events is gone: the run stops at a known place, as with Ctrl-C.
+  // If the reader of the output is gone, the run stops at a known point, as with Ctrl-C.
   const unread = new AbortController();
   const write = (stream: 'stdout' | 'stderr') => (text: string) => {
     new Promise((resolve) => resolve(sink(stream, Buffer.from(text)))).catch(() => unread.abort());

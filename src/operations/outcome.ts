@@ -9,7 +9,7 @@ const codes: Readonly<Record<Outcome, number>> = {
   aborted: 76,
 };
 
-/** The exit code of a run (docs/rolling-upgrade.md); `detailed` tells nothing to do from done. */
+/** Returns the exit code of a run (docs/rolling-upgrade.md). `detailed` distinguishes `nothing-to-do` from `done`. */
 export function exitCodeOf({ outcome, reason }: Pick<Ended, 'outcome' | 'reason'>, detailed: boolean): number {
   if (outcome === 'nothing-to-do' && detailed) return 2;
   return reason === 'interrupted' ? 130 : codes[outcome];

@@ -4,7 +4,7 @@ import type { StateName } from './state-name.js';
 /** Why a run stopped where it did: the state, or `canary`, `interrupted`, `lock`. */
 export type PauseReason = StateName | 'canary' | 'interrupted' | 'lock';
 
-/** A run stopped, and can go on: nothing is lost, and `resume` looks at the world again. */
+/** A run stopped and can continue: nothing is lost, and `resume` inspects the cluster again. */
 export class Paused extends CliError {
   readonly defaultExitCode = 75;
   readonly reason: PauseReason;
@@ -15,7 +15,7 @@ export class Paused extends CliError {
   }
 }
 
-/** The run is over, and the cluster is as `message` says. */
+/** The run has ended; `message` describes the state of the cluster. */
 export class Aborted extends CliError {
   readonly defaultExitCode = 76;
 }

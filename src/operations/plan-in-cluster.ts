@@ -4,12 +4,12 @@ import type { Console } from './console.js';
 import { type LockRecord, planParameter } from './lock-record.js';
 import type { Plan } from './plan.js';
 
-/** What lies beside the lock. `run` is not there where an older rabbitctl wrote it. */
+/** The plan stored next to the lock. `run` is missing if an older rabbitctl wrote it. */
 export type PlanParameter = Omit<Plan, 'baseline'> & { readonly run?: string };
 
 /**
- * The plan as the cluster keeps it, for whoever has no journal. A process that died right after it took the lock has not
- * written it yet, and has touched nothing: then the plan has no nodes, and all that is left to do is to remove the lock.
+ * Reads the plan from the cluster, for a process without the journal. If the owner died right after taking the lock, it
+ * wrote no plan and changed nothing: the result then has no nodes, and only the lock needs removing.
  */
 export async function planInCluster({ cluster }: Console, held: LockRecord): Promise<Plan> {
   const plan = asRecord(await getGlobalParameter(cluster.api, planParameter)) as unknown as Partial<PlanParameter>;

@@ -5,52 +5,52 @@ import type { Afterwards } from './membership/afterwards.js';
 import type { RunOptions } from './run-options.js';
 import type { ClusterState } from './state-name.js';
 
-/** What a run will do to one node. */
+/** The plan for one node. */
 export interface NodePlan {
   readonly name: string;
   readonly standing: NodeStanding;
-  /** RabbitMQ's version as it runs, or as it is on disk when the node is down. */
+  /** The running RabbitMQ version, or the installed one if the node is down. */
   readonly from: string;
-  /** The package's version on disk, and the one that comes. */
+  /** The installed and the target package version. */
   readonly installed: string;
   readonly candidate?: string;
   readonly changes: readonly PackageChange[];
-  /** Of queues and streams. */
+  /** Number of queue and stream leaders. */
   readonly leaders: number;
-  /** The broker's process when the run was planned: a restart is done when there is another one. */
+  /** Identifies the broker process at planning time. A restart is done when it changes. */
   readonly instance?: string;
-  /** What the way back restores. */
+  /** The packages that a rollback restores. */
   readonly packages: readonly Package[];
   readonly held: boolean;
-  /** Its data lie where no copy of them can be kept. */
+  /** The data is in a location where no rollback copy can be kept. */
   readonly dataElsewhere?: boolean;
-  /** Bytes that must stay free beside its data: with less RabbitMQ blocks whoever publishes. */
+  /** Bytes that must stay free on the data disk; below this RabbitMQ blocks publishers. */
   readonly diskFreeLimit?: number;
-  /** In this run the new version has been up there: its data is no more what the old one left. */
+  /** The new version has booted on the node during this run, so its data has changed. */
   readonly wasUp?: boolean;
 }
 
-/** The plan is data: what a run does, in order. It is written to the journal and, without the baseline, to the lock. */
+/** The ordered work of a run, as data. Stored in the journal and, without the baseline, with the lock. */
 export interface Plan {
   readonly cluster: string;
   readonly options: RunOptions;
-  /** In the order in which they are taken: most leaders last. */
+  /** In processing order: most leaders last. */
   readonly nodes: readonly NodePlan[];
-  /** How many nodes were at the target before the run: they are none of its canaries. */
+  /** Number of nodes at the target before the run. They do not count as canaries. */
   readonly alreadyDone?: number;
   /** Jobs on the machines are named after their nodes (`jobName`); runs that 0.1.0 began lack it. */
   readonly jobsByNode?: true;
   /** Every member's name. */
   readonly members: readonly string[];
   readonly baseline?: Baseline;
-  /** Of a cluster that is started: nodes wait for each other, and are started side by side. */
+  /** For start-cluster: the nodes wait for each other, so they start in parallel. */
   readonly together?: boolean;
-  /** Of a cluster that is created: what is left to do when all its nodes are there. */
+  /** For create-cluster: the steps that remain after all nodes have joined. */
   readonly toDo?: readonly ClusterState[];
-  /** Of a run in which nodes join or leave: who is a member then, and what the cluster can lose. */
+  /** For membership changes: the resulting members and fault tolerance. */
   readonly afterwards?: Afterwards;
-  /** Of a node that joins: how many quorum queues and streams have no replica there. */
+  /** Number of quorum queues and streams without a replica on the joining node. */
   readonly replicasMissing?: number;
-  /** What else there is to say of it before the reader says yes. */
+  /** Extra lines shown before the confirmation prompt. */
   readonly details?: readonly string[];
 }

@@ -19,7 +19,7 @@ import type { RunOptions } from './run-options.js';
 import type { Survey } from './survey.js';
 import type { Verdict } from './verdict.js';
 
-/** Those of upgrades and restarts, in the order in which they are shown. */
+/** The checks for upgrades and restarts, in display order. */
 export const rollingChecks: Readonly<Record<string, Check>> = {
   ...{ reach, membership, shape, versions, path, erlang, flags, packages, 'shared-packages': sharedPackages, config },
   ...{ alarms, vhosts, leaders, quorum, mirrors, 'mirror-sync': mirrorSync },
@@ -28,7 +28,7 @@ export const rollingChecks: Readonly<Record<string, Check>> = {
   'partition-handling': partitionHandling,
 };
 
-/** All checks, side by side, with what the operator takes upon themselves. A check that cannot be made is a blocker. */
+/** Runs all checks in parallel and applies the operator's overrides. A check that cannot run is a blocker. */
 export async function preflight(
   survey: Survey,
   options: RunOptions,
@@ -47,7 +47,7 @@ export async function preflight(
   return applyOverrides(found.flat(), options);
 }
 
-/** Blockers whose override was given are warnings that say so. */
+/** Turns overridden blockers into warnings that name the override. */
 export function applyOverrides(verdicts: readonly Verdict[], { overrides }: RunOptions): readonly Verdict[] {
   return verdicts.map((verdict) => {
     const { level, override, message } = verdict;

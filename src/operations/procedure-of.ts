@@ -26,5 +26,5 @@ const procedures: Readonly<Record<RunKind, Procedure>> = {
   'start-cluster': startCluster,
 };
 
-/** What a run of that kind does. */
+/** Returns the procedure for a kind of run. */
 export const procedureOf = (kind: RunKind): Procedure => procedures[kind];

@@ -9,29 +9,32 @@ import type { RunOptions } from './run-options.js';
 import type { Verdict } from './verdict.js';
 
 /**
- * What is special to one kind of run. All else is the engine's, and the same for all of them: the question, the lock, the
- * journal, the order of nodes, pauses, resume, abort, status, history.
+ * The behaviour specific to one kind of run. The engine provides the rest: confirmation, lock, journal, node order,
+ * pauses, resume, abort, status and history.
  */
 export interface Procedure {
-  /** What a run would do, and whether it may. Touches nothing. Throws UsageError for nodes that cannot be meant. */
+  /** Builds the plan and runs the preflight. Changes nothing. Throws UsageError for invalid nodes. */
   readonly plan: (cluster: Cluster, parties: Parties, options: RunOptions) => Promise<Planned>;
-  /** What else a person is to decide when the run is wanted. Not asked where there is nobody, or with --yes. */
+  /** Asks further questions after the run is confirmed. Skipped when non-interactive or with --yes. */
   readonly choose?: (plan: Plan, confirm: (question: string) => Promise<boolean>) => Promise<Plan>;
-  /** The nodes of a run that is gone on with, in order; says where each one stands. Without it: as they were planned. */
+  /** Orders the nodes of a resumed run and updates `standing`. Defaults to the planned order. */
   readonly inOrder?: (engine: Engine, standing: Map<string, NodeStanding>) => Promise<readonly NodePlan[]>;
   /** Once, before the first node. */
   readonly before: (engine: Engine) => Promise<void>;
-  /** Takes one node from wherever it is to done; `mark` is told how far it is. */
+  /** Takes a node from its current state to done, reporting progress through `mark`. */
   readonly takeTurn: TakeTurn;
-  /** Once, when every node is done: looks whether all is as it should be, and lets the cluster go. */
+  /** Runs once after all nodes are done: verifies the result and releases the lock. */
   readonly after: (engine: Engine) => Promise<void>;
-  /** Where a node stands, while the run is under way or paused. */
+  /** Returns a node's status in an active or paused run. */
   readonly nodeStatus: (about: StatusOf) => Promise<NodeStatus>;
-  /** What giving the run up does to a node. Throws Paused while something is under way there, and what looking throws. */
+  /**
+   * Plans a node's rollback for `abort`. Throws Paused while work is in progress on the node, and any error from
+   * inspecting it.
+   */
   readonly retreat: (engine: Engine, node: NodePlan) => Promise<Retreat>;
-  /** Giving the run up begins with the node that had its turn last. */
+  /** `abort` rolls the nodes back in reverse order. */
   readonly retreatsFromTheEnd?: true;
-  /** How a run that was given up leaves a node. */
+  /** Returns a node's state after an abort. */
   readonly endOf: (engine: Engine, node: NodePlan) => Promise<NodeEnd>;
 }
 
@@ -42,17 +45,17 @@ export type TakeTurn = (
   mark: (standing: NodeStanding) => void,
 ) => Promise<void>;
 
-/** What is known of a node before it is looked at. */
+/** The facts known about a node before it is inspected. */
 export interface StatusOf {
   readonly plan: Plan;
   readonly run: string;
   readonly node: NodePlan;
   readonly member: Member;
-  /** The journal says so. */
+  /** Done according to the journal. */
   readonly done: boolean;
-  /** The run is or was at this node: its turn is not over. */
+  /** This node's turn has started but not finished. */
   readonly current: boolean;
-  /** Undefined where no node tells. */
+  /** Undefined if no node reports it. */
   readonly drained: ReadonlySet<string> | undefined;
   /** All nodes as a member sees them; undefined where none answers. */
   readonly seenBy: readonly NodeView[] | undefined;
@@ -66,7 +69,7 @@ export interface Planned {
 export interface Retreat {
   /** `rabbit@mq2 is drained, and is revived`; undefined when there is nothing to be done. */
   readonly words: string | undefined;
-  /** Does it. Throws Locked before the first act for which the lock is not ours any more. */
+  /** Performs the rollback. If the lock is lost, throws Locked before the next action. */
   readonly go: () => Promise<void>;
 }
 

@@ -22,14 +22,14 @@ import { beatEvery, lockedBy } from './run-lock.js';
 
 export interface Resumable {
   readonly run: string;
-  /** With how far it has come, as far as that is known here. */
+  /** Includes the progress known to this machine. */
   readonly plan: Plan;
 }
 
 /**
- * Goes on with a run that was paused, interrupted or killed, by what the world shows. `takeOver` also with one of another
- * machine, by what the cluster's lock says. Resolves to the exit code. Throws CheckFailed when there is none, Locked while
- * its owner lives.
+ * Resumes a paused, interrupted or killed run from the cluster's actual state. With `takeOver`, also resumes another
+ * machine's run from the cluster lock. Resolves to the exit code. Throws CheckFailed if there is no run, Locked if its
+ * owner is alive.
  */
 export async function resumeRun(
   console: Console,
@@ -56,7 +56,7 @@ export async function resumeRun(
   }
 }
 
-/** In the journal, so that later calls of `resume` know. */
+/** Journals the changed options for later calls of `resume`. */
 function tellChanged(engine: Engine, { timeouts, overrides }: ChangedOptions): void {
   const limits = Object.entries(timeouts).map(([state, seconds]) => `${state}=${seconds}`);
   if (limits.length > 0) {
@@ -67,13 +67,13 @@ function tellChanged(engine: Engine, { timeouts, overrides }: ChangedOptions): v
   }
 }
 
-/** Keeps other processes of this user from the cluster. Throws Locked, and what asking for the members throws. */
+/** Locks the cluster against this user's other processes. Throws Locked, and errors from listing the members. */
 export async function lockMachine({ cluster, stateDirectory }: Console, kind: RunKind): Promise<MachineLock> {
   const { names } = await seeLock(cluster, kind);
   return new MachineLock(stateDirectory, cluster.name, names);
 }
 
-/** The run to go on with, once it is certain that no other process has it. Throws as `resumeRun` does. */
+/** Returns the run to resume, after ensuring that no other process owns it. Throws like `resumeRun`. */
 export async function resumable(
   console: Console,
   kind: RunKind,
@@ -97,7 +97,7 @@ export async function resumable(
   return { run: held.run, plan: known(recorded?.plan ?? (await planInCluster(console, held)), recorded, held) };
 }
 
-/** What is done already is found by whoever begins anew. */
+/** The hint when there is no run to resume. A new run detects the work already done. */
 const wayOn = (kind: RunKind): string =>
   mayBeStopped(kind)
     ? `A stopped cluster has no place for it but the machine that it ran on. Begin anew: ${commandToType(kind)}`
@@ -105,14 +105,14 @@ const wayOn = (kind: RunKind): string =>
       ? 'A restore of --data that was cut short is gone on with by the same command, not by resume. Past runs: the sub-form history.'
       : 'Past runs: the sub-form history.';
 
-/** What this machine remembers is not how the cluster is: it may have come far beyond that run. */
+/** The local journal is stale: the cluster may have changed a lot since that run. */
 function lockIsGone({ run, plan }: RecordedRun): CheckFailed {
   return new CheckFailed(`the lock of run ${run} is gone from the cluster`, {
     hint: `Another account or machine ended the run, or somebody removed the lock. Begin anew. Only if you are certain that the run is not over: ${commandToType(commandOf[plan.options.kind], ['resume'], { 'take-over': true })}`,
   });
 }
 
-/** Throws CheckFailed for a run that has nothing to go on with: it can only be given up. */
+/** Throws CheckFailed if the run never wrote its plan: it can only be aborted. */
 function demandWritten({ run, plan }: Resumable, takeOver: boolean): void {
   if (!isUnwritten(plan)) return;
   throw new CheckFailed(`run ${run} ended before it touched anything`, {
@@ -120,7 +120,7 @@ function demandWritten({ run, plan }: Resumable, takeOver: boolean): void {
   });
 }
 
-/** Whatever the clocks say: an owner that lives counts its heartbeat up. Throws Locked when it does. */
+/** Throws Locked if the owner's heartbeat counter still increases. This is independent of clock differences. */
 async function ownerIsGone(
   { cluster, clock, signal }: Console,
   held: LockRecord,

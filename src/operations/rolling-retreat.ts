@@ -7,7 +7,7 @@ import type { NodePlan } from './plan.js';
 import type { NodeEnd, Retreat } from './procedure.js';
 import { goBack, type WayBack, wayBackOf } from './way-back.js';
 
-/** A half-way node goes back into service as it was. */
+/** Plans the rollback that returns a half-done node to service as it was. */
 export async function rollingRetreat(engine: Engine, node: NodePlan): Promise<Retreat> {
   if (memberNamed(engine, node.name) === undefined) {
     return { words: `${node.name} is not a member any more, and is left as it is`, go: async () => {} };
@@ -24,7 +24,10 @@ function words({ name, packages }: NodePlan, way: WayBack): string | undefined {
   return `${name} is down: the packages that it had are put back (${broker?.name} ${broker?.version} and ${packages.length - 1} more), and it is started`;
 }
 
-/** A node that had its turn stays as it is; one that a fault takes away meanwhile is told. */
+/**
+ * Returns a node's state after an abort. A finished node stays done, but is reported as out of service if it has failed
+ * since.
+ */
 export async function rollingEnd(engine: Engine, node: NodePlan): Promise<NodeEnd> {
   const member = memberNamed(engine, node.name);
   if (member === undefined) return { standing: 'to-do', inService: false };
@@ -35,7 +38,7 @@ export async function rollingEnd(engine: Engine, node: NodePlan): Promise<NodeEn
 
 function standingOf({ wasUp, standing, installed, candidate }: NodePlan, { phase, onTarget }: NodeFacts): NodeStanding {
   if (phase === 'replaced' || wasUp || standing === 'done') return 'done';
-  // A restart leaves no other trace than a new process.
+  // The only trace of a restart is a new process.
   const isChanged =
     candidate === undefined ? phase === 'down' || phase === 'starting' : onTarget && installed !== candidate;
   return isChanged ? 'half-way' : 'to-do';

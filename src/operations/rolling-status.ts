@@ -6,7 +6,7 @@ import type { StatusOf } from './procedure.js';
 import type { NodeStatus } from './progress/status-text.js';
 import { wayBackLines } from './way-back.js';
 
-/** How far a node is in an upgrade or a restart, by its machine and by what it answers. */
+/** Returns a node's progress in an upgrade or restart, from its machine and its HTTP API. */
 export async function rollingStatus(about: StatusOf): Promise<NodeStatus> {
   const { plan, node, member, done, current, drained } = about;
   const { options } = plan;

@@ -18,7 +18,7 @@ import { proveDown, stop } from './steps/stop.js';
 import { verifyDrain } from './steps/verify-drain.js';
 import { stateTruths } from './tables/state-truths.js';
 
-/** What happens to each node of an upgrade or a restart. */
+/** The steps for each node of an upgrade or a restart. */
 export const rollingTurn: Turn<NodeFacts> = {
   steps: [
     ...[gate, hookBefore, awaitQuorum, awaitMirrors, moveLeaders, drain, verifyDrain, stop, proveDown, backup, install],
@@ -28,7 +28,7 @@ export const rollingTurn: Turn<NodeFacts> = {
   isBegun: ({ phase }) => phase !== 'untouched',
   touchesIn: 'drain',
   prepare: async (facts, contextIn) => {
-    // Rebooted by itself while it was being drained, or drained by somebody since.
+    // The node rebooted while it was being drained, or was drained again since.
     if (facts.phase === 'replaced' && facts.drained) await revive(contextIn('await-boot'));
     const isHalfWay = facts.phase !== 'untouched' && !facts.onTarget && facts.jobs.install.state !== 'running';
     if (isHalfWay) await stageAgain(contextIn('install'));
@@ -39,13 +39,13 @@ export const rollingTurn: Turn<NodeFacts> = {
     const running = facts === undefined || !reached(facts, 'stopping');
     const drained = running && (facts?.phase === 'drained' || ['drain', 'verify-drain', 'stop'].includes(state));
     if (drained) return reviveIfItRuns(stop);
-    // A start that failed was stopped: systemd would try it for ever.
+    // After a failed start the service was stopped, or systemd would retry forever.
     const failedStart = (state === 'start' && error instanceof CheckFailed) || error instanceof CameBackEmpty;
     return failedStart ? 'the node is stopped, with the package that was installed' : stateTruths[state];
   },
 };
 
-/** A drained node that still runs is taken back into service: a run that waits for somebody must not cost a node meanwhile. */
+/** Revives a drained node that still runs, so that a paused run does not keep it out of service. */
 async function reviveIfItRuns({ context, mark }: Stop<NodeFacts>): Promise<string> {
   const { member } = context;
   try {

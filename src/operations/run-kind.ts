@@ -1,13 +1,13 @@
-/** What a run is: the name of its command, for all but the two oldest. It is written to the journal and the lock. */
+/** The kind of a run, as stored in the journal and the lock. Equals the command name, except for `upgrade` and `restart`. */
 export type RunKind = 'upgrade' | 'restart' | 'backup' | 'restore' | NodeKind | StopKind;
 
-/** Of these, what is done to nodes that the command names. */
+/** Kinds that act on the nodes named on the command line. */
 export type NodeKind = 'restart-node' | 'drain-node' | 'add-node' | 'remove-node' | 'replace-node' | 'create-cluster';
 
-/** And what is done to a whole cluster that may not run, so that there may be nobody to ask, and no lock. */
+/** Kinds that act on a whole cluster that may be stopped, with no node to query and no lock. */
 export type StopKind = 'stop-cluster' | 'start-cluster';
 
-/** What people type, and what they call it. */
+/** The command name for each kind. */
 export const commandOf: Readonly<Record<RunKind, string>> = {
   upgrade: 'rolling-upgrade',
   restart: 'rolling-restart',
@@ -27,9 +27,9 @@ export const commandOf: Readonly<Record<RunKind, string>> = {
 export const isAboutOne = (kind: RunKind): boolean =>
   kind === 'restart-node' || kind === 'drain-node' || kind === 'add-node' || kind === 'remove-node';
 
-/** Whether its nodes join or leave. */
+/** Whether nodes join or leave in this kind of run. */
 export const changesMembers = (kind: RunKind): boolean =>
   kind === 'add-node' || kind === 'remove-node' || kind === 'replace-node' || kind === 'create-cluster';
 
-/** Whether the cluster may be stopped before, in or after it. */
+/** Whether the cluster may be stopped before, during or after the run. */
 export const mayBeStopped = (kind: RunKind): kind is StopKind => kind === 'stop-cluster' || kind === 'start-cluster';

@@ -10,10 +10,10 @@ import type { PlanParameter } from './plan-in-cluster.js';
 import { commandOf } from './run-kind.js';
 import type { StateName } from './state-name.js';
 
-/** ms between two heartbeats. */
+/** Heartbeat interval in ms. */
 export const beatEvery = 10_000;
 
-/** What a run does with its lock. */
+/** The lock methods that a run uses. */
 export type ClusterLock = Pick<
   RunLock,
   'read' | 'take' | 'announce' | 'noteUp' | 'check' | 'pause' | 'release' | 'drop'
@@ -36,14 +36,14 @@ export class RunLock {
     this.#record = { ...record, beat: 0, heartbeat: '', paused: false };
   }
 
-  /** What the cluster shows; undefined when it shows none of its own. Throws when no member can be asked. */
+  /** Returns the lock record, or undefined if there is none for this cluster. Throws if no member answers. */
   read(): Promise<LockRecord | undefined> {
     return this.#ask(async (api) => lockRecordOf(await getGlobalParameter(api, lockParameter), this.#names));
   }
 
   /**
-   * Takes the lock. A PUT excludes nobody: it is written, and after a moment read back. Throws Locked when another run has
-   * it; with `from`, the run that is taken over, only when a third one has.
+   * Takes the lock. A PUT gives no mutual exclusion, so the record is read back after a short delay. Throws Locked if
+   * another run holds the lock, unless that run is `from`, the run being taken over.
    */
   async take(plan: Plan, from?: string): Promise<void> {
     const held = await this.read();
@@ -58,8 +58,8 @@ export class RunLock {
   }
 
   /**
-   * Says where we are. A cluster that cannot be told just now does not stop a node's turn: the answer is why. Throws Locked
-   * when it shows another owner than us: whoever was cut off for a while may have been taken over.
+   * Writes the current node and state to the lock. A failed write must not stop the turn, so its message is returned.
+   * Throws Locked if the owner has changed: the run may have been taken over while this process was disconnected.
    */
   async announce(node: string | undefined, state: StateName): Promise<string | undefined> {
     const { node: _, state: __, ...rest } = this.#record;
@@ -73,23 +73,23 @@ export class RunLock {
     }
   }
 
-  /** The new version is up there; the cluster learns it with the next announcement. */
+  /** Records that the node runs the new version. The next announcement publishes this. */
   noteUp(node: string): void {
     this.#record = { ...this.#record, up: [...new Set([...(this.#record.up ?? []), node])] };
   }
 
-  /** Throws Locked when the cluster shows another owner than us, or none. */
+  /** Throws Locked if the lock is missing or has another owner. */
   check(): Promise<void> {
     return this.#ask((api) => this.#demandOurs(api));
   }
 
-  /** The run stops here and can go on: the lock stays, and says so. */
+  /** Keeps the lock and marks it as paused, so that the run can be resumed. */
   async pause(): Promise<void> {
     this.#stopBeating();
     await this.#write({ paused: true });
   }
 
-  /** Takes it away. Throws Locked when the cluster shows another owner than us, or none. */
+  /** Deletes the lock. Throws Locked if it is missing or has another owner. */
   async release(): Promise<void> {
     this.#stopBeating();
     await this.#writing;
@@ -100,12 +100,12 @@ export class RunLock {
     });
   }
 
-  /** Ends the heartbeat and touches nothing. */
+  /** Stops the heartbeat and leaves the lock unchanged. */
   drop(): void {
     this.#stopBeating();
   }
 
-  /** Writes it over whatever is there only when it is `taken`; else it must be ours still. */
+  /** Writes the record: unconditionally with `taken`, otherwise only if this process still owns the lock. */
   #write(change: Partial<LockRecord>, taken = false): Promise<void> {
     this.#record = {
       ...this.#record,
@@ -133,12 +133,12 @@ export class RunLock {
     });
   }
 
-  /** A heartbeat that the cluster did not hear is made up for by the next one; one that is not ours to make, by nobody. */
+  /** Stops the heartbeat if the lock is lost. After any other failure, the next heartbeat is the retry. */
   #missed(error: unknown): void {
     if (error instanceof Locked) this.#stopBeating();
   }
 
-  /** Of the members in turn, last of the one that is just being worked on: it may be down. Writing the same twice does no harm. */
+  /** Tries each member, the current node last because it may be down. The writes are idempotent. */
   async #ask<T>(ask: (api: ManagementApi) => Promise<T>): Promise<T> {
     let last: unknown;
     const busy = this.#record.node;
@@ -156,7 +156,7 @@ export class RunLock {
   }
 }
 
-/** Another run has this cluster. */
+/** Returns the error for a lock that another run holds. */
 export function lockedBy(held: LockRecord): Locked {
   const command = commandOf[held.kind] ?? held.kind;
   const what = held.target === undefined ? command : `${command} to ${held.target}`;

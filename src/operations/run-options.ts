@@ -2,7 +2,7 @@ import type { CommandTemplates } from '../ssh/packages/command-templates.js';
 import type { RunKind } from './run-kind.js';
 import type { StateName } from './state-name.js';
 
-/** Blockers that the operator may take upon themselves; each is an option `--allow-…`, and is written to the journal. */
+/** Blockers that the operator may override. Each has an `--allow-…` option and is written to the journal. */
 export const overrides = {
   'unsupported-path': 'go on although RabbitMQ does not support this hop',
   'unsupported-erlang': 'go on although RabbitMQ does not support that Erlang',
@@ -24,23 +24,23 @@ export const overrides = {
 
 export type Override = keyof typeof overrides;
 
-/** A program of the operator's that runs before or after each node. */
+/** A user-supplied program that runs before or after each node's turn. */
 export interface Hook {
   readonly argv: readonly string[];
   readonly where: 'local' | 'node';
 }
 
-/** What a backup holds. */
+/** A part of a backup. */
 export type RestorePart = 'definitions' | 'configuration' | 'data';
 
-/** What a run was asked to do: written to the journal and the lock, so that whoever resumes it does the same. No secrets. */
+/** The options of a run. The journal and the lock store them, so that a resumed run uses the same. Contains no secrets. */
 export interface RunOptions {
   readonly kind: RunKind;
   /** `4.0.9` or `4.0.9-1`; none for a restart. */
   readonly target?: string;
-  /** Names; all members when not given. */
+  /** Node names. Default: all members. */
   readonly nodes?: readonly string[];
-  /** Stop and ask after so many nodes. */
+  /** Ask for confirmation after this many nodes. */
   readonly canary?: number;
   /** Seconds. */
   readonly soak: number;
@@ -52,37 +52,37 @@ export interface RunOptions {
   readonly timeouts: Readonly<Partial<Record<StateName, number>>>;
   readonly packages: 'auto' | 'apt' | 'dnf' | 'command';
   readonly commands?: CommandTemplates;
-  /** Leave the package held in the end. */
+  /** Leave the package on hold after the run. */
   readonly hold: boolean;
-  /** Of this machine: definitions before the run, and with `coldBackup` each node's data directory. */
+  /** Local directory for the definitions exported before the run and, with `coldBackup`, each node's data directory. */
   readonly backupDir?: string;
   readonly coldBackup: boolean;
-  /** Of a backup: with the Erlang cookie and private keys. */
+  /** Include the Erlang cookie and private keys in a backup. */
   readonly withSecrets?: boolean;
-  /** What is restored of `backupDir`. */
+  /** The parts to restore from `backupDir`. */
   readonly restores?: readonly RestorePart[];
   readonly overrides: readonly Override[];
   readonly featureFlags: 'ask' | 'enable' | 'leave';
-  /** Of a cluster that is created: what it is to be called. */
+  /** Name of the new cluster. */
   readonly clusterName?: string;
-  /** A file of definitions of this machine that it gets. */
+  /** Local definitions file to import into the new cluster. */
   readonly definitions?: string;
-  /** A user that it gets, an administrator. Its password is in no option, but in a file, or asked for. */
+  /** Administrator to create in the new cluster. The password comes from a file or a prompt, never from an option. */
   readonly admin?: string;
   readonly adminPasswordFile?: string;
-  /** What becomes of the user guest. */
+  /** What to do with the user guest. */
   readonly guest?: 'keep' | 'delete' | 'change-password';
   readonly guestPasswordFile?: string;
-  /** Have mirrors (before 4.0) synchronised that nobody fills: their queues stand still meanwhile. */
+  /** Synchronise mirrors (before 4.0) that are not already synchronising. Their queues are blocked meanwhile. */
   readonly syncMirrors?: boolean;
   /** Give a node that joins the Erlang cookie of the cluster. */
   readonly syncCookie?: boolean;
   /** Give a node that joins a replica of each quorum queue and stream. */
   readonly withReplicas?: boolean;
-  /** Also the one-way door: khepri_db. */
+  /** Also enable khepri_db, which is irreversible. */
   readonly khepri: boolean;
 }
 
-/** The node whose place another one takes, in a run that does that: it may be down or drained before its turn. */
+/** Returns the node that `replace-node` replaces. It may be down or drained before its turn. */
 export const replacedNode = ({ kind, nodes = [] }: RunOptions): string | undefined =>
   kind === 'replace-node' ? nodes[0] : undefined;

@@ -5,16 +5,16 @@ import { Unavailable } from '../errors.js';
 import type { RunningBroker } from '../ssh/packages/command-broker.js';
 
 interface Looking {
-  /** It is the only member: when nobody answers, it does not run. */
+  /** True if the node is the only member, so no answer means that it is down. */
   readonly alone: boolean;
-  /** ms between two looks. */
+  /** Polling interval in ms. */
   readonly pause?: number;
 }
 
 /**
- * A node's broker as any member sees it: a drained node has no listener to ask. Undefined when it does not run. A broker
- * that has just started is seen up to 5 s before its statistics, and with them its pid, are in (seen on 4.0.5): without
- * them it would look like another process than it is, so they are waited for. Throws Unavailable when nobody can tell.
+ * Returns a node's broker, or undefined if it is down. Asks any member, because a drained node has no listener. A newly
+ * started broker is listed up to 5 s before its statistics and pid (seen on 4.0.5). Waits for them, because they
+ * identify the process. Throws Unavailable if no node can report them.
  */
 export async function runningBroker(
   anyNode: ManagementApi,

@@ -11,7 +11,7 @@ import type { RunOptions } from './run-options.js';
 import { unfinishedBefore } from './unfinished.js';
 import type { Verdict } from './verdict.js';
 
-/** Prints what a run would do and whether it may; touches nothing. Resolves to 0, or 69 when something stands against it. */
+/** Prints the plan and the preflight verdicts without changing anything. Resolves to 0, or 69 if there is a blocker. */
 export async function showPlan(console: Console, options: RunOptions, json: boolean): Promise<number> {
   const parties = await openParties(console.cluster, options);
   const [{ held }, { plan, verdicts: found }] = await Promise.all([
@@ -30,7 +30,7 @@ export async function showPlan(console: Console, options: RunOptions, json: bool
   return nothingToDo(plan) && console.detailedExitCodes ? 2 : 0;
 }
 
-/** What its run has taken out is no fault to be mended. */
+/** Reports a held lock as a blocker. A node that the holding run took out of service is not a fault to repair. */
 function heldVerdict(held: LockRecord): Verdict {
   return { check: 'lock', level: 'blocker', message: lockedBy(held).message };
 }

@@ -22,15 +22,16 @@ import { unfinishedBefore } from './unfinished.js';
 import type { Verdict } from './verdict.js';
 
 /**
- * Plans, shows, asks, runs. Nothing is touched while a blocker stands or the answer is no. Resolves to the exit code.
- * Throws Locked when somebody else has the cluster, UsageError without anybody to ask, and what the survey throws.
+ * Plans a run, prints the plan, asks for confirmation and executes it. Changes nothing if there is a blocker or the
+ * user declines. Resolves to the exit code. Throws Locked if another run holds the lock, UsageError if it cannot
+ * prompt, and any error of the survey.
  */
 export async function startRun(console: Console, options: RunOptions): Promise<number> {
   const { cluster, stateDirectory, clock } = console;
   const parties = await openParties(cluster, options);
   const machineLock = await lockMachine(console, options.kind);
   try {
-    // Before the survey: what a run has taken out is no fault to be mended.
+    // Check the lock before the survey: a node that another run took out of service is not a fault to repair.
     const { held } = await seeLock(cluster, options.kind);
     if (held !== undefined) throw lockedBy(held);
     const procedure = procedureOf(options.kind);
@@ -65,7 +66,7 @@ export async function startRun(console: Console, options: RunOptions): Promise<n
 
 const declined: Ended = { outcome: 'aborted', message: 'the answer was no, and nothing was touched' };
 
-/** Why no node will have its turn. */
+/** Returns the outcome if the run is blocked or has nothing to do. */
 function withoutTurns(plan: Plan, verdicts: readonly Verdict[]): Ended | undefined {
   const blockers = blockersIn(verdicts).length;
   if (blockers > 0) {
@@ -77,7 +78,7 @@ function withoutTurns(plan: Plan, verdicts: readonly Verdict[]): Ended | undefin
   return undefined;
 }
 
-/** The plan and the end, without a journal: nothing happened. */
+/** Prints the plan and the outcome of a run that never started. Writes no journal. */
 function endBefore(console: Console, run: string, plan: Plan, verdicts: readonly Verdict[], ended: Ended): number {
   if (verdicts.length > 0) console.print(planText(plan, verdicts));
   const renderer = openRenderer(console.renderer, console.screen, console.clock, console.look);

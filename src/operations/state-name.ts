@@ -1,4 +1,4 @@
-/** What happens to each node, in this order (docs/rolling-upgrade.md). A restart has no `install` and needs no `backup`. */
+/** The states of each node, in order (docs/rolling-upgrade.md). A restart has no `install` and needs no `backup`. */
 export const nodeStates = [
   'gate',
   'hook-before',
@@ -19,7 +19,7 @@ export const nodeStates = [
   'soak',
 ] as const;
 
-/** What else happens to a node that becomes a member or ceases to be one (docs/cluster-operations.md). */
+/** Additional states of a joining or leaving node (docs/cluster-operations.md). */
 export const membershipStates = [
   'sync-cookie',
   'reset',
@@ -33,10 +33,10 @@ export const membershipStates = [
   'forget',
 ] as const;
 
-/** What happens to a node that is given what a backup holds (docs/backup.md). */
+/** States of a node that is restored from a backup (docs/backup.md). */
 export const restoreStates = ['import', 'put-files', 'put-data'] as const;
 
-/** What happens once, before the first node and after the last. */
+/** States that occur once, before the first node or after the last. */
 export const clusterStates = [
   'stage',
   'export',

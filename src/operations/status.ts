@@ -16,7 +16,10 @@ import { type NodeStatus, type RunStatus, statusJson, statusText } from './progr
 import { commandOf, type RunKind } from './run-kind.js';
 import { beatEvery, lockedBy } from './run-lock.js';
 
-/** Prints where the run of this cluster stands, by its journal, the lock and the world; whoever runs it. Touches nothing. Resolves to 0. */
+/**
+ * Prints the status of this cluster's run, regardless of its owner, from the journal, the lock and the nodes. Changes
+ * nothing. Resolves to 0.
+ */
 export async function showStatus(console: Console, kind: RunKind, json: boolean): Promise<number> {
   const { status, other } = await statusOf(console, kind);
   if (json) console.printJson(status === undefined ? { version: 1, run: null } : statusJson(status));
@@ -27,7 +30,7 @@ export async function showStatus(console: Console, kind: RunKind, json: boolean)
   return 0;
 }
 
-/** The run of that kind; else the run of another kind that has this cluster. */
+/** Returns the status of the run of this kind, or the lock record if a run of another kind holds the lock. */
 async function statusOf(
   console: Console,
   kind: RunKind,

@@ -1,6 +1,6 @@
 import { type Clock, stoodStill } from './clock.js';
 
-/** How long a run took, and how much of it was spent waiting for the cluster: the rest is our own. */
+/** Measures a run's duration and the part spent waiting for the cluster. The rest is rabbitctl's overhead. */
 export class Stopwatch {
   readonly #clock: Clock;
   readonly #start: number;
@@ -19,12 +19,12 @@ export class Stopwatch {
     return (this.#clock.now() - this.#start) / 1000;
   }
 
-  /** Seconds in which this machine was asleep, or the process was stopped: they are no waiting. */
+  /** Seconds in which this machine or process was suspended. They do not count as waiting. */
   get asleep(): number {
     return this.#asleep / 1000;
   }
 
-  /** The clock, of which each sleep is watched: by one that takes far too long it shows that this machine was asleep. */
+  /** A clock that detects suspension of this machine by a sleep that takes far too long. */
   get watchedClock(): Clock {
     const clock = this.#clock;
     return {
@@ -33,7 +33,7 @@ export class Stopwatch {
       sleep: async (ms, signal) => {
         const begun = clock.now();
         await clock.sleep(ms, signal);
-        // Of several sleeps side by side one counts.
+        // Count overlapping sleeps once.
         const from = Math.max(begun + ms, this.#awakeSince);
         if (stoodStill(clock, begun, ms) > 0 && clock.now() > from) {
           this.#asleep += clock.now() - from;
@@ -44,7 +44,7 @@ export class Stopwatch {
     };
   }
 
-  /** Seconds; what is waited for side by side counts once. */
+  /** Seconds spent waiting. Overlapping waits count once. */
   get waited(): number {
     return this.#waited / 1000;
   }

@@ -8,7 +8,7 @@ import type { BrokerProbe } from '../ssh/broker-service.js';
 import type { Installed, PackageChange } from '../ssh/packages/package-manager.js';
 import type { Member } from './member.js';
 
-/** What was found on one member before anything is touched. A field is undefined when it could not be had: `problems` says why. */
+/** The facts about one member before any change. A field is undefined if it could not be fetched; `problems` says why. */
 export interface MemberSurvey {
   readonly member: Member;
   readonly name: string;
@@ -18,11 +18,11 @@ export interface MemberSurvey {
   readonly view: readonly ClusterNode[] | undefined;
   readonly probe: BrokerProbe | undefined;
   readonly installed: Installed | undefined;
-  /** The exact package version that the target means here. Undefined for a restart. */
+  /** The exact package version that the target resolves to on this machine. Undefined for a restart. */
   readonly candidate: string | undefined;
-  /** What installing it would change. */
+  /** The package changes that installing the candidate would make. */
   readonly changes: readonly PackageChange[] | undefined;
-  /** rabbitmq.conf, advanced.config and enabled_plugins as they stand on the machine: they may hold secrets, and are never shown. */
+  /** Contents of the node's configuration files. Never shown, because they may hold secrets. */
   readonly files: Readonly<Record<'rabbitmq.conf' | 'advanced.config' | 'enabled_plugins', string>> | undefined;
   readonly disk: Disk | undefined;
   readonly problems: readonly Problem<MemberMatter>[];
@@ -30,21 +30,24 @@ export interface MemberSurvey {
 
 /** In bytes. */
 export interface Disk {
-  /** The data directory; undefined when there is none, or counting it takes too long. */
+  /** Size of the data directory; undefined if it is missing or takes too long to measure. */
   readonly data: number | undefined;
-  /** Beside the data. */
+  /** Free space on the data's file system. */
   readonly free: number;
-  /** With less free beside them RabbitMQ blocks whoever publishes, on all nodes; undefined when the node does not tell. */
+  /** With less free space, RabbitMQ blocks publishers on all nodes. Undefined if the node does not report it. */
   readonly freeLimit?: number;
-  /** Where packages are downloaded and unpacked to. */
+  /** Free space for downloading and unpacking packages. */
   readonly freeForPackages: number;
-  /** Whether the machine has the directory that the node says its data are in: if not, it is another node's machine. */
+  /** Whether the data directory that the node reports exists here. If not, this is another node's machine. */
   readonly isHere: boolean | undefined;
-  /** Whether the data are where packages put them, by no link and on no disk of their own: else they cannot be kept for a way back. */
+  /**
+   * Whether the data can be kept for a rollback: it must be in the packages' default location, not behind a symlink or
+   * on its own disk.
+   */
   readonly canBeKept: boolean;
 }
 
-/** In the order in which causes are told: what the machine fails at, its packages fail at, too. */
+/** In reporting order, root causes first: a failure of the machine also fails the package queries. */
 export const memberMatters = ['http', 'ssh', 'sudo', 'files', 'packages', 'candidate'] as const;
 export type MemberMatter = (typeof memberMatters)[number];
 export type ClusterMatter = 'flags' | 'queues' | 'user';
@@ -54,12 +57,12 @@ export interface Problem<What> {
   readonly error: CliError;
 }
 
-/** Everything that the checks look at, asked of all members side by side. */
+/** The input of the checks, collected from all members in parallel. */
 export interface Survey {
   readonly members: readonly MemberSurvey[];
   readonly flags: readonly FeatureFlag[] | undefined;
   readonly queues: readonly Queue[] | undefined;
-  /** Whom HTTP takes us for. */
+  /** The authenticated user of the HTTP API. */
   readonly user: User | undefined;
   readonly problems: readonly Problem<ClusterMatter>[];
 }

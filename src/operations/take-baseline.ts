@@ -10,7 +10,7 @@ import { isLeaderless } from './health/standing.js';
 import type { Member } from './member.js';
 import type { Verdict } from './verdict.js';
 
-/** How the cluster is now. Throws what the API throws. */
+/** Captures the current state of the cluster. API errors propagate. */
 export async function takeBaseline(cluster: Cluster, members: readonly Member[]): Promise<Baseline> {
   const [queues, overview, versions] = await Promise.all([
     listQueues(cluster.api, undefined, columns),
@@ -41,7 +41,7 @@ const columns = [
   ...['arguments', 'effective_policy_definition', 'slave_nodes', 'synchronised_slave_nodes'],
 ];
 
-/** Exclusive and auto-delete queues come and go with their clients, and so do those that expire, as MQTT's sessions do. */
+/** Excludes queues that depend on their clients: exclusive, auto-delete and expiring ones, such as MQTT sessions. */
 const outlivesRestart = (queue: Queue): boolean =>
   queue.durable === true && queue.auto_delete !== true && queue.exclusive !== true && !expires(queue);
 
@@ -63,12 +63,12 @@ function leadersOf(queues: readonly Queue[]): Readonly<Record<string, number>> {
 export const missingQueues = (before: Baseline, after: Baseline): readonly string[] =>
   missing(before.queues, after.queues);
 
-/** How it was, but for these queues. */
+/** Returns the baseline without the given queues. */
 export function withoutQueues(before: Baseline, gone: readonly string[]): Baseline {
   return { ...before, queues: missing(before.queues, gone), leaderless: missing(before.leaderless, gone) };
 }
 
-/** What differs from before: what is missing is a blocker, what merely moved is told. */
+/** Compares two baselines. Missing queues, leaders and members are blockers; other changes are only reported. */
 export function compareBaseline(before: Baseline, after: Baseline): readonly Verdict[] {
   const check = 'verify';
   const gone = missingQueues(before, after).map(nameOf);
@@ -92,14 +92,14 @@ export function compareBaseline(before: Baseline, after: Baseline): readonly Ver
   ];
 }
 
-/** Consumers take messages all the time, and statistics lag behind after a restart: a steep fall is told, and no more. */
+/** A steep drop is only a warning: consumers keep taking messages, and statistics lag after a restart. */
 function fewerMessages(before: Baseline, after: Baseline): readonly Verdict[] {
   if (after.messages >= before.messages / 2) return [];
   const message = `the statistics count ${after.messages} messages, and ${before.messages} before. They lag behind after a restart, and consumers take messages: look again in a minute (${commandToType('list_queues', ['name', 'messages'])})`;
   return [{ check: 'verify', level: 'warning', message }];
 }
 
-/** The nodes that were restarted last still have theirs empty. */
+/** Warns about newly unsynchronised mirrors. Those on the nodes restarted last are still empty. */
 function emptyMirrors(before: Baseline, after: Baseline): readonly Verdict[] {
   const names = missing(after.unsynchronised ?? [], before.unsynchronised ?? []).map(nameOf);
   if (names.length === 0) return [];
@@ -107,7 +107,7 @@ function emptyMirrors(before: Baseline, after: Baseline): readonly Verdict[] {
   return [{ check: 'verify', level: 'warning', message }];
 }
 
-/** Where there are few queues, it is chance who leads them. */
+/** Warns about nodes that no longer lead any queue. Ignores nodes that led only a few, where this can be chance. */
 function oneSided(before: Baseline, after: Baseline): readonly Verdict[] {
   const idle = after.members.filter((name) => (before.leaders[name] ?? 0) >= 3 && (after.leaders[name] ?? 0) === 0);
   if (idle.length === 0) return [];

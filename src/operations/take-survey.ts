@@ -18,8 +18,8 @@ import {
 } from './survey.js';
 
 /**
- * Asks all members for what the checks look at, side by side, and touches nothing. What cannot be had is a problem of that
- * member or of the cluster, not an error; a defect of ours is thrown.
+ * Collects the input of the checks from all members in parallel, and changes nothing. A failed query is recorded as a
+ * problem of the member or the cluster. Only bugs throw.
  */
 export async function takeSurvey(cluster: Cluster, members: readonly Member[], options: RunOptions): Promise<Survey> {
   const attempts = new Attempts<ClusterMatter>();
@@ -51,7 +51,7 @@ async function surveyOf(member: Member, { kind, target }: RunOptions): Promise<M
     attempts.had('http', getOverview(node.api)),
     viewed,
     attempts.had('ssh', member.service.probe()),
-    // Where its files are the node says itself.
+    // The node reports the location of its files.
     viewed.then((view) => attempts.had('files', machineFacts(member, ownRow(name, view)))),
     attempts.had('packages', packages.installed()),
     wanted === undefined ? undefined : attempts.had('candidate', packages.candidate(wanted)),
@@ -65,7 +65,7 @@ async function surveyOf(member: Member, { kind, target }: RunOptions): Promise<M
 
 const ownRow = (name: string, view: readonly ClusterNode[] = []) => view.find((node) => node.name === name);
 
-/** Collects why something could not be had. */
+/** Collects the errors of failed queries. */
 class Attempts<What> {
   readonly problems: Problem<What>[] = [];
 
@@ -80,7 +80,7 @@ class Attempts<What> {
   }
 }
 
-/** One cause is told once, whoever met it first. */
+/** Deduplicates problems by message, regardless of which query failed first. */
 function told(problems: readonly Problem<MemberMatter>[]): readonly Problem<MemberMatter>[] {
   const rank = ({ what }: Problem<MemberMatter>) => memberMatters.indexOf(what);
   const byCause = new Map<string, Problem<MemberMatter>>();

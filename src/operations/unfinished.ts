@@ -3,8 +3,8 @@ import type { Plan } from './plan.js';
 import type { Verdict } from './verdict.js';
 
 /**
- * An earlier upgrade that this machine remembers as not ended, and whose lock is gone: packages that it held are held still.
- * Other kinds of run leave nothing on a node that the checks do not see.
+ * Warns if the local journal has an unfinished upgrade whose lock is gone but whose package holds remain. Other kinds
+ * of run leave nothing on a node that the checks would miss.
  */
 export function unfinishedBefore(stateDirectory: string, plan: Plan): readonly Verdict[] {
   const { cluster, members, options, nodes } = plan;

@@ -1,6 +1,6 @@
 import type { Override } from './run-options.js';
 
-/** What one check found. Blockers stop the run before it touches anything. */
+/** The result of one check. A blocker stops the run before it changes anything. */
 export interface Verdict {
   /** The check: `path`, `flags`, `quorum` … */
   readonly check: string;
@@ -9,6 +9,6 @@ export interface Verdict {
   readonly node?: string;
   /** The option that turns this blocker into a warning. */
   readonly override?: Override;
-  /** Whether waiting may help: what lies in the shape of the cluster will not go away by itself. */
+  /** Whether waiting may help. A structural problem comes from the cluster's topology and does not go away. */
   readonly lasting?: 'structural' | 'transient';
 }

@@ -8,23 +8,23 @@ import { commandOf } from './run-kind.js';
 import { compareBaseline, missingQueues, takeBaseline, withoutQueues } from './take-baseline.js';
 import { waitUntil } from './wait-until.js';
 
-/** ms: right after a rebalance a queue may not be listed for a moment. One that is missing for so long was deleted. */
+/** Time in ms after which a missing queue counts as deleted. A queue may be briefly unlisted after a rebalance. */
 const lasting = 10_000;
 
 /**
- * Compares the cluster with how it was before the run. What is missing stops the run here, with the lock still held, because
- * somebody must look; but for queues of which the operator says that they were deleted on purpose.
+ * Compares the cluster with the baseline. If anything is missing, pauses the run with the lock held so that the
+ * operator can investigate. The operator may accept missing queues as deleted on purpose.
  */
 export async function verify(engine: Engine, timeout: number): Promise<void> {
   const { clock, signal } = engine;
-  // Of a short limit half, or nothing could be accepted within it.
+  // At most half the timeout, or a short timeout would expire before missing queues can be accepted.
   const longEnough = Math.min(lasting, timeout * 500);
   let before = engine.plan.baseline;
   let now: Baseline | undefined;
   let missing: string | undefined;
   let since = clock.now();
   const settled = async () => {
-    // Fails when a node does not answer, also one that was done long ago.
+    // Fails if any node does not answer, even one whose turn ended long ago.
     now = await takeBaseline(engine.cluster, engine.members);
     if (before === undefined) return true;
     const gone = missingQueues(before, now);
@@ -57,7 +57,10 @@ export async function verify(engine: Engine, timeout: number): Promise<void> {
   if (blockers.length > 0) throw new Paused('verify', blockers.join('; '), hintFor(engine, missing));
 }
 
-/** By the option, or by the answer of a person. Journaled, so that a later `resume` knows. Throws Paused when the answer is no. */
+/**
+ * Whether the option or the user's answer accepts the missing queues. Journals this for a later `resume`. Throws Paused
+ * if the user declines.
+ */
 async function isAccepted(engine: Engine, gone: readonly string[]): Promise<boolean> {
   const queues = gone.map((identity) => {
     const [vhost = '', name = ''] = identity.split('\0');

@@ -8,19 +8,19 @@ export interface Waiting {
   readonly signal: AbortSignal;
   /** Seconds. */
   readonly timeout: number;
-  /** Told whenever it is not there yet. */
+  /** Called after each unsuccessful poll. */
   readonly report: (reason: string) => void;
-  /** ms between two questions, at most; the first ones come quicker. */
+  /** Maximum polling interval in ms. The first intervals are shorter. */
   readonly every?: number;
-  /** How many times in a row the answer must be yes. */
+  /** Number of consecutive successes required. */
   readonly times?: number;
-  /** Whether an error is a reason to wait on; by default every one of ours but a refused login or wrong settings. */
+  /** Whether to keep waiting after an error. Default: any CliError except a refused login, wrong settings or Paused. */
   readonly helps?: (error: CliError) => boolean;
 }
 
 /**
- * Asks until the answer is `true`; any other answer is why not yet. A node that does not answer is a reason to wait, a
- * refused login is not. Throws TimedOut with the last reason and what can be done about it, and whatever `ask` throws that waiting cannot help.
+ * Polls until `ask` returns true; a string is the reason to keep waiting. Retries if a node does not answer, but not
+ * after a refused login. Throws TimedOut with the last reason and hint, and any error of `ask` that waiting cannot fix.
  */
 export async function waitUntil(ask: () => Promise<true | string>, waiting: Waiting): Promise<void> {
   const { clock, signal, timeout, report, every = 2000, times = 1, helps = waitingHelps } = waiting;
@@ -48,7 +48,7 @@ export async function waitUntil(ask: () => Promise<true | string>, waiting: Wait
   }
 }
 
-/** Of a broker that has only just started: it may answer before it has its users. A pause is no answer. */
+/** Also retries a refused login: a newly started broker may answer before it has its users. Paused ends the wait. */
 export const waitingHelpsNewcomer = (error: CliError): boolean =>
   !(error instanceof UsageError || error instanceof ConfigError || error instanceof Paused);
 

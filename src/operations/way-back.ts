@@ -16,14 +16,17 @@ import { awaitBoot, start } from './steps/start.js';
 import { isGone } from './steps/stop.js';
 
 /**
- * What brings a half-way node back into service: nothing, `revive`, `start`, or `restore` the packages, and where it was kept
- * the data, that it had, and start.
+ * The action that returns a half-finished node to service. `restore` puts back its old packages and any data copy, then
+ * starts it.
  */
 export type WayBack = 'nothing' | 'revive' | 'start' | 'restore';
 
 type ThisRun = Pick<Engine, 'run' | 'plan'>;
 
-/** By what the node shows, once nothing is under way there any more. Throws Paused where that takes too long, and what looking throws. */
+/**
+ * Chooses the rollback action from the node's state once no job runs there. Throws Paused if that takes too long. Probe
+ * errors propagate.
+ */
 export async function wayBackOf(engine: Engine, node: NodePlan): Promise<WayBack> {
   const context = contextOf(engine, node, 'gate');
   const facts = await onceIdle(context);
@@ -31,13 +34,13 @@ export async function wayBackOf(engine: Engine, node: NodePlan): Promise<WayBack
   if (facts.phase === 'untouched' || facts.phase === 'replaced') return 'nothing';
   if (engine.plan.options.kind !== 'upgrade' || node.standing === 'done') return 'start';
   if (node.wasUp) return 'start';
-  // With data that was kept, the old packages alone may be half of a way back that was begun.
+  // If a data copy exists, the old packages may come from a half-finished rollback.
   if ((await hasOldPackages(context)) && !(await hasDataCopy(context))) return 'start';
   await demandOldData(context);
   return 'restore';
 }
 
-/** A stop, an installation or a start that was begun comes to its end first, within the limit of its state. */
+/** Waits for a running stop, installation or start to finish, within that state's timeout. */
 async function onceIdle(context: NodeContext): Promise<NodeFacts> {
   const { member, engine } = context;
   const { options } = engine.plan;
@@ -59,7 +62,7 @@ async function onceIdle(context: NodeContext): Promise<NodeFacts> {
   return facts;
 }
 
-/** What will come to its end by itself. A broker whose start has failed will not: systemd tries that for ever. */
+/** Returns the action in progress, if it will finish. A failed start will not: systemd retries it forever. */
 function underWay(
   { phase, jobs }: NodeFacts,
   { kind }: RunOptions,
@@ -71,7 +74,7 @@ function underWay(
   return { what: 'it is being started', state: 'start' };
 }
 
-/** Throws Paused where there is no way but forward. */
+/** Throws Paused if a rollback is impossible. */
 async function demandOldData({ member, engine, plan }: NodeContext): Promise<void> {
   if (await isOldDataThere(member, plan, engine)) return;
   throw new Paused(
@@ -85,9 +88,9 @@ async function demandOldData({ member, engine, plan }: NodeContext): Promise<voi
 }
 
 /**
- * Whether the old packages would find the data as they left it. Where the new version has been up, there is no way back: the
- * others went on with what it wrote. What tells so is gone with a reboot, after which it starts by itself: then only data that
- * was kept, and is kept until it is up, or packages that are no whole, are proof.
+ * Whether the old packages would find the data as they left it. Once the new version has been up, a rollback is
+ * impossible: the other nodes have built on its writes. A reboot erases the job states that show this, and starts the
+ * broker. The only proof then is the data copy, which is kept until the node is up, or an incomplete installation.
  */
 async function isOldDataThere(member: Member, node: NodePlan, engine: ThisRun): Promise<boolean> {
   const { options } = engine.plan;
@@ -98,14 +101,14 @@ async function isOldDataThere(member: Member, node: NodePlan, engine: ThisRun): 
     member.packages.installed(),
   ]);
   if (node.wasUp || start.state === 'succeeded') return false;
-  // On a machine that has only just come up the broker is about to be started: then it will show.
+  // A machine that has just booted is about to start the broker, so the outcome is not known yet.
   const comesUp = version === node.candidate && install.state === 'absent' && service === 'inactive';
   if (await isDataKept(member, node, engine.run)) return !comesUp;
   if (version !== node.candidate || options.packages === 'command') return true;
   return !changesSeries(node, options) && install.state !== 'absent';
 }
 
-/** What a person would type on the machine of a node that is down, to have it as it was; undefined where that is not safe. */
+/** Returns the commands for a manual rollback on a stopped node's machine, or undefined if that is unsafe. */
 export async function wayBackLines(
   member: Member,
   node: NodePlan,
@@ -114,11 +117,11 @@ export async function wayBackLines(
   if (!(await isOldDataThere(member, node, engine))) return undefined;
   const lines = member.packages.wayBack(node.packages);
   if (!(await isDataKept(member, node, engine.run))) return lines;
-  // The data before the last line, which starts the broker.
+  // Restore the data before the last command, which starts the broker.
   return [...lines.slice(0, -1), ...restoreDataLines(engine.run, member.name), ...lines.slice(-1)];
 }
 
-/** Does it. Throws Locked before the first act for which the lock is not ours any more. */
+/** Performs the rollback. Throws Locked before the next action if the lock is lost. */
 export async function goBack(engine: Engine, node: NodePlan, way: WayBack): Promise<void> {
   if (way === 'nothing') return;
   if (way === 'revive') {
@@ -139,7 +142,10 @@ export async function goBack(engine: Engine, node: NodePlan, way: WayBack): Prom
   }
 }
 
-/** The lock names the node, too, so that others are asked about it: one that has only just booted may tell what was true when it went. */
+/**
+ * Enters a state. Naming the node in the lock makes lock requests prefer other nodes: a newly booted node may return
+ * stale data.
+ */
 async function begin(engine: Engine, node: NodePlan, state: NodeState): Promise<NodeContext> {
   engine.emit({ event: 'state', node: node.name, state });
   await engine.lock.announce(node.name, state);
@@ -147,7 +153,7 @@ async function begin(engine: Engine, node: NodePlan, state: NodeState): Promise<
   return contextOf(engine, node, state);
 }
 
-/** A broker that fails to boot is started again and again by systemd, until it is stopped. */
+/** Stops systemd's restart loop for a broker that fails to boot. */
 async function stopTrying({ member, state }: NodeContext): Promise<void> {
   const { service } = await member.service.probe();
   if (service === 'active') throw new Paused(state, `${member.name} is up after all`, { node: member.name });

@@ -15,7 +15,7 @@ export interface BackupWords {
     readonly definitions?: boolean;
     readonly configuration?: boolean;
     readonly data?: boolean;
-    /** Of `restore`; that of other commands is none of theirs. */
+    /** Used only by `restore`; the option of the same name in other commands is unrelated. */
     readonly nodes?: readonly string[] | string | undefined;
   };
 }
@@ -28,14 +28,14 @@ export interface AskedWords {
 
 export type BackupKind = 'backup' | 'restore';
 
-/** Refuses what the command line alone shows to be wrong. Throws UsageError. */
+/** Validates the command line without contacting the cluster. Throws UsageError. */
 export function checkBackup(kind: BackupKind, asked: BackupWords): void {
   const { action } = wordsOf(kind, asked.args.directory);
   const { nodes: _, definitions: __, ...flags } = asked.flags;
   checkOptions(action, flags, () => (kind === 'backup' ? backupOptions : restoreOptions)(asked));
 }
 
-/** Reads the words of the command line. Throws UsageError where they do not fit. */
+/** Parses the command-line arguments. Throws UsageError. */
 export function wordsOf(kind: BackupKind, words: readonly string[]): AskedWords {
   const [first = '', ...rest] = words;
   const action = actions.find((known) => known === first);
@@ -48,7 +48,7 @@ export function wordsOf(kind: BackupKind, words: readonly string[]): AskedWords 
   return { action: action ?? 'run', directory: forRun ? directory : undefined, run: forRun ? undefined : directory };
 }
 
-/** What a backup is asked to do. Throws UsageError. */
+/** Builds the run options of a backup. Throws UsageError. */
 export function backupOptions({ args, flags }: BackupWords): RunOptions {
   return optionsOf('backup', args.directory, flags, {
     coldBackup: flags.cold === true,
@@ -58,7 +58,7 @@ export function backupOptions({ args, flags }: BackupWords): RunOptions {
 
 const parts: readonly RestorePart[] = ['definitions', 'configuration', 'data'];
 
-/** What is to be restored. Throws UsageError for what does not go together. */
+/** Builds the run options of a restore. Throws UsageError for invalid combinations. */
 export function restoreOptions({ args, flags }: BackupWords): RunOptions {
   const restores = parts.filter((part) => flags[part] === true);
   if (restores.length === 0) {

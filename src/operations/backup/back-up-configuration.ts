@@ -10,7 +10,7 @@ import { archiveOfFiles, configurationFiles } from './configuration-files.js';
 import { type BackedUpNode, definitionsFile, fileNow, type Manifest, nodeDirectory } from './manifest.js';
 import { notSound, proveConfiguration } from './proof.js';
 
-/** What a backup is taken of, and where to. */
+/** The source and destination of a backup. */
 export interface Source {
   readonly cluster: string;
   readonly members: readonly AskedMember[];
@@ -19,8 +19,8 @@ export interface Source {
 }
 
 /**
- * The configuration of every node, side by side, and the manifest of that; definitions are there already. Throws what asking a
- * node or its machine throws: half of a cluster is no backup.
+ * Backs up the configuration of all nodes in parallel and returns the manifest. The definitions must already be saved.
+ * Throws if any node or machine fails: a partial backup is not valid.
  */
 export async function backUpConfiguration({ cluster, members, directory, withSecrets }: Source): Promise<Manifest> {
   return {
@@ -57,5 +57,5 @@ async function backUpNode(member: AskedMember, directory: string, withSecrets: b
   };
 }
 
-/** Of a node with no file at all. */
+/** The archive for a node without configuration files. */
 const emptyArchive = gzipSync(Buffer.alloc(10_240));

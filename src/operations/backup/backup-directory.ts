@@ -6,13 +6,16 @@ import { fileError, writingFile } from '../../file-error.js';
 import { makeFolder } from '../../make-folder.js';
 import { definitionsFile, manifestFile, unfinishedManifest } from './manifest.js';
 
-/** Makes the directory, for its owner alone; resolves to whether it is new. Throws DataError where there is something in it, FileError where none can be made. */
+/**
+ * Creates the directory with owner-only access and resolves to whether it is new. Throws DataError if it is not empty,
+ * FileError if it cannot be created.
+ */
 export async function makeBackupDirectory(directory: string): Promise<boolean> {
   await demandEmpty(directory);
   return writingFile(directory, async () => makeFolder(directory));
 }
 
-/** Throws DataError where there is something in it: an older backup is not to be mixed with this one. FileError where it is no directory. */
+/** Throws DataError if the directory is not empty, so that backups never mix. Throws FileError if it is not a directory. */
 export async function demandEmpty(directory: string): Promise<void> {
   const entries = await readdir(directory).catch((cause: NodeJS.ErrnoException) => {
     if (cause.code === 'ENOENT') return [];
@@ -22,7 +25,10 @@ export async function demandEmpty(directory: string): Promise<void> {
   throw new DataError(`${directory} is not empty`, { hint: wayOut(directory, entries) });
 }
 
-/** A backup that was cut short, by a kill or a full disk, is worth nothing, and stands in the way of the next one. */
+/**
+ * Returns the hint for a non-empty directory. A backup interrupted by a kill or a full disk is useless and blocks the
+ * next one.
+ */
 function wayOut(directory: string, entries: readonly string[]): string {
   if (entries.includes(unfinishedManifest))
     return `It has a backup with --cold that was not finished: ${commandToType('backup', ['resume'])}`;
@@ -32,7 +38,7 @@ function wayOut(directory: string, entries: readonly string[]): string {
     : 'Name a new directory: a backup is one by itself.';
 }
 
-/** Takes away what a backup that failed has written, and the directory where that was made for it; then throws the error again. */
+/** Removes the files of a failed backup, and the directory if the backup created it. Then rethrows the error. */
 export async function takeAway(directory: string, isNew: boolean, error: unknown): Promise<never> {
   try {
     if (isNew) await rm(directory, { recursive: true, force: true });

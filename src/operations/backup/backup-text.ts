@@ -1,7 +1,7 @@
 import { counted } from '../progress/words.js';
 import type { Manifest } from './manifest.js';
 
-/** What is in a backup, for people. Ends with a newline. */
+/** Returns a human-readable summary of a backup, ending with a newline. */
 export function backupText(directory: string, { definitions, nodes }: Manifest): string {
   const rows = nodes.map((node) => {
     const parts = [

@@ -12,8 +12,8 @@ export interface NodeFiles {
 }
 
 /**
- * What is in /etc/rabbitmq, and the files elsewhere that the broker says it reads. `paths` alone, where they are given: one
- * that is not there is missing in the answer. Throws CheckFailed, and what `runAsRoot` throws.
+ * Lists the files in /etc/rabbitmq and any other config files that the broker reports. With `paths`, lists only those
+ * of them that exist. Throws CheckFailed and the errors of `runAsRoot`.
  */
 export async function configurationFiles(
   { node, name }: AskedMember,
@@ -34,7 +34,7 @@ export async function configurationFiles(
   };
 }
 
-/** These files as a gzipped tar, with owners and modes. Throws CheckFailed, and what Host.run throws. */
+/** Returns the files as a gzipped tar with owners and modes. Throws CheckFailed and the errors of Host.run. */
 export async function archiveOfFiles({ node, name }: AskedMember, paths: readonly string[]): Promise<Uint8Array> {
   const pieces: Uint8Array[] = [];
   let said = '';
@@ -53,7 +53,7 @@ export async function archiveOfFiles({ node, name }: AskedMember, paths: readonl
   });
 }
 
-/** Unpacks such an archive over what is there. Throws CheckFailed, and what `runAsRoot` throws. */
+/** Unpacks an archive from `archiveOfFiles` over the existing files. Throws CheckFailed and the errors of `runAsRoot`. */
 export async function putFiles({ node, name }: AskedMember, archive: Uint8Array): Promise<void> {
   const argv = ['sh', '-c', putScript];
   const { code, stderr } = await runAsRoot(node.host, argv, { deadline: 120_000, input: archive });
@@ -64,8 +64,8 @@ export async function putFiles({ node, name }: AskedMember, archive: Uint8Array)
   });
 }
 
-// $1 is all or these, the rest are paths. A key is told by what is in it, or by its name. A certificate
-// goes with its key: an old one beside a new key stops TLS at the next start.
+// $1 is `all` or `these`, the rest are paths. Keys are recognised by content or name. Certificates count as keys: an
+// old certificate with a new key breaks TLS at the next start.
 const listScript = `
 mode=$1; shift
 {
@@ -79,8 +79,9 @@ mode=$1; shift
 done
 `;
 
-// A link would become a file, and whoever renews what it points to would do so for nobody. /etc/rabbitmq is rabbitmq's own on
-// Debian: below a directory that others than root can write, no link is followed, and a directory that was entered stays the same.
+// Refuses to replace a symlink with a file, because later updates of its target would have no effect. On Debian the
+// user rabbitmq owns /etc/rabbitmq. So the script follows no symlink below a directory that non-root users can write,
+// and enters each directory so that it cannot be swapped.
 const putScript = `
 enter() {
   cd / && rest=$1/ || return

@@ -10,14 +10,17 @@ import type { BackedUpNode, Manifest } from './manifest.js';
 import { provenParts } from './proof.js';
 import { hasData, otherPlace } from './put-data.js';
 
-/** A node of the backup, and whether its data are there already. */
+/** A node of the backup, and whether its data is already restored. */
 export interface DataNode {
   readonly member: Member;
   readonly node: BackedUpNode;
   readonly isDone: boolean;
 }
 
-/** Whether the backup is whole and the machines are such that their data may be changed. Throws DataError for a backup without data. */
+/**
+ * Checks that the backup is intact and that the data on the machines can be replaced. Throws DataError for a backup
+ * without data.
+ */
 export async function surveyData(
   cluster: Cluster,
   { nodes }: Manifest,
@@ -89,7 +92,7 @@ async function lookAtMachine(member: Member, { name, rabbitmq, data }: BackedUpN
   }
 }
 
-/** Members by what a machine's own data say of the cluster, which the backup does not know. */
+/** Warns about members that a machine's data lists but the backup lacks. */
 export function membersSince(
   members: readonly string[],
   nodes: readonly Pick<BackedUpNode, 'name'>[],

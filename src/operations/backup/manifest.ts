@@ -7,22 +7,22 @@ import { asRecord } from '../../api/shapes.js';
 import { DataError, FileError } from '../../errors.js';
 import { readingFile, writingFile } from '../../file-error.js';
 
-/** What a backup's directory holds: a stable interface, counted by `version` (docs/backup.md). No secrets. */
+/** The contents of a backup directory: a stable interface, versioned by `version` (docs/backup.md). Holds no secrets. */
 export interface Manifest {
   readonly format: 'rabbitctl-backup';
   readonly version: 1;
-  /** The entry of the config file, or the node's name, that it was taken of. */
+  /** The source of the backup: a config file entry or a node name. */
   readonly cluster: string;
   /** ISO 8601. */
   readonly created: string;
-  /** With the Erlang cookie and private keys. */
+  /** True if the backup includes the Erlang cookie and private keys. */
   readonly withSecrets: boolean;
   readonly definitions: BackupFile;
   readonly nodes: readonly BackedUpNode[];
 }
 
 export interface BackupFile {
-  /** Within the backup's directory. */
+  /** Relative to the backup directory. */
   readonly path: string;
   readonly bytes: number;
   readonly sha256: string;
@@ -35,7 +35,7 @@ export interface BackedUpNode {
   /** A gzipped tar of `files`, each with its owner and mode. */
   readonly configuration: BackupFile;
   readonly files: readonly ConfigurationFile[];
-  /** Private keys of that node that are not in it. */
+  /** The node's private keys that the backup omits. */
   readonly leftOut: readonly string[];
   /** A gzipped tar of its data directory, taken while it was down. */
   readonly data?: BackupFile;
@@ -47,7 +47,7 @@ export interface ConfigurationFile {
   readonly sha256: string;
 }
 
-/** Without its archives: what is known before they are all there. */
+/** Until all archives are written, the manifest is stored as `unfinishedManifest`. */
 export const manifestFile = 'manifest.json';
 export const unfinishedManifest = 'manifest.unfinished.json';
 export const definitionsFile = 'definitions.json';
@@ -56,7 +56,7 @@ export const nodeDirectory = (directory: string, node: string): string => join(d
 export const dataFile = (directory: string, node: string): string =>
   join(nodeDirectory(directory, node), 'data.tar.gz');
 
-/** It is there as a whole or not at all, and nobody else may read it. Throws FileError. */
+/** Writes the manifest atomically, readable only by its owner. Throws FileError. */
 export async function writeManifest(directory: string, manifest: Manifest, name = manifestFile): Promise<void> {
   const file = join(directory, name);
   await writingFile(file, async () => {
@@ -71,7 +71,7 @@ export async function writeManifest(directory: string, manifest: Manifest, name 
   });
 }
 
-/** Throws DataError for what is no finished backup, and for one of a later version than this; FileError for what cannot be read. */
+/** Throws DataError if the directory is not a finished backup or has a newer format, FileError if it cannot be read. */
 export async function readManifest(directory: string, name = manifestFile): Promise<Manifest> {
   const file = join(directory, name);
   const entries = await readingFile(directory, () => readdir(directory));
@@ -98,7 +98,7 @@ function parsed(text: string, file: string): Readonly<Record<string, unknown>> {
   }
 }
 
-/** A file of the backup as it is now. Throws FileError when it cannot be read. */
+/** Returns the current size and checksum of a backup file. Throws FileError if it cannot be read. */
 export async function fileNow(directory: string, path: string): Promise<BackupFile> {
   const hash = createHash('sha256');
   const file = join(directory, path);
@@ -108,7 +108,7 @@ export async function fileNow(directory: string, path: string): Promise<BackupFi
   });
 }
 
-/** What is not as the manifest says: nothing of such a backup may be put anywhere. */
+/** Returns a message for each file that differs from the manifest. No part of such a backup may be restored. */
 export async function damagedFiles(directory: string, files: readonly BackupFile[]): Promise<readonly string[]> {
   const problems = await Promise.all(
     files.map(async ({ path, sha256 }) => {

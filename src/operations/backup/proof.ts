@@ -7,10 +7,10 @@ import type { Verdict } from '../verdict.js';
 import { type BackedUpNode, type BackupFile, type ConfigurationFile, damagedFiles } from './manifest.js';
 import { readArchive } from './read-archive.js';
 
-// Whether a backup could be restored: each of these reads a file as a whole. They throw DataError that names the file and the
-// reason, and FileError when it cannot be read.
+// These functions verify that a backup is restorable, each by reading a whole file. They throw DataError with the file
+// and the reason, or FileError if it cannot be read.
 
-/** The archive can be unpacked, and has these files as they were on the node. */
+/** Verifies that the archive unpacks and contains these files as they were on the node. */
 export async function proveConfiguration(archive: string, files: readonly ConfigurationFile[]): Promise<void> {
   const there = new Map<string, string | undefined>();
   await readArchive(archive, (path, sha256) => there.set(path, sha256), { hashes: true });
@@ -22,14 +22,14 @@ export async function proveConfiguration(archive: string, files: readonly Config
   throw new DataError(`${archive} does not have these as they were on the node: ${pathsOf(other)}`);
 }
 
-/** The archive can be unpacked, and the data of a node are in it. */
+/** Verifies that the archive unpacks and contains node data. */
 export async function proveData(archive: string): Promise<void> {
   if (!(await readData(archive))) throw new DataError(`${archive} has no data of RabbitMQ in it`);
 }
 
 /**
- * Reads the archive as a whole. Resolves to whether it has the metadata of a node: Mnesia's file, or Khepri's directory. A RAM
- * node has none on its disk but the list of members. Throws the signal's reason when that is aborted.
+ * Reads the whole archive and resolves to whether it contains node metadata: Mnesia's file, Khepri's directory, or the
+ * member list, which is all that a RAM node stores. Throws the signal's reason on abort.
  */
 export async function readData(archive: string, signal?: AbortSignal): Promise<boolean> {
   let hasMetadata = false;
@@ -40,7 +40,7 @@ export async function readData(archive: string, signal?: AbortSignal): Promise<b
   return hasMetadata;
 }
 
-/** Throws DataError for a text that is no definitions of a whole cluster: these have virtual hosts and users. */
+/** Throws DataError unless the text holds cluster-wide definitions, which include virtual hosts and users. */
 export function proveDefinitions(text: string, name: string): void {
   let whole: Readonly<Record<string, unknown>>;
   try {
@@ -52,7 +52,7 @@ export function proveDefinitions(text: string, name: string): void {
     throw new DataError(`${name} has no definitions of a cluster in it`);
 }
 
-/** Turns what is wrong with a new copy into an error that names the node and the next step. */
+/** Converts a DataError about a new copy into an error that names the node and the next step. */
 export const notSound =
   (node: string) =>
   (error: unknown): never => {
@@ -65,14 +65,14 @@ export const notSound =
 
 const pathsOf = (files: readonly ConfigurationFile[]): string => files.map(({ path }) => path).join(', ');
 
-/** What is to be restored of a backup. */
+/** The parts of a backup to restore. */
 export interface Parts {
   readonly definitions?: BackupFile;
   readonly configuration?: readonly BackedUpNode[];
   readonly data?: readonly BackedUpNode[];
 }
 
-/** Reads all of these files: a blocker for each that has changed since it was backed up, and for each that could not be restored. */
+/** Reads all files of the parts. Returns a blocker for each file that has changed since the backup or is not restorable. */
 export async function provenParts(directory: string, parts: Parts): Promise<readonly Verdict[]> {
   const found: Verdict[] = [];
   for (const { file, node, prove } of filesOf(parts)) {
@@ -101,7 +101,7 @@ export async function provenParts(directory: string, parts: Parts): Promise<read
 
 interface FileToProve {
   readonly file: BackupFile;
-  /** Undefined for what is of the whole cluster. */
+  /** Undefined for a cluster-wide file. */
   readonly node: string | undefined;
   readonly prove: (path: string) => Promise<void>;
 }

@@ -6,22 +6,22 @@ import { belongsToNode } from './node-files.js';
 export const dataHome = '/var/lib/rabbitmq';
 
 /**
- * One at a time on a machine, and to the end: a script whose line was cut goes on by itself. Root holds the lock, in a place of its
- * own; what it does in the home of rabbitmq it does as rabbitmq, for that user can put links there.
+ * Allows one script at a time on a machine: a script keeps running after its connection drops. Root holds the lock
+ * outside the home of rabbitmq. Work inside that home runs as rabbitmq, because that user can create symlinks there.
  */
 const alone = `
 exec 9>/run/rabbitctl-restore.lock || exit
 flock -w 30 9 || { echo 'an earlier try is still at work there' >&2; exit 75; }
 `;
 
-/** Writes stdin at $3 of the archive of $2. A piece that was cut short is written once more, from where it began. */
+/** Writes stdin to archive $2 at offset $3. An interrupted chunk is rewritten from its start. */
 export const appendScript = `${alone}${rabbitmqRuns(`
 umask 077; file=$1/rabbitctl-$2.tar.gz at=$3
 [ -e "$file" ] || : > "$file" || exit
 truncate -s "$at" -- "$file" && cat >> "$file"
 `)}`;
 
-// Of this node alone: another broker of the machine may run on. A service between two states counts as running.
+// Checks only this node: other brokers on the machine may keep running. A service in transition counts as running.
 const runs = `
 node=$4
 ${findBroker}
@@ -33,10 +33,10 @@ runs() {
 }
 `;
 
-/** How much of the archive of $2 is there. */
+/** Prints how many bytes of archive $2 have arrived. */
 export const sentScript = 'stat -c %s -- "$1/rabbitctl-$2.tar.gz" 2>/dev/null || echo 0';
 
-/** Unpacks it beside the data that are there. */
+/** Unpacks the archive next to the existing data. */
 const unpack = rabbitmqRuns(`
 home=$1 sum=$3 file=$1/rabbitctl-$2.tar.gz new=$1/rabbitctl-$2.new
 cd "$home" || exit
@@ -50,7 +50,7 @@ data=$new/var/lib/rabbitmq/mnesia
 : > "$data/rabbitctl-restored-$sum" && sync
 `);
 
-// Where another node has its data beside these, only what bears the name of this one is moved.
+// If another node shares the data directory, moves only the entries named after this node.
 const move = rabbitmqRuns(`${belongsToNode}
 node=$4 new=$1/rabbitctl-$2.new others=
 cd "$1" || exit
@@ -72,9 +72,9 @@ sync && rm -rf -- "$1/rabbitctl-$2.new" "$1/rabbitctl-$2.tar.gz"
 `);
 
 /**
- * Puts the data of node $4, in the archive of $2, whose sum is $3, in the place of those that are there, which are kept under a name of their
- * own. No name is of one try, so that whoever comes later finds what an earlier one left. Nothing is moved while a broker runs,
- * and none can be started meanwhile: its service is masked.
+ * Replaces the data of node $4 with archive $2, whose checksum is $3, and keeps the old data under another name. Names
+ * do not depend on the attempt, so a retry finds earlier files. Moves nothing while the broker runs, and masks the
+ * service so that it cannot start meanwhile.
  */
 export const putScript = `${alone}${runs}
 ${unpack} || exit
@@ -94,7 +94,7 @@ if runs; then echo 'its broker was started meanwhile: nothing was moved' >&2; ex
 ${move}
 `;
 
-/** The data of node $3 are those of the sum $2; a broker that started has written since. */
+/** Succeeds if the data of node $3 came from the archive with checksum $2 and no broker has written to it since. */
 export const hasScript = `${belongsToNode}
 mark=$1/mnesia/rabbitctl-restored-$2 node=$3
 [ -e "$mark" ] || exit
@@ -103,10 +103,13 @@ for path in "$1"/mnesia/*; do
 done
 `;
 
-/** What was kept by this try and earlier ones, a line each. */
+/** Lists the old data kept by this and earlier attempts, one directory per line. */
 export const keptScript = 'ls -d -- "$1/rabbitctl-$2".before-* 2>/dev/null; true';
 
-/** Says why the data of node $2 are not where packages have them; nothing where they are. A mount of its own cannot be moved away. */
+/**
+ * Prints the reasons, if any, why the data of node $2 is not in the packages' default location. A mount point counts,
+ * because it cannot be moved.
+ */
 export const placeScript = `
 home=$1 node=$2
 ${findBroker}

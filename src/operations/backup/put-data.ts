@@ -14,25 +14,25 @@ import {
   sentScript,
 } from './put-data-scripts.js';
 
-/** An archive of a node's data, here, and what it must be there before it is unpacked. */
+/** A local archive of a node's data, and the checksum that the upload must have before it is unpacked. */
 export interface DataArchive {
   readonly file: string;
   readonly sha256: string;
 }
 
-/** How far it is: `sent 512 of 2048 MB`, `is unpacked`. */
+/** Reports progress: `sent 512 of 2048 MB`, `is unpacked`. */
 export type Told = (progress: string) => void;
 
-/** Bytes sent at a time: each is a program of its own there, so that a cut line costs one of them. */
+/** Chunk size in bytes. Each chunk uses a separate remote command, so a dropped connection loses only one. */
 const pieceSize = 16 * 1024 ** 2;
 
-/** ms that unpacking and putting it in place may take; it goes on by itself after that. */
+/** Timeout in ms for unpacking and moving the data. The job keeps running after it. */
 const limit = 7_200_000;
 
 /**
- * Sends the archive to the machine, goes on with what an earlier try has sent, and puts the data in the place of those that
- * are there, which are kept. The last look whether a broker runs is the machine's own, right before. Throws CheckFailed, TimedOut, FileError,
- * and what `runAsRoot` and the launcher throw.
+ * Uploads the archive, resuming an earlier upload, and replaces the node's data. The old data is kept. The remote
+ * script checks for a running broker just before the swap. Throws CheckFailed, TimedOut, FileError, and the errors of
+ * `runAsRoot` and the launcher.
  */
 export async function putData(
   member: Member,
@@ -41,7 +41,7 @@ export async function putData(
 ): Promise<void> {
   const { launcher, name: node } = member;
   const { sha256 } = archive;
-  // By the archive, not by the run: what an earlier try began there is found, and waited for.
+  // Named after the archive, not the run, so that a retry finds an earlier job and waits for it.
   const name = `rabbitctl-restore-${short(sha256)}`;
   if ((await launcher.state(name)).state !== 'running') {
     await send(member, archive, signal, told);
@@ -58,23 +58,23 @@ export async function putData(
   }
   const said = now.code === 0 ? '' : (await launcher.output(name)).trim().split('\n').slice(-3).join('\n');
   if (now.state !== 'absent') await launcher.clear(name);
-  // A machine that was rebooted has forgotten how it ended.
+  // A reboot loses the job's exit code.
   if (now.code === 0 || (await hasData(member, archive))) return;
   throw new CheckFailed(`the data of ${node} cannot be put back`, { node, hint: said });
 }
 
-/** Its data are those of that archive, and no broker has been at them since. */
+/** True if the node's data came from this archive and no broker has changed it since. */
 export async function hasData(member: Member, { sha256 }: Pick<DataArchive, 'sha256'>): Promise<boolean> {
   return (await rootScript(member, hasScript, [sha256, member.name])).code === 0;
 }
 
-/** Where what was there before is kept, by this try and earlier ones. */
+/** Returns the directories in which this and earlier attempts kept the old data. */
 export async function keptData(member: Member, { sha256 }: Pick<DataArchive, 'sha256'>): Promise<readonly string[]> {
   const { stdout } = await rootScript(member, keptScript, [short(sha256)]);
   return stdout.split('\n').filter((line) => line !== '');
 }
 
-/** Why its data are not where packages have them, as far as its settings say; empty where they are. */
+/** Returns why, according to its settings, the node's data is not in the packages' default location. Empty if it is. */
 export async function otherPlace(member: Member): Promise<string> {
   const { stdout } = await rootScript(member, placeScript, [member.name]);
   const usual = [`MNESIA_BASE=${dataHome}/mnesia`, `MNESIA_DIR=${dataHome}/mnesia/${member.name}`];
@@ -119,7 +119,7 @@ async function sentSoFar(member: Member, sha256: string, size: number): Promise<
   return sent <= size ? sent : 0;
 }
 
-/** In names, on the disk of the data; no backup takes what begins with `rabbitctl-` there. */
+/** Short checksum for file names on the data disk. Backups skip names there that start with `rabbitctl-`. */
 const short = (sha256: string): string => sha256.slice(0, 16);
 
 const megabytes = (bytes: number): number => Math.round(bytes / 1e6);

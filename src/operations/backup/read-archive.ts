@@ -6,13 +6,12 @@ import { createGunzip } from 'node:zlib';
 import { DataError } from '../../errors.js';
 import { readingFile } from '../../file-error.js';
 
-/** Told of each file in an archive: its path there, and the sum of what is in it. A second name of the same file has none. */
+/** Called for each file in an archive with its path and checksum. A hard link has no checksum. */
 export type FoundFile = (path: string, sha256: string | undefined) => void;
 
 /**
- * Reads a gzipped tar from its first byte to its last, as unpacking it would; memory does not grow with the archive. Files
- * are hashed only with `hashes`. Throws DataError that names the reason when it cannot be unpacked, FileError when it cannot be read,
- * and the signal's reason when that is aborted.
+ * Reads a whole gzipped tar as unpacking would, in constant memory. Hashes files only with `hashes`. Throws DataError
+ * with the reason if it cannot be unpacked, FileError if it cannot be read, and the signal's reason on abort.
  */
 export async function readArchive(
   file: string,
@@ -34,7 +33,7 @@ export async function readArchive(
       tar.end();
       if (gunzip.bytesWritten !== size) throw new Error('something follows its end');
     } catch (error) {
-      // That the disk does not give the file is no fault of the archive.
+      // An I/O error does not mean that the archive is damaged.
       if (error instanceof Error && 'syscall' in error) throw error;
       cause = error;
     }
@@ -46,20 +45,20 @@ export async function readArchive(
 
 const blockSize = 512;
 
-/** Follows the blocks of a tar: a header for each file, then its content, filled up to whole blocks. */
+/** Parses tar blocks: for each file a header, then its content, padded to whole blocks. */
 class TarReader {
   readonly #found: FoundFile;
   readonly #hashes: boolean;
   readonly #header = Buffer.alloc(blockSize);
   #filled = 0;
   #ended = false;
-  /** Bytes of the content that are still to come, and those that fill up its last block. */
+  /** Remaining bytes of content and of padding. */
   #content = 0;
   #padding = 0;
   #path = '';
   #type = '';
   #hash: Hash | undefined;
-  /** A path that is too long for a header stands before it, as a content of its own. */
+  /** A path too long for a header precedes it as a separate entry. */
   #longPath = '';
   #text: Uint8Array[] = [];
 
@@ -79,7 +78,7 @@ class TarReader {
     }
   }
 
-  /** Throws when there should be more. */
+  /** Throws if the archive is truncated. */
   end(): void {
     if (!this.#ended || this.#filled > 0) throw new Error('it breaks off before its end');
   }

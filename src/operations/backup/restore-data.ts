@@ -17,9 +17,9 @@ import { type Manifest, readManifest } from './manifest.js';
 import { keptData, putData } from './put-data.js';
 
 /**
- * Data of every node of the backup, on machines whose brokers are all down: no lock can be had of such a cluster, and one
- * member's old data must not meet newer ones of the others. What was done before is not done again, so that the same command
- * goes on with a try that was cut short. Resolves to the exit code.
+ * Restores the data of every node in the backup. All brokers must be down, so that old data never meets the newer data
+ * of other members; the cluster lock is therefore unavailable. Skips finished nodes, so repeating the command continues
+ * an interrupted restore. Resolves to the exit code.
  */
 export async function restoreData(
   console: Console,
@@ -68,7 +68,10 @@ function planOf({ cluster }: Console, { created }: Manifest, options: RunOptions
   };
 }
 
-/** Journaled like any run. Throws what putting the data of one node throws: the same command goes on with it. */
+/**
+ * Restores each node and writes a journal like any run. Throws if a node fails; repeating the command continues the
+ * restore.
+ */
 async function putAll(
   console: Console,
   run: string,
@@ -110,7 +113,7 @@ async function putAll(
     return 0;
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);
-    // Given up in the journal's words: there is no lock, and the same command goes on with it.
+    // Recorded as aborted: there is no lock, and repeating the command continues the restore.
     const hint = whatIsThere(standing);
     emit({ event: 'ended', outcome: 'aborted', message, hint, ...told(standing, begun, clock.now()) });
     console.print(`${hint}\n`);
@@ -124,7 +127,7 @@ const told = (standing: ReadonlyMap<string, NodeStanding>, begun: number, now: n
   ...{ nodes: Object.fromEntries(standing), seconds: (now - begun) / 1000, waited: 0 },
 });
 
-/** Said whatever it was that stopped it: whoever starts a node now mixes data of then with data of today. */
+/** Lists which nodes have which data. Printed after any failure, because starting a node now would mix old and current data. */
 export function whatIsThere(standing: ReadonlyMap<string, NodeStanding>): string {
   const those = (of: NodeStanding) => [...standing].flatMap(([name, is]) => (is === of ? [name] : []));
   const line = (what: string, names: readonly string[]) =>
@@ -137,7 +140,7 @@ export function whatIsThere(standing: ReadonlyMap<string, NodeStanding>): string
   ].join('\n');
 }
 
-/** A try that was killed has no end in its journal: this one is its end. */
+/** Writes the missing `ended` event to the journals of killed attempts. */
 function endEarlierTries({ stateDirectory, cluster, clock }: Console, { members }: Plan): void {
   for (const { run, plan, events } of runsOf(stateDirectory, cluster.name, members)) {
     if (!isDataRestore(plan) || events.some(({ event }) => event === 'ended')) continue;

@@ -14,7 +14,7 @@ import type { Verdict } from '../verdict.js';
 import { configurationFiles } from './configuration-files.js';
 import type { BackedUpNode, Manifest } from './manifest.js';
 
-/** A run's own lock is no definition. */
+/** The run's lock does not count as a definition. */
 const reading = { without: new Set([lockParameter, planParameter]) };
 
 /** The definitions of a backup. Throws DataError, FileError. */
@@ -23,15 +23,15 @@ export async function definitionsIn(directory: string, { definitions }: Manifest
   return readDefinitions(await readingFile(file, () => readFile(file, 'utf8')), file, reading);
 }
 
-/** What importing them would do now. Throws what the export throws. */
+/** Predicts the effect of importing `wanted`. Throws if the export fails. */
 export async function outlookOf(cluster: Cluster, wanted: DefinedObjects): Promise<ImportOutlook> {
   return importOutlook(await definitionsOf(cluster.api, cluster.name, {}, reading), wanted);
 }
 
-/** Nothing is left to be imported. */
+/** True if nothing is left to import. */
 export const isImported = ({ added, changed }: ImportOutlook): boolean => added.length === 0 && changed.length === 0;
 
-/** Which files of a node are not as in the backup, and which are no more there. Throws what looking throws. */
+/** Returns the node's files that are missing or differ from the backup. Throws the errors of `configurationFiles`. */
 export async function otherFiles(member: AskedMember, { files }: BackedUpNode): Promise<readonly string[]> {
   if (files.length === 0) return [];
   const paths = files.map(({ path }) => path);
@@ -40,14 +40,17 @@ export async function otherFiles(member: AskedMember, { files }: BackedUpNode): 
   return files.filter(({ path, sha256 }) => byPath.get(path) !== sha256).map(({ path }) => path);
 }
 
-/** Files in /etc/rabbitmq that the backup does not have; no keys and certificates, which it may have left out. They stay. Throws what looking throws. */
+/**
+ * Returns the files in /etc/rabbitmq that the backup lacks; a restore keeps them. Ignores keys and certificates, which
+ * the backup may omit. Throws the errors of `configurationFiles`.
+ */
 export async function filesSince(member: AskedMember, { files, leftOut }: BackedUpNode): Promise<readonly string[]> {
   const known = new Set([...files.map(({ path }) => path), ...leftOut]);
   const now = await configurationFiles(member, { withSecrets: false });
   return now.files.map(({ path }) => path).filter((path) => !known.has(path));
 }
 
-/** Whoever loses the password or the tag as whom the run is logged in could not end it. */
+/** Blocks an import that changes the current user's password or removes its administrator tag: the run could not finish. */
 export async function ownUserVerdicts({ api }: Cluster, { changed }: ImportOutlook): Promise<readonly Verdict[]> {
   const users = changed.filter(({ object }) => object.kind === 'users');
   if (users.length === 0) return [];
@@ -63,7 +66,7 @@ export async function ownUserVerdicts({ api }: Cluster, { changed }: ImportOutlo
   return [{ check: 'definitions', level: 'blocker', message }];
 }
 
-/** What an import leaves otherwise than in the backup, and whose passwords it sets. */
+/** Warns about objects that will still differ from the backup, and about passwords that the import resets. */
 export function definitionVerdicts({ changed, kept }: ImportOutlook): readonly Verdict[] {
   const check = 'definitions';
   const users = changed.filter(
@@ -87,7 +90,7 @@ export function definitionVerdicts({ changed, kept }: ImportOutlook): readonly V
   ];
 }
 
-/** What is imported, in lines: the first thirty things, and the numbers. */
+/** Describes the import: the counts and the first 30 objects. */
 export function outlookLines(outlook: ImportOutlook): readonly string[] {
   const { added, changed, kept, same } = outlook;
   const all = [
@@ -99,7 +102,7 @@ export function outlookLines(outlook: ImportOutlook): readonly string[] {
   return [`Definitions: ${counts}.`, ...all.slice(0, 30), ...more, ...stayingText(outlook)];
 }
 
-/** Names what the cluster has and the backup has not, for a restore deletes nothing: the first twenty. Empty where there is none. */
+/** Lists the first 20 objects, if any, that exist only in the cluster: a restore deletes nothing. */
 export function stayingText({ stays }: Pick<ImportOutlook, 'stays'>): readonly string[] {
   if (stays.length === 0) return [];
   const more = stays.length > 20 ? ` and ${stays.length - 20} more (diff-definitions names all)` : '';

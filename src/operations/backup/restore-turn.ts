@@ -15,13 +15,13 @@ import { notSound, proveConfiguration } from './proof.js';
 import { definitionsIn, isImported, otherFiles, outlookOf } from './restore-survey.js';
 
 export interface RestoreFacts {
-  /** This node's turn imports none, or all of them are there. */
+  /** True if this turn imports no definitions, or all are already imported. */
   readonly imported: boolean;
-  /** Files that are not as in the backup. */
+  /** Files that differ from the backup. */
   readonly others: readonly string[];
 }
 
-/** Definitions with the turn of the first node, and each node's files with its own. */
+/** The first node's turn imports the definitions; every turn restores its node's files. */
 export const restoreTurn: Turn<RestoreFacts> = {
   steps: [gate(), importing(), puttingFiles()],
   look: lookAtRestored,
@@ -30,7 +30,7 @@ export const restoreTurn: Turn<RestoreFacts> = {
   stopped: async ({ context }) => stateTruths[context.state],
 };
 
-/** Asks the cluster, and the node's machine. Throws what they throw. */
+/** Queries the cluster and the node's machine. Throws if either fails. */
 export async function lookAtRestored(context: NodeContext): Promise<RestoreFacts> {
   const { engine, member } = context;
   const { backupDir = '' } = engine.plan.options;
@@ -49,7 +49,7 @@ const restores = ({ engine }: NodeContext, part: RestorePart): boolean =>
 const isImporter = (context: NodeContext): boolean =>
   restores(context, 'definitions') && context.engine.plan.nodes[0]?.name === context.member.name;
 
-/** Undefined where this node is given none. */
+/** Returns undefined if no files are restored on this node. */
 function filesOf(context: NodeContext, nodes: readonly BackedUpNode[]): BackedUpNode | undefined {
   const { member, engine } = context;
   const asked = engine.plan.options.nodes?.includes(member.name) ?? true;
@@ -98,7 +98,7 @@ function puttingFiles(): Step<RestoreFacts> {
   };
 }
 
-/** The first time only: what a try that was cut short has written is not how it was. */
+/** Saves the node's current files, only once: after an interrupted attempt they are no longer the originals. */
 async function keepAsTheyWere({ engine, member, note }: NodeContext): Promise<void> {
   const file = engine.file(`configuration-${member.name}.tar.gz`);
   if (existsSync(file)) return;

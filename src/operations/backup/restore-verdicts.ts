@@ -8,7 +8,7 @@ import type { Verdict } from '../verdict.js';
 import type { Manifest } from './manifest.js';
 import { provenParts } from './proof.js';
 
-/** Whether the backup is whole, and fits the nodes that it is to be put on. */
+/** Checks that the backup is intact and matches the target nodes. */
 export async function backupVerdicts(
   manifest: Manifest,
   members: readonly Member[],
@@ -57,7 +57,7 @@ async function versionVerdicts(
         const message = `${runs}: settings of one series may stop another one from starting`;
         return [{ check, level: 'blocker', node: name, message, override: 'version-skew' }];
       }
-      // Definitions of an older series are what an upgrade by a new cluster imports.
+      // Definitions from an older series are fine: an upgrade by migration to a new cluster imports them too.
       return compareVersions(now, then) < 0
         ? [{ check, level: 'warning', node: name, message: `${runs}: it may not know all that is defined there` }]
         : [];

@@ -2,10 +2,10 @@ import type { Result } from '../../format/result.js';
 import { type Asked, consoleOf, operation, withArguments } from '../operation.js';
 import { type BackupKind, type BackupWords, backupOptions, restoreOptions, wordsOf } from './asked-backup.js';
 
-/** What `backup` and `restore` are given of their commands. */
+/** The input of the `backup` and `restore` commands. */
 export type AskedBackup = Omit<Asked, 'args' | 'flags'> & BackupWords & { readonly flags: Asked['flags'] };
 
-/** A backup, or what can be asked of one that stops nodes. Throws UsageError where its words do not fit. */
+/** Runs a backup, or a subcommand of a cold backup. Throws UsageError for invalid arguments. */
 export function runBackup(asked: AskedBackup): Result {
   const { action, run } = wordsOf('backup', asked.args.directory);
   const cold = asked.flags.cold === true;
@@ -17,7 +17,7 @@ export function runBackup(asked: AskedBackup): Result {
   });
 }
 
-/** What a backup holds goes back. Throws UsageError where its words do not fit. */
+/** Restores a backup. Throws UsageError for invalid arguments. */
 export function runRestore(asked: AskedBackup): Result {
   const { action, run } = wordsOf('restore', asked.args.directory);
   if (asked.flags.data !== true || (action !== 'run' && action !== 'plan'))

@@ -11,12 +11,15 @@ import { backupText } from './backup-text.js';
 import { configurationFiles } from './configuration-files.js';
 import { definitionsFile, writeManifest } from './manifest.js';
 
-/** Definitions and configuration: only reads, asks nothing, and touches no node. Resolves to 0. Throws Locked while a run has the cluster; what a try that failed has written is taken away. */
+/**
+ * Backs up definitions and configuration without prompting or changing any node. Resolves to 0. Throws Locked if a run
+ * holds the cluster lock. Removes its files on failure.
+ */
 export async function takeBackup(console: Console, options: RunOptions, json: boolean): Promise<number> {
   const { cluster, signal } = console;
   const directory = options.backupDir ?? '';
   const withSecrets = options.withSecrets === true;
-  // Half-way through an upgrade it would be of two versions.
+  // A backup during an upgrade would mix two versions.
   const { held } = await seeLock(cluster, 'backup');
   if (held !== undefined) throw lockedBy(held);
   const isNew = await makeBackupDirectory(directory);
@@ -33,7 +36,7 @@ export async function takeBackup(console: Console, options: RunOptions, json: bo
   return 0;
 }
 
-/** The same, only told: what would be read of which node. Writes nothing. Resolves to 0. */
+/** Prints the files that a backup would read from each node. Writes nothing. Resolves to 0. */
 export async function planBackup(console: Console, options: RunOptions, json: boolean): Promise<number> {
   const { cluster } = console;
   const directory = options.backupDir ?? '';

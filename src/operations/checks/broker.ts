@@ -3,17 +3,17 @@ import type { BrokerProbe } from '../../ssh/broker-service.js';
 import type { RunOptions } from '../run-options.js';
 import type { Finding } from './check.js';
 
-/** A node that a run stops or starts, and what its machine says of it. */
+/** A node that a run stops or starts, with the probe of its broker. */
 export interface ToBeStopped {
   readonly name: string;
-  /** Its machine, as a person would write it. */
+  /** Display name of its machine. */
   readonly machine: string;
   readonly probe: BrokerProbe | undefined;
 }
 
 /**
- * Whether a run can stop exactly this broker and start it again, and how it will do that: the same for every operation.
- * `way` says what to do where it cannot.
+ * Checks whether and how a run can stop and restart exactly this broker. Shared by all operations. `way` is the advice
+ * if it cannot.
  */
 export function brokerFindings(
   { name, machine, probe }: ToBeStopped,

@@ -1,7 +1,7 @@
 import type { ClusterNode } from '../../api/nodes.js';
 import { type Check, type Finding, findings } from './check.js';
 
-/** P16: whether the others can carry what one node carries: memory and file descriptors. */
+/** P16: checks that the other nodes have enough memory and file descriptors to take over one node's load. */
 export const capacity: Check = ({ members }) => {
   const nodes = members.flatMap(
     ({ name, view }): readonly ClusterNode[] => view?.filter((node) => node.name === name) ?? [],
@@ -25,7 +25,7 @@ interface Use {
   readonly limit: number | undefined;
 }
 
-/** What all use, of what is left when the largest one is away. */
+/** Compares total usage with the capacity that remains without the largest node. */
 function share(nodes: readonly Use[], what: string): readonly Finding[] {
   const limits = nodes.map(({ limit = 0 }) => limit);
   const total = nodes.reduce((sum, { used = 0 }) => sum + used, 0);

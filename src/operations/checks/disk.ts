@@ -7,7 +7,7 @@ import { seriesOf } from '../tables/upgrade-path.js';
 import { type Check, type Finding, findings } from './check.js';
 import { targetVersion } from './target-version.js';
 
-/** P16: room for packages and for the copy of its data on each node, and for backups here. */
+/** P16: checks disk space for packages and the data copy on each node, and for backups locally. */
 export const disk: Check = async (survey, options) => {
   const turns = turnsOf(survey, options);
   const to = targetVersion(survey, options);
@@ -25,7 +25,7 @@ export const disk: Check = async (survey, options) => {
   );
 };
 
-/** Bytes: what the packages of RabbitMQ and Erlang take, downloaded and unpacked, with some to spare. */
+/** Bytes needed to download and unpack the RabbitMQ and Erlang packages, plus a margin. */
 const packagesTake = 300 * 1024 ** 2;
 
 function roomForPackages({ name, disk, candidate }: MemberSurvey): readonly Finding[] {
@@ -34,7 +34,7 @@ function roomForPackages({ name, disk, candidate }: MemberSurvey): readonly Find
   return [{ level: 'blocker', node: name, message, override: 'small-disk' }];
 }
 
-/** The data of a node that changes its series are kept beside it for the way back (data-copy.ts). */
+/** A node that changes release series keeps a copy of its data for rollback (data-copy.ts). */
 function roomForCopy(
   { name, disk, overview, installed }: MemberSurvey,
   to: string | undefined,
@@ -49,7 +49,7 @@ function roomForCopy(
   return [{ level: 'blocker', node: name, message, override: 'small-disk' }];
 }
 
-/** What is kept, for the way back or in a cold backup, is /var/lib/rabbitmq as packages lay it out. */
+/** Rollback copies and cold backups cover only /var/lib/rabbitmq in the packages' default layout. */
 function dataElsewhere(
   { name, disk, overview, installed }: MemberSurvey,
   to: string | undefined,
@@ -70,7 +70,7 @@ function dataElsewhere(
 const isOtherSeries = (from: string | undefined, to: string | undefined): boolean =>
   from !== undefined && to !== undefined && seriesOf(from) !== seriesOf(to);
 
-/** As much as all data directories have, which compressed is more than enough. */
+/** Requires the total size of all data directories, which is more than the compressed archives need. */
 async function backupRoom(
   turns: readonly MemberSurvey[],
   { backupDir, coldBackup }: RunOptions,
@@ -92,7 +92,7 @@ async function backupRoom(
   return [...uncounted, { level: 'blocker', message, override: 'small-disk' }];
 }
 
-/** Bytes free where that directory is or will be. */
+/** Returns the free bytes at a directory, which need not exist yet. */
 async function freeAt(directory: string): Promise<number> {
   try {
     const { bavail, bsize } = await statfs(directory);

@@ -3,25 +3,25 @@ import { CliError } from '../../errors.js';
 import type { MemberSurvey, Survey } from '../survey.js';
 import { type Finding, inWords } from './check.js';
 
-/** Those that can be asked over HTTP; the others are the affair of the check `reach`. */
+/** Returns the members that answer over HTTP. The `reach` check reports the others. */
 export const answering = (members: Survey['members']): readonly MemberSurvey[] =>
   members.filter(({ overview }) => overview !== undefined);
 
-/** Those in whose version there is something to check; such a check is passed over when it applies to nobody. */
+/** Returns the members that run `version` or later. A check that applies to no member is skipped. */
 export const from = (version: string, members: readonly MemberSurvey[]): readonly MemberSurvey[] =>
   members.filter(({ overview }) => compareVersions(overview?.rabbitmq_version ?? version, version) >= 0);
 
-/** Those that are older than that. */
+/** Returns the members older than `version`. */
 export const before = (version: string, members: readonly MemberSurvey[]): readonly MemberSurvey[] =>
   members.filter((of) => !from(version, [of]).includes(of));
 
 export interface Asked {
   readonly found: readonly Finding[];
-  /** Nobody was left out. */
+  /** True if no member was skipped. */
   readonly all: boolean;
 }
 
-/** What is found on each member, asked side by side. One that cannot be asked is a finding, too, unless `reach` tells why. */
+/** Queries all members in parallel. A failed query is also a finding, unless the `reach` check reports its cause. */
 export async function eachOf(
   members: readonly MemberSurvey[],
   ask: (of: MemberSurvey) => Promise<readonly Finding[]>,
@@ -40,7 +40,7 @@ async function unlessTold(
     return await ask();
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
-    // A node's own tool needs SSH and root as the survey did.
+    // The node tool needs SSH and root, as the survey did.
     if (of.problems.some(({ what }) => what === 'ssh' || what === 'sudo')) return undefined;
     return [{ level: 'blocker', node: of.name, message: `could not be checked: ${inWords(error)}` }];
   }

@@ -6,8 +6,8 @@ import { type Check, type Finding, findings } from './check.js';
 import { sourceVersion, targetVersion } from './target-version.js';
 
 /**
- * P4: the Erlang that will run the broker: the one that the run brings, or that lies on the disk already and has not been
- * started yet. One that runs already is the operator's.
+ * P4: checks the Erlang version that will run the broker: installed by the run, or already on disk but not yet started.
+ * A version that already runs is the operator's responsibility.
  */
 export const erlang: Check = (survey, options) => {
   const to = options.kind === 'upgrade' ? targetVersion(survey, options) : sourceVersion(survey);
@@ -49,7 +49,7 @@ function erlangFinding(of: MemberSurvey, to: string): readonly Finding[] {
 
 const runningOn = ({ overview }: MemberSurvey): string | undefined => overview?.erlang_version;
 
-/** Of 27 or 27.3.4 it is not known whether more digits follow. */
+/** Compares by prefix: 27 or 27.3.4 may be a truncated version. */
 function isRunning(version: string, of: MemberSurvey): boolean {
   const running = runningOn(of) ?? '';
   return running === version || running.startsWith(`${version}.`) || version.startsWith(`${running}.`);

@@ -3,7 +3,7 @@ import { flagsRequiredBefore } from '../tables/required-flags.js';
 import { type Check, type Finding, findings, notHad } from './check.js';
 import { runningVersions, sourceVersion, targetVersion } from './target-version.js';
 
-/** P5: what the target requires is on, and so is every stable flag. */
+/** P5: checks that all stable feature flags, and those that the target version requires, are enabled. */
 export const flags: Check = (survey, options) => {
   const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
   if (from === undefined) return [];
@@ -12,7 +12,7 @@ export const flags: Check = (survey, options) => {
   const missing = off.filter(({ name }) => required.includes(name ?? ''));
   const khepri = missing.filter(({ name }) => name === 'khepri_db');
   const needed = missing.filter((flag) => !khepri.includes(flag));
-  // In a mix of two versions those of the newer one cannot be on yet.
+  // In a mixed-version cluster, the newer version's flags cannot be enabled yet.
   const mixed = runningVersions(survey).length > 1;
   const stable = off.filter((flag) => !mixed && flag.stability === 'stable' && !missing.includes(flag));
   const found: Finding[] = [
@@ -25,9 +25,9 @@ export const flags: Check = (survey, options) => {
 };
 
 /**
- * No option allows this. Seen from 4.0.5 to 4.3.6: the first node that starts moves the metadata to Khepri and deletes Mnesia's
- * tables on all nodes, then fails; when it is back with its old data, Mnesia may make them anew, empty, and all users and
- * queues are gone.
+ * No option overrides this blocker. Observed in an upgrade from 4.0.5 to 4.3.6: the first node to start migrates the
+ * metadata to Khepri, deletes the Mnesia tables on all nodes, then fails. After its rollback, Mnesia may recreate the
+ * tables empty, losing all users and queues.
  */
 const khepriOff = (to: string, turnOnText: string): Finding => ({
   level: 'blocker',
@@ -41,7 +41,7 @@ function stableOff(flags: string, upgrade: boolean): Finding {
   return upgrade ? blocker(message) : { level: 'warning', message };
 }
 
-/** Their names, and what to do. */
+/** Returns the flag names and how to enable them. */
 function turnOn(flags: readonly FlagToTurnOn[]): string {
   return `${flags.flatMap(({ name }) => name ?? []).join(', ')}. ${enableFlagsText(flags)}`;
 }
@@ -51,7 +51,7 @@ interface FlagToTurnOn {
   readonly stability?: string;
 }
 
-/** The commands: what is experimental (khepri_db before 4.2) the tool turns on only when it is told to. */
+/** Returns the commands that enable the flags. Experimental flags (khepri_db before 4.2) need --experimental. */
 export function enableFlagsText(flags: readonly FlagToTurnOn[]): string {
   const commands = flags.map(({ name = 'NAME', stability }) =>
     commandToType('enable_feature_flag', [name], { experimental: stability === 'experimental' }),

@@ -6,7 +6,7 @@ import type { MemberSurvey } from '../survey.js';
 import { type Check, type Finding, findings, inWords, listed, queueName } from './check.js';
 import { before } from './each-member.js';
 
-/** What must be true of a node that is to leave, and of what it has. */
+/** Checks for a leaving node and its queues. */
 export const leaverChecks = (leaver: Leaver): Readonly<Record<string, Check>> => ({
   leaver: () => findings('leaver', standing(leaver), leaver.runs ? 'it runs, and can be asked to leave' : 'it is down'),
   'only-copy': ({ members }) =>
@@ -45,7 +45,7 @@ function standing({ member, runs, probe, problem, ownApplication }: Leaver): rea
   return [];
 }
 
-/** By name, all of them: whoever loses a queue wants to know which. */
+/** Names every queue that exists only on this node: the operator needs to know which would be lost. */
 function onlyCopies({ member, copies = [] }: Leaver, others: readonly MemberSurvey[]): readonly Finding[] {
   const only = copies.filter(({ members }) => members.every((name) => name === member.name));
   if (only.length === 0) return [];
@@ -57,7 +57,7 @@ function onlyCopies({ member, copies = [] }: Leaver, others: readonly MemberSurv
   ];
 }
 
-/** What saves a replicated queue, and what to do about a classic one, which cannot be moved. */
+/** Advises how to save replicated queues, and what to do about classic queues, which cannot be moved. */
 function waysOut(only: readonly Copies[], others: readonly MemberSurvey[]): readonly string[] {
   const [to] = others;
   const [classic, replicated] = [only.filter((of) => !isReplicated(of)), only.filter(isReplicated)];
@@ -79,7 +79,7 @@ function waysOut(only: readonly Copies[], others: readonly MemberSurvey[]): read
   ];
 }
 
-/** A replica is given up by its queue's majority, and the rest must be one of its own. */
+/** Removing a replica needs the queue's majority, and the remaining replicas must have a majority too. */
 function majorities({ member, copies = [] }: Leaver): readonly Finding[] {
   const others = (names: readonly string[]) => names.filter((name) => name !== member.name);
   const replicated = copies.filter(({ type, members }) => type !== 'classic' && others(members).length > 0);

@@ -2,7 +2,7 @@ import { commandToType } from '../../advice.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { type Check, type Finding, findings } from './check.js';
 
-/** Whether the node can be drained at all: that came with 3.8.8, behind a feature flag until 3.11, and needs another node. */
+/** Checks that the node can be drained. This needs another node, 3.8.8 or later, and a feature flag before 3.11. */
 export const maintenance: Check = ({ members, flags = [] }, { nodes = [] }) => {
   const found = members
     .filter(({ name }) => nodes.includes(name))

@@ -5,7 +5,7 @@ import type { MemberSurvey } from '../survey.js';
 import { type Check, type Finding, findings } from './check.js';
 import { type Asked, eachOf } from './each-member.js';
 
-/** P2: all nodes count the same members, all running, none apart, none drained; each by its own word. */
+/** P2: checks that every node reports the same members, all running, none partitioned or drained. */
 export const membership: Check = async ({ members }) => {
   const names = members.map(({ name }) => name);
   const drained = await drainedOf(members);
@@ -14,7 +14,7 @@ export const membership: Check = async ({ members }) => {
   return findings('membership', found, `${names.length} members, all running, none apart, none drained`, seenAll);
 };
 
-/** P15: with an even number of nodes, or few, a lost node costs more. */
+/** P15: warns about small or even-sized clusters, where losing a node costs more. */
 export const shape: Check = ({ members }) => {
   const size = members.length;
   if (size >= 3 && size % 2 === 1) return findings('shape', [], `${size} nodes`);
@@ -51,7 +51,7 @@ function findingOf(found: Disagreement): Finding {
   }
 }
 
-/** Asked of one: what all nodes know of it is the same. */
+/** Asks only one node: all nodes share the maintenance status. */
 async function drainedOf(members: readonly MemberSurvey[]): Promise<Asked> {
   const byEase = members.toSorted((one, other) => one.problems.length - other.problems.length);
   const asked = byEase.find(({ view }) => view !== undefined);

@@ -6,8 +6,8 @@ import { type Check, type Finding, findings, listed, queueName } from './check.j
 import { before } from './each-member.js';
 
 /**
- * Up to 3.13: a mirror comes back empty from the restart of its node, and by default nobody fills it. What that means for the
- * run is to be known before it: it stands still for that long, or the queues do.
+ * Up to 3.13, a mirror is empty after its node restarts and by default is not synchronised. Warns in advance that
+ * either the run waits or synchronisation blocks the queues.
  */
 export const mirrorSync: Check = (survey, options) => {
   const turns = new Set(before('4.0.0', turnsOf(survey, options)).map(({ name }) => name));
@@ -26,7 +26,7 @@ export const mirrorSync: Check = (survey, options) => {
   return findings('mirror-sync', found, 'no mirrors have to be synchronised by hand', survey.queues !== undefined);
 };
 
-/** All replicas but one, or all, are on nodes that are restarted: at some time the leader has no other with its messages. */
+/** True if the run restarts all replicas, or all except one: at some point only the leader has the messages. */
 function losesMirrors({ node, slave_nodes: mirrors }: Queue, turns: ReadonlySet<string>): boolean {
   if (!Array.isArray(mirrors) || mirrors.length === 0) return false;
   return [node, ...mirrors].filter((name) => !turns.has(String(name))).length <= 1;

@@ -9,7 +9,7 @@ import { runningVersions } from './target-version.js';
 
 type Checks = Readonly<Record<string, Check>>;
 
-/** What must be true of a node that is to join: of each one, by its own word and by its machine's. */
+/** Checks for joining nodes, based on what each node and its machine report. */
 export const newcomerChecks = (newcomers: readonly Newcomer[]): Checks => ({
   newcomer: (_, options) =>
     findings(
@@ -43,7 +43,7 @@ const about = ({ member }: Newcomer, level: Finding['level'], message: string): 
   node: member.name,
 });
 
-/** Its broker is stopped as a whole: the runtime, too. */
+/** True if the whole broker is stopped, including the Erlang runtime. */
 const isStopped = ({ probe }: Newcomer): boolean => probe !== undefined && isDown(probe);
 
 function standing(of: Newcomer, options: RunOptions): readonly Finding[] {
@@ -57,7 +57,7 @@ function standing(of: Newcomer, options: RunOptions): readonly Finding[] {
   return [about(of, 'blocker', `is in a cluster already, with ${listed(others)}. First remove it there: ${remove}`)];
 }
 
-/** Only a node that runs tells which queues and users it has. */
+/** Only a running node can list its queues and users. */
 function notRunning(of: Newcomer, options: RunOptions): readonly Finding[] {
   const { name, node } = of.member;
   const { probe } = of;
@@ -72,7 +72,7 @@ function notRunning(of: Newcomer, options: RunOptions): readonly Finding[] {
   return [about(of, 'blocker', `${what}, so that its queues and users cannot be listed\nStart it: ${start}`)];
 }
 
-/** Queues are lost for good; users and the like are those of the cluster then. */
+/** Joining permanently deletes the node's queues and replaces its users and virtual hosts with the cluster's. */
 function data(of: Newcomer): readonly Finding[] {
   const { queues = [], users = [], vhosts = [] } = of.data ?? {};
   const names = listed(queues.map(({ vhost, name }) => queueName(vhost, name)));
@@ -101,7 +101,7 @@ function version(of: Newcomer, versions: readonly string[]): readonly Finding[] 
   return [{ ...about(of, 'blocker', `${message}: install the cluster's version there`), override: 'version-skew' }];
 }
 
-/** Compared by their hashes: the cookies themselves are not read. */
+/** Compares cookie hashes; the cookies themselves are not read. */
 function cookie(of: Newcomer, copied: boolean): readonly Finding[] {
   const { machine, around } = of;
   if (machine === undefined) return [];
@@ -135,20 +135,20 @@ function cookie(of: Newcomer, copied: boolean): readonly Finding[] {
   ];
 }
 
-/** All brokers of a machine read one cookie file, each when it starts. */
+/** All brokers on a machine read the same cookie file at startup. */
 function sharedCookie(others: readonly string[]): string {
   const one = others.length === 1;
   return [
     `its Erlang cookie is another one than that of the cluster. ${others.join(', ')} on the same machine ${one ? 'uses' : 'use'} the same cookie file: a new cookie would cut ${one ? 'it' : 'them'} off`,
     `Stop ${one ? 'it' : 'them'} first. When started again, ${one ? 'it has' : 'they have'} the cookie of the cluster, too:`,
-    // One that shows no name is known by its process id.
+    // A broker without a known name is listed by its process id.
     ...others.filter((name) => name.includes('@')).map((name) => `  ${commandToType('stop-node', [name])}`),
   ].join('\n');
 }
 
 function network(of: Newcomer): readonly Finding[] {
   const { machine, around, beside } = of;
-  // The ports of a stopped broker are closed, and so may be that of epmd, which it starts.
+  // A stopped broker's ports are closed. So may be epmd's, because the broker starts epmd.
   const toIt = [...around, ...beside].map((view) => (isStopped(of) ? { ...view, closed: [] } : view));
   const views = machine === undefined ? [] : [machine, ...toIt];
   return views.flatMap(({ member, unknown, closed }) => {

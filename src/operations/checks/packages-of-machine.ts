@@ -1,10 +1,7 @@
 import { turnsOf } from '../node-standing.js';
 import { type Check, type Finding, findings, listed } from './check.js';
 
-/**
- * Packages belong to a machine. To replace them for one broker takes the files away from the others that run there, and may stop
- * these, too.
- */
+/** All brokers on a machine share its packages. Upgrading one replaces the files of the others and may stop them. */
 export const sharedPackages: Check = (survey, options) => {
   if (options.kind !== 'upgrade' || options.packages === 'command') return [];
   const found = turnsOf(survey, options).flatMap(({ name, probe }): readonly Finding[] => {

@@ -1,7 +1,7 @@
 import { turnsOf } from '../node-standing.js';
 import { type Check, type Finding, findings, inWords } from './check.js';
 
-/** P18: every host's repository has the package, it can be installed, and it is the same one everywhere. */
+/** P18: checks that every host can install the same package from its repository. */
 export const packages: Check = (survey, options) => {
   const turns = turnsOf(survey, options);
   if (options.kind !== 'upgrade' || turns.length === 0) return [];

@@ -8,8 +8,8 @@ import type { Check } from './check.js';
 import { sourceVersion } from './target-version.js';
 
 /**
- * With Mnesia a node that sees too few others stops RabbitMQ by itself, and takes a node that is stopped on purpose for a
- * partition (rabbit_node_monitor): of two nodes with pause_minority none is left. With Khepri the setting says nothing.
+ * With Mnesia, a node stops RabbitMQ when it sees too few peers, and treats a deliberately stopped peer as a partition
+ * (rabbit_node_monitor). With two nodes and pause_minority, stopping one stops both. Khepri ignores the setting.
  */
 export const partitionHandling: Check = (survey, options) => {
   if (hasKhepri(survey)) return [];
@@ -30,7 +30,7 @@ const hasKhepri = (survey: Survey): boolean =>
   survey.flags?.some(({ name, state }) => name === 'khepri_db' && state === 'enabled') === true ||
   compareVersions(sourceVersion(survey) ?? '0.0.0', '4.3.0') >= 0;
 
-/** Whether the cluster serves only while most of its nodes run: with Khepri, and where a node that sees too few stops by itself. */
+/** True if the cluster serves only while a majority of its nodes runs: with Khepri or pause_minority. */
 export const needsMajority = (survey: Survey): boolean =>
   hasKhepri(survey) ||
   survey.members.some(({ files }) => files !== undefined && handlingOf(settingsOf(files)).mode === 'pause_minority');

@@ -6,7 +6,7 @@ import type { MemberMatter, MemberSurvey, Problem, Survey } from '../survey.js';
 import { brokerFindings } from './broker.js';
 import { type Check, type Finding, findings, inWords } from './check.js';
 
-/** P1: every node's own HTTP and SSH, root on the machine that is really its own, and the right to do what a run does. */
+/** P1: checks HTTP and SSH access to every node, root on the correct machine, and the permissions that a run needs. */
 export const reach: Check = (survey, options) =>
   findings(
     'reach',
@@ -24,7 +24,7 @@ export const reach: Check = (survey, options) =>
 
 const ofTheMachine: ReadonlySet<MemberMatter> = new Set(['http', 'ssh', 'sudo', 'files']);
 
-/** A node that is down or drained does not listen: that is the affair of the check `membership`. */
+/** A node that is down or drained does not listen; the `membership` check reports that. */
 const isKnownToBeOut = ({ name }: MemberSurvey, { members }: Survey): boolean =>
   members.some(({ view = [] }) => {
     const seen = view.find((node) => node.name === name);
@@ -33,13 +33,13 @@ const isKnownToBeOut = ({ name }: MemberSurvey, { members }: Survey): boolean =>
 
 function problemFinding({ name }: MemberSurvey, problem: Problem<MemberMatter>, { packages }: RunOptions): Finding {
   const message = inWords(problem.error);
-  // With commands of the operator's own, root is theirs to have: without it only the settings are not looked at.
+  // Custom commands obtain root themselves. Without root, rabbitctl only skips checking the settings.
   const onlySettings = packages === 'command' && (problem.what === 'files' || problem.what === 'sudo');
   if (!onlySettings) return { level: 'blocker', node: name, message };
   return { level: 'warning', node: name, message: `its settings and disks are not checked: ${message}` };
 }
 
-/** Of a node that the run stops: exactly its own broker must be found there, and must be fit to be stopped. */
+/** For a node that the run stops, checks that its broker is on this machine and can be stopped. */
 function serviceFindings(
   { name, member, overview, probe, disk }: MemberSurvey,
   options: RunOptions,
@@ -61,11 +61,11 @@ function serviceFindings(
   return brokerFindings({ name, machine, probe }, options);
 }
 
-/** Members are stopped in rolling operations alone; others that join or leave have checks of their own. */
+/** Only rolling operations stop members. Joining and leaving nodes have their own checks. */
 const isStopped = (name: string, { kind, nodes }: RunOptions): boolean =>
   !changesMembers(kind) && kind !== 'drain-node' && (nodes?.includes(name) ?? true);
 
-/** The lock, definitions and feature flags are for administrators. */
+/** The lock, definitions and feature flags require the administrator tag. */
 function rightsFindings({ user, problems }: Survey): readonly Finding[] {
   if (user !== undefined && !user.tags.includes('administrator')) {
     const message = `${user.name} may not take the lock, export definitions or enable feature flags\n${tagHint('administrator', user.name)}`;

@@ -3,7 +3,10 @@ import { type Change, withoutSpare } from '../membership/afterwards.js';
 import { copiesIn, titleOf } from '../membership/replicas.js';
 import { type Check, type Finding, findings, listed } from './check.js';
 
-/** Which quorum queues and streams have no majority to spare when a member has left, and what gives them one. Never a blocker. */
+/**
+ * Warns about quorum queues and streams that cannot lose another replica after a member leaves, and advises a fix.
+ * Never a blocker.
+ */
 export const redundancy =
   (node: string, change: Change): Check =>
   ({ queues }) => {

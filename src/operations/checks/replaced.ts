@@ -3,8 +3,8 @@ import type { Check } from './check.js';
 import { leaverChecks } from './leaver.js';
 
 /**
- * What must be true of a node whose place another one takes: as of one that leaves. But what is replicated gets a replica on
- * the new node first: so nothing of that is lost while the old one runs.
+ * Checks for a node being replaced: the same as for a leaving node. However, replicated queues first get a replica on
+ * the joining node, so they are not lost if the leaving node is running.
  */
 export function replacedChecks(leaver: Leaver): Readonly<Record<string, Check>> {
   const { runs, copies } = leaver;

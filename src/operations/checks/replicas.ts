@@ -7,7 +7,7 @@ import type { Survey } from '../survey.js';
 import { type Check, type Finding, findings, listed, queueName } from './check.js';
 import { before, eachOf } from './each-member.js';
 
-/** P9: nothing loses its majority, whichever node has its turn. What no waiting helps is told apart. */
+/** P9: checks that no node's turn breaks a majority. Separates structural problems from those that waiting resolves. */
 export const quorum: Check = async (survey, options) => {
   const { queues = [] } = survey;
   const nodes = survey.members.map(({ name }) => name);

@@ -8,7 +8,7 @@ import { settingsOf } from '../tables/settings-of-files.js';
 import { type Check, type Finding, findings } from './check.js';
 import { sourceVersion, targetVersion } from './target-version.js';
 
-/** P17: settings and plugins that stop the target, or change what it does. */
+/** P17: finds settings and plugins that prevent the target version from starting or change its behaviour. */
 export const config: Check = (survey, options) => {
   const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
   if (from === undefined || to === undefined) return [];
@@ -24,7 +24,7 @@ export const config: Check = (survey, options) => {
   return findings('config', found, `nothing in the settings and plugins is known to trouble ${to}`, areKnown(turns));
 };
 
-/** P19: peer discovery that removes nodes which are down must not do so meanwhile. */
+/** P19: checks that peer discovery will not remove nodes that are down during the run. */
 export const nodeCleanup: Check = ({ members }) => {
   const found = members.flatMap(({ name, files }): readonly Finding[] => {
     if (files === undefined || !settingsOf(files).some(removesNodes)) return [];
@@ -35,14 +35,14 @@ export const nodeCleanup: Check = ({ members }) => {
   return findings('node-cleanup', found, 'peer discovery does not remove nodes', areKnown(members));
 };
 
-/** Whether the settings of all are known. */
+/** True if the settings of all members are known. */
 const areKnown = (members: readonly MemberSurvey[]): boolean => members.every(({ files }) => files !== undefined);
 
 /** Source: rabbitmq_peer_discovery_common.schema; without it peer discovery only warns. */
 const removesNodes = ({ name, value }: { readonly name: string; readonly value: string }): boolean =>
   value === 'false' && /(^|\.)cluster_formation\.node_cleanup\.(cleanup_)?only_log_warning$/.test(name);
 
-/** P14: RAM nodes go with 4.3, and become disc nodes with Khepri. */
+/** P14: 4.3 drops RAM nodes, and Khepri turns them into disc nodes. */
 export const ramNodes: Check = (survey, options) => {
   const to = targetVersion(survey, options);
   const views = survey.members.find(({ view }) => view !== undefined)?.view ?? [];

@@ -55,7 +55,7 @@ export const leaders: Check = async (survey) => {
   return findings('leaders', found, 'every queue has a leader');
 };
 
-/** P11 (3.13+): new replicas have all that the old ones have. */
+/** P11 (3.13+): new replicas have finished their initial sync. */
 export const initialSync: Check = async (survey) => {
   const members = from('3.13.0', survey.members);
   if (members.length === 0) return [];
@@ -67,7 +67,10 @@ export const initialSync: Check = async (survey) => {
   return findings('initial-sync', found, 'no replica is being filled', all);
 };
 
-/** P12: each node's metadata store is there, with data (4.0.6+); with Khepri, one leader and every member in its group. */
+/**
+ * P12: each node's metadata store is initialised and has data (4.0.6+). With Khepri, its Raft group has one leader and
+ * includes every member.
+ */
 export const metadataStore: Check = async (survey) => {
   const members = from('4.0.6', survey.members);
   const group = await groupOf(survey);
@@ -87,7 +90,7 @@ export const metadataStore: Check = async (survey) => {
   return findings('metadata-store', allFound, 'every metadata store has its data', all && group?.all !== false);
 };
 
-/** Asked of one: undefined where metadata are not in Khepri. */
+/** Checks Khepri's Raft group through one node. Returns undefined without Khepri. */
 async function groupOf({ members, flags = [] }: Survey): Promise<Asked | undefined> {
   const isOn = flags.some(({ name, state }) => name === 'khepri_db' && state === 'enabled');
   const [via] = answering(members);

@@ -5,7 +5,7 @@ import type { Starting } from '../stopping/start-survey.js';
 import { brokerFindings } from './broker.js';
 import { type Check, type Finding, findings, inWords } from './check.js';
 
-/** What must be true of nodes that are to be started, by their machines alone. */
+/** Checks for nodes about to be started, based only on their machines. */
 export const startChecks = (nodes: readonly Starting[], order: StartOrder): Readonly<Record<string, Check>> => ({
   reach: (_, options) =>
     findings(
@@ -18,7 +18,7 @@ export const startChecks = (nodes: readonly Starting[], order: StartOrder): Read
   'stop-cluster': () => findings('stop-cluster', unfinished(order), 'what stopped it came to its end'),
 });
 
-/** Nodes that are not reached are not started, where the operator says that the others shall be. */
+/** With the operator's override, unreachable nodes are skipped and the others are started. */
 function reach({ name, member, problem, probe }: Starting, options: RunOptions): readonly Finding[] {
   if (problem !== undefined) {
     return [{ level: 'blocker', node: name, message: inWords(problem), override: 'unreached-node' }];
@@ -26,7 +26,7 @@ function reach({ name, member, problem, probe }: Starting, options: RunOptions):
   return brokerFindings({ name, machine: member.node.host.name, probe }, options);
 }
 
-/** Nobody comes up before one of those that stopped last does. */
+/** No node can boot until one of the nodes that stopped last has booted. */
 function lastDown(nodes: readonly Starting[], { khepri, last }: StartOrder): readonly Finding[] {
   const silent = nodes.filter(({ machine }) => machine === undefined).map(({ name }) => name);
   const others = nodes.map(({ name }) => name);
@@ -60,7 +60,7 @@ function orderText({ khepri, together, last, by }: StartOrder): string {
     : `${last.join(', ')} stopped last and is started first, ${source}`;
 }
 
-/** With Khepri alone no file tells them: a node that nobody named would be waited for in vain. */
+/** With Khepri only, no file lists the members, so the nodes would wait in vain for a member that was not named. */
 function untold(nodes: readonly Starting[]): readonly Finding[] {
   const isTold = nodes.some(
     ({ runs, machine }) => runs || (machine?.members.length ?? 0) > 0 || machine?.record !== undefined,

@@ -9,10 +9,10 @@ import { type Check, type Finding, findings, inWords, listed, notHad, queueName 
 
 const downBefore = ({ probe }: MemberSurvey): boolean => probe !== undefined && isDown(probe);
 
-/** Or on its way there: it does not answer any more. */
+/** True if the node is down or stopping, and so no longer answers. */
 const isGoing = (of: MemberSurvey): boolean => downBefore(of) || of.probe?.service === 'deactivating';
 
-/** Every machine is reached as root, and every node that runs over HTTP. */
+/** Checks root access to every machine and HTTP access to every running node. */
 const reach: Check = (survey, options) => {
   const found = survey.members.flatMap((of) => [...machine(of, options), ...http(of)]);
   const running = survey.members.some((of) => !isGoing(of));
@@ -43,7 +43,7 @@ function tags({ user }: Survey): readonly Finding[] {
   return [{ level: 'blocker', message: `${user.name} may not take the lock\n${tagHint('administrator', user.name)}` }];
 }
 
-/** All that run see each other: a side that is apart would be stopped as the last one of its own. */
+/** Checks that all running nodes see each other: in a partition, each side would have its own last stopped node. */
 const together: Check = ({ members }) => {
   const running = members.filter((of) => !isGoing(of));
   const seen = running.map(({ name, view, overview }) => ({
@@ -70,7 +70,7 @@ const together: Check = ({ members }) => {
   return findings('together', [...found, ...down], `${members.length} nodes run, none apart`);
 };
 
-/** What no cluster has any more when it comes up again. */
+/** Warns about queues that do not survive a cluster stop. */
 const lasting: Check = (survey) => {
   const queues = survey.queues ?? [];
   const lost = queues.filter(({ durable, exclusive }) => durable !== true && exclusive !== true);

@@ -3,7 +3,7 @@ import { rabbitVersion } from '../../ssh/packages/package-version.js';
 import type { RunOptions } from '../run-options.js';
 import type { Survey } from '../survey.js';
 
-/** RabbitMQ's version that the target means; undefined for a restart, or when nothing shows it. */
+/** Returns the RabbitMQ version of the target; undefined for a restart or if unknown. */
 export function targetVersion({ members }: Survey, { kind, target }: RunOptions): string | undefined {
   if (kind !== 'upgrade') return undefined;
   const candidate = members.find((of) => of.candidate !== undefined)?.candidate ?? target ?? '';
@@ -11,11 +11,11 @@ export function targetVersion({ members }: Survey, { kind, target }: RunOptions)
   return /^\d+\.\d+\.\d+/.test(version) ? version : undefined;
 }
 
-/** The versions that run, lowest first, each once. */
+/** Returns the distinct running versions, lowest first. */
 export function runningVersions({ members }: Survey): readonly string[] {
   const versions = members.flatMap(({ overview }) => overview?.rabbitmq_version ?? []);
   return [...new Set(versions)].toSorted(compareVersions);
 }
 
-/** The version that has furthest to go; undefined when no node tells. */
+/** Returns the lowest running version; undefined if no node reports one. */
 export const sourceVersion = (survey: Survey): string | undefined => runningVersions(survey)[0];

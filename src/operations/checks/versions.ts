@@ -7,7 +7,7 @@ import { judgePath, type PathFacts, pathWarnings } from '../tables/upgrade-path.
 import { type Check, type Finding, findings } from './check.js';
 import { runningVersions, sourceVersion, targetVersion } from './target-version.js';
 
-/** P3: one version, or what an upgrade half-way leaves: the source's and the target's. */
+/** P3: all members run one version or, in a half-done upgrade, the source and target versions. */
 export const versions: Check = (survey, options) => {
   const running = runningVersions(survey);
   const others = running.filter((version) => version !== targetVersion(survey, options));
@@ -24,7 +24,7 @@ export const versions: Check = (survey, options) => {
 
 const upgradeTo = (version: string | undefined): string => commandToType('rolling-upgrade', [], { to: version });
 
-/** A restart starts what is on disk, whatever runs now. */
+/** A restart starts the installed version, which may differ from the running one. */
 function hiddenUpgrade({ name, overview, installed }: MemberSurvey, facts: PathFacts): readonly Finding[] {
   const [from, to] = [overview?.rabbitmq_version, installed?.rabbitmq];
   if (from === undefined || to === undefined || compareVersions(from, to) === 0) return [];
@@ -42,7 +42,7 @@ function hiddenUpgrade({ name, overview, installed }: MemberSurvey, facts: PathF
   return [{ level: 'blocker', node: name, message: refused, override: 'unsupported-path' }];
 }
 
-/** P4: the hop is one that RabbitMQ supports, and none goes back. */
+/** P4: RabbitMQ supports the upgrade path, and no node is downgraded. */
 export const path: Check = (survey, options) => {
   const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
   const highest = runningVersions(survey).at(-1);
@@ -63,7 +63,7 @@ export const path: Check = (survey, options) => {
   return findings('path', warnings, `${from} → ${to} is supported`);
 };
 
-/** The same RabbitMQ in an older package. */
+/** Detects an older package revision of the same RabbitMQ version. */
 function lowerRevision({ name, installed, candidate }: MemberSurvey): readonly Finding[] {
   const [has = ''] = installed?.version.split(' ') ?? [];
   if (!/^\d/.test(has) || candidate === undefined || comparePackageVersions(candidate, has) >= 0) return [];

@@ -7,7 +7,7 @@ import { CheckFailed, NotFound } from '../../errors.js';
 
 const everything = { configure: '.*', write: '.*', read: '.*' } as const;
 
-/** Whether there is such a user, tagged administrator, with all rights in the default virtual host. Throws what the API throws. */
+/** True if the user exists, has the administrator tag and has permissions in the default virtual host. Throws API errors. */
 export async function isAdministrator(api: ManagementApi, name: string): Promise<boolean> {
   try {
     const [user, permissions] = await Promise.all([getUser(api, name), listUserPermissions(api, name)]);
@@ -19,8 +19,8 @@ export async function isAdministrator(api: ManagementApi, name: string): Promise
 }
 
 /**
- * Makes one, and has it log in. One that is there keeps its password, and its rights where it has some: it becomes an
- * administrator. `password` is asked for only where it is needed. Throws CheckFailed when the new one cannot log in.
+ * Creates an administrator and verifies its login. An existing user gets the tag and keeps its password and
+ * permissions. Calls `password` only if needed. Throws CheckFailed if the new user cannot log in.
  */
 export async function makeAdministrator(
   api: ManagementApi,

@@ -8,7 +8,7 @@ import { withoutLock } from '../definitions-without-lock.js';
 
 type Definitions = Readonly<Record<string, unknown>>;
 
-/** A file of definitions of this machine, gzip or not. A lock that came with it is left out. Throws DataError, FileError. */
+/** Reads a local definitions file, optionally gzipped, and drops any run lock in it. Throws DataError, FileError. */
 export async function readDefinitions(file: string): Promise<Definitions> {
   const bytes = await readingFile(file, () => readFile(file));
   try {
@@ -22,7 +22,7 @@ export async function readDefinitions(file: string): Promise<Definitions> {
   throw new DataError(`${file} is no file of definitions: these are a JSON object`);
 }
 
-/** What makes a thing of each kind the one that it is. */
+/** The fields that identify an object of each kind. */
 const keys: Readonly<Record<string, readonly string[]>> = {
   vhosts: ['name'],
   users: ['name'],
@@ -36,7 +36,7 @@ const keys: Readonly<Record<string, readonly string[]>> = {
   bindings: ['source', 'vhost', 'destination', 'destination_type', 'routing_key', 'arguments'],
 };
 
-/** Of these a difference matters: the others are forms of the same that versions write differently. */
+/** The fields to compare. The others vary only in how versions write them. */
 const facts: Readonly<Record<string, readonly string[]>> = {
   users: ['password_hash'],
   permissions: ['configure', 'write', 'read'],
@@ -46,10 +46,13 @@ const facts: Readonly<Record<string, readonly string[]>> = {
   queues: ['durable', 'auto_delete', 'arguments'],
 };
 
-/** The cluster's own, whatever another one's file says. */
+/** Parameters that belong to this cluster, regardless of an imported file. */
 const ownParameters: ReadonlySet<unknown> = new Set(['cluster_name', 'internal_cluster_id', 'cluster_tags']);
 
-/** What the first definitions have and the second have not, or otherwise: the server passes over a queue that is there and differs. `queue orders in /shop` each. */
+/**
+ * Returns a line for each object of `wanted` that is missing or different in `there`. On import, the server skips an
+ * existing queue even if it differs.
+ */
 export function lackingDefinitions(wanted: Definitions, there: Definitions): readonly string[] {
   return Object.entries(keys).flatMap(([section, key]) => {
     const identity = (thing: Definitions) => printJson(key.map((name) => sorted(thing[name])));
@@ -67,7 +70,7 @@ export function lackingDefinitions(wanted: Definitions, there: Definitions): rea
   });
 }
 
-/** The server writes more than it was told: of a queue its type, from 4.0 on. */
+/** Compares as a subset because the server adds fields, such as the queue type since 4.0. */
 function isWithin(wanted: unknown, there: unknown): boolean {
   if (isNumber(wanted) && isNumber(there)) return Number(wanted) === Number(there);
   if (Array.isArray(wanted)) {
@@ -83,7 +86,7 @@ function isWithin(wanted: unknown, there: unknown): boolean {
 const isNumber = (value: unknown): value is number | JsonFloat =>
   typeof value === 'number' || value instanceof JsonFloat;
 
-/** The order of keys is no difference. */
+/** Sorts keys so that their order does not affect comparison. */
 const sorted = (value: unknown): unknown =>
   typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof JsonFloat)
     ? Object.fromEntries(Object.entries(value).toSorted())
@@ -94,7 +97,7 @@ const rowsOf = (of: Definitions, section: string): readonly Definitions[] => {
   return Array.isArray(rows) ? rows.map(asRecord) : [];
 };
 
-/** A user of the file whose password it would change: undefined where it leaves that alone. */
+/** True if importing the definitions would change this user's password. */
 export function changesPassword(wanted: Definitions, user: string, hash: string | undefined): boolean {
   const own = rowsOf(wanted, 'users').find(({ name }) => name === user);
   return own !== undefined && own.password_hash !== hash;

@@ -7,8 +7,8 @@ import type { RunOptions } from '../run-options.js';
 type Wish = NonNullable<RunOptions['guest']>;
 
 /**
- * Whether guest is not yet as it is wanted: asked of a node's own tools, for over HTTP guest may be the very user that asks.
- * A changed password is one that is not the usual one any more. Throws what the tools throw.
+ * True if guest still needs the requested change. Asks the node tool, because the HTTP user may be guest itself. Any
+ * non-default password counts as changed. Throws the node tool's errors.
  */
 export async function guestNeeds(member: AskedMember, wish: Wish): Promise<boolean> {
   if (wish === 'keep') return false;
@@ -16,7 +16,7 @@ export async function guestNeeds(member: AskedMember, wish: Wish): Promise<boole
   return (await isThere(member)) && hasUsualPassword(member);
 }
 
-/** Deletes it, or changes its password, and looks whether that is so. The password goes there on stdin. Throws CheckFailed. */
+/** Deletes guest or changes its password, passed on stdin, and verifies the result. Throws CheckFailed. */
 export async function dealWithGuest(member: AskedMember, wish: Wish, password: () => Promise<string>): Promise<void> {
   if (!(await guestNeeds(member, wish))) return;
   if (wish === 'delete') await demand(member, ['delete_user', 'guest']);
@@ -30,7 +30,7 @@ export async function dealWithGuest(member: AskedMember, wish: Wish, password: (
   );
 }
 
-/** The tool's code for a refused login says no; any other failure says nothing. */
+/** Only the node tool's exit code for a refused login means false; other failures throw. */
 async function hasUsualPassword(member: AskedMember): Promise<boolean> {
   const { code, stdout, stderr } = await run(member, ['authenticate_user', 'guest'], 'guest');
   if (code === 0 || code === refusedLogin) return code === 0;

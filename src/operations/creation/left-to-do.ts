@@ -10,7 +10,10 @@ import { isAdministrator } from './administrator.js';
 import { lackingDefinitions, readDefinitions } from './definitions.js';
 import { guestNeeds } from './guest.js';
 
-/** What is left to do for a cluster whose nodes are all there: what is so already is not done again. Touches nothing. Throws DataError for a file that holds no definitions. */
+/**
+ * Returns the setup steps still needed once all nodes have joined. Changes nothing. Throws DataError for an invalid
+ * definitions file.
+ */
 export async function leftToDo(
   cluster: Cluster,
   first: AskedMember,
@@ -34,14 +37,14 @@ export async function leftToDo(
   return found.flat();
 }
 
-/** The definitions as they are now. Throws what the API throws. */
+/** Returns the current definitions. Throws API errors. */
 export async function definitionsOf({ api }: Cluster): Promise<Readonly<Record<string, unknown>>> {
   const chunks: Uint8Array[] = [];
   for await (const chunk of exportDefinitions(api)) chunks.push(chunk);
   return parseJson(Buffer.concat(chunks).toString(), true) as Readonly<Record<string, unknown>>;
 }
 
-/** Why it cannot be asked is the affair of the checks. */
+/** Treats the step as pending if the query fails; the checks report the cause. */
 async function unlessSilent(isLeft: () => Promise<boolean>): Promise<boolean> {
   try {
     return await isLeft();

@@ -2,13 +2,16 @@ import { readFile } from 'node:fs/promises';
 import { ConfigError, UsageError } from '../../errors.js';
 import type { Engine } from '../engine.js';
 
-/** Asked for once a run, and kept nowhere. */
+/** Requested once per run and never stored. */
 export interface NewPasswords {
   readonly admin: () => Promise<string>;
   readonly guest: () => Promise<string>;
 }
 
-/** Of their files, or of the person or stdin, when they are first needed. The functions throw ConfigError for a file that cannot be read or is empty. */
+/**
+ * Reads each password on first use from its file, a prompt or stdin. The functions throw ConfigError for an unreadable
+ * or empty file.
+ */
 export function newPasswords({ plan, readSecret }: Engine): NewPasswords {
   const { admin = '', adminPasswordFile, guestPasswordFile } = plan.options;
   return {
@@ -22,7 +25,7 @@ async function passwordOf(file: string | undefined, prompt: string, ask: Engine[
     file === undefined ? await ask(prompt) : await readFile(file, 'utf8').catch((cause) => refuse(file, cause));
   const password = text.split(/\r?\n/, 1)[0] ?? '';
   if (password !== '') return password;
-  // RabbitMQ takes an empty one, and then lets nobody in with it.
+  // RabbitMQ accepts an empty password but then refuses logins with it.
   if (file === undefined) throw new UsageError('a password is not empty');
   throw new ConfigError(`the password file ${file} is empty`);
 }

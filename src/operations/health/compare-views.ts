@@ -1,21 +1,21 @@
 import type { NodeView } from './views.js';
 
-/** One node with what it sees; `answers`: it said something, which shows that it runs. */
+/** A node and its view of the cluster. `answers` is true if it responded at all, which proves that it runs. */
 export interface Seeing {
   readonly name: string;
   readonly views: readonly NodeView[] | undefined;
   readonly answers: boolean;
 }
 
-/** What is found when the views of all nodes are laid side by side. The same, seen by many, is there once. */
+/** A problem found by comparing the views of all nodes. Reported once, even if several nodes see it. */
 export type Disagreement =
-  /** It counts others as members than the members are. */
+  /** The node's member list differs from the actual members. */
   | { readonly kind: 'members'; readonly node: string; readonly counts: readonly string[] }
   | { readonly kind: 'down'; readonly node: string }
   /** Both run, and this one does not see the other. */
   | { readonly kind: 'apart'; readonly node: string; readonly from: string };
 
-/** Compares each node's own view with the members that there are. */
+/** Compares each node's view with the actual members. */
 export function compareViews(nodes: readonly Seeing[], members: readonly string[]): readonly Disagreement[] {
   const wanted = members.toSorted();
   const answering = new Set(nodes.filter(({ answers }) => answers).map(({ name }) => name));
@@ -39,6 +39,6 @@ function ofOne(
   ];
 }
 
-/** A node that is apart may fail to answer some questions: one answer shows that it runs. */
+/** A partitioned node may fail some requests: one answer proves that it runs. */
 const notSeen = (by: string, node: string, answering: ReadonlySet<string>): Disagreement =>
   answering.has(node) ? { kind: 'apart', node: by, from: node } : { kind: 'down', node };

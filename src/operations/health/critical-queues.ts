@@ -6,7 +6,10 @@ import type { AskedMember } from '../member.js';
 import { askOwnTool } from './own-tool.js';
 import { runs } from './running-version.js';
 
-/** What would lose its majority, or its only synchronised mirror, if the node stopped now: a queue, a stream, or a part of RabbitMQ itself. */
+/**
+ * A queue, stream or RabbitMQ component that would lose its majority or its only synchronised mirror if the node
+ * stopped now.
+ */
 export interface CriticalQueue {
   readonly name: string;
   readonly vhost: string;
@@ -14,14 +17,14 @@ export interface CriticalQueue {
 }
 
 /**
- * What is quorum-critical on this node, asked of the node itself (facts §1: the check is node-local): over HTTP, before
- * 3.8.10 of its own tool. A drained node is critical by its nature: ask before. Throws what either throws.
+ * Asks the node for its quorum-critical queues (facts §1: the check is node-local) over HTTP, or through the node tool
+ * before 3.8.10. A drained node is inherently critical, so call this before draining. Throws API and node tool errors.
  */
 export async function quorumCritical(member: AskedMember): Promise<readonly CriticalQueue[]> {
   return ofEither(member, 'node-is-quorum-critical', 'check_if_node_is_quorum_critical');
 }
 
-/** The same without HTTP, which a node that is in no cluster may not let us use. */
+/** Like `quorumCritical`, without HTTP, which an unclustered node may refuse. */
 export const quorumCriticalByTool = (member: AskedMember): Promise<readonly CriticalQueue[]> =>
   byOwnTool(member, 'check_if_node_is_quorum_critical');
 
@@ -32,8 +35,8 @@ export async function mirrorCritical(member: AskedMember): Promise<readonly Crit
 }
 
 /**
- * Quorum queues of all virtual hosts that have no elected leader at this moment, as this member knows it; undefined before
- * 4.1, which cannot tell. Throws what the API throws.
+ * Returns the quorum queues of all virtual hosts that this member sees without an elected leader. Undefined before 4.1,
+ * which lacks the check. Throws API errors.
  */
 export async function withoutElectedLeader({ node }: AskedMember): Promise<readonly CriticalQueue[] | undefined> {
   try {
@@ -69,13 +72,13 @@ async function byOwnTool(member: AskedMember, command: string): Promise<readonly
   return queuesOf(json, String(json.message ?? command));
 }
 
-/** A failed check that names nothing is still a failed check. */
+/** A failed check that names no queue still counts as failed. */
 function queuesOf(answer: Readonly<Record<string, unknown>>, reason: string): readonly CriticalQueue[] {
   const queues = Array.isArray(answer.queues) ? answer.queues.map(asRecord) : [];
   if (queues.length === 0) return [{ name: reason, vhost: '', type: '' }];
   return queues.map((queue) => ({
     name: String(queue.name ?? queue.readable_name ?? ''),
-    // RabbitMQ's own Raft parts have none: "(not applicable)".
+    // RabbitMQ's internal Raft components have no virtual host: "(not applicable)".
     vhost: String(queue.virtual_host ?? '').replace(/^\(not applicable\)$/, ''),
     type: String(queue.type ?? ''),
   }));

@@ -2,12 +2,12 @@ import type { Node } from '../../cluster/cluster.js';
 import { runAsRoot } from '../../ssh/as-root.js';
 import { findBroker } from '../../ssh/broker-scripts.js';
 
-/** The end of what a node's broker wrote: systemd's journal, then its newest log files. Throws what `runAsRoot` throws. */
+/** Returns the tail of a broker's output: the systemd journal, then its newest log files. Throws the errors of `runAsRoot`. */
 export async function lastWords({ host, name }: Pick<Node, 'host' | 'name'>): Promise<string> {
   return (await runAsRoot(host, ['sh', '-c', logScript, 'rabbitctl', name], { deadline: 30_000 })).stdout;
 }
 
-// $1 is the node: another broker of the machine has logs and a service of its own.
+// $1 is the node name: other brokers on the machine have their own logs and services.
 const logScript = `
 node=$1
 ${findBroker}

@@ -3,8 +3,8 @@ import type { AskedMember } from '../member.js';
 import { demandOfOwnTool } from './own-tool.js';
 
 /**
- * What is wrong with the Raft group of Khepri as this member sees it; undefined when nothing is: one leader, and every member
- * of the cluster in it. Throws what the node's own tool throws (`rabbitmq-diagnostics metadata_store_status`).
+ * Returns the problem that this member sees in Khepri's Raft group; undefined if the group has one leader and includes
+ * every member. Throws the node tool's errors (`rabbitmq-diagnostics metadata_store_status`).
  */
 export async function metadataGroupProblem(via: AskedMember, members: readonly string[]): Promise<string | undefined> {
   const { json } = await demandOfOwnTool(via, 'rabbitmq-diagnostics', 'metadata_store_status');

@@ -7,12 +7,15 @@ import type { AskedMember } from '../member.js';
 
 export interface ToolAnswer {
   readonly code: number;
-  /** What it printed as JSON; an empty object when it printed none. */
+  /** The parsed JSON output; an empty object if there is none. */
   readonly json: Readonly<Record<string, unknown>>;
   readonly stderr: string;
 }
 
-/** Asks the node's own tool, in JSON. Any exit code is an answer: health checks use them. Throws what `runTool` throws. */
+/**
+ * Runs the node tool with JSON output. Accepts any exit code, because health checks answer with it. Throws the errors
+ * of `runTool`.
+ */
 export async function askOwnTool(
   { node, name }: AskedMember,
   tool: string,
@@ -22,11 +25,11 @@ export async function askOwnTool(
     deadline: 120_000,
     ...(node.sudo === undefined ? {} : { sudo: node.sudo }),
   });
-  // A check that fails says so on stderr, in JSON as well (seen: 3.8.9).
+  // A failed check prints its JSON on stderr (observed on 3.8.9).
   return { code, json: asRecord(parseToolJson(stdout) ?? parseToolJson(stderr)), stderr: stderr.trim() };
 }
 
-/** The same, where only 0 will do. Throws CheckFailed with the tool's own words. */
+/** Like `askOwnTool`, but throws CheckFailed with the node tool's output on a non-zero exit code. */
 export async function demandOfOwnTool(
   member: AskedMember,
   tool: string,

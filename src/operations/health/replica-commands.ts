@@ -10,7 +10,7 @@ export interface Replicated {
   readonly members: readonly string[];
 }
 
-/** A message lists at most so many commands of one kind. */
+/** Maximum number of commands of one kind in a message. */
 export const eachUpTo = 5;
 
 /** Gives a node a replica of this queue or stream. */
@@ -19,7 +19,7 @@ export const replicaCommand = ({ name, vhost, type }: Omit<Replicated, 'members'
     ? commandToType('add_replica', [name, node], { vhost })
     : commandToType('add_member', [name, node], { vhost });
 
-/** Gives a node a replica of every quorum queue. For streams RabbitMQ has such a command since 4.2.3 alone. */
+/** Gives a node a replica of every quorum queue. The equivalent for streams exists only since 4.2.3. */
 export const growCommand = (node: string): string => commandToType('grow', [node, 'all']);
 
 /** Gives a node a replica of every quorum queue and every stream. */
@@ -27,8 +27,8 @@ export const allReplicasCommand = (node: string): string =>
   commandToType('add-node', [node], { 'with-replicas': true });
 
 /**
- * How these queues and streams get three replicas, or as many as there are nodes: a line of text, then the commands.
- * Replicas on nodes that are no members any more are removed first, for they count towards the majority.
+ * Advises how to give these queues and streams three replicas, or one per node in a smaller cluster: a line of text,
+ * then commands. Replicas on former members are removed first, because they count towards the majority.
  */
 export function replicaAdvice(queues: readonly Replicated[], nodes: readonly string[]): readonly string[] {
   const commands = [...removals(queues, nodes), ...additions(queues, nodes)];
@@ -42,7 +42,10 @@ export function replicaAdvice(queues: readonly Replicated[], nodes: readonly str
   ];
 }
 
-/** Critical queues as they are listed. RabbitMQ's own Raft parts are in no list: every node has a replica of them. */
+/**
+ * Adds the members from the queue list to critical queues. RabbitMQ's internal Raft components are not listed: they
+ * have a replica on every node.
+ */
 export const withMembers = (
   critical: readonly CriticalQueue[],
   queues: readonly Queue[],

@@ -7,9 +7,9 @@ import { beatEvery } from '../run-lock.js';
 /** A whole-cluster operation that has the lock of this cluster. */
 export interface RunUnderWay {
   readonly run: string;
-  /** What people type: `rolling-restart`. */
+  /** The command name, such as `rolling-restart`. */
   readonly command: string;
-  /** `silent`: its owner has given no sign of life for half a minute, or is dead. */
+  /** `silent`: the owner has sent no heartbeat for 30 s, or is dead. */
   readonly standing: 'at-work' | 'paused' | 'silent';
   readonly owner: LockRecord['owner'];
   readonly started: string;
@@ -17,7 +17,7 @@ export interface RunUnderWay {
   readonly state: string | undefined;
 }
 
-/** The run that the cluster shows; undefined when there is none. Throws what the API throws: it needs the tag policymaker. */
+/** Returns the run that holds the cluster lock, if any. Needs the policymaker tag. Throws API errors. */
 export async function runUnderWay(api: ManagementApi, members: readonly string[]): Promise<RunUnderWay | undefined> {
   const held = lockRecordOf(await getGlobalParameter(api, lockParameter), members);
   if (held === undefined) return undefined;
@@ -27,13 +27,16 @@ export async function runUnderWay(api: ManagementApi, members: readonly string[]
   return { run, command: commandOf[kind] ?? kind, standing, owner, started, node, state };
 }
 
-/** The run works on another node, or on none any more, and waits for this one if it is down: start-node and revive are allowed. */
+/**
+ * True if the run is on another node, or past all nodes, and would wait for this one if it is down. start-node and
+ * revive are then allowed.
+ */
 export function waitsFor({ command, node, state }: RunUnderWay, name: string): boolean {
   const kind = (Object.keys(commandOf) as RunKind[]).find((one) => commandOf[one] === command);
   return kind !== undefined && mayStartBeside({ kind, node, state }, name);
 }
 
-/** Begun by this user on this machine: `resume` needs no --take-over. */
+/** True if this user started the run on this machine: `resume` needs no --take-over. */
 export function isOwnRun({ owner }: RunUnderWay): boolean {
   const { user, host } = thisOwner();
   return owner.user === user && owner.host === host;

@@ -2,7 +2,10 @@ import { getOverview, identity } from '../../api/overview.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import type { AskedMember } from '../member.js';
 
-/** RabbitMQ's version as the member itself says it now: `Node.version()` remembers what an upgrade changes. Throws what the API throws. */
+/**
+ * Asks the member for its current RabbitMQ version; the cache of `Node.version()` is stale after an upgrade. Throws API
+ * errors.
+ */
 export async function runningVersion({ node }: AskedMember): Promise<string> {
   return (await getOverview(node.api, identity)).rabbitmq_version ?? '';
 }

@@ -9,13 +9,13 @@ import type { AskedMember } from '../member.js';
 import { askOwnTool } from './own-tool.js';
 import { runs } from './running-version.js';
 
-/** Resource alarms of the whole cluster as sentences: `memory alarm on rabbit@mq2`. Throws what the API throws. */
+/** Returns the cluster's resource alarms as text: `memory alarm on rabbit@mq2`. Throws API errors. */
 export async function raisedAlarms(via: AskedMember): Promise<readonly string[]> {
   try {
     return (await checkAlarms(via.node.api)).map(({ resource, node }) => `${resource} alarm on ${node}`);
   } catch (error) {
     if (!(error instanceof NotFound)) throw error;
-    // Before 3.8.10 there is no such check: each node's own fields say the same.
+    // The check does not exist before 3.8.10: use each node's alarm fields.
     const nodes = await listNodes(via.node.api, ['name', 'mem_alarm', 'disk_free_alarm']);
     return nodes.flatMap((node) => [
       ...(node.mem_alarm === true ? [`memory alarm on ${node.name}`] : []),
@@ -39,7 +39,7 @@ export async function vhostsDown(member: AskedMember): Promise<readonly string[]
     .map((vhost) => String(vhost.name));
 }
 
-/** Queues and streams without a leader, or that do not run: `VHOST/NAME`. Throws what the API throws. */
+/** Returns the queues and streams that have no leader or are not running, as `VHOST NAME`. Throws API errors. */
 export async function leaderless(via: AskedMember): Promise<readonly string[]> {
   const queues = await listQueues(via.node.api, undefined, ['type', 'state', 'leader', 'node']);
   return queues.filter(isLeaderless).map(({ vhost, name }) => `${vhost} ${name}`);
@@ -51,20 +51,26 @@ export const isLeaderless = ({ state, type, leader, node }: Queue): boolean =>
 
 const outOfService: ReadonlySet<string> = new Set(['down', 'minority', 'stopped', 'crashed', 'terminated']);
 
-/** Whether new replicas of quorum queues on this member still catch up; false before 3.13, which does not tell. Throws what the tool throws. */
+/**
+ * True if new quorum queue replicas on this member are still catching up. False before 3.13, which lacks the check.
+ * Throws the node tool's errors.
+ */
 export async function initialSyncPending(member: AskedMember): Promise<boolean> {
   if (!(await runs(member, '3.13.0'))) return false;
   const check = 'check_if_new_quorum_queue_replicas_have_finished_initial_sync';
   return (await askOwnTool(member, 'rabbitmq-queues', check)).code !== 0;
 }
 
-/** What is wrong with this member's metadata store, in the server's words; undefined when nothing is, or it cannot tell (before 4.0.6). */
+/**
+ * Returns the server's description of a problem with this member's metadata store. Undefined if there is none, and
+ * before 4.0.6, which lacks the check.
+ */
 export async function metadataStoreProblem(member: AskedMember): Promise<string | undefined> {
   const answer = await failureOf(member, 'metadata-store/initialized/with-data');
   return answer === undefined || answer === 'unknown' ? undefined : String(answer.reason ?? 'not initialised');
 }
 
-/** What a failed check answers; undefined when it passes, `unknown` when this version has no such check. */
+/** Returns the response of a failed check; undefined if it passes, `unknown` if this version lacks it. */
 async function failureOf(
   member: AskedMember,
   check: string,

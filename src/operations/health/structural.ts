@@ -3,10 +3,10 @@ import type { AskedMember } from '../member.js';
 import type { CriticalQueue } from './critical-queues.js';
 
 /**
- * Of quorum-critical queues those that no waiting helps: even with every replica up the test of "quorum + 1" cannot pass
- * (rabbit_quorum_queue:filter_quorum_critical/3). So it is with one or two replicas, with replicas on nodes that the cluster
- * has forgotten, and with RabbitMQ's own Raft parts in a cluster of two. `nodes` are the cluster's members.
- * Throws what the API throws.
+ * Returns the quorum-critical queues for which waiting cannot help: they fail the "quorum + 1" test even with every
+ * replica up (rabbit_quorum_queue:filter_quorum_critical/3). This happens with one or two replicas, with replicas on
+ * forgotten nodes, and with RabbitMQ's internal Raft components in a two-node cluster. `nodes` are the cluster's
+ * members. Throws API errors.
  */
 export async function structuralOf(
   critical: readonly CriticalQueue[],
@@ -17,7 +17,7 @@ export async function structuralOf(
   return structuralIn(critical, await listQueues(via.node.api, undefined, ['type', 'members']), nodes);
 }
 
-/** The same, where the queues with their members are known already. */
+/** Like `structuralOf`, with the queues and their members already fetched. */
 export function structuralIn(
   critical: readonly CriticalQueue[],
   queues: readonly Queue[],

@@ -4,26 +4,26 @@ import { CheckFailed, CliError } from '../../errors.js';
 import type { AskedMember } from '../member.js';
 import { demandOfOwnTool } from './own-tool.js';
 
-/** One node as another one, or itself, sees it. */
+/** A node as seen by a peer or by itself. */
 export interface NodeView {
   readonly name: string;
   readonly running: boolean;
-  /** Undefined where this version's HTTP does not tell (before 3.11.19, 3.12.1). */
+  /** Undefined if the HTTP API does not report it (before 3.11.19, 3.12.1). */
   readonly drained: boolean | undefined;
   readonly partitions: readonly string[];
   readonly ram: boolean;
-  /** ms. */
+  /** Uptime in ms. */
   readonly uptime: number | undefined;
 }
 
 const columns = ['name', 'running', 'being_drained', 'partitions', 'type', 'uptime'];
 
-/** All nodes as this member sees them, asked of its own listener. Throws what the API throws. */
+/** Returns this member's view of all nodes, from its own HTTP listener. Throws API errors. */
 export async function viewFrom(member: AskedMember): Promise<readonly NodeView[]> {
   return viewsOf(await listNodes(member.node.api, columns));
 }
 
-/** What /api/nodes says, as views. */
+/** Converts the response of /api/nodes to views. */
 export const viewsOf = (nodes: readonly ClusterNode[]): readonly NodeView[] =>
   nodes.map((node) => ({
     name: node.name ?? '',
@@ -35,8 +35,8 @@ export const viewsOf = (nodes: readonly ClusterNode[]): readonly NodeView[] =>
   }));
 
 /**
- * Which nodes are under maintenance, as `via` knows it: of HTTP where it tells, else of the node's own tool.
- * Throws what either throws.
+ * Returns the nodes that `via` sees under maintenance, over HTTP with fallback to the node tool. Throws the errors of
+ * either.
  */
 export async function drainedNodes(via: AskedMember, views?: readonly NodeView[]): Promise<ReadonlySet<string>> {
   const known = views ?? (await viewFrom(via));
@@ -46,8 +46,8 @@ export async function drainedNodes(via: AskedMember, views?: readonly NodeView[]
 }
 
 /**
- * Whether a node that runs is under maintenance, by the first peer that sees it: one that is cut off from it cannot tell.
- * Where none does, by its own tool; a broker that this cannot ask is only just starting. Throws what reaching its machine throws.
+ * True if a running node is under maintenance. Asks the first peer that sees the node, since a partitioned peer cannot
+ * know. Falls back to the node tool; if that fails, the broker is still starting. Throws if the machine is unreachable.
  */
 export async function isDrained(member: AskedMember, peers: readonly AskedMember[]): Promise<boolean> {
   for (const peer of peers) {

@@ -6,14 +6,14 @@ export interface LedQueue {
   readonly vhost: string;
   readonly name: string;
   readonly type: string;
-  /** Undefined where it has none at this moment. */
+  /** Undefined if the queue currently has no leader. */
   readonly leader: string | undefined;
   /** All nodes that have a replica, the leader's too. */
   readonly replicas: readonly string[];
   readonly messages: number;
 }
 
-/** Which of them a run is about. */
+/** Selects the queues to rebalance. */
 export interface Chosen {
   readonly type: 'all' | 'quorum' | 'stream' | 'classic';
   readonly vhosts: RegExp;
@@ -22,7 +22,10 @@ export interface Chosen {
 
 const columns = ['type', 'node', 'leader', 'members', 'messages', 'slave_nodes'];
 
-/** All that the server's rebalancing is about, up to five seconds old; up to 3.x it leaves streams alone. Throws what the API throws. */
+/**
+ * Lists the queues that the server's rebalancing covers; up to 3.x it ignores streams. The data is up to 5 s old.
+ * Throws API errors.
+ */
 export async function ledQueues(
   api: ManagementApi,
   chosen: Chosen,
@@ -55,7 +58,7 @@ function ledQueue({
   return { vhost, name, type, leader: at || undefined, replicas, messages: messages ?? 0 };
 }
 
-/** How many each of these nodes leads. */
+/** Counts the leaders on each node. */
 export function leadersByNode(queues: readonly LedQueue[], nodes: readonly string[]): ReadonlyMap<string, number> {
   const counts = new Map(nodes.map((node) => [node, 0]));
   for (const { leader } of queues) if (leader !== undefined) counts.set(leader, (counts.get(leader) ?? 0) + 1);

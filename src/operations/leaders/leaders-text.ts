@@ -2,15 +2,15 @@ import { counted } from '../progress/words.js';
 import { type LedQueue, leadersByNode } from './leader-map.js';
 import type { Move, Prediction } from './predict-moves.js';
 
-/** How it is now, and how the server is expected to make it. */
+/** The current leaders and the moves that the server is expected to make. */
 export interface Preview extends Prediction {
   readonly cluster: string;
   readonly queues: readonly LedQueue[];
-  /** Those that run and are not drained. */
+  /** Nodes that are running and not drained. */
   readonly nodes: readonly string[];
 }
 
-/** How it was, and how it is. */
+/** The leaders before and after rebalancing. */
 export interface Outcome {
   readonly before: readonly LedQueue[];
   readonly after: readonly LedQueue[];
@@ -18,7 +18,7 @@ export interface Outcome {
   readonly moved: readonly Move[];
 }
 
-/** For people. Ends with a newline. */
+/** Returns the preview as text, ending with a newline. */
 export function previewText({ cluster, queues, nodes, most, moves, stuck }: Preview): string {
   const title = `rebalance-leaders of ${cluster}: ${queues.length === 1 ? 'one queue or stream' : `${queues.length} queues and streams`} on ${counted(nodes.length, 'node')}, at most ${counted(most, 'leader')} each`;
   const after = queues.map((queue) => ({
@@ -41,7 +41,7 @@ export function previewText({ cluster, queues, nodes, most, moves, stuck }: Prev
   return `${paragraphs.map((lines) => lines.join('\n')).join('\n\n')}\n`;
 }
 
-/** For people. Ends with a newline. */
+/** Returns the outcome as text, ending with a newline. */
 export function outcomeText({ before, after, nodes, moved }: Outcome): string {
   const heading = moved.length === 0 ? 'No leader moved.' : `${counted(moved.length, 'leader')} moved:`;
   return `${[heading, ...listed(moved), '', ...table('before', 'now', before, after, nodes)].join('\n')}\n`;
@@ -58,7 +58,7 @@ const listed = (moves: readonly Move[]): readonly string[] => {
 export const textOf = ({ type, name, vhost }: LedQueue): string =>
   `${type === 'stream' ? 'stream' : `${type} queue`} ${name} in ${vhost}`;
 
-/** The first ten, and how many more. */
+/** Lists the first ten queues and counts the rest. */
 export const names = (queues: readonly LedQueue[]): string =>
   queues.slice(0, 10).map(textOf).join(', ') + (queues.length > 10 ? ` and ${queues.length - 10} more` : '');
 
@@ -77,7 +77,7 @@ function table(
   return [line('node', first, second), ...all.map((name) => line(name, before.get(name) ?? 0, after.get(name) ?? 0))];
 }
 
-/** For programs. */
+/** Returns a move for JSON output. */
 export const moveJson = ({ queue, from, to }: Move): object => {
   const { vhost, name, type } = queue;
   return { vhost, name, type, from, to };

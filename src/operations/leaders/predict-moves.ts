@@ -7,19 +7,18 @@ export interface Move {
 }
 
 export interface Prediction {
-  /** More than this no node leads in the end, where that can be. */
+  /** Target maximum of leaders per node. */
   readonly most: number;
   readonly moves: readonly Move[];
-  /** Led by a node that leads too many, with no replica on another node that runs. */
+  /** Queues on a node with too many leaders that have no replica on another running node. */
   readonly stuck: readonly LedQueue[];
 }
 
 /**
- * What the server's rebalancing does by its own rule (rabbit_amqqueue:rebalance/3, the same from 3.8 to 4.3): from each node
- * that leads more than its share, the queue with the fewest messages goes to the replica's node that leads fewest; each is
- * taken once. Which of two that are as short comes first only the server knows, and a transfer may fail there: what really
- * moves is looked at afterwards.
- * @param nodes those that run and are not drained
+ * Simulates the server's rebalancing (rabbit_amqqueue:rebalance/3, unchanged from 3.8 to 4.3). Each node with more than
+ * its share of leaders gives its shortest queue to the replica node with the fewest leaders; each queue moves at most
+ * once. Ties are unpredictable and transfers may fail, so the actual moves are checked afterwards.
+ * @param nodes the nodes that are running and not drained
  */
 export function predictMoves(queues: readonly LedQueue[], nodes: readonly string[]): Prediction {
   const most = Math.ceil(queues.length / Math.max(1, nodes.length));
@@ -49,7 +48,7 @@ export function predictMoves(queues: readonly LedQueue[], nodes: readonly string
   return { most, moves, stuck };
 }
 
-/** Whose leader is elsewhere than before. */
+/** Returns a move for each queue whose leader changed. */
 export function movesBetween(before: readonly LedQueue[], after: readonly LedQueue[]): readonly Move[] {
   const now = new Map(after.map((queue) => [keyOf(queue), queue]));
   return before.flatMap((queue) => {

@@ -13,7 +13,7 @@ import { type Chosen, type LedQueue, leadersByNode, ledQueues } from './leader-m
 import { names, type Outcome, type Preview } from './leaders-text.js';
 import { movesBetween, predictMoves } from './predict-moves.js';
 
-/** What is to be rebalanced, as it was typed. */
+/** The rebalancing options from the command line. */
 export interface AskedRebalance {
   readonly type: Chosen['type'];
   readonly 'vhost-pattern': string | undefined;
@@ -22,7 +22,10 @@ export interface AskedRebalance {
   readonly wait: number;
 }
 
-/** How it is, and what the server is expected to do. Touches nothing. Throws Locked while a run has the cluster, and what asking throws. */
+/**
+ * Returns the current leaders and the expected moves. Changes nothing. Throws Locked if a run holds the cluster lock,
+ * and any query error.
+ */
 export async function previewOf(cluster: Cluster, asked: AskedRebalance): Promise<Preview> {
   const { held } = await seeLock(cluster, 'restart');
   if (held !== undefined) throw lockedBy(held);
@@ -34,8 +37,8 @@ export async function previewOf(cluster: Cluster, asked: AskedRebalance): Promis
 }
 
 /**
- * Has the server do it, waits until leaders have come to rest, and tells what really moved. Throws TimedOut while they still
- * move, and what asking throws.
+ * Triggers rebalancing, waits for the leaders to settle and returns the actual moves. Throws TimedOut if they do not
+ * settle, and any query error.
  */
 export async function rebalance(
   cluster: Cluster,
@@ -66,10 +69,10 @@ export async function rebalance(
   return { before, after, nodes, moved: movesBetween(before, after) };
 }
 
-/** ms without a change, after which no move is on its way: what queues tell of themselves is up to five seconds old. */
+/** Time in ms without a change after which leaders count as settled. Queue statistics are up to 5 s old. */
 const quiet = 12_000;
 
-/** Over HTTP for all of them; some alone are an affair of the node's own tool. */
+/** HTTP can only rebalance all queues; a subset needs the node tool. */
 async function begin(cluster: Cluster, asked: AskedRebalance): Promise<void> {
   const { type, 'vhost-pattern': vhosts, 'queue-pattern': queues } = asked;
   if (type === 'all' && vhosts === undefined && queues === undefined) return rebalanceLeaders(cluster.api);
@@ -81,7 +84,7 @@ async function begin(cluster: Cluster, asked: AskedRebalance): Promise<void> {
 async function ledNow(cluster: Cluster, asked: AskedRebalance): Promise<readonly LedQueue[]> {
   const { rabbitmq } = await cluster.version();
   const chosen = { type: asked.type, vhosts: pattern(asked, 'vhost-pattern'), queues: pattern(asked, 'queue-pattern') };
-  // rabbit_amqqueue:filter_per_type/2: streams are in it since 4.0.
+  // rabbit_amqqueue:filter_per_type/2 includes streams since 4.0.
   return ledQueues(cluster.api, chosen, compareVersions(rabbitmq, '4.0.0') >= 0);
 }
 
@@ -93,7 +96,7 @@ function pattern(asked: AskedRebalance, name: 'vhost-pattern' | 'queue-pattern')
   }
 }
 
-/** What is not as it should be when leaders have come to rest. Throws CheckFailed. */
+/** Throws CheckFailed if queues are leaderless or still unbalanced after the leaders have settled. */
 export function demandWell({ after, nodes }: Outcome, { most }: Preview): void {
   const without = after.filter(({ leader }) => leader === undefined);
   if (without.length > 0) {

@@ -8,7 +8,7 @@ import { type LedQueue, leadersByNode } from './leader-map.js';
 import { moveJson, type Outcome, outcomeText, type Preview, previewText, queueJson } from './leaders-text.js';
 import { type AskedRebalance, demandWell, previewOf, rebalance } from './rebalance-leaders.js';
 
-/** What `rebalance-leaders` is given of its command. */
+/** The input of the `rebalance-leaders` command. */
 export interface AskedOfCommand {
   readonly cluster: Cluster;
   readonly args: { readonly action: 'plan' | 'run' | undefined };
@@ -19,7 +19,7 @@ export interface AskedOfCommand {
   confirm(question: string): Promise<boolean>;
 }
 
-/** Shows, asks, has the server do it, and looks. Resolves to 0; throws CheckFailed when it is not as it should be then. */
+/** Shows the preview, prompts, rebalances and verifies. Resolves to 0 on success; throws CheckFailed if verification fails. */
 export function runRebalance(asked: AskedOfCommand): Result {
   const { cluster, args, flags, signal, face } = asked;
   return {
@@ -50,7 +50,7 @@ export function runRebalance(asked: AskedOfCommand): Result {
 const questionOf = ({ moves, cluster }: Preview): string =>
   `Move about ${counted(moves.length, 'leader')} of ${cluster}? Clients of these queues wait for a moment.`;
 
-/** A line for each new reason. */
+/** Reports a reason only when it changes. */
 function changed(report: (reason: string) => void): (reason: string) => void {
   let last = '';
   return (reason) => {

@@ -5,36 +5,36 @@ import type { AskedMember } from '../member.js';
 import type { Survey } from '../survey.js';
 import { allCopies, type Copies, copiesIn, isReplicated, majorityOf, titleOf } from './replicas.js';
 
-/** Who is a member before and after a run, and what the cluster can lose then. */
+/** The members before and after a run, and the resulting fault tolerance. */
 export interface Afterwards {
   readonly membersBefore: readonly string[];
   readonly membersAfter: readonly string[];
   /** The cluster itself serves only while most of its nodes run: with Khepri, and with `pause_minority`. */
   readonly needsMajority: boolean;
   /**
-   * So many nodes may fail, whichever they are, and the cluster and every replicated queue still serve. Undefined when the
+   * How many arbitrary nodes can fail while the cluster and every replicated queue stay available. Undefined if the
    * queues could not be listed.
    */
   readonly mayFail?: number;
-  /** Quorum queues and streams that stand still as soon as one more of their replicas is down: how many, and the first 20. */
+  /** Quorum queues and streams that become unavailable if one more replica fails: the count and the first 20 names. */
   readonly noMajorityToSpare?: { readonly count: number; readonly names: readonly string[] };
 }
 
-/** What a run changes. */
+/** A run's membership change. */
 export interface Change {
   readonly before: readonly string[];
   readonly after: readonly string[];
-  /** Which nodes are given a replica of it. */
+  /** Returns the nodes that get a new replica of the queue. */
   readonly given?: (of: Copies) => readonly string[];
 }
 
-/** What the cluster can lose after a run that changes its members so. */
+/** Predicts the cluster's fault tolerance after a membership change. */
 export function afterwardsOf(survey: Survey, change: Change): Afterwards {
   const queues = survey.queues === undefined ? undefined : copiesIn(survey.queues);
   return whatMayFail(queues, { ...change, needsMajority: needsMajority(survey) });
 }
 
-/** What a run finds when its nodes have joined and left. */
+/** The state of the cluster after nodes have joined and left. */
 export interface Closing {
   readonly afterwards: Afterwards;
   /** Quorum queues and streams without a replica on a node that has joined. */
@@ -46,11 +46,11 @@ export interface Missing {
   readonly queues: readonly Copies[];
 }
 
-/** Looks once more, for the last words of the run. Throws what the API throws. */
+/** Inspects the cluster again for the run's final summary. Throws API errors. */
 export async function lookAfterwards(engine: Engine): Promise<void> {
   const { plan, outsiders } = engine;
   const [outsider] = outsiders;
-  // A run that an older rabbitctl has begun has no such plan.
+  // Plans written by an older rabbitctl lack `afterwards`.
   if (outsider === undefined || plan.afterwards === undefined) return;
   const { membersBefore: before, needsMajority } = plan.afterwards;
   const ask = async (peer: AskedMember) => Promise.all([viewFrom(peer), allCopies(peer)]);
@@ -63,11 +63,11 @@ export async function lookAfterwards(engine: Engine): Promise<void> {
   };
 }
 
-/** Quorum queues and streams that have no replica there. */
+/** Returns the quorum queues and streams without a replica on the node. */
 export const missingOn = (node: string, queues: readonly Copies[]): readonly Copies[] =>
   queues.filter((of) => isReplicated(of) && !of.members.includes(node));
 
-/** The one place where it is counted. */
+/** The only function that computes fault tolerance. */
 export function whatMayFail(
   queues: readonly Copies[] | undefined,
   change: Change & { readonly needsMajority: boolean },
@@ -86,19 +86,19 @@ export function whatMayFail(
   };
 }
 
-/** Quorum queues and streams that stand still then as soon as one more of their replicas is down, with the replicas that they have then. */
+/** Returns the quorum queues and streams that cannot lose another replica after the change, with their resulting replicas. */
 export const withoutSpare = (queues: readonly Copies[], change: Change): readonly Copies[] =>
   queues.flatMap((of) => copiesThen(of, change)).filter(hasNoSpare);
 
 const hasNoSpare = (of: Copies): boolean => isReplicated(of) && spareOf(of) <= 0;
 
-/** How many of its copies may fail: of a mirrored queue all but one, else those beyond the majority. */
+/** Returns how many copies may fail: all except one for a mirrored queue, otherwise those beyond the majority. */
 const spareOf = (of: Copies): number => of.online.length - (isReplicated(of) ? majorityOf(of.members.length) : 1);
 
-/** A queue as it is after the run. None of a classic queue without mirrors, nor of what is lost with a node. */
+/** Returns the queue as it will be after the run. Empty for an unmirrored classic queue or a queue lost with its node. */
 function copiesThen(of: Copies, { after, given = () => [] }: Change): readonly Copies[] {
   if (!isReplicated(of)) {
-    // A policy puts a mirror that is lost on another node.
+    // The policy recreates a lost mirror on another node.
     const members = of.members.slice(0, after.length);
     return of.members.length < 2 ? [] : [{ ...of, members, online: members }];
   }

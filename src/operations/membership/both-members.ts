@@ -9,9 +9,9 @@ import type { Plan } from '../plan.js';
 import type { Verdict } from '../verdict.js';
 
 /**
- * A replacement of one member by another one only takes a node away: it is refused, unless an earlier run of the same
- * replacement made the new node a member and did not come to its end. That the journals of this machine tell, or the plan that
- * such a run has left in the cluster. Throws what the API throws.
+ * Blocks replacing a member with another member, which would only remove a node. The exception is an unfinished earlier
+ * run of the same replacement that added the new node, as shown by the local journals or by the plan left in the
+ * cluster. Throws API errors.
  */
 export async function bothAreMembers(
   stateDirectory: string,
@@ -40,7 +40,7 @@ export async function bothAreMembers(
 const isSame = ({ options }: Plan, plan: Plan): boolean =>
   options.kind === 'replace-node' && options.nodes?.join() === plan.options.nodes?.join();
 
-/** The new node was no member when that run was planned. */
+/** True if the joining node was not a member when that run was planned. */
 const addsNew = ({ nodes }: Plan): boolean => nodes[0]?.standing === 'to-do';
 
 const hasJoined = ({ events }: RecordedRun, node: string): boolean =>

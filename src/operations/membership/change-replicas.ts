@@ -4,16 +4,16 @@ import type { NodeContext } from '../node-context.js';
 import type { Copies } from './replicas.js';
 import { tell } from './tell.js';
 
-/** What went wrong with one of them, in the tool's words. */
+/** A failed replica change, with the node tool's message. */
 export interface Refused {
   readonly of: Copies;
   readonly said: string;
 }
 
 /**
- * Has the members give a node replicas of these, or take its own away, and says what went wrong, if anything: whether it is
- * done, the queues tell. Each by its own order: `grow` and `shrink` would take all at once. Throws what reaching a machine
- * throws.
+ * Adds or deletes the node's replicas of these queues through a peer, and returns the failures. Only the queues' state
+ * confirms success. Runs one command per queue, because `grow` and `shrink` would change all at once. Throws if no
+ * machine is reachable.
  */
 export async function changeReplicas(
   context: NodeContext,
@@ -27,7 +27,7 @@ export async function changeReplicas(
         await work(peer);
         return '';
       } catch (error) {
-        // Not reached: another one is asked. That it was refused is no news of the others.
+        // If the peer is unreachable, try the next one. A refusal says nothing about the others.
         if (error instanceof CliError && error.node === peer.name)
           return error.hint?.split('\n').at(-1) ?? error.message;
         throw error;

@@ -8,8 +8,8 @@ import { machineView } from './machine.js';
 import { applicationRuns } from './own-view.js';
 
 /**
- * Gives a machine the Erlang cookie of the cluster, with its broker stopped meanwhile, and starts that. The cookie goes from
- * stdout to stdin: it is in no argv, no file here and no log. Throws CheckFailed when it cannot be read or written.
+ * Stops the broker, installs the cluster's Erlang cookie and starts the broker. The cookie passes from stdout to stdin,
+ * never through argv, a local file or a log. Throws CheckFailed if it cannot be read or written.
  */
 export async function putCookie(context: NodeContext): Promise<void> {
   const { member, peers, engine } = context;
@@ -22,14 +22,14 @@ export async function putCookie(context: NodeContext): Promise<void> {
     await copyCookie({ from, sha256: theirs.cookie }, member);
     context.note(`has the Erlang cookie of ${from.name} now`);
   }
-  // Also after an earlier try that ended in between.
+  // Also covers an earlier attempt that ended between stop and start.
   if ((await member.service.probe()).service !== 'active') await runJob(context, 'start', member.service.startArgv);
   await context.wait(async () => (await applicationRuns(member)) || 'RabbitMQ is starting there', { every: 1000 });
 }
 
 /**
- * From one machine to another, by way of this one: exactly the bytes whose hash the machine itself gives. Throws CheckFailed, and
- * what `runAsRabbitmq` throws.
+ * Copies the cookie between two machines through this one, verified against the hash that the source reports. Throws
+ * CheckFailed and the errors of `runAsRabbitmq`.
  */
 export async function copyCookie(
   { from, sha256 }: { readonly from: Member; readonly sha256: string | undefined },
@@ -52,7 +52,7 @@ export async function copyCookie(
 
 const file = '/var/lib/rabbitmq/.erlang.cookie';
 
-// Whole or not at all, and nobody else may read it at any moment.
+// Writes atomically; the file is never readable by other users.
 const putScript = `
 umask 077
 rm -f "$1.new" && cat > "$1.new" && chmod 400 "$1.new" && mv -f "$1.new" "$1"

@@ -8,22 +8,22 @@ import { mirrorsThere } from './mirrors-there.js';
 import { ReplicaLag } from './replica-lag.js';
 import { allCopies, type Copies, copiesOn, isReplicated } from './replicas.js';
 
-/** Of which quorum queues and streams a node is to have a replica. */
+/** Selects the quorum queues and streams that need a replica on a node. */
 export type Wanted = (of: Copies) => boolean;
 
-/** What a node that joins has to do beside joining, to have replicas of its own. */
+/** The extra steps that give a joining node its replicas. */
 export const growSteps = (wanted: (engine: Engine) => Wanted): readonly Step<JoinFacts>[] => [
   { state: 'grow', isDone: () => false, perform: (context) => growAll(context, wanted(context.engine)) },
   { state: 'await-sync', isDone: () => false, perform: awaitSync },
 ];
 
-/** All that a node has a replica of. */
+/** Selects the queues with a replica on the node. */
 export const thoseOn =
   (node: string): Wanted =>
   ({ members }) =>
     members.includes(node);
 
-/** Gives the node a replica of all that it is to have one of; a queue may be declared at any moment. */
+/** Adds replicas to the node until none is missing: a queue may be declared at any time. */
 export async function growAll(context: NodeContext, wanted: Wanted): Promise<void> {
   const { engine } = context;
   let said = '';
@@ -34,17 +34,17 @@ export async function growAll(context: NodeContext, wanted: Wanted): Promise<voi
     said = (await changeReplicas(context, 'add', left))[0]?.said ?? said;
     return `${left.length} replica${left.length === 1 ? '' : 's'} to add${said === '' ? '' : `: ${said}`}`;
   };
-  // What HTTP tells of members is up to 5 s old.
+  // Queue members reported over HTTP are up to 5 s old.
   await context.wait(ask, { every: 3000, times: 2 });
 }
 
-/** What the node has no replica of and is to have one, as another member tells. Throws what the API throws. */
+/** Returns the wanted queues that lack a replica on the node, according to a peer. Throws API errors. */
 export async function lackingOf({ member, engine }: NodeContext, wanted: Wanted): Promise<readonly Copies[]> {
   const copies = await engine.fromPeers(member, allCopies);
   return copies.filter((of) => isReplicated(of) && wanted(of) && !of.members.includes(member.name));
 }
 
-/** All replicas there are up, and have what their leaders had when it began to look. */
+/** Waits until all replicas on the node are up and have reached the position that their leaders had at the first check. */
 export async function awaitSync(context: NodeContext): Promise<void> {
   const { member, engine } = context;
   const lag = new ReplicaLag(member);

@@ -12,7 +12,7 @@ import { lookAtNewcomer } from './join-steps.js';
 import { applicationRuns } from './own-view.js';
 import { tell } from './tell.js';
 
-/** A node that is a member stays one; one that was stopped for it is started, by itself and perhaps empty. */
+/** Rollback of a join: a member stays a member. A node that was stopped for joining is started standalone, possibly empty. */
 export async function joinRetreat(engine: Engine, node: NodePlan): Promise<Retreat> {
   const context = newcomerContext(engine, node);
   const { listed, runs } = await lookAtNewcomer(context);
@@ -31,14 +31,14 @@ async function startAgain(context: NodeContext): Promise<void> {
   await tell(context, member, 'rabbitmqctl', 'start_app');
 }
 
-/** A node that has come to be a member is done. */
+/** A node that has become a member is done. */
 export async function joinEnd(engine: Engine, node: NodePlan): Promise<NodeEnd> {
   const context = newcomerContext(engine, node);
   const { listed, runs } = await lookAtNewcomer(context);
   return { standing: listed ? 'done' : 'to-do', inService: listed ? runs : await applicationRuns(context.member) };
 }
 
-/** How far it is, by a member's word and by its own. */
+/** Returns a joining node's progress, according to a member and the node itself. */
 export async function joinStatus({ plan, node, member, done, seenBy }: StatusOf): Promise<NodeStatus> {
   const seen = seenBy?.find(({ name }) => name === node.name);
   const listed = seen !== undefined;
@@ -53,7 +53,7 @@ export async function joinStatus({ plan, node, member, done, seenBy }: StatusOf)
   }
 }
 
-/** The node in one of its states. */
+/** Returns the joining node's context for a state. */
 export function newcomerContext(engine: Engine, node: NodePlan, state: NodeState = 'start-app'): NodeContext {
   const member = memberNamed(engine, node.name);
   if (member === undefined) throw new Paused('gate', `${node.name} is not known`, { node: node.name });

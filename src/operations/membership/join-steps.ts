@@ -9,15 +9,15 @@ import { putCookie } from './cookie.js';
 import { seenByAll } from './seen-by-all.js';
 import { tell } from './tell.js';
 
-/** How far a node is that joins, as the members see it. */
+/** A joining node's progress, as the members see it. */
 export interface JoinFacts {
-  /** They count it among them. */
+  /** The members list it as a member. */
   readonly listed: boolean;
-  /** And see it run. */
+  /** The members see it running. */
   readonly runs: boolean;
 }
 
-/** Asks one of the members. Throws what asking them throws. */
+/** Asks a member about the joining node. Throws if none answers. */
 export async function lookAtNewcomer({ member, engine }: NodeContext): Promise<JoinFacts> {
   const views = await engine.fromPeers(member, viewFrom);
   const own = views.find(({ name }) => name === member.name);
@@ -33,7 +33,7 @@ const gate: Step<JoinFacts> = {
   },
 };
 
-/** Where that was asked for: the cookie of the cluster, and a broker that has read it. */
+/** With --sync-cookie, installs the cluster's cookie and restarts the broker. */
 const syncCookie: Step<JoinFacts> = {
   state: 'sync-cookie',
   applies: ({ engine }) => engine.plan.options.syncCookie === true,
@@ -41,7 +41,7 @@ const syncCookie: Step<JoinFacts> = {
   perform: putCookie,
 };
 
-/** Its data goes: only of a node that is in no cluster with the members, and while the lock is ours. */
+/** Deletes the node's data, but only if it is not a member and the run still holds the lock. */
 const reset: Step<JoinFacts> = {
   state: 'reset',
   isDone: ({ listed }) => listed,
@@ -69,7 +69,7 @@ const join: Step<JoinFacts> = {
     try {
       await tell(context, member, 'rabbitmqctl', 'join_cluster', seed);
     } catch (error) {
-      // Cut off, or an earlier try that came to its end after all.
+      // The join may have succeeded anyway: the connection dropped, or an earlier attempt completed.
       if (!(error instanceof CliError) || !(await lookAtNewcomer(context)).listed) throw error;
     }
   },
@@ -92,12 +92,12 @@ const startApp: Step<JoinFacts> = {
   },
 };
 
-/** Every member and the node itself, each by its own word. */
+/** Waits until every member and the node itself confirm the join. */
 const awaitJoined: Step<JoinFacts> = {
   state: 'await-rejoin',
   isDone: () => false,
   perform: (context) => seenByAll(context),
 };
 
-/** What makes a node a member. */
+/** The steps that make a node a member. */
 export const joinSteps: readonly Step<JoinFacts>[] = [gate, syncCookie, reset, join, startApp, awaitJoined];

@@ -12,7 +12,10 @@ import { revive } from '../steps/drain.js';
 import { lookAtLeaver, probeOf } from './leave-steps.js';
 import { tell } from './tell.js';
 
-/** One that is a member still goes back into service, without the replicas that were taken from it; one that has left stays so. */
+/**
+ * Rollback of a removal: a node that is still a member returns to service without its removed replicas. A node that has
+ * left stays out.
+ */
 export async function leaveRetreat(engine: Engine, node: NodePlan): Promise<Retreat> {
   const context = leaverContext(engine, node, 'drain');
   const { name } = node;
@@ -21,7 +24,7 @@ export async function leaveRetreat(engine: Engine, node: NodePlan): Promise<Retr
   if (listed && drained) {
     return { words: `${name} is drained, and is revived; ${replicas}`, go: () => act(context, 'drain', revive) };
   }
-  // Stopped by the run, or by whoever stopped it before: that one's runtime is down as well.
+  // A running runtime means that this run stopped the node. If it was stopped earlier, the runtime is down too.
   if (listed && !runs && (await probeOf(context.member))?.service === 'active') {
     return {
       words: `${name} is stopped, and is started; ${replicas}`,
@@ -31,7 +34,7 @@ export async function leaveRetreat(engine: Engine, node: NodePlan): Promise<Retr
   return { words: listed ? undefined : `${name} has left, and stays as it is`, go: async () => {} };
 }
 
-/** The mark of the drain may outlive the stop. */
+/** The maintenance status may survive the stop. */
 async function startAgain(context: NodeContext): Promise<void> {
   const { member, peers } = context;
   await tell(context, member, 'rabbitmqctl', 'start_app');
@@ -45,13 +48,13 @@ async function act(context: NodeContext, state: NodeState, work: (of: NodeContex
   await work(context);
 }
 
-/** Done is one that has left. */
+/** A node that has left is done. */
 export async function leaveEnd(engine: Engine, node: NodePlan): Promise<NodeEnd> {
   const { listed, runs, drained } = await lookAtLeaver(leaverContext(engine, node, 'gate'));
   return { standing: listed ? 'to-do' : 'done', inService: runs && !drained };
 }
 
-/** How far it is, by another one's word. */
+/** Returns a leaving node's progress, according to a peer. */
 export async function leaveStatus({ node, done, drained, seenBy }: StatusOf): Promise<NodeStatus> {
   const seen = seenBy?.find(({ name }) => name === node.name);
   if (seenBy === undefined) return { name: node.name, standing: 'half-way', problem: 'no other node answers' };
@@ -65,7 +68,7 @@ export async function leaveStatus({ node, done, drained, seenBy }: StatusOf): Pr
   };
 }
 
-/** The node in one of its states. */
+/** Returns the leaving node's context for a state. */
 export function leaverContext(engine: Engine, node: NodePlan, state: NodeState): NodeContext {
   const member = memberNamed(engine, node.name);
   if (member === undefined) throw new Paused('gate', `${node.name} is not known`, { node: node.name });

@@ -11,20 +11,20 @@ import { changeReplicas, type Refused } from './change-replicas.js';
 import { type Copies, copiesOn, isReplicated, majorityOf, titleOf } from './replicas.js';
 import { tell } from './tell.js';
 
-/** How far a node is that leaves, as the others see it. */
+/** A leaving node's progress, as its peers see it. */
 export interface LeaveFacts {
-  /** They count it among them. */
+  /** The peers list it as a member. */
   readonly listed: boolean;
-  /** And see it run. */
+  /** The peers see it running. */
   readonly runs: boolean;
   readonly drained: boolean;
-  /** Queues and streams that have a replica there. */
+  /** Number of queues and streams with a replica on the node. */
   readonly replicas: number;
-  /** Of these, those that would lose their majority by a drain. */
+  /** How many of `replicas` would lose their majority in a drain. */
   readonly pairs: number;
 }
 
-/** Asks one of the others. Throws what asking them throws. */
+/** Asks a peer about the leaving node. Throws if none answers. */
 export async function lookAtLeaver(context: NodeContext): Promise<LeaveFacts> {
   const { member, engine, peers } = context;
   const [views, copies] = await Promise.all([
@@ -49,18 +49,21 @@ const gate: Step<LeaveFacts> = {
   },
 };
 
-/** Without this node it has no majority, and could then give up no replica any more: so with two of them. */
+/** True if the queue has no majority without this node, as with two replicas. It could then no longer remove a replica. */
 const needsIt = ({ members, online }: Copies, node: string): boolean =>
   members.length > 1 && online.filter((name) => name !== node).length < majorityOf(members.length);
 
-/** Before the drain only what could not be done after it. */
+/** Before the drain, removes only the replicas that could not be removed after it. */
 const shrinkPairs: Step<LeaveFacts> = {
   state: 'shrink',
   isDone: ({ pairs, drained }) => pairs === 0 || drained,
   perform: (context) => removeAll(context, needsIt),
 };
 
-/** After the drain has moved the leaders: a leader that is removed leaves its queue without one for a while (seen: 4.0.5, 106 s). */
+/**
+ * Runs after the drain has moved the leaders: removing a leader leaves its queue leaderless for a while (106 s observed
+ * on 4.0.5).
+ */
 const shrink: Step<LeaveFacts> = {
   state: 'shrink',
   isDone: ({ replicas }) => replicas === 0,
@@ -81,13 +84,16 @@ async function removeAll(context: NodeContext, which: (of: Copies, node: string)
     said = refused.find((refusal) => !isForForget(refusal))?.said ?? said;
     return `${left.length} replica${left.length === 1 ? '' : 's'} to remove${said === '' ? '' : `: ${said}`}`;
   };
-  // What HTTP tells of members is up to 5 s old.
+  // Queue members reported over HTTP are up to 5 s old.
   await context.wait(ask, { every: 3000, times: 2 });
   if (kept.size > 0)
     context.warn(`of streams none is taken from a node that is down, before it is forgotten: ${[...kept].join(', ')}`);
 }
 
-/** A stream keeps its replica on a node that is down (seen: 3.10.8). RabbitMQ takes it away itself when that is no member any more. */
+/**
+ * A stream replica cannot be removed from a node that is down (observed on 3.10.8). RabbitMQ removes it once the node
+ * is no longer a member.
+ */
 const isForForget = ({ of, said }: Refused): boolean => of.type === 'stream' && said.includes('node_not_running');
 
 const drain: Step<LeaveFacts> = {
@@ -105,7 +111,7 @@ const drain: Step<LeaveFacts> = {
   },
 };
 
-/** It stops only when it has nothing that is nowhere else: a queue may have been declared there since the plan was made. */
+/** Stops the node only if it holds no sole copy of a queue: one may have been declared since planning. */
 const stopApp: Step<LeaveFacts> = {
   state: 'stop-app',
   isDone: ({ listed, runs }) => !listed || !runs,
@@ -126,7 +132,7 @@ const stopApp: Step<LeaveFacts> = {
   },
 };
 
-/** It leaves by itself where it can: that empties it, too, so that it does not come back thinking it were a member. */
+/** Resets the node if possible. This also clears its data, so that it cannot restart believing that it is a member. */
 const leave: Step<LeaveFacts> = {
   state: 'leave',
   isDone: ({ listed }) => !listed,
@@ -146,7 +152,7 @@ const leave: Step<LeaveFacts> = {
   },
 };
 
-/** The others forget it, where it is still among them. */
+/** Makes the peers forget the node if they still list it. */
 const forget: Step<LeaveFacts> = {
   state: 'forget',
   isDone: ({ listed }) => !listed,
@@ -164,7 +170,7 @@ const forget: Step<LeaveFacts> = {
   },
 };
 
-/** Its broker does not run on as a cluster of its own, which clients would take for this one. */
+/** Stops the broker. Otherwise it would run as a separate cluster that clients could mistake for this one. */
 const stop: Step<LeaveFacts> = {
   state: 'stop',
   isDone: () => false,
@@ -187,7 +193,7 @@ const stop: Step<LeaveFacts> = {
   },
 };
 
-/** Undefined where the machine is not reached: it may be gone for good. */
+/** Returns undefined if the machine is unreachable: it may be permanently gone. */
 export async function probeOf(member: NodeContext['member']) {
   try {
     return await member.service.probe();
@@ -197,7 +203,7 @@ export async function probeOf(member: NodeContext['member']) {
   }
 }
 
-/** What makes a node cease to be a member, alive or dead. */
+/** The steps that remove a member, whether it is running or down. */
 export const leaveSteps: readonly Step<LeaveFacts>[] = [
   ...[gate, shrinkPairs, drain],
   { ...verifyDrain, isDone: ({ listed, runs }) => !listed || !runs },

@@ -5,23 +5,23 @@ import type { MemberSurvey } from '../survey.js';
 import { applicationRuns } from './own-view.js';
 import { type Copies, copiesOn } from './replicas.js';
 
-/** What was found of a node that is to leave. A field is undefined when it could not be had. */
+/** The survey of a leaving node. A field is undefined if it could not be fetched. */
 export interface Leaver {
   readonly member: Member;
-  /** One of the others at least counts it among them. */
+  /** At least one peer lists it as a member. */
   readonly listed: boolean;
-  /** One of them at least sees it run. */
+  /** At least one peer sees it running. */
   readonly runs: boolean;
   readonly probe: BrokerProbe | undefined;
-  /** RabbitMQ runs there, by its own word. */
+  /** The node itself reports that RabbitMQ is running. */
   readonly ownApplication: boolean | undefined;
-  /** What has a copy there. */
+  /** Queues and streams with a copy on the node. */
   readonly copies: readonly Copies[] | undefined;
   /** Why its machine could not be asked. */
   readonly problem: CliError | undefined;
 }
 
-/** Looks at it from the others and on its machine, and touches nothing. Throws no error of ours. */
+/** Surveys a leaving node through its peers and its machine. Changes nothing and throws no CliError. */
 export async function surveyLeaver(member: Member, others: readonly MemberSurvey[]): Promise<Leaver> {
   const seen = others.flatMap(({ view = [] }) => view.filter(({ name }) => name === member.name));
   const [machine, copies] = await Promise.all([machineOf(member), copiesBy(member.name, others)]);

@@ -3,20 +3,20 @@ import { CheckFailed } from '../../errors.js';
 import { runAsRoot } from '../../ssh/as-root.js';
 import type { Member } from '../member.js';
 
-/** What a machine must have in common with others, so that their nodes can be one cluster. */
+/** The facts about a machine that determine whether its node can cluster with others. */
 export interface MachineView {
   readonly member: Member;
   /** SHA-256 of its Erlang cookie; undefined when it has none. */
   readonly cookie: string | undefined;
   readonly plugins: readonly string[];
-  /** Where other nodes reach its own: as epmd tells, and 25672 where it does not. */
+  /** The node's distribution port according to epmd; defaults to 25672. */
   readonly port: number;
-  /** Hosts of the others whose names it does not know, and ports of theirs that it does not reach. */
+  /** Peer hosts that the machine cannot resolve, and peer ports that it cannot reach. */
   readonly unknown: readonly string[];
   readonly closed: readonly string[];
 }
 
-/** A machine, looked at as root: its cookie by its hash alone, and the ways to these hosts. Throws what `runAsRoot` throws. */
+/** Inspects a machine as root: its cookie (hash only) and its connectivity to these hosts. Throws the errors of `runAsRoot`. */
 export async function machineView(
   member: Member,
   to: readonly { readonly name: string; readonly port: number }[],
@@ -43,7 +43,8 @@ export async function machineView(
   };
 }
 
-// $1 is the node's name before the @; then a host and the port of its node, again and again. Ports are tried by bash alone: nothing else is sure to be there.
+// $1 is the node name before the @; pairs of host and port follow. Tests ports with bash, because other tools may be
+// missing.
 const machineScript = `
 name=$1; shift
 for file in ~rabbitmq/.erlang.cookie /var/lib/rabbitmq/.erlang.cookie; do

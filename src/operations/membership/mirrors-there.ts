@@ -2,14 +2,14 @@ import { listQueues } from '../../api/queues.js';
 import { isInFilling } from '../health/mirror-filling.js';
 import type { AskedMember } from '../member.js';
 
-/** Mirrors of classic queues on a node (before 4.0) that are not synchronised: by the names of their queues. */
+/** Names of the classic queues with an unsynchronised mirror on a node (before 4.0). */
 export interface Mirrors {
   readonly filling: readonly string[];
-  /** Whose policy has them filled by hand. */
+  /** Queues whose policy requires manual synchronisation. */
   readonly left: readonly string[];
 }
 
-/** As this member tells. Throws what the API throws. */
+/** Returns the node's unsynchronised mirrors, according to `via`. Throws API errors. */
 export async function mirrorsThere(node: string, via: AskedMember): Promise<Mirrors> {
   const queues = await listQueues(via.node.api, undefined, [
     'type',

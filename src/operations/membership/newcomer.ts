@@ -8,7 +8,7 @@ import type { Member } from '../member.js';
 import { type MachineView, machineView } from './machine.js';
 import { applicationRuns, type OwnView, ownView } from './own-view.js';
 
-/** What was found of a node that is to join. A field is undefined when it could not be had: `problem` says why. */
+/** The survey of a joining node. A field is undefined if it could not be fetched; `problem` says why. */
 export interface Newcomer {
   readonly member: Member;
   readonly runs: boolean | undefined;
@@ -17,23 +17,23 @@ export interface Newcomer {
   readonly view: OwnView | undefined;
   readonly data: OwnData | undefined;
   readonly machine: MachineView | undefined;
-  /** The machines of the members, with their ways to it. */
+  /** The members' machines and their connectivity to this node. */
   readonly around: readonly MachineView[];
-  /** Those of others that are to join as well. */
+  /** The machines of the other joining nodes. */
   readonly beside: readonly MachineView[];
   readonly problem: CliError | undefined;
 }
 
-/** What it would lose. */
+/** The data that a node would lose by joining. */
 export interface OwnData {
   /** `orders in /shop`. */
   readonly queues: readonly { readonly name: string; readonly vhost: string }[];
-  /** Without what every node begins with. */
+  /** Excludes the defaults that every node starts with. */
   readonly users: readonly string[];
   readonly vhosts: readonly string[];
 }
 
-/** Looks at nodes that are to join, and touches nothing. Throws no error of ours. */
+/** Surveys the joining nodes. Changes nothing and throws no CliError. */
 export async function surveyNewcomers(
   newcomers: readonly Member[],
   members: readonly Member[],
@@ -59,7 +59,7 @@ async function surveyNewcomer(
     ...{ around: [], beside: [] },
   };
   try {
-    // First by itself: that says where its node listens.
+    // Inspect this machine first, to learn its node's port.
     const [alone, runs, probe] = await Promise.all([
       machineView(member, []),
       applicationRuns(member),
@@ -91,7 +91,7 @@ async function ownData(member: Member): Promise<OwnData> {
   const words = ['--quiet', '--node', member.name, ...longnames, 'export_definitions', '-'];
   const options = { deadline: 120_000, ...(sudo === undefined ? {} : { sudo }) };
   const json = asRecord(parseToolJson((await runTool(host, 'rabbitmqctl', words, options)).stdout));
-  // Nothing said is not nothing there.
+  // Missing output does not mean that the node is empty.
   if (!Array.isArray(json.queues)) {
     throw new CheckFailed(`${member.name} does not tell what it has: export_definitions names no queues`, {
       node: member.name,

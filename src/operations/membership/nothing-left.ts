@@ -4,17 +4,17 @@ import type { NodeContext } from '../node-context.js';
 import { Paused } from '../paused.js';
 import { copiesOn, titleOf } from './replicas.js';
 
-/** What is left of a node among the others. */
+/** The peers' remaining references to a removed node. */
 interface Left {
   readonly text: string;
-  /** Streams that count it among their replicas, and nothing else. */
+  /** Streams that still list the node as a replica, if these are the only references. */
   readonly streams: readonly string[];
 }
 
 /**
- * Waits until every other one, by its own word, has nothing of a node that was forgotten: what HTTP tells of replicas is up to
- * 5 s old, on each node another time, and RabbitMQ looks after streams every 30 s. Warns of streams that do not let go of it;
- * throws Paused with all else that is left.
+ * Waits until no peer reports a reference to a forgotten node. Replica data over HTTP is up to 5 s old and differs by
+ * node, and RabbitMQ reconciles streams every 30 s. Warns about streams that keep the node; throws Paused for any other
+ * reference.
  */
 export async function nothingLeft(context: NodeContext): Promise<void> {
   const { engine, member } = context;
@@ -30,7 +30,7 @@ export async function nothingLeft(context: NodeContext): Promise<void> {
     if (!(error instanceof TimedOut)) throw error;
     const streams = left?.streams ?? [];
     if (streams.length === 0) throw new Paused('verify', error.message, { node: member.name, cause: error });
-    // Seen on 3.10.8, where its coordinator asks the node that is gone to stop it, every ten seconds and for good.
+    // Observed on 3.10.8: the stream coordinator asks the removed node to stop the replica every 10 s, forever.
     context.warn(
       `counted by RabbitMQ among the replicas of ${streams.join(', ')} until a broker of its name answers; the other replicas are not touched by that`,
     );

@@ -2,16 +2,19 @@ import { asRecord } from '../../api/shapes.js';
 import { askOwnTool, demandOfOwnTool } from '../health/own-tool.js';
 import type { Member } from '../member.js';
 
-/** The cluster that a node takes itself to be in. */
+/** A node's own view of its cluster. */
 export interface OwnView {
   readonly members: readonly string[];
-  /** By the version that each of them runs. */
+  /** The version of each running member. */
   readonly running: Readonly<Record<string, string>>;
-  /** Nodes that it takes to be apart. */
+  /** Nodes that it considers partitioned. */
   readonly partitioned: readonly string[];
 }
 
-/** Asked of the node's own tool: one that has only just been installed may have no HTTP API yet. Throws CheckFailed when its application does not run. */
+/**
+ * Uses the node tool, because a fresh installation may have no HTTP API yet. Throws CheckFailed if the application is
+ * not running.
+ */
 export async function ownView(member: Member): Promise<OwnView> {
   const { json } = await demandOfOwnTool(member, 'rabbitmqctl', 'cluster_status');
   const versions = Object.entries(asRecord(json.versions));
@@ -22,7 +25,7 @@ export async function ownView(member: Member): Promise<OwnView> {
   };
 }
 
-/** Whether RabbitMQ itself runs there, not only the runtime that it runs in. Throws what the tool throws. */
+/** True if the RabbitMQ application is running, not just the Erlang runtime. Throws the node tool's errors. */
 export const applicationRuns = async (member: Member): Promise<boolean> =>
   (await askOwnTool(member, 'rabbitmq-diagnostics', 'check_running')).code === 0;
 

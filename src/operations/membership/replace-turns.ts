@@ -11,7 +11,7 @@ import { newcomerContext } from './join-retreat.js';
 import { type JoinFacts, joinSteps, lookAtNewcomer } from './join-steps.js';
 import { type LeaveFacts, leaveSteps, lookAtLeaver } from './leave-steps.js';
 
-/** The new node joins, and gets what the old one has. */
+/** The new node joins and gets replicas of the leaving node's queues. */
 export const joinTurnOf = (): Turn<JoinFacts> => ({
   steps: [...joinSteps, ...growSteps(({ plan }) => thoseOn(replacedNode(plan.options) ?? ''))],
   look: lookAtNewcomer,
@@ -20,7 +20,7 @@ export const joinTurnOf = (): Turn<JoinFacts> => ({
   stopped: async ({ context }) => stateTruths[context.state],
 });
 
-/** The old node leaves, once more only when the new one runs and has all that it has. */
+/** The old node leaves after a second check that the new node is running and has all its replicas. */
 export const leaveTurnOf = (): Turn<LeaveFacts> => ({
   steps: [standIn, ...leaveSteps],
   look: lookAtLeaver,
@@ -29,7 +29,7 @@ export const leaveTurnOf = (): Turn<LeaveFacts> => ({
   stopped: async ({ context }) => stateTruths[context.state],
 });
 
-/** A queue may have been declared since, and the new node may have gone. */
+/** Checks again: a queue may have been declared meanwhile, or the new node may be gone. */
 const standIn: Step<LeaveFacts> = {
   state: 'grow',
   isDone: ({ listed }) => !listed,

@@ -9,9 +9,9 @@ import type { AskedMember, Member } from '../member.js';
 import type { Copies } from './replicas.js';
 
 /**
- * Whether the replicas of a node have what their leaders have. From 3.13 on the node tells itself whether those of quorum
- * queues are still being filled; before that, and of streams, their logs are compared: with where the leader was when it was
- * first asked, for in a busy queue it is never where its followers are.
+ * Tracks whether a node's replicas have caught up with their leaders. Since 3.13 the node reports this for quorum
+ * queues. For streams and older versions, compares log positions with the leader's position at the first query, because
+ * followers of a busy queue always lag.
  */
 export class ReplicaLag {
   readonly #member: Member;
@@ -22,7 +22,7 @@ export class ReplicaLag {
     this.#member = member;
   }
 
-  /** Undefined when nothing is behind; else what is. Throws what the tools throw. */
+  /** Describes a lagging replica; undefined if none lags. Throws the node tool's errors. */
   async of(copies: readonly Copies[], via: AskedMember): Promise<string | undefined> {
     if (await initialSyncPending(this.#member)) return 'replicas of quorum queues are still being filled';
     const tells = await runs(this.#member, '3.13.0');
@@ -59,7 +59,7 @@ async function statusOf({ name, vhost, type }: Copies, { name: peer, node }: Ask
 
 type Row = Readonly<Record<string, unknown>>;
 
-/** How far the leader has come, and the node: of quorum queues the index of their log, of streams the offset. */
+/** Returns the positions of the leader and the node: the log index for quorum queues, the offset for streams. */
 export function placesIn(rows: readonly Row[], node: string): { readonly goal?: number; readonly own?: number } {
   const leader = rows.find((row) => ['leader', 'writer'].includes(String(row['Raft State'] ?? row.role)));
   const own = rows.find((row) => String(row['Node Name'] ?? row.node) === node);

@@ -1,30 +1,30 @@
 import { listQueues, type Queue } from '../../api/queues.js';
 import type { AskedMember } from '../member.js';
 
-/** A queue or stream as far as it matters who has a copy of it. */
+/** A queue or stream and the nodes that have a copy of it. */
 export interface Copies {
   readonly name: string;
   readonly vhost: string;
   readonly type: string;
   readonly messages: number;
-  /** Who has a copy, and who of them is up with it. */
+  /** The nodes that have a copy, and those whose copy is online. */
   readonly members: readonly string[];
   readonly online: readonly string[];
 }
 
-/** As a person is told of it. */
+/** Returns a queue's display name. */
 export const titleOf = ({ name, vhost }: Pick<Copies, 'name' | 'vhost'>): string =>
   vhost === '/' ? name : `${name} in ${vhost}`;
 
-/** All that have a copy on a node, as this member tells. Throws what the API throws. */
+/** Returns the queues and streams with a copy on the node, according to `via`. Throws API errors. */
 export const copiesOn = async (node: string, via: AskedMember): Promise<readonly Copies[]> =>
   (await allCopies(via)).filter(({ members }) => members.includes(node));
 
-/** All queues and streams, as this member tells. Throws what the API throws. */
+/** Returns all queues and streams, according to `via`. Throws API errors. */
 export const allCopies = async (via: AskedMember): Promise<readonly Copies[]> =>
   copiesIn(await listQueues(via.node.api, undefined, columns));
 
-/** The same of queues that were listed with these columns. Exclusive queues go with their clients. */
+/** Converts queues listed with `columns`. Skips exclusive queues, which disappear with their clients. */
 export const copiesIn = (queues: readonly Queue[]): readonly Copies[] =>
   queues.filter(({ exclusive }) => exclusive !== true).map(copiesOf);
 
@@ -36,7 +36,7 @@ const columns = [
 /** Quorum queues and streams: they have replicas that a node can be given. */
 export const isReplicated = ({ type }: Copies): boolean => type !== 'classic';
 
-/** Of a classic queue a mirror that is not synchronised is none. */
+/** An unsynchronised mirror of a classic queue does not count as a copy. */
 function copiesOf(queue: Queue): Copies {
   const { name = '', vhost = '', type = 'classic', node, members, online, messages = 0 } = queue;
   const told = { name, vhost, type, messages };
@@ -46,5 +46,5 @@ function copiesOf(queue: Queue): Copies {
   return { ...told, members: copies, online: copies };
 }
 
-/** More than half of so many. */
+/** Returns the smallest majority of `count`. */
 export const majorityOf = (count: number): number => Math.floor(count / 2) + 1;

@@ -4,8 +4,8 @@ import { waitingHelpsNewcomer } from '../wait-until.js';
 import { ownView } from './own-view.js';
 
 /**
- * Waits until the members and the node that joined all see the same cluster: all of it running, nobody apart. Others that
- * are to join may have done so or not, unless it is the end.
+ * Waits until the members and the joined node all see the same cluster, fully running and unpartitioned. Ignores other
+ * joining nodes unless `inTheEnd` is set.
  */
 export async function seenByAll(context: NodeContext, inTheEnd = false): Promise<void> {
   const { member, peers, engine } = context;

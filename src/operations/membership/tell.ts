@@ -5,14 +5,15 @@ import type { Member } from '../member.js';
 import type { NodeContext } from '../node-context.js';
 
 /**
- * Has a node's own tool do something, in the state's time. Throws CheckFailed with what the tool said, and what `runTool`
- * throws: whoever was cut off meanwhile must look whether it was done.
+ * Runs a node tool command within the state's timeout. Throws CheckFailed with its output, and the errors of `runTool`.
+ * After a dropped connection, the caller must check whether the command took effect.
  */
 export async function tell(context: NodeContext, to: Member, tool: string, ...words: readonly string[]): Promise<void> {
   const { engine, timeout } = context;
   const { host, sudo } = to.node;
   const longnames = hostOf(to.name).includes('.') ? ['--longnames'] : [];
-  // A second Ctrl-C ends the process; the first one waits for what was begun: a node between two clusters is in none.
+  // The first Ctrl-C waits for the command, because an interrupted node could end up in no cluster. A second one ends
+  // the process.
   const options = { deadline: timeout * 1000, ...(sudo === undefined ? {} : { sudo }) };
   const all = ['--node', to.name, ...longnames, ...words];
   const { code, stdout, stderr } = await engine.stopwatch.waiting(() => runTool(host, tool, all, options));

@@ -1,6 +1,6 @@
 import type { Survey } from '../survey.js';
 
-/** What the members see, without these nodes: that they count one that joins or leaves is no disagreement. */
+/** Removes these nodes from the members' views, so that a joining or leaving node does not count as a disagreement. */
 export function withoutNodes(survey: Survey, names: readonly string[]): Survey {
   const members = survey.members.map(({ view, ...of }) => ({
     ...of,

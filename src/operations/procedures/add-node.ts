@@ -30,7 +30,7 @@ import { takeBaseline } from '../take-baseline.js';
 import { takeSurvey } from '../take-survey.js';
 import { verify } from '../verify.js';
 
-/** Makes nodes that are in no cluster members, one after the other. */
+/** Adds unclustered nodes to the cluster, one at a time. */
 export const addNode: Procedure = {
   plan: async (cluster, { members, outsiders }, asked) => {
     const seed = asked.kind === 'create-cluster' ? members.map(({ name }) => name).slice(0, 1) : [];
@@ -40,19 +40,19 @@ export const addNode: Procedure = {
     const coming = outsiders.filter(({ name }) => !joined.includes(name));
     const copies = copiesIn(survey.queues ?? []);
     const missing = outsiders.map(({ name }) => missingOn(name, copies).length);
-    // A member may have its replicas yet to get.
+    // A node that has joined may still lack its replicas.
     const standingOf = (name: string, at: number): NodeStanding =>
       joined.includes(name) && options.withReplicas === true && missing[at] !== 0
         ? 'half-way'
         : newcomerStanding(name, survey);
     const [newcomers, baseline] = await Promise.all([
       surveyNewcomers(coming, members),
-      // One that cannot be had is told by the checks.
+      // If the baseline is unavailable, the checks report the cause.
       takeBaseline(cluster, members).catch(() => undefined),
     ]);
     const nodes = outsiders.map(({ name }, at) => newcomerPlan(name, standingOf(name, at), newcomers));
     const nothing = nodes.every(({ standing }) => standing === 'done');
-    // A member may lack replicas that nobody could list: that is not nothing to do.
+    // If the queues could not be listed, replicas may be missing: do not report "nothing to do".
     const unlisted = options.withReplicas === true ? findings('replicas', notHad(survey, 'queues'), '', false) : [];
     const verdicts = nothing ? unlisted : await preflight(survey, options, checksOf(newcomers, joined));
     const names = members.map(({ name }) => name);
@@ -67,7 +67,7 @@ export const addNode: Procedure = {
     };
     return { plan, verdicts };
   },
-  // Asked before the run: nobody needs to wait beside it, and whoever goes on with it knows the answer.
+  // Asked before the run, so that it can run unattended and `resume` knows the answer.
   choose: async (plan, confirm) => {
     const { options, replicasMissing = 0 } = plan;
     if (options.kind !== 'add-node' || options.withReplicas === true || replicasMissing === 0) return plan;
@@ -91,20 +91,20 @@ export const addNode: Procedure = {
 
 const checksOf = (newcomers: readonly Newcomer[], joined: readonly string[]): Readonly<Record<string, Check>> => ({
   reach,
-  // One that has come already is no disagreement.
+  // A node that has already joined does not count as a disagreement.
   membership: (survey, options) => membership(withoutNodes(survey, joined), options),
   ...{ versions, vhosts, 'metadata-store': metadataStore },
   ...newcomerChecks(newcomers),
 });
 
-/** How far a node is that is to join, by what the members see: all of them, running. */
+/** Returns a joining node's progress: done when all members see it running. */
 export function newcomerStanding(name: string, { members }: Survey): NodeStanding {
   const views = members.map(({ view }) => view?.find((node) => node.name === name));
   if (views.every((view) => view?.running === true)) return 'done';
   return views.some((view) => view !== undefined) ? 'half-way' : 'to-do';
 }
 
-/** What a run will do to it. */
+/** Returns the plan for a joining node. */
 export function newcomerPlan(name: string, standing: NodeStanding, newcomers: readonly Newcomer[]): NodePlan {
   const from = newcomers.find(({ member }) => member.name === name)?.view?.running[name] ?? '';
   return { name, standing, from, installed: '', changes: [], leaders: 0, packages: [], held: false };

@@ -61,13 +61,13 @@ const directory: Check = async (_, { backupDir = '' }) => {
   }
 };
 
-/** Only /var/lib/rabbitmq is copied: data elsewhere would be missed when the node is down already. */
+/** Only /var/lib/rabbitmq is copied. Without this check, data elsewhere would be noticed only after the node is stopped. */
 const place: Check = async ({ members }) => {
   const found = await Promise.all(
     members.map(async ({ member, probe }): Promise<readonly Finding[]> => {
-      // A machine that cannot be asked is told by another check.
+      // Another check reports an unreachable machine.
       const others = probe === undefined ? '' : await otherPlace(member);
-      // Tar reads a disk of its own as it reads any directory.
+      // tar reads a mount point like any directory.
       const missed = others.split(', ').filter((line) => line !== '' && !line.endsWith('is a file system of its own'));
       const message = `its data are not in /var/lib/rabbitmq/mnesia, and would not be copied: ${missed.join(', ')}. Take the backup without --cold`;
       return missed.length === 0 ? [] : [{ level: 'blocker', node: member.name, message }];
@@ -76,7 +76,7 @@ const place: Check = async ({ members }) => {
   return findings('place', found.flat(), 'all data are where packages put them');
 };
 
-/** As a restart; but one that somebody else restarted meanwhile has no copy yet. */
+/** Like a restart, except that a node restarted outside the run still needs its copy. */
 function coldTurn(): Turn<NodeFacts> {
   return {
     ...rollingTurn,
@@ -85,7 +85,8 @@ function coldTurn(): Turn<NodeFacts> {
       const facts = await lookAt(context);
       const { backupDir = '' } = context.engine.plan.options;
       const isCopied = existsSync(dataFile(backupDir, context.member.name));
-      // A machine that was rebooted in its copy starts the broker by itself: paused, and gone on with once that is up.
+      // A machine that rebooted during the copy starts the broker automatically. Pause; the run can resume once it is
+      // up.
       if (facts.phase === 'starting' && !isCopied) {
         const { name: node } = context.member;
         throw new CheckFailed(`${node} is being started, and its data are not copied yet`, {
@@ -110,7 +111,7 @@ async function backUpSettings(engine: Engine, timeout: number): Promise<void> {
   await writeManifest(backupDir, await backUpConfiguration(source), unfinishedManifest);
 }
 
-/** Counts what is there, and reads it back. Throws Paused when the data of a node are damaged, or on another machine than this one. */
+/** Verifies the data archives and writes the final manifest. Throws Paused if an archive is damaged or on another machine. */
 async function finish({ plan }: Engine): Promise<void> {
   const { backupDir = '' } = plan.options;
   if (existsSync(join(backupDir, manifestFile))) return;
@@ -124,7 +125,7 @@ async function finish({ plan }: Engine): Promise<void> {
       });
     }
     const data = await fileNow(backupDir, join('nodes', node.name, 'data.tar.gz'));
-    // After the sum was made: a sum of damaged data would call them sound for ever.
+    // Verify after hashing: a checksum of damaged data would mark it as valid forever.
     await proveData(dataFile(backupDir, node.name)).catch((error: unknown) => {
       if (!(error instanceof DataError)) throw error;
       throw new Paused('manifest', error.message, {

@@ -25,7 +25,7 @@ import type { Verdict } from '../verdict.js';
 import { verify } from '../verify.js';
 import { addNode } from './add-node.js';
 
-/** Makes nodes one cluster, each joining the first one, and then gives it what else was asked for. */
+/** Joins all nodes to the first one, then applies the requested cluster setup. */
 export const createCluster: Procedure = {
   ...addNode,
   plan: async (cluster, parties, options) => {
@@ -36,7 +36,7 @@ export const createCluster: Procedure = {
     return { plan: { ...plan, toDo }, verdicts: [...verdicts, ...locksOut] };
   },
   before: async (engine) => {
-    // Who is asked for a password is asked now, and not in the middle.
+    // Prompt for passwords now, not in the middle of the run.
     const { toDo = [], options } = engine.plan;
     const { admin } = options;
     if (admin !== undefined && !(await isFound(getUser(engine.cluster.api, admin)))) await passwordsOf(engine).admin();
@@ -58,14 +58,14 @@ export const createCluster: Procedure = {
     });
     await clusterState(engine, 'release', (timeout) => inTime(engine.clock, timeout, release(engine)));
     const [first] = engine.members;
-    // Last of all, and by the node's own tools: it may be guest as whom we are logged in.
+    // Runs last and through the node tool, because rabbitctl may be logged in as guest.
     if (guest !== 'keep' && first !== undefined) {
       await clusterState(engine, 'guest', () => dealWithGuest(first, guest, passwordsOf(engine).guest), false);
     }
   },
 };
 
-/** Whoever changes the password of the user that it is cannot give its lock back. */
+/** Blocks definitions that change the current user's password: the run could not release its lock. */
 async function locksUsOut({ api }: Cluster, { definitions = '' }: RunOptions): Promise<readonly Verdict[]> {
   try {
     const { name = '' } = await getOwnUser(api);
@@ -74,7 +74,7 @@ async function locksUsOut({ api }: Cluster, { definitions = '' }: RunOptions): P
     const message = `${definitions} gives ${name}, as whom we are logged in, another password: take it out of the file, or log in as another administrator`;
     return [{ check: 'definitions', level: 'blocker', message }];
   } catch (error) {
-    // A user of another backend has no password here; that nobody answers is told by the checks.
+    // A user from another auth backend has no password here. The checks report an unreachable cluster.
     if (error instanceof NotFound || error instanceof Unavailable) return [];
     throw error;
   }
@@ -88,7 +88,10 @@ function passwordsOf(engine: Engine): NewPasswords {
   return known;
 }
 
-/** The server stops at what it does not take, and passes over what is there already: both are looked for afterwards. Throws CheckFailed with what is not as the file has it. */
+/**
+ * Imports the definitions and verifies them, because the server stops at an object that it rejects and skips existing
+ * ones. Throws CheckFailed with the objects that differ from the file.
+ */
 async function bringDefinitions({ cluster, emit }: Engine, file: string): Promise<void> {
   const wanted = await readDefinitions(file);
   if (lackingDefinitions(wanted, await definitionsOf(cluster)).length === 0) return;

@@ -21,11 +21,11 @@ import type { RunOptions } from '../run-options.js';
 import type { MemberSurvey, Survey } from '../survey.js';
 import { waitUntil } from '../wait-until.js';
 
-/** Drains one node, and leaves it so. */
+/** Drains one node and leaves it drained. */
 export const drainNode: Procedure = {
   plan: async (cluster, { members }, options) => {
     const planned = await makePlan(cluster, members, options, { checks, standing });
-    // A node that is out already is no reason against taking it out.
+    // An already drained node must not block its own drain.
     const nothing = planned.plan.nodes.every((node) => node.standing === 'done');
     return nothing ? { ...planned, verdicts: [] } : planned;
   },
@@ -48,7 +48,7 @@ export const drainNode: Procedure = {
   endOf: rollingEnd,
 };
 
-/** Other machines than the node's own have no part in it, and an alarm may be just why it is drained. */
+/** Only the node's own machine matters, and an alarm may be the reason for the drain. */
 const checks: Readonly<Record<string, Check>> = {
   reach: async (survey, options) => {
     const members = survey.members.map((of) => ({ ...of, probe: undefined, problems: problemsOf(of, options) }));
@@ -67,7 +67,7 @@ const checks: Readonly<Record<string, Check>> = {
 const problemsOf = ({ name, problems }: MemberSurvey, { nodes = [] }: RunOptions): MemberSurvey['problems'] =>
   problems.filter(({ what }) => what === 'http' || (nodes.includes(name) && (what === 'ssh' || what === 'sudo')));
 
-/** Asked of the others: a node that is drained does not answer. */
+/** Asks the peers, because a drained node does not answer. */
 async function standing({ member }: MemberSurvey, _: unknown, { members }: Survey): Promise<'done' | 'to-do'> {
   const peers = members.filter((other) => other.member !== member && other.view !== undefined);
   if (peers.length === 0) return 'to-do';
@@ -82,7 +82,7 @@ function unlessOurs(error: unknown): undefined {
   if (!(error instanceof CliError)) throw error;
 }
 
-/** Every other node, by its own word. */
+/** Waits until every other node reports the node as drained. */
 async function allSeeIt(engine: Engine, timeout: number): Promise<void> {
   const { clock, signal, members, plan, stopwatch } = engine;
   const names = plan.nodes.map(({ name }) => name);

@@ -25,14 +25,14 @@ import { takeBaseline } from '../take-baseline.js';
 import { takeSurvey } from '../take-survey.js';
 import { verify } from '../verify.js';
 
-/** Makes a member leave, or has the others forget one that is dead. */
+/** Makes a member leave, or makes its peers forget it if it is down. */
 export const removeNode: Procedure = {
   plan: async (cluster, { members, outsiders }, asked) => {
     const options: RunOptions = { ...asked, nodes: outsiders.map(({ name }) => name) };
     const survey = await takeSurvey(cluster, members, options);
     const [leavers, baseline] = await Promise.all([
       Promise.all(outsiders.map((of) => surveyLeaver(of, survey.members))),
-      // One that cannot be had is told by the checks.
+      // If the baseline is unavailable, the checks report the cause.
       takeBaseline(cluster, members).catch(() => undefined),
     ]);
     const leaving = leavers.filter(({ listed }) => listed);
@@ -65,7 +65,7 @@ export const removeNode: Procedure = {
 function checksOf(leaver: Leaver, change: Change): Readonly<Record<string, Check>> {
   return {
     reach,
-    // That the others still count it is no disagreement.
+    // The peers still list the leaving node, which is not a disagreement.
     membership: async (survey, options) => {
       const found = await membership(withoutNodes(survey, [leaver.member.name]), options);
       return found.filter(({ node }) => node !== leaver.member.name);
@@ -76,13 +76,13 @@ function checksOf(leaver: Leaver, change: Change): Readonly<Record<string, Check
   };
 }
 
-/** What a run will do to it. */
+/** Returns the plan for a leaving node. */
 export const leaverPlan = ({ member, listed, copies = [] }: Leaver): NodePlan => ({
   ...{ name: member.name, standing: listed ? 'to-do' : 'done', from: '', installed: '', changes: [] },
   ...{ leaders: copies.length, packages: [], held: false },
 });
 
-/** What the operator gives up is not missed in the end. */
+/** Drops the queues whose loss the operator accepts, so that verification does not report them as missing. */
 export function withoutLost(baseline: Baseline, leavers: readonly Leaver[]): Baseline {
   const lost = new Set(
     leavers.flatMap(({ member, copies = [] }) =>

@@ -33,7 +33,7 @@ import { verify } from '../verify.js';
 import { newcomerPlan, newcomerStanding } from './add-node.js';
 import { leaverPlan, withoutLost } from './remove-node.js';
 
-/** Puts a new node in the place of a member: it joins and gets all replicas first, and only then the old one leaves. */
+/** Replaces a member. The new node joins and gets all replicas before the old one leaves. */
 export const replaceNode: Procedure = {
   plan: async (cluster, { members, outsiders }, asked) => {
     const [old, fresh] = outsiders;
@@ -45,7 +45,7 @@ export const replaceNode: Procedure = {
     const [newcomers, leaver, baseline] = await Promise.all([
       surveyNewcomers(joins === 'done' ? [] : [fresh], members),
       surveyLeaver(old, survey.members),
-      // One that cannot be had is told by the checks.
+      // If the baseline is unavailable, the checks report the cause.
       takeBaseline(cluster, members).catch(() => undefined),
     ]);
     if (!leaver.listed && joins !== 'done') {
@@ -53,7 +53,7 @@ export const replaceNode: Procedure = {
         hint: `To add ${fresh.name} without removing a node: ${commandToType('add-node', [fresh.name])}`,
       });
     }
-    // A member has its replicas yet to get.
+    // A node that has joined still needs its replicas.
     const standing = joins === 'done' && leaver.listed ? 'half-way' : joins;
     const nodes = [newcomerPlan(fresh.name, standing, newcomers), leaverPlan(leaver)];
     const names = members.map(({ name }) => name);
@@ -98,7 +98,7 @@ function checksOf(leaver: Leaver, newcomers: readonly Newcomer[], fresh: string)
   const outside = [leaver.member.name, fresh];
   return {
     reach,
-    // That the others count the one still, or the other one already, is no disagreement.
+    // The peers may list the leaving or the joining node, which is not a disagreement.
     membership: async (survey, options) => {
       const found = await membership(withoutNodes(survey, outside), options);
       return found.filter(({ node }) => node === undefined || !outside.includes(node));

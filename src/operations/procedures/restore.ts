@@ -27,7 +27,7 @@ import type { Procedure } from '../procedure.js';
 import type { RunOptions } from '../run-options.js';
 import type { Verdict } from '../verdict.js';
 
-/** Definitions and configuration files of a backup, into a cluster that runs. No node is stopped. */
+/** Restores definitions and configuration files into a running cluster. Stops no node. */
 export const restore: Procedure = {
   plan: async (cluster, { members }, options) => {
     const { backupDir = '', restores = [] } = options;
@@ -39,7 +39,7 @@ export const restore: Procedure = {
     );
     const details: string[] = [];
     const todo = new Set<string>();
-    // What is not as it was is refused already; it may not even be readable.
+    // A damaged backup already has a blocker, and may be unreadable.
     if (restores.includes('definitions') && !isDamaged) {
       const outlook = await outlookOf(cluster, await definitionsIn(backupDir, manifest));
       details.push(...outlookLines(outlook));
@@ -73,7 +73,7 @@ export const restore: Procedure = {
   takeTurn: turnOf(restoreTurn),
   after: async (engine) => {
     await clusterState(engine, 'verify', () => demandRestored(engine));
-    // No unit was begun on any machine: with definitions alone nobody logs in to one.
+    // There are no job units to clear, and restoring only definitions logs in to no machine.
     const release = async () => {
       await engine.lock.check();
       await engine.lock.release();
@@ -81,7 +81,7 @@ export const restore: Procedure = {
     await clusterState(engine, 'release', (timeout) => inTime(engine.clock, timeout, release()));
   },
   nodeStatus: async ({ node, done }) => ({ name: node.name, standing: done ? 'done' : node.standing }),
-  // What it wrote stays; what there was before is kept on this machine.
+  // No rollback: the changes stay, and the previous state is saved on this machine.
   retreat: async () => ({ words: undefined, go: async () => {} }),
   endOf: async (engine, node) => {
     const member = engine.members.find(({ name }) => name === node.name);
@@ -122,7 +122,7 @@ async function filesOf(member: Member, node: BackedUpNode) {
   }
 }
 
-/** A setting of a file that came since counts at the next start beside those of the backup. */
+/** A file added since the backup also applies at the next start. */
 const stays = (node: string, files: readonly string[]): Verdict => ({
   ...{ check: 'files', level: 'warning', node },
   message: `not in the backup, stays as it is, and counts at the next start: ${files.join(', ')}`,
@@ -138,7 +138,7 @@ const nodePlan = (name: string, isToDo: boolean, { nodes }: Manifest): NodePlan 
   ...{ installed: '', changes: [], leaders: 0, packages: [], held: false },
 });
 
-/** Once more, and of all of them: what the server took without a word and did not do shows here. */
+/** Verifies all nodes again, to catch changes that the server accepted but silently ignored. */
 async function demandRestored(engine: Engine): Promise<void> {
   for (const node of engine.plan.nodes) {
     const member = engine.members.find(({ name }) => name === node.name);

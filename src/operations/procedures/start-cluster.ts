@@ -20,7 +20,7 @@ import { forgetRestored } from '../stopping/stopped-machine.js';
 import { verify } from '../verify.js';
 import { waitUntil } from '../wait-until.js';
 
-/** Starts all nodes that are down: the last one that stopped first, or side by side where each waits for the others. */
+/** Starts all stopped nodes: the last to stop first, or all in parallel if they wait for each other. */
 export const startCluster: Procedure = {
   plan: async (cluster, { members }, options) => {
     const starting = await Promise.all(members.map(surveyStarting));
@@ -31,7 +31,7 @@ export const startCluster: Procedure = {
     const survey = { members: [], flags: undefined, queues: undefined, user: undefined, problems: [] };
     const verdicts = nothing ? [] : await preflight(survey, options, startChecks(starting, order));
     const { record } = order;
-    // How it was tells nothing of a cluster that has run since, if only in part.
+    // The baseline is invalid if any part of the cluster has run since the stop.
     const isOfAll = starting.every(({ machine }) => machine?.record?.run === record?.run);
     const plan: Plan = {
       ...{ cluster: cluster.name, options, nodes, members: members.map(({ name }) => name), together: order.together },
@@ -52,7 +52,7 @@ export const startCluster: Procedure = {
   endOf: stopEnd,
 };
 
-/** One that is not reached is none of those that are started. */
+/** An unreachable node is left out of the plan. */
 function nodePlan(of: Starting | undefined): readonly NodePlan[] {
   if (of === undefined || of.problem !== undefined) return [];
   const { name, runs, version } = of;
@@ -60,7 +60,7 @@ function nodePlan(of: Starting | undefined): readonly NodePlan[] {
   return [{ name, standing: runs ? 'done' : 'to-do', from: version, ...nothing }];
 }
 
-/** Each by its own word; then, where somebody answers over HTTP, as it was before. */
+/** Waits until each started node sees all the others. Then compares with the baseline if a node answers over HTTP. */
 async function verifyAll(engine: Engine, timeout: number): Promise<void> {
   const { clock, signal, members, plan } = engine;
   const started = plan.nodes.map(({ name }) => name);
@@ -84,7 +84,7 @@ async function verifyAll(engine: Engine, timeout: number): Promise<void> {
   }
 }
 
-/** What a stop has left goes: its record, and a lock that nobody could take away. */
+/** Cleans up after the stop: removes its record and any lock that it could not release. */
 async function letGo(engine: Engine): Promise<void> {
   const { plan, members } = engine;
   await release(engine);

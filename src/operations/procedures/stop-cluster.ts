@@ -16,7 +16,7 @@ import { stopEnd, stopRetreat, stopStatus } from '../stopping/stop-retreat.js';
 import { stopTurn } from '../stopping/stop-steps.js';
 import type { MemberSurvey, Survey } from '../survey.js';
 
-/** Stops all nodes, one after the other, and leaves on each machine in which order. */
+/** Stops all nodes one at a time and records the order on each machine. */
 export const stopCluster: Procedure = {
   plan: async (cluster, { members }, options) => {
     let surveyed: Survey | undefined;
@@ -27,7 +27,7 @@ export const stopCluster: Procedure = {
     const { plan, verdicts } = await makePlan(cluster, members, options, { checks: stopChecks, standing });
     const nodes = plan.nodes.map((node) => ({ ...node, from: node.standing === 'done' ? '' : node.from }));
     const nothing = nodes.every((node) => node.standing === 'done');
-    // RAM nodes have nothing to start with: they go first, and come last.
+    // RAM nodes have no data to boot from: they stop first and start last.
     const rank = ({ name, standing }: NodePlan) => (standing === 'done' ? 0 : isRam(name, surveyed) ? 1 : 2);
     const ordered = nodes.toSorted((one, other) => rank(one) - rank(other));
     const details = nothing
@@ -36,7 +36,7 @@ export const stopCluster: Procedure = {
     return { plan: { ...plan, nodes: ordered, details }, verdicts: nothing ? [] : verdicts };
   },
   before: async (engine) => {
-    // A cluster that is half down does not tell all.
+    // A partly stopped cluster gives an incomplete export.
     if (engine.plan.nodes.every(({ standing }) => standing === 'to-do')) await exportBefore(engine);
     await clusterState(engine, 'remember', () => remember(engine, false));
   },
@@ -58,7 +58,7 @@ export const stopCluster: Procedure = {
 const isRam = (name: string, survey: Survey | undefined): boolean =>
   survey?.members.some(({ view = [] }) => view.some((node) => node.name === name && node.type === 'ram')) === true;
 
-/** On every machine, so that the cluster can be started from any other one. */
+/** Writes the stop record to every machine, so that the cluster can be started from anywhere. */
 async function remember({ plan, run, members, clock }: Engine, done: boolean): Promise<void> {
   const { user, host } = thisOwner();
   const record: StopRecord = {
@@ -69,7 +69,7 @@ async function remember({ plan, run, members, clock }: Engine, done: boolean): P
   await Promise.all(members.map((member) => putStopRecord(member, record)));
 }
 
-/** One that was started meanwhile is no stopped cluster. */
+/** Throws Paused if a node was started in the meantime. */
 async function allAreDown({ members }: Engine): Promise<void> {
   for (const member of members) {
     const left = leftOfBroker(await member.service.probe());

@@ -3,7 +3,7 @@ import type { Afterwards } from '../membership/afterwards.js';
 import { majorityOf } from '../membership/replicas.js';
 import { counted } from './words.js';
 
-/** Who is a member, and what the cluster can lose: `then` in a plan, `now` when it is done. */
+/** Describes the members and fault tolerance: `then` in a plan, `now` after the run. */
 export function afterwardsText(of: Afterwards, when: 'then' | 'now'): string {
   const { membersBefore, membersAfter } = of;
   const members = `Members: ${membersBefore.length} → ${membersAfter.length} (${listed(membersAfter)}).`;

@@ -10,11 +10,11 @@ export interface Frame {
   /** ms since 1970. */
   readonly now: number;
   readonly columns: number;
-  /** How many lines there may be. Fewer than one for each node show the active node, its neighbours and how many there are. */
+  /** Maximum number of lines. If not all nodes fit, the view shows the active node, its neighbours and a count of the rest. */
   readonly rows: number;
 }
 
-/** The view of all nodes: a title, what is done for the whole cluster, a line a node. No line is wider than the frame. */
+/** Renders a title, the cluster-wide activity and one line per node. No line is wider than the frame. */
 export function boardLines(board: Board, frame: Frame, look: Look, paint: Paint): readonly string[] {
   // A name may take half the window.
   const name = Math.min(board.nameWidth, Math.max(7, Math.floor(frame.columns / 2)));
@@ -36,7 +36,7 @@ interface Line {
   readonly tone: Tone;
 }
 
-/** A run that is given up is not started. */
+/** `abort` emits no `started` event. */
 function titleOf({ started, rows, run }: Board, now: number): string {
   if (started === undefined) return `giving up run ${run}`;
   const done = rows.filter(({ standing }) => standing === 'done').length;
@@ -65,13 +65,13 @@ const activeLine = (name: string, { state, since, reason }: Activity, ended: boo
   tone: ended ? 'bad' : 'active',
 });
 
-/** As many rows as fit around the one that is at work; what is left out above and below is counted. */
+/** Returns the rows that fit around the active one, with counts of those omitted above and below. */
 function windowOf(rows: readonly NodeRow[], room: number, ended: Outcome | undefined, now: number): readonly Line[] {
   const line = (row: NodeRow) => rowLine(row, ended, now);
   if (rows.length <= room) return rows.map(line);
   const at = centre(rows);
   if (room < 3) return rows.slice(at, at + 1).map(line);
-  // A third of the window for what is past: the reader wants to see what comes.
+  // Past rows get only a third of the window: upcoming rows matter more.
   const wanted = Math.max(0, at - Math.floor((room - 2) / 3));
   const first = wanted <= 1 ? 0 : Math.min(wanted, rows.length - (room - 1));
   const shown = first === 0 || first === rows.length - (room - 1) ? room - 1 : room - 2;
@@ -84,7 +84,7 @@ function windowOf(rows: readonly NodeRow[], room: number, ended: Outcome | undef
   ];
 }
 
-/** The row at work; between two nodes the next one, and after all of them the last one. */
+/** Returns the index of the active row; between turns the next row, and at the end the last one. */
 function centre(rows: readonly NodeRow[]): number {
   const busy = rows.findIndex(({ standing }) => standing === 'active' || standing === 'stopped');
   if (busy !== -1) return busy;

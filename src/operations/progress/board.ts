@@ -2,12 +2,12 @@ import type { Package } from '../../ssh/packages/package-manager.js';
 import type { RunEvent } from '../event.js';
 import { clusterStates, type StateName } from '../state-name.js';
 
-/** What one node, or the cluster as a whole, is at. */
+/** The current activity of a node or the whole cluster. */
 export interface Activity {
   readonly state: StateName;
   /** ms since 1970. */
   readonly since: number;
-  /** What is awaited, in the words of the last `waiting`. */
+  /** The reason from the last `waiting` event. */
   readonly reason?: string;
 }
 
@@ -15,7 +15,7 @@ export interface NodeRow {
   readonly name: string;
   readonly standing: 'to-do' | 'active' | 'done' | 'stopped';
   readonly activity?: Activity;
-  /** Of a node that is done. */
+  /** Duration of a finished node's turn. */
   readonly seconds?: number;
   readonly already?: boolean;
 }
@@ -23,7 +23,7 @@ export interface NodeRow {
 type Started = Extract<RunEvent, { event: 'started' }>;
 type Ended = Extract<RunEvent, { event: 'ended' }>;
 
-/** All that is known of a run from its events: what a view shows. */
+/** The view model of a run, built from its events. */
 export class Board {
   #run = '';
   readonly #rows = new Map<string, NodeRow>();
@@ -43,7 +43,7 @@ export class Board {
     return this.#started;
   }
 
-  /** There is something to be seen: before that, only words. */
+  /** True once there is a board to draw. Until then only messages are shown. */
   get begun(): boolean {
     return this.#begun;
   }
@@ -52,7 +52,7 @@ export class Board {
     return this.#ended;
   }
 
-  /** What is done for the cluster as a whole at this moment. */
+  /** The current cluster-wide activity. */
   get whole(): Activity | undefined {
     return this.#whole;
   }
@@ -61,22 +61,22 @@ export class Board {
     return [...this.#rows.values()];
   }
 
-  /** Of the longest name so far, and of the word for all of them. */
+  /** Length of the longest name so far, including the label `cluster`. */
   get nameWidth(): number {
     return this.#nameWidth;
   }
 
-  /** What was installed on the node before this run changed it. */
+  /** Returns the node's packages from before this run changed them. */
   packagesOf(node: string): readonly Package[] | undefined {
     return this.#packages.get(node);
   }
 
-  /** Where nodes stand that have been begun. */
+  /** The state of each node whose turn is in progress. */
   get states(): ReadonlyMap<string, StateName> {
     return new Map(this.rows.flatMap(({ name, activity }) => (activity ? [[name, activity.state] as const] : [])));
   }
 
-  /** Takes one event in. */
+  /** Applies an event. */
   follow(event: RunEvent): void {
     const names = event.event === 'started' ? event.nodes : 'node' in event ? [event.node ?? ''] : [];
     this.#run = event.run;
@@ -141,6 +141,6 @@ export class Board {
 
 type Place = { readonly node?: string; readonly state: StateName };
 
-/** Done once for all nodes, even where it is one of them that is waited for. */
+/** True for a cluster-wide state, even if it waits for one node. */
 const ofCluster = ({ node, state }: Place): boolean =>
   node === undefined || clusterStates.some((name) => name === state);

@@ -6,16 +6,16 @@ import type { RunOptions } from '../run-options.js';
 import { missingText } from './replica-text.js';
 import { counted } from './words.js';
 
-/** What a run of each kind does, says and asks. */
+/** The description, prompt and result messages of a kind of run. */
 interface Course {
-  /** What happens, before the reader says yes. */
+  /** Describes the run before the confirmation prompt. */
   readonly course: (options: RunOptions, plan: Plan) => string;
   readonly question: (plan: Plan) => string;
   readonly nothing: (plan: Plan) => string;
   readonly done: (plan: Plan, closing?: Closing) => { readonly message: string; readonly hint?: string };
 }
 
-/** The words of one kind of run. */
+/** Returns the texts for a kind of run. */
 export const wordsOf = (kind: RunKind): Course => courses[kind];
 
 const nameOf = ({ nodes }: Plan): string => nodes.map(({ name }) => name).join(' and ');
@@ -156,7 +156,7 @@ const courses: Readonly<Record<RunKind, Course>> = {
   },
 };
 
-/** The first node of the plan is no member yet. */
+/** True if the plan's first node is not yet a member. */
 const joinsFirst = ({ nodes, afterwards }: Plan): boolean =>
   afterwards?.membersBefore.includes(nodes[0]?.name ?? '') !== true;
 
@@ -166,7 +166,7 @@ const startText = (): string => `To start it again, from any machine: ${commandT
 
 const noForceText = 'Not by force_boot: start-cluster begins with the node that stopped last, and forces none.';
 
-/** What a cluster gets when its nodes are there. */
+/** Describes the setup of a new cluster after its nodes have joined. */
 function giftsText({ clusterName, definitions, admin, guest = 'keep' }: RunOptions): string {
   const gifts = [
     ...(clusterName === undefined ? [] : [`is called ${clusterName}`]),
@@ -179,7 +179,7 @@ function giftsText({ clusterName, definitions, admin, guest = 'keep' }: RunOptio
 
 const backText = (plan: Plan): string => `Back into service: ${commandToType('revive', [], { node: nameOf(plan) })}`;
 
-/** What each node goes through, in one sentence. */
+/** Describes a node's turn in one sentence. */
 function turnText({ kind, hookBefore, hookAfter, coldBackup, backupDir, soak, canary }: RunOptions): string {
   const steps = [
     'checked',

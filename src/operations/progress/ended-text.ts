@@ -9,16 +9,16 @@ export type Ended = Extract<RunEvent, { event: 'ended' }>;
 
 export interface EndedFacts {
   readonly commands: RunCommands;
-  /** Where half-way nodes stand. */
+  /** The current state of each half-done node. */
   readonly states: ReadonlyMap<string, StateName>;
 }
 
-/** The final words of a run: how it ended, what is true of each node, what to do next, how long it took. */
+/** Returns a run's final summary: outcome, state of each node, next steps and duration. */
 export function endedText(ended: Ended, facts: EndedFacts): string {
   return paragraphs([headline(ended), standings(ended, facts.states)], ending(ended, facts.commands));
 }
 
-/** The same for a reader who sees every node's line above it. */
+/** Like `endedText` without the nodes, which are already shown above it. */
 export function endedTextBelowNodes(ended: Ended, { commands }: EndedFacts): string {
   return paragraphs([headline(ended)], ending(ended, commands));
 }

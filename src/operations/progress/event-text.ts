@@ -6,13 +6,16 @@ import { counted, runTitle, stateWords } from './words.js';
 
 export type Tone = 'plain' | 'faint' | 'good' | 'active' | 'bad';
 
-/** One event in words: one line, or several when it tells what others printed. */
+/** The text of an event: one line, or several if it quotes another program's output. */
 export interface EventText {
   readonly text: string;
   readonly tone: Tone;
 }
 
-/** What an event says, without its time and its node; `before` are the packages that the node had. `ended` has words of its own (ended-text.ts): here is its headline. */
+/**
+ * Returns an event's text without time and node. `before` are the node's previous packages. For `ended`, returns only a
+ * headline (see ended-text.ts).
+ */
 export function eventText(event: RunEvent, before?: readonly Package[]): EventText {
   switch (event.event) {
     case 'started': {

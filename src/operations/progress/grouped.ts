@@ -1,10 +1,10 @@
-/** The same words about several nodes, with these nodes. */
+/** A message and the nodes that share it. */
 export interface Grouped<Said> {
   readonly said: Said;
   readonly nodes: readonly string[];
 }
 
-/** The same words about five nodes are one. `key` tells what makes them the same. */
+/** Merges identical messages about different nodes. `key` defines equality. */
 export function grouped<Said extends { readonly node?: string }>(
   all: readonly Said[],
   key: (said: Said) => unknown,

@@ -3,7 +3,7 @@ import type { RecordedRun } from '../journal.js';
 import type { Ended } from './ended-text.js';
 import type { Json } from './plain-json.js';
 
-/** `reason` is why a run is paused; `done` of `nodes` are at the target; `seconds` of all its sittings together. */
+/** `reason` is why a run is paused. `done` of `nodes` are at the target. `seconds` is the total of all sittings. */
 export const historyColumns = [
   'run',
   'started',
@@ -17,7 +17,7 @@ export const historyColumns = [
   'seconds',
 ] as const;
 
-/** Past runs, a row each, in the order in which they come. `unfinished`: killed, or still at work. */
+/** Returns one row per run, in input order. `unfinished` means killed or still running. */
 export const historyRows = (runs: readonly RecordedRun[]): readonly (readonly Json[])[] => runs.map(row);
 
 function row({ run, plan, events }: RecordedRun): readonly Json[] {
@@ -32,15 +32,15 @@ function row({ run, plan, events }: RecordedRun): readonly Json[] {
   ];
 }
 
-/** A run from its start, or from one that resumed it, to where it stopped. */
+/** One continuous part of a run, from a start or resume until it stopped. */
 export interface Sitting {
   readonly started: string;
-  /** Undefined when its process was killed, or is at work. */
+  /** Undefined if the process was killed or is still running. */
   readonly ended?: Ended;
   readonly seconds: number;
 }
 
-/** The sittings of a run, from their events: what an end or a death cut off, the next one goes on with. */
+/** Splits a run's events into sittings. A new one begins after an `ended` event or a killed process. */
 export function sittings(events: readonly RunEvent[]): readonly Sitting[] {
   const found: Sitting[] = [];
   let begun = false;
@@ -49,7 +49,7 @@ export function sittings(events: readonly RunEvent[]): readonly Sitting[] {
     const fresh: boolean = last === undefined || last.ended !== undefined || (event.event === 'started' && begun);
     const now = fresh || last === undefined ? { started: event.time } : last;
     if (fresh) found.push({ ...now, seconds: 0 });
-    // Verdicts stand before the start that they belong to.
+    // Verdicts precede the `started` event that they belong to.
     begun = event.event === 'started' || (begun && !fresh);
     const seconds = event.event === 'ended' ? event.seconds : (Date.parse(event.time) - Date.parse(now.started)) / 1000;
     found[found.length - 1] = { ...now, seconds, ...(event.event === 'ended' && { ended: event }) };

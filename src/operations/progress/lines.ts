@@ -7,10 +7,10 @@ import type { Look, Renderer, Screen } from './renderer.js';
 import { clockTime } from './time-text.js';
 import { counted } from './words.js';
 
-/** ms after which a reason that has not changed is worth another line. */
+/** Time in ms after which an unchanged reason is printed again. */
 const sameAgain = 30_000;
 
-/** One line an event, for a pipe or a log. */
+/** Prints one line per event, for a pipe or a log. */
 export function linesRenderer(screen: Screen, look: Look): Renderer {
   const board = new Board();
   const paint = painter(look.colour);
@@ -18,7 +18,7 @@ export function linesRenderer(screen: Screen, look: Look): Renderer {
   const waits = new Map<string, { readonly reason: string; readonly at: number }>();
   const print = (lines: readonly string[]) => screen.write(lines.map((line) => `${line}\n`).join(''));
 
-  /** Nothing new: the same reason, or the same with other numbers. */
+  /** True if the same reason, ignoring numbers, was printed recently. */
   const repeats = (event: Extract<RunEvent, { event: 'waiting' }>): boolean => {
     const place = `${event.node ?? ''} ${event.state}`;
     const reason = event.reason.replace(/\b\d+(\.\d+)?\b/g, '0');
@@ -29,7 +29,7 @@ export function linesRenderer(screen: Screen, look: Look): Renderer {
     return false;
   };
 
-  /** All that is well on one line. */
+  /** Prints all passed checks on one line. */
   const tellFine = (time: string) => {
     if (fine.size === 0) return;
     print([
@@ -41,7 +41,7 @@ export function linesRenderer(screen: Screen, look: Look): Renderer {
   return {
     event(event) {
       board.follow(event);
-      // What is compared in the end is worth its own words.
+      // Verdicts of the final verification get their own lines.
       const early = board.started === undefined;
       if (event.event === 'verdict' && event.level === 'ok' && early) return void fine.add(event.check);
       if (event.event !== 'verdict') tellFine(event.time);

@@ -7,16 +7,16 @@ import { endedTextBelowNodes } from './ended-text.js';
 import { eventLines, harmless } from './event-lines.js';
 import type { Look, Renderer, Screen } from './renderer.js';
 
-/** ms: between two frames at least, and at most while time is shown that goes on. */
+/** Minimum time in ms between frames, and the maximum while a running timer is shown. */
 const shortest = 100;
 const longest = 1000;
 
-/** A view of all nodes that is redrawn in place; what a reader may want to read again later scrolls by above it. */
+/** A view of all nodes, redrawn in place. Messages worth keeping scroll above it. */
 export const liveRenderer = (screen: Screen, clock: Clock, look: Look): Renderer => new LiveView(screen, clock, look);
 
 /**
- * Between two frames the cursor stands on the empty line above the view, at its beginning: wherever a resized window puts
- * that line, and however it breaks the ones below, erasing from there erases the whole view and nothing else.
+ * Between frames the cursor rests at the start of the empty line above the view. Erasing from there removes exactly the
+ * view, even after a resize moves or rewraps the lines.
  */
 class LiveView implements Renderer {
   readonly #board = new Board();
@@ -56,7 +56,7 @@ class LiveView implements Renderer {
   close(): void {
     if (this.#state === 'closed') return;
     const { ended } = this.#board;
-    // Nothing is redrawn any more: every node may have its line.
+    // The last frame is never redrawn, so it can show every node.
     this.#leave(Number.POSITIVE_INFINITY);
     this.#state = 'closed';
     if (ended === undefined) return;
@@ -87,13 +87,13 @@ class LiveView implements Renderer {
     this.#write(rows, () => '');
   }
 
-  /** In one piece, so that nobody's words come in between. */
+  /** Uses a single write, so that no other output interleaves. */
   #write(rows: number, after: (height: number) => string): void {
     const frame = this.#frame(rows);
     this.screen.write(`${this.#scrolled()}${noWrap}${frame.join('')}${eraseBelow}${after(frame.length)}${wrap}`);
   }
 
-  /** Lines of others may be longer than the window: they wrap, and so the old view has to go first. */
+  /** Messages may be wider than the window and wrap, so the old view must be erased first. */
   #scrolled(): string {
     const lines = this.#above;
     this.#above = [];
@@ -109,15 +109,15 @@ class LiveView implements Renderer {
     return ['', ...lines].map((line) => `${eraseRight}${line}\r\n`);
   }
 
-  /** Lines of the view: the empty one above it and the one below it, where the cursor ends up, are not among them. */
+  /** Lines available to the view, excluding the empty line above it and the cursor line below it. */
   get #height(): number {
     return Math.max(1, (this.screen.rows() || 24) - 2);
   }
 }
 
-/** What is only true for a moment is in the view alone. */
+/** True if the event is printed above the view. Transient information appears only in the view. */
 function scrollsBy(event: RunEvent, { started }: Board): boolean {
-  // What was found before the start stands in the plan, which the reader has just seen.
+  // Preflight verdicts were just shown in the plan.
   if (event.event === 'verdict' || event.event === 'override') return started !== undefined;
   if (event.event === 'packages') return event.when === 'after';
   return event.event === 'warning' || event.event === 'note';
@@ -125,9 +125,12 @@ function scrollsBy(event: RunEvent, { started }: Board): boolean {
 
 const eraseRight = '\x1b[K';
 const eraseBelow = '\x1b[J';
-/** Not in one go: from the top left corner tmux takes it for a cleared screen, which it keeps in its history. */
+/**
+ * Erases in two steps: tmux treats one erase from the top left corner as a screen clear and saves the screen to its
+ * history.
+ */
 const eraseView = '\x1b[K\r\n\x1b[J\x1b[1A';
-/** A window that shrinks just now must not turn one line into two. */
+/** Disables wrapping, in case the window shrinks during a write. */
 const noWrap = '\x1b[?7l';
 const wrap = '\x1b[?7h';
 const up = (lines: number): string => (lines === 0 ? '' : `\x1b[${lines}A`);

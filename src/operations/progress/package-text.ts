@@ -19,7 +19,7 @@ export function packagesText(packages: readonly Package[]): string {
   );
 }
 
-/** What became of the packages: those whose version is another one, that are new, or gone. */
+/** Returns the packages that changed version, were added or were removed. */
 export function packageChanges(before: readonly Package[], after: readonly Package[]): readonly PackageChange[] {
   const versions = (packages: readonly Package[]) => new Map(packages.map(({ name, version }) => [name, version]));
   const [old, now] = [versions(before), versions(after)];

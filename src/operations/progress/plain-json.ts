@@ -4,7 +4,7 @@ export interface JsonObject {
   readonly [key: string]: Json;
 }
 
-/** Data as JSON would give it back: without what is undefined. */
+/** Converts a value to plain JSON data, dropping undefined fields. */
 export function plainJson(value: unknown): Json {
   if (value === undefined || value === null) return null;
   if (typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean') return value;

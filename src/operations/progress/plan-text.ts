@@ -10,7 +10,10 @@ import { type Json, plainJson } from './plain-json.js';
 import { verdictsText } from './verdict-text.js';
 import { counted, paragraph, runTitle } from './words.js';
 
-/** The plan as a person reads it before saying yes: what happens to which node in which order, what was found, what is asked later. Ends with a newline. */
+/**
+ * Returns the plan as shown before confirmation: the nodes in order with their changes, the verdicts and later prompts.
+ * Ends with a newline.
+ */
 export function planText(plan: Plan, verdicts: readonly Verdict[]): string {
   const { kind, target } = plan.options;
   const [only] = plan.nodes;
@@ -18,7 +21,7 @@ export function planText(plan: Plan, verdicts: readonly Verdict[]): string {
   const what = isAboutOne(kind) && only !== undefined ? only.name : `${counted(plan.nodes.length, 'node')}, ${pace}`;
   const named = runTitle({ kind, cluster: plan.cluster, target });
   const title = kind === 'restore' ? named : `${named}: ${what}`;
-  // Whoever joins or leaves is no affair of one node alone, and definitions are of all.
+  // Membership changes and definitions affect all nodes.
   const others = changesMembers(kind) || kind === 'restore' ? 0 : plan.members.length - plan.nodes.length;
   const paragraphs = [
     others > 0 ? `${title}; ${counted(others, 'other member')} not touched` : title,
@@ -32,7 +35,7 @@ export function planText(plan: Plan, verdicts: readonly Verdict[]): string {
   return `${paragraphs.filter((text) => text !== '').join('\n\n')}\n`;
 }
 
-/** The same for programs (docs/rolling-upgrade.md), counted by `version`; without the baseline, which may be large. */
+/** Returns the plan as JSON (docs/rolling-upgrade.md), versioned by `version`. Omits the baseline, which may be large. */
 export function planJson(plan: Plan, verdicts: readonly Verdict[]): Json {
   const { baseline: _, ...told } = plan;
   const blocked = verdicts.some(({ level }) => level === 'blocker');
@@ -48,7 +51,7 @@ function nodesText(plan: Plan): string {
     .join('\n');
 }
 
-/** `4.0.5  4.0.5-5 → 4.0.9-1`: what runs, and what happens to the package. */
+/** `4.0.5  4.0.5-5 → 4.0.9-1`: the running version and the package change. */
 function versions({ from, installed, candidate, standing }: NodePlan, { kind }: RunOptions): string {
   const runs = from === '' && !changesMembers(kind) && !mayBeStopped(kind) ? 'version unknown' : from;
   if (kind !== 'upgrade') return runs;
@@ -73,7 +76,7 @@ function standing({ name, standing, leaders, held }: NodePlan, { options, afterw
   return facts.join(', ');
 }
 
-/** Package changes, Erlang's above all: said once for all nodes that have the same ones. */
+/** Lists package changes, mainly Erlang's, once per group of nodes with the same changes. */
 function changesOf({ nodes }: Plan): string {
   const groups = new Map<string, string[]>();
   for (const { name, changes } of nodes.filter(({ standing, changes }) => standing === 'to-do' && changes.length > 0)) {

@@ -3,31 +3,31 @@ import type { RunEvent } from '../event.js';
 import { linesRenderer } from './lines.js';
 import { liveRenderer } from './live.js';
 
-/** What a person or a program sees of a run while it goes on. */
+/** Displays the progress of a run to a user or a program. */
 export interface Renderer {
   event(event: RunEvent): void;
-  /** Before a question is asked on the terminal; what happens meanwhile is shown after `resume`. */
+  /** Call before prompting on the terminal. Events in the meantime are shown after `resume`. */
   suspend(): void;
   resume(): void;
-  /** What was shown last stays. */
+  /** Leaves the last output on the screen. */
   close(): void;
 }
 
-/** Where it is shown. The size is asked anew for each frame: windows are resized. */
+/** The output target. Its size is read for each frame, because windows can be resized. */
 export interface Screen {
   write(text: string): void;
   readonly columns: () => number;
   readonly rows: () => number;
 }
 
-/** How text gets onto that screen. */
+/** Text formatting for the screen. */
 export interface Look {
   readonly colour: boolean;
-  /** One line without characters that could take a terminal over: names and messages were chosen by others. */
+  /** Returns one line without terminal control characters: names and messages are untrusted. */
   visible(text: string): string;
-  /** As much of it as fits into so many columns. */
+  /** Truncates text to `columns`. */
   shorten(text: string, columns: number): string;
-  /** What the reader types to go on with a run, to give it up, to see where it stands: whole command lines. */
+  /** The full command lines to resume, abort and inspect the run. */
   readonly commands: RunCommands;
 }
 
@@ -39,7 +39,10 @@ export interface RunCommands {
 
 export type RendererKind = 'live' | 'lines' | 'ndjson';
 
-/** `live` for a terminal, `lines` for a pipe, `ndjson` for a program: then each event is one line of JSON, and nothing else is written. */
+/**
+ * `live` is for a terminal, `lines` for a pipe, `ndjson` for a program. `ndjson` writes one JSON line per event and
+ * nothing else.
+ */
 export function openRenderer(kind: RendererKind, screen: Screen, clock: Clock, look: Look): Renderer {
   if (kind === 'live') return liveRenderer(screen, clock, look);
   if (kind === 'lines') return linesRenderer(screen, look);

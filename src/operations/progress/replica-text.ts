@@ -3,11 +3,11 @@ import type { Missing } from '../membership/afterwards.js';
 import type { Plan } from '../plan.js';
 import { counted } from './words.js';
 
-/** Asked of a person before a node joins. */
+/** The prompt shown before a node joins. */
 export const replicasQuestion = ({ nodes, replicasMissing = 0 }: Plan): string =>
   `Also give ${nodes.map(({ name }) => name).join(' and ')} a replica of each quorum queue and stream (${replicasMissing})?`;
 
-/** What a node that has joined has no replica of, and the commands that give it one. */
+/** Describes the replicas that a joined node lacks, and the commands that add them. */
 export function missingText({ node, queues }: Missing): string {
   const streams = queues.filter(({ type }) => type === 'stream');
   const quorumQueues = queues.length - streams.length;

@@ -7,16 +7,16 @@ import { type Json, plainJson } from './plain-json.js';
 import { duration, localTime } from './time-text.js';
 import { runTitle } from './words.js';
 
-/** What one run did: each sitting of it, and each node. */
+/** The report of one run, by sitting and by node. */
 export interface RunReport {
   readonly version: 1;
   readonly run: string;
   readonly title: string;
   readonly sittings: readonly Sitting[];
-  /** What was done once for all nodes. */
+  /** The cluster-wide steps. */
   readonly cluster: readonly StateReport[];
   readonly nodes: readonly NodeReport[];
-  /** Warnings, and blockers that somebody took upon themselves, as `TIME NODE: TEXT`. */
+  /** Warnings and overridden blockers, as `TIME NODE: TEXT`. */
   readonly warnings: readonly string[];
 }
 
@@ -31,12 +31,12 @@ export interface NodeReport {
 export interface StateReport {
   readonly state: StateName;
   readonly began: string;
-  /** Undefined when it never came to its end. */
+  /** Undefined if the step never finished. */
   readonly seconds?: number;
   readonly waited?: number;
 }
 
-/** What a run did, from its journal. */
+/** Builds a run's report from its journal. */
 export function runReport({ run, plan, events }: RecordedRun): RunReport {
   const states = statesOf(events);
   const nodes = plan.nodes.map(({ name }): NodeReport => {
@@ -57,10 +57,10 @@ export function runReport({ run, plan, events }: RecordedRun): RunReport {
   };
 }
 
-/** The same for programs. */
+/** Returns the report as JSON. */
 export const runReportJson = (report: RunReport): Json => plainJson(report);
 
-/** The same for people. */
+/** Returns the report as text. */
 export function runReportText(report: RunReport): string {
   const paragraphs = [
     [`${report.title}, run ${report.run}`, ...report.sittings.map(sittingText)],
@@ -71,7 +71,7 @@ export function runReportText(report: RunReport): string {
   return paragraphs.map((lines) => lines.join('\n')).join('\n\n');
 }
 
-/** By node, in order; what is done once for all is under the empty name. Only what was really done. */
+/** Returns the steps actually performed, by node and in order. Cluster-wide steps are under the empty name. */
 function statesOf(events: RecordedRun['events']): ReadonlyMap<string, readonly StateReport[]> {
   const states = new Map<string, StateReport[]>();
   for (const event of events) {

@@ -10,48 +10,51 @@ import type { RunCommands } from './renderer.js';
 import { duration, localTime } from './time-text.js';
 import { runTitle } from './words.js';
 
-/** Where a run stands, by its journal, by the lock in the cluster, and by the world. */
+/** The status of a run, from its journal, the cluster lock and the nodes. */
 export interface RunStatus {
   readonly run: string;
   readonly kind: RunKind;
   readonly cluster: string;
   readonly target?: string;
   readonly started: string;
-  /** `silent`: it says that it is at work, but its heartbeat has stopped. `over`: its lock is gone from the cluster. */
+  /** `silent`: the lock shows the run as active, but its heartbeat has stopped. `over`: the lock is gone from the cluster. */
   readonly standing: 'at-work' | 'silent' | 'paused' | 'over';
   readonly owner?: LockRecord['owner'];
-  /** What `resume` and `abort` need from here: `ours` nothing more, `take-over` that option. `gone`: the run ended elsewhere. */
+  /**
+   * Whether `resume` and `abort` work from this machine directly (`ours`) or need --take-over. `gone`: the run ended
+   * elsewhere.
+   */
   readonly claim: Claim;
-  /** Seconds since the owner's last sign of life. */
+  /** Seconds since the owner's last heartbeat. */
   readonly heartbeatAge?: number;
-  /** Where it is, or where it stopped. */
+  /** Where the run is working, or where it stopped. */
   readonly node?: string;
   readonly state?: StateName;
-  /** How it ended last, in the journal's words. */
+  /** The message of the journal's last `ended` event. */
   readonly message?: string;
   readonly hint?: string;
   readonly nodes: readonly NodeStatus[];
 }
 
-/** A field is undefined where it could not be had: `problem` says why. */
+/** A field is undefined if it could not be fetched; `problem` says why. */
 export interface NodeStatus {
   readonly name: string;
   readonly standing: NodeStanding;
-  /** RabbitMQ's version, of the broker that runs. */
+  /** The running RabbitMQ version. */
   readonly running?: string;
-  /** The package's, on disk. */
+  /** The installed package version. */
   readonly installed?: string;
   readonly drained?: boolean;
   readonly service?: BrokerProbe['service'];
   readonly problem?: string;
-  /** What puts the old packages back, to be run as root on that machine; only where that is still safe. */
+  /** Commands that restore the old packages, to run as root on the node's machine. Set only while a rollback is safe. */
   readonly wayBack?: readonly (readonly string[])[];
 }
 
-/** The status for programs (docs/rolling-upgrade.md), counted by `version`. */
+/** Returns the status as JSON (docs/rolling-upgrade.md), versioned by `version`. */
 export const statusJson = (status: RunStatus): Json => plainJson({ version: 1, ...status });
 
-/** The status for people, and what they can do now. */
+/** Returns the status as text, with the possible next steps. */
 export function statusText(status: RunStatus, commands: RunCommands): string {
   const paragraphs = [
     [headline(status), ...owner(status), ...whatHappened(status)],
@@ -126,7 +129,7 @@ function nextText(status: RunStatus, { resume, abort }: RunCommands): readonly s
     return [`To bring back ${out.map(({ name }) => name).join(', ')}:  ${abort} --take-over`];
   }
   const more = claim === 'take-over' ? ' --take-over' : '';
-  // Without nodes there is no plan to go on with.
+  // A plan without nodes cannot be resumed.
   return [...(nodes.length === 0 ? [] : [`To go on:    ${resume}${more}`]), `To give up:  ${abort}${more}`];
 }
 

@@ -1,4 +1,4 @@
-/** `0.4 s`, `42 s`, `2 min 08 s`, `1 h 02 min`: what a reader needs of a number of seconds. */
+/** Formats seconds as `0.4 s`, `42 s`, `2 min 08 s` or `1 h 02 min`. */
 export function duration(seconds: number): string {
   if (seconds < 9.95) return `${seconds.toFixed(1)} s`;
   const whole = Math.round(seconds);
@@ -7,7 +7,7 @@ export function duration(seconds: number): string {
   return `${Math.floor(whole / 3600)} h ${two(Math.floor((whole % 3600) / 60))} min`;
 }
 
-/** `0:42`, `12:08`, `1:02:08`: a clock that runs while it is looked at. */
+/** Formats a running timer as `0:42`, `12:08` or `1:02:08`. */
 export function stopwatch(milliseconds: number): string {
   const whole = Math.max(0, Math.floor(milliseconds / 1000));
   const minutes = Math.floor((whole % 3600) / 60);

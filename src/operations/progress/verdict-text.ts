@@ -3,7 +3,7 @@ import type { Verdict } from '../verdict.js';
 import { type Grouped, grouped } from './grouped.js';
 import { counted, paragraph } from './words.js';
 
-/** What the checks found: blockers first, each with the way round it where there is one, then warnings; what is well is counted. */
+/** Lists the blockers, each with its override if it has one, then the warnings, then the count of passed checks. */
 export function verdictsText(verdicts: readonly Verdict[]): string {
   const of = (level: Verdict['level']) => verdicts.filter((verdict) => verdict.level === level);
   const blockers = blockersIn(verdicts);
@@ -19,7 +19,7 @@ export function verdictsText(verdicts: readonly Verdict[]): string {
   return sections.map((section) => section.join('\n')).join('\n\n');
 }
 
-/** Each once, for all nodes that it is about: so they are counted in the plan and at the end. */
+/** Merges identical blockers across nodes. The plan and the final summary both count them this way. */
 export const blockersIn = (verdicts: readonly Verdict[]): readonly Grouped<Verdict>[] =>
   grouped(
     verdicts.filter(({ level }) => level === 'blocker'),

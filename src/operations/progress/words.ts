@@ -1,7 +1,7 @@
 import { commandOf, type RunKind } from '../run-kind.js';
 import type { StateName } from '../state-name.js';
 
-/** What is going on in each state, for a reader who has not read the documentation. */
+/** Describes each state for users who have not read the documentation. */
 export const stateWords: Readonly<Record<StateName, string>> = {
   gate: 'checking that the rest of the cluster is well',
   'hook-before': 'running your hook',
@@ -54,10 +54,10 @@ export const runTitle = (run: { kind: RunKind; cluster: string; target?: string 
 /** `1 node`, `3 nodes`. */
 export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
-/** A sentence in lines that can be read. */
+/** Wraps text to a readable width. */
 export const paragraph = (text: string, indent = ''): string => wrapped(text.split(' '), 100, indent);
 
-/** Lines no longer than the width, where the words allow it; all but the first are indented. */
+/** Wraps words to `width` where possible, and indents all lines except the first. */
 export function wrapped(words: readonly string[], width: number, indent: string): string {
   const lines: string[] = [];
   for (const word of words) {

@@ -8,10 +8,10 @@ import type { NodeContext } from '../node-context.js';
 import { reached } from '../node-facts.js';
 import type { Step } from '../step.js';
 
-/** Every mirrored queue has a synchronised mirror elsewhere. */
+/** Waits until every mirrored queue has a synchronised mirror on another node. */
 export const awaitMirrors: Step = {
   state: 'await-mirrors',
-  // A drained node does not answer over HTTP: it is asked before that, and its version is known from the plan.
+  // A drained node does not answer over HTTP, so this step precedes the drain and takes the version from the plan.
   applies: ({ plan }) => compareVersions(plan.from, '4.0.0') < 0,
   isDone: (facts) => reached(facts, 'drained'),
   perform: (context) => {
@@ -23,12 +23,13 @@ export const awaitMirrors: Step = {
 /** How many queues are synchronised at a time: each is blocked meanwhile, and all share the network between the nodes. */
 const atATime = 10;
 
-/** ms: what HTTP tells of a queue's state may be five seconds old. */
+/** In ms. The queue state in the HTTP API may be five seconds old. */
 const stale = 10_000;
 
 /**
- * Of mirrored queues without a synchronised mirror: why that is so, true when there are none. Nobody can use a queue while it
- * is synchronised, so that is done only by a run that was asked to, and once: who cancels it wants his queue back.
+ * Returns a function that explains why queues lack a synchronised mirror, or returns true if none does. Synchronising
+ * blocks a queue, so it happens only with `syncMirrors`, and once per queue: a user who cancels it needs the queue
+ * back.
  */
 export function mirrorFiller(context: NodeContext): (behind: readonly CriticalQueue[]) => Promise<true | string> {
   const { engine, member } = context;

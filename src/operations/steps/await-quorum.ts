@@ -5,20 +5,23 @@ import type { NodeContext } from '../node-context.js';
 import { reached } from '../node-facts.js';
 import type { Step } from '../step.js';
 
-/** Nothing would lose its majority without this node. */
+/** Waits until nothing would lose its majority without this node. */
 export const awaitQuorum: Step = {
   state: 'await-quorum',
-  // A drained node is critical by its nature (facts §1.6): this was asked before it was drained.
+  // A drained node is always reported as critical (facts §1.6). The check ran before the drain.
   isDone: (facts) => reached(facts, 'drained'),
   perform: (context) => context.wait(() => wouldLoseMajority(context)),
 };
 
-/** True when nothing would; else what would. Throws what asking throws. */
+/** Returns true if no queue would lose its majority, otherwise a message that names the queues. Request errors propagate. */
 export async function wouldLoseMajority(context: NodeContext): Promise<true | string> {
   return said(await unacceptedOf(context, context.member));
 }
 
-/** What is quorum-critical on a member, but for what the operator accepts to be unavailable because no waiting helps it. */
+/**
+ * Returns a member's quorum-critical queues, except those that waiting cannot help and the operator allowed to be
+ * unavailable.
+ */
 async function unacceptedOf(context: NodeContext, member: Member): Promise<readonly CriticalQueue[]> {
   const critical = await quorumCritical(member);
   if (critical.length === 0 || !context.engine.plan.options.overrides.includes('unavailable-queues')) return critical;

@@ -14,7 +14,7 @@ import { unlessEmpty } from './came-back-empty.js';
 import { revive } from './drain.js';
 import { silent } from './others-are-well.js';
 
-/** The node and every peer see the same members, all running, none drained, none apart. */
+/** Waits until all nodes see the same members, all running, none drained or partitioned. */
 export const awaitRejoin: Step = {
   state: 'await-rejoin',
   isDone: () => false,
@@ -33,18 +33,19 @@ export const awaitRejoin: Step = {
 };
 
 /**
- * ms: what nodes tell of each other may be five seconds old. Seen after a way back from 4.3 to 4.0: the boot had reset the
- * mark where nobody looks any more, for the start that failed had moved the metadata to Khepri.
+ * In ms. A node's view of its peers may be five seconds old. A node was seen to stay drained after a rollback from 4.3
+ * to 4.0: the failed start had moved the metadata to Khepri, so the boot reset the drain status in a store that was no
+ * longer read.
  */
 const stale = 15_000;
 
 interface Problem {
   readonly message: string;
-  /** The node that is drained, if it is that. */
+  /** The drained node, if that is the problem. */
   readonly drained?: string;
 }
 
-/** What one of the nodes sees that is not as it should be. */
+/** Returns the first problem that any member reports. */
 async function problemOf({ members }: Engine): Promise<Problem | undefined> {
   const all = namesOf(members);
   const asked = await Promise.allSettled(members.map(async (of) => ({ of: of.name, views: await viewFrom(of) })));
@@ -70,7 +71,7 @@ const namesOf = (nodes: readonly { readonly name: string }[]): string =>
     .toSorted()
     .join(', ');
 
-/** All replicas are back: nothing is critical anywhere, no queue lacks a leader, no alarm; several times in a row. */
+/** Waits until all replicas are back: several polls in a row show no critical queue, no queue without a leader and no alarm. */
 export const awaitCatchup: Step = {
   state: 'await-catchup',
   isDone: () => false,
@@ -98,7 +99,10 @@ async function hasCaughtUp(context: NodeContext, whyBehind: ReturnType<typeof mi
   return syncing ? 'new replicas are still being filled' : true;
 }
 
-/** The node that says so, and where to look: a node may go on to say it of a stream whose replicas all run. */
+/**
+ * Returns an error that names the reporting node and a command to check with. A node may keep reporting a stream whose
+ * replicas all run.
+ */
 function notBack({ members }: Engine, critical: readonly (readonly CriticalQueue[])[], names: readonly string[]) {
   const at = critical.findIndex((queues) => queues.length > 0);
   const by = members[at]?.name ?? '';
@@ -110,7 +114,7 @@ function notBack({ members }: Engine, critical: readonly (readonly CriticalQueue
   return new CheckFailed(`replicas of ${listed(names)} are not back yet, says ${by}`, { node: by, hint });
 }
 
-/** What is critical there and will not be for ever: too few replicas are no reason to wait. */
+/** Returns the member's critical queues, except those with too few replicas, which waiting cannot help. */
 async function behindOn(of: Member, { members }: Engine): Promise<readonly CriticalQueue[]> {
   const critical = await quorumCritical(of);
   const names = members.map(({ name }) => name);
@@ -118,6 +122,6 @@ async function behindOn(of: Member, { members }: Engine): Promise<readonly Criti
   return critical.filter((queue) => !structural.has(queue));
 }
 
-/** The first three, and how many more. */
+/** Lists the first three names and counts the rest. */
 const listed = (names: readonly string[]): string =>
   names.slice(0, 3).join(', ') + (names.length > 3 ? ` and ${names.length - 3} more` : '');

@@ -16,8 +16,8 @@ import type { Step } from '../step.js';
 import { isGone } from './stop.js';
 
 /**
- * While the node is down: its data, kept beside it where a new series may convert it, and where asked for an archive of data
- * and settings on this machine.
+ * Backs up a stopped node: copies its data on its own machine if a new series may convert it and, on request, downloads
+ * an archive of data and settings.
  */
 export const backup: Step = {
   state: 'backup',
@@ -37,7 +37,7 @@ export const backup: Step = {
   },
 };
 
-/** A machine that was rebooted just now starts its broker while files are read: what came of that is worth nothing. */
+/** Throws if the broker runs again. A reboot may start it during the copy, which makes the copy useless. */
 async function demandStillDown(context: NodeContext, undo = async () => {}): Promise<void> {
   const gone = await isGone(context);
   if (gone === true) return;
@@ -49,13 +49,13 @@ async function demandStillDown(context: NodeContext, undo = async () => {}): Pro
 const wantsArchive = ({ engine }: NodeContext): boolean =>
   engine.plan.options.backupDir !== undefined && engine.plan.options.coldBackup;
 
-/** A backup has its files by node, an upgrade by run. */
+/** Returns the archive's path. A backup names its files by node, an upgrade by run. */
 const archiveOf = ({ member, engine }: NodeContext): string =>
   engine.plan.options.kind === 'backup'
     ? dataFile(engine.plan.options.backupDir ?? '', member.name)
     : join(engine.plan.options.backupDir ?? '', `${engine.run}-${member.name}.tar.gz`);
 
-/** Without the copy that is kept beside the data: that is the same once more. A backup has the settings by themselves. */
+/** Returns the arguments for tar. Excludes the redundant copy kept beside the data. A backup stores the settings separately. */
 function tarOf({ kind, withSecrets = false }: RunOptions): readonly string[] {
   const own = '--exclude=var/lib/rabbitmq/rabbitctl-*';
   if (kind !== 'backup') return ['-C', '/', own, '-czf', '-', 'var/lib/rabbitmq', 'etc/rabbitmq'];
@@ -63,7 +63,7 @@ function tarOf({ kind, withSecrets = false }: RunOptions): readonly string[] {
   return ['-C', '/', own, ...cookie, '-czf', '-', 'var/lib/rabbitmq'];
 }
 
-// $1 is the node: of others of the same machine, which may run, the data are left out.
+// $1 is the node. Excludes the data of other nodes on the machine, which may be running.
 const tarScript = `${belongsToNode}
 node=$1; shift
 for path in /var/lib/rabbitmq/mnesia/*@*; do
@@ -72,7 +72,7 @@ done
 exec tar "$@"
 `;
 
-/** Copies the data, and reads the copy back as a whole before it gets its name. One that is damaged is copied once more. */
+/** Downloads the data and verifies the whole archive before giving it its final name. Retries once if it is damaged. */
 async function archive(context: NodeContext): Promise<void> {
   const { member, engine } = context;
   const file = archiveOf(context);
@@ -90,7 +90,7 @@ async function archive(context: NodeContext): Promise<void> {
   context.note(`its data and settings are in ${file}`);
 }
 
-/** Data that are elsewhere are in no archive of a rolling operation: that is said, and does not stop it. */
+/** Verifies the archive. If the node keeps its data elsewhere, a backup fails, but a rolling operation only warns. */
 async function proveCopy({ engine, member, warn }: NodeContext, file: string): Promise<void> {
   const hasData = await readData(file, engine.signal);
   if (hasData) return;
@@ -101,7 +101,7 @@ async function proveCopy({ engine, member, warn }: NodeContext, file: string): P
 
 async function copyTo(file: string, context: NodeContext): Promise<void> {
   const { member, engine, timeout } = context;
-  // It holds the Erlang cookie: nobody else may read it. Whoever took the run over has no such directory yet.
+  // The file is private because it holds the Erlang cookie. After a takeover, the directory may not exist yet.
   const target = await writingFile(file, async () => {
     makeFolder(dirname(file));
     return open(`${file}.unfinished`, 'w', 0o600);

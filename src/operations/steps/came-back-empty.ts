@@ -5,19 +5,19 @@ import { applicationRuns, ownView } from '../membership/own-view.js';
 import type { NodeContext } from '../node-context.js';
 import { Paused } from '../paused.js';
 
-/** A member has lost its data, or they are on a disk that is not mounted: it runs as a cluster of its own. It was stopped. */
+/** A member started as a cluster of its own, because its data is lost or on an unmounted disk. The run has stopped it. */
 export class CameBackEmpty extends Paused {}
 
-/** ms between two looks: each starts two tools on a node that may be booting. */
+/** Polling interval in ms. Each poll starts two node tools on a node that may be booting. */
 const every = 10_000;
 
-/** ms: whoever is only late to join has done so by then. */
+/** Time in ms that is enough for a slow node to join. */
 const patience = 60_000;
 
 /**
- * The same question to a node that was started; while the answer is not yes, the node is asked whom it knows. A member that has
- * its data knows the others, running or not. Throws CameBackEmpty when it goes on to know nobody: waiting does not help, and
- * clients would use an empty broker meanwhile.
+ * Wraps `ask` for a newly started node: until it returns true, also checks the node's member list. A node with its data
+ * lists the other members, running or not. Throws CameBackEmpty if it keeps listing only itself: waiting does not help,
+ * and clients would use an empty broker meanwhile.
  */
 export function unlessEmpty(context: NodeContext, ask: () => Promise<true | string>): () => Promise<true | string> {
   const { clock } = context.engine;
@@ -36,14 +36,14 @@ export function unlessEmpty(context: NodeContext, ask: () => Promise<true | stri
       if (answer !== true) await look();
       return answer;
     } catch (error) {
-      // It has lost its users with all else. One that does not answer at all is not up yet.
+      // An empty node has lost its users too. A node that does not answer at all is not up yet.
       if (error instanceof NotPermitted) await look();
       throw error;
     }
   };
 }
 
-/** Nobody is judged before RabbitMQ runs there: peer discovery may join it to the others as it boots. */
+/** Whether the node lists only itself. False until RabbitMQ runs, because peer discovery may join it during the boot. */
 async function isAlone({ engine, member }: NodeContext): Promise<boolean> {
   if (engine.members.length === 1) return false;
   try {

@@ -13,8 +13,8 @@ import { wouldLoseMajority } from './await-quorum.js';
 import { othersAreWell } from './others-are-well.js';
 
 /**
- * Puts the node under maintenance: clients go to other nodes, leaders move. Judged by the state that its peers see, never
- * by the exit code, which may be 69 although all is done (facts §1.9).
+ * Puts the node into maintenance mode: clients and leaders move to other nodes. The state that its peers see decides
+ * success, because the exit code may be 69 after a complete drain (facts §1.9).
  */
 export const drain: Step = {
   state: 'drain',
@@ -22,7 +22,7 @@ export const drain: Step = {
   isDone: (facts) => reached(facts, 'drained'),
   perform: async (context) => {
     for (const attempt of [1, 2]) {
-      // Once more: moving leaders takes a while. A node that is half drained cannot be asked any more.
+      // Check again, because moving leaders takes time. Not on the retry: a half-drained node no longer answers.
       if (attempt === 1) await context.wait(() => wouldLoseMajority(context));
       await context.engine.lock.check();
       const others = await othersAreWell(context);
@@ -47,7 +47,10 @@ export async function revive(context: NodeContext): Promise<void> {
   );
 }
 
-/** Maintenance came with 3.8.8, behind a flag until 3.11. A node without peers has nobody to take its clients and leaders, or to see it drained. */
+/**
+ * Maintenance mode needs 3.8.8, and a feature flag before 3.11. It also needs peers to take over clients and leaders
+ * and to confirm the drain.
+ */
 export async function canDrain({ member, peers }: NodeContext): Promise<boolean> {
   if (peers.length === 0) return false;
   const version = await runningVersion(member).catch(() => '');
@@ -57,7 +60,10 @@ export async function canDrain({ member, peers }: NodeContext): Promise<boolean>
   return flags.some(({ name, state }) => name === 'maintenance_mode_status' && state === 'enabled');
 }
 
-/** Runs the node's own tool; a cut line or a slow tool is no verdict either. Says what it said. */
+/**
+ * Runs the node tool and returns its error message, or '' on success. A lost connection or a timeout does not prove
+ * failure either, so neither throws.
+ */
 export async function maintain(context: NodeContext, command: 'drain' | 'revive'): Promise<string> {
   const { member, timeout, engine } = context;
   const longnames = hostOf(member.name).includes('.') ? ['--longnames'] : [];

@@ -8,7 +8,7 @@ import { reached } from '../node-facts.js';
 import type { Step } from '../step.js';
 import { othersAreWell } from './others-are-well.js';
 
-/** Before a node is touched: the lock is ours, all others are well, nothing is alarmed. */
+/** Checks before a node is changed: this run holds the lock, all other members are healthy, and there is no alarm. */
 export const gate: Step = {
   state: 'gate',
   // Bringing back a node that is down can only help.
@@ -20,7 +20,7 @@ export const gate: Step = {
   },
 };
 
-/** A run that lay about for long may have been overtaken. */
+/** The node may have been upgraded further during a long pause of this run. */
 async function demandNoDowngrade({ member, plan, engine }: NodeContext): Promise<void> {
   if (engine.plan.options.kind !== 'upgrade' || plan.candidate === undefined) return;
   const { rabbitmq, version } = await member.packages.installed();

@@ -5,7 +5,7 @@ import { reached } from '../node-facts.js';
 import type { Hook } from '../run-options.js';
 import type { Step } from '../step.js';
 
-/** The operator's own program before a node is touched. */
+/** Runs the operator's hook before a node is changed. */
 export const hookBefore: Step = {
   state: 'hook-before',
   applies: ({ engine }) => engine.plan.options.hookBefore !== undefined,
@@ -13,7 +13,7 @@ export const hookBefore: Step = {
   perform: (context) => runHook(context, context.engine.plan.options.hookBefore),
 };
 
-/** And after it has caught up. */
+/** Runs the operator's hook after the node has caught up. */
 export const hookAfter: Step = {
   state: 'hook-after',
   applies: ({ engine }) => engine.plan.options.hookAfter !== undefined,
@@ -21,7 +21,7 @@ export const hookAfter: Step = {
   perform: (context) => runHook(context, context.engine.plan.options.hookAfter),
 };
 
-/** On this machine or on the node's, with NODE and CLUSTER set; any code but 0 stops the run. */
+/** Runs a hook locally or on the node's machine, with NODE and CLUSTER set. A non-zero exit code stops the run. */
 async function runHook(context: NodeContext, hook: Hook | undefined): Promise<void> {
   if (hook === undefined) return;
   const { member, engine, timeout } = context;

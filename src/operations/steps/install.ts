@@ -4,18 +4,18 @@ import { lookAt } from '../node-facts.js';
 import type { Step } from '../step.js';
 import { isGone } from './stop.js';
 
-/** The exact packages that were staged, while the broker is down. What there was before is journaled: the way back needs it. */
+/** Installs exactly the staged packages while the broker is down. Journals the previous packages for a rollback. */
 export const install: Step = {
   state: 'install',
   applies: ({ engine }) => engine.plan.options.kind === 'upgrade',
-  // On the disk it may be before the broker is stopped: somebody installed it and did not restart.
+  // Can be true before the broker stops, if the package was installed without a restart.
   isDone: (facts) => facts.onTarget,
   perform: async (context) => {
     const { member, plan, engine } = context;
     const candidate = plan.candidate ?? '';
     const { jobs } = await lookAt(context);
     const before = await member.packages.installed();
-    // What an earlier try began may have ended since the turn began, or between two answers.
+    // An earlier attempt may have finished since the turn began, or between the two queries.
     if (before.version === candidate && (await lookAt(context)).onTarget) return;
     engine.emit({
       event: 'packages',

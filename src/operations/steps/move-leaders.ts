@@ -6,8 +6,8 @@ import { reached } from '../node-facts.js';
 import type { Step } from '../step.js';
 
 /**
- * Moves the leaders of streams to other nodes: drain moves those of quorum queues, but of streams in no release
- * (facts §1.8). A leader that will not move is only a short gap for its clients, so it is said and no more.
+ * Moves stream leaders to other nodes: in all releases, drain moves quorum queue leaders but not these (facts §1.8). A
+ * leader that stays interrupts its clients only briefly, so it only causes a warning.
  */
 export const moveLeaders: Step = {
   state: 'move-leaders',

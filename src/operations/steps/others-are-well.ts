@@ -5,18 +5,18 @@ import type { NodeContext } from '../node-context.js';
 import { replacedNode } from '../run-options.js';
 
 /**
- * True when every other member runs, is not drained, and sees no partition, each by its own word; else why not. This is
- * what keeps two nodes from being out at a time.
+ * Returns true if every other member reports that it runs, is not drained and sees no partition; otherwise the problem.
+ * This keeps two nodes from being out of service at once.
  */
 export async function othersAreWell({ member, peers, engine }: NodeContext): Promise<true | string> {
-  // Whoever joins or leaves may be among them or not.
+  // Joining and leaving nodes may or may not be listed as members.
   const outside = engine.outsiders.map(({ name }) => name);
   const all = engine.members.map(({ name }) => name).toSorted();
   const leaves = replacedNode(engine.plan.options);
   const asked = await Promise.allSettled(peers.map(async (peer) => ({ peer, views: await viewFrom(peer) })));
   const answers = asked.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
   const first = answers[0];
-  // Where HTTP does not tell who is drained, one node's own tool is asked, and tells of all.
+  // If HTTP does not report drained nodes, one node tool call reports them for all members.
   const told = first === undefined ? new Set<string>() : await drainedNodes(first.peer, first.views);
   for (const { peer, views } of answers) {
     const staying = views.filter(({ name }) => name !== leaves);
@@ -25,7 +25,7 @@ export async function othersAreWell({ member, peers, engine }: NodeContext): Pro
     const problem = problemIn(staying, drained, [member.name, ...outside], all);
     if (problem !== undefined) return `${peer.name} says: ${problem}`;
   }
-  // What the living say of one that does not answer tells more than that.
+  // Report failed requests last: the other nodes' view of an unreachable node is more informative.
   for (const [index, answer] of asked.entries()) {
     if (answer.status === 'fulfilled') continue;
     throw silent(peers[index]?.name ?? '', answer.reason, first?.views);
@@ -33,7 +33,7 @@ export async function othersAreWell({ member, peers, engine }: NodeContext): Pro
   return true;
 }
 
-/** Why a node did not say what it sees: names it, and what to do about it. `views` are those of a node that did. */
+/** Adds the node's name and a hint to the error of a node that did not answer. `views` come from a node that did. */
 export function silent(name: string, error: unknown, views: readonly NodeView[] | undefined): unknown {
   if (!(error instanceof Unavailable || error instanceof TimedOut)) return error;
   const runs = views?.some((view) => view.name === name && view.running) === true;

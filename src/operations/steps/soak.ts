@@ -5,7 +5,7 @@ import type { NodeContext } from '../node-context.js';
 import type { Step } from '../step.js';
 import { othersAreWell } from './others-are-well.js';
 
-/** Lets the node work for a while before the next one is touched, and looks whether all stays well. */
+/** Lets the node work for a while before the next turn, and checks that the cluster stays healthy. */
 export const soak: Step = {
   state: 'soak',
   applies: ({ engine }) => engine.plan.options.soak > 0,
@@ -25,7 +25,7 @@ export const soak: Step = {
   },
 };
 
-/** Seconds. One answer that fails, or an alarm that is gone at once, is no reason to leave a run that nobody watches. */
+/** Seconds that a problem must last. One failed request or a brief alarm must not stop an unattended run. */
 const lasting = 60;
 
 async function demandWell(context: NodeContext): Promise<void> {
@@ -49,10 +49,10 @@ async function demandWell(context: NodeContext): Promise<void> {
   if (problem !== '') context.warn(`for a while not all was well: ${problem}`);
 }
 
-/** A broker that crashes may be back before a minute is over, and crash again: `uptimes` is what each node said last. */
+/** Detects a crash loop, in which a broker may be back within a minute. `uptimes` holds each node's last reported uptime. */
 async function demandNoRestart({ member }: NodeContext, uptimes: Map<string, number>): Promise<void> {
   const views = await viewFrom(member).catch((error: unknown) => {
-    // It answered just now: whether that lasts the next look will tell.
+    // The node answered a moment ago. The next poll shows whether the failure lasts.
     if (error instanceof CliError) return [];
     throw error;
   });

@@ -16,7 +16,7 @@ import { reasonInLog } from '../tables/boot-failures.js';
 import { waitingHelpsNewcomer } from '../wait-until.js';
 import { unlessEmpty } from './came-back-empty.js';
 
-/** Starts the broker. One that fails is left stopped, not in systemd's loop of restarts, and the log says why. */
+/** Starts the broker. On failure, stops the service to end systemd's restart loop and reports the reason from the log. */
 export const start: Step = {
   state: 'start',
   isDone: (facts) => reached(facts, 'replaced'),
@@ -32,7 +32,10 @@ export const start: Step = {
   },
 };
 
-/** The node's own listener answers, with the version that was installed. From now on there is no way back, and nothing to keep for one. */
+/**
+ * Waits until the node's own listener answers with the installed version. A rollback is then impossible, so the data
+ * copy is dropped.
+ */
 export const awaitBoot: Step = {
   state: 'await-boot',
   isDone: () => false,
@@ -53,26 +56,29 @@ async function hasBooted({ member, engine, peers }: NodeContext): Promise<true |
   if (answer === undefined) return `somebody drained it: ${commandToType('revive', [], { node: member.name })}`;
   const { node, rabbitmq_version: version } = answer;
   if (node !== member.name) return `${node} answers in its place`;
-  // Without its data it has not been up with them: a copy of them is still the way back.
+  // A node that booted without its data does not count as up: the data copy still allows a rollback.
   if (peers.length > 0 && (await viewFrom(member)).length === 1) return 'it knows no other member';
   if (engine.plan.options.kind !== 'upgrade' || version === undefined) return true;
   const { rabbitmq } = await member.packages.installed();
   return version === rabbitmq ? true : `it still runs ${version}`;
 }
 
-/** A drained node has no listener, and looks like one that is down. */
+/** Whether a peer sees the node as drained. A drained node has no listener, so it appears to be down. */
 async function isSeenDrained(member: Member, peers: readonly Member[]): Promise<boolean> {
   const [peer] = peers;
   if (peer === undefined) return false;
   const views = await viewFrom(peer).catch((error: unknown) => {
-    // That the node does not answer is told anyhow.
+    // The caller still reports that the node does not answer.
     if (error instanceof CliError) return [];
     throw error;
   });
   return views.some(({ name, drained }) => name === member.name && drained === true);
 }
 
-/** The new version is up there: false for a restart, and where the way back of a run that is given up has started the old one. */
+/**
+ * Records that the node runs the new version. Returns false for a restart, or if an aborted run rolled back to the old
+ * version.
+ */
 async function noteUp({ member, plan, engine }: NodeContext): Promise<boolean> {
   if (engine.plan.options.kind !== 'upgrade') return false;
   if ((await member.packages.installed()).version !== plan.candidate) return false;
@@ -80,7 +86,10 @@ async function noteUp({ member, plan, engine }: NodeContext): Promise<boolean> {
   return true;
 }
 
-/** Undefined when it is up after all: by systemd's next try, or by somebody who took this run over while we were cut off. */
+/**
+ * Stops the service and returns the error to report. Returns undefined if the broker is up after all, started by a
+ * systemd retry or by a process that took over the run while this one was disconnected.
+ */
 async function startFailed(context: NodeContext, error: CheckFailed): Promise<CheckFailed | undefined> {
   const { member, engine } = context;
   if (await comesUpByItself(context)) return undefined;
@@ -96,7 +105,7 @@ async function startFailed(context: NodeContext, error: CheckFailed): Promise<Ch
   });
 }
 
-/** A machine that was rebooted meanwhile has forgotten our unit, and starts the broker itself. */
+/** After a reboot, the job's unit is gone and the machine starts the broker automatically. */
 async function comesUpByItself(context: NodeContext): Promise<boolean> {
   const { member, engine } = context;
   if ((await member.launcher.state(jobName(engine, 'start', member.name))).state !== 'absent') return false;

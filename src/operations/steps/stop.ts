@@ -7,28 +7,29 @@ import type { Step } from '../step.js';
 import { inSilence } from '../stopping/is-silence.js';
 import { othersAreWell } from './others-are-well.js';
 
-/** Stops the broker as its service does, after one more look at the others. */
+/** Checks the other members again, then stops the broker through its service. */
 export const stop: Step = {
   state: 'stop',
   isDone: (facts) => reached(facts, 'down'),
   perform: async (context) => {
     const { service } = context.member;
-    // It has served with these data: a copy of an earlier try is older.
+    // The broker has run on its data since, so a copy from an earlier attempt is stale.
     if (wantsDataCopy(context) && (await service.probe()).service === 'active') await dropDataCopy(context);
     await runJob(context, 'stop', service.stopArgv, othersAreWell);
   },
 };
 
-/** No process, no name at epmd, and the peers know it: only then may files change under it. */
+/** Waits until no process or epmd name is left and the peers see the node as down. Only then may its files change. */
 export const proveDown: Step = {
   state: 'prove-down',
   isDone: (facts) => reached(facts, 'starting'),
   perform: (context) => context.wait(() => isGone(context), { every: 1000 }),
 };
 
-/** True when nothing of the broker is left; else what is. Throws what looking throws. */
+/** Returns true if the broker is completely down, otherwise the reason. Probe errors propagate. */
 export async function isGone({ member, engine, peers }: NodeContext): Promise<true | string> {
-  // Peers may be slow to answer: the machine is asked last. Of two nodes the other one may have gone, too: this one must not wait for it.
+  // Probe the machine last, because peers may be slow. In a two-node cluster the peer may be down too, which must not
+  // block this node.
   const views = peers.length === 0 ? [] : await engine.fromPeers(member, viewFrom).catch(inSilence([]));
   const { service, processes, registered } = await member.service.probe();
   if (service !== 'inactive' && service !== 'failed' && service !== 'unknown') return `its service is ${service}`;

@@ -8,7 +8,7 @@ import { reached } from '../node-facts.js';
 import type { Step } from '../step.js';
 import { canDrain } from './drain.js';
 
-/** From another node's view: under maintenance, no client connected, no quorum queue led that could be led elsewhere. */
+/** Waits until a peer sees the node in maintenance mode, without clients and leading no quorum queue that has other members. */
 export const verifyDrain: Step = {
   state: 'verify-drain',
   applies: canDrain,
@@ -23,7 +23,10 @@ interface Connection {
   readonly client_properties?: Readonly<Record<string, unknown>>;
 }
 
-/** Those within the broker stay: of shovels and federation, by Erlang or marked (rabbit_networking:local_connections/0). */
+/**
+ * Drain keeps the internal connections of shovels and federation: direct or marked ones
+ * (rabbit_networking:local_connections/0).
+ */
 const isClosedByDrain = ({ type, client_properties }: Connection): boolean =>
   type !== 'direct' && client_properties?.['ignore-maintenance'] !== true;
 

@@ -3,7 +3,10 @@ import { jobName } from '../job.js';
 import { memberNamed } from '../member.js';
 import { isDown } from './is-down.js';
 
-/** Has those nodes started that are down, each by a unit of its own, which its turn then waits for. Throws what the machines throw. */
+/**
+ * Launches a start job, in its own unit, for each node that is down. The node's turn waits for the job. Host errors
+ * propagate.
+ */
 export async function beginAll(engine: Engine, nodes = engine.plan.nodes): Promise<void> {
   const begun = nodes.map(async ({ name }) => {
     const member = memberNamed(engine, name);
@@ -11,6 +14,6 @@ export async function beginAll(engine: Engine, nodes = engine.plan.nodes): Promi
     await member.launcher.begin(jobName(engine, 'start', name), member.service.startArgv);
   });
   const failed = (await Promise.allSettled(begun)).find((outcome) => outcome.status === 'rejected');
-  // The others are started all the same: whoever waits for this one says so in its turn.
+  // The other nodes start regardless. A node that waits for the failed one reports this in its turn.
   if (failed !== undefined) throw failed.reason;
 }

@@ -1,10 +1,10 @@
 import type { BrokerProbe } from '../../ssh/broker-service.js';
 
-/** Nothing of the broker runs on that machine, by its own word. */
+/** Whether the probe shows a stopped service and no broker process. */
 export const isDown = ({ service, processes }: BrokerProbe): boolean =>
   (service === 'inactive' || service === 'failed') && processes === 0;
 
-/** True when nothing of the broker is left there; else what is. */
+/** Returns true if the broker is completely down, otherwise the reason. */
 export function leftOfBroker({ service, processes, registered }: BrokerProbe): true | string {
   if (service !== 'inactive' && service !== 'failed') return `its service is ${service}`;
   if (processes > 0) return `${processes} of its processes ${processes === 1 ? 'is' : 'are'} still there`;

@@ -1,8 +1,8 @@
 import { CliError, ConfigError, Locked, NotPermitted, UsageError } from '../../errors.js';
 
 /**
- * Whether a failure may mean that there is no cluster to ask. A refused login is none: somebody answered, and who has the
- * cluster is then not known.
+ * Whether an error may mean that the cluster is down. A refused login does not: a node answered, and the lock's holder
+ * is unknown.
  */
 export const isSilence = (error: unknown): error is CliError =>
   error instanceof CliError &&
@@ -13,7 +13,7 @@ export const isSilence = (error: unknown): error is CliError =>
     error instanceof Locked
   );
 
-/** For `catch`: where there is no cluster to ask that is the answer, and any other failure is thrown. */
+/** Returns a `catch` handler that yields `answer` if the cluster is unreachable and rethrows other errors. */
 export const inSilence =
   <T>(answer: T) =>
   (error: unknown): T => {

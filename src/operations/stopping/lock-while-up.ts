@@ -4,15 +4,16 @@ import type { ClusterLock, RunLock } from '../run-lock.js';
 import { isSilence } from './is-silence.js';
 
 /**
- * The lock of a run whose cluster may be stopped: it is held as long as there is a cluster that can hold one, and given back
- * before there is none, for what lies in a stopped cluster would come up with it. Without it what is done may be done twice:
- * a stop and a start of a service.
+ * The lock of a run whose cluster may be stopped. It is held only while the cluster can store it, and released before
+ * the stop, or it would reappear at the next start. The actions without the lock, stopping and starting a service, are
+ * safe to repeat.
  */
 export function lockWhileUp(lock: RunLock, isOfNobody: (held: LockRecord) => Promise<boolean>): ClusterLock {
   let held = false;
   return {
     read: () => lock.read(),
-    // Where nobody answers it is not held; nor beside one that came with restored data, which goes in the end.
+    // Continue without the lock if no node answers, or if the existing lock came with restored data and will be removed
+    // at the end.
     take: async (plan, from) => {
       held = await unlessSilent(lock.take(plan, from)).catch(async (error: unknown) => {
         const other = error instanceof Locked ? await lock.read() : undefined;
@@ -28,7 +29,7 @@ export function lockWhileUp(lock: RunLock, isOfNobody: (held: LockRecord) => Pro
     pause: async () => {
       if (held) await lock.pause();
     },
-    // What cannot be taken away is told: a cluster is not stopped with its lock in it.
+    // A failed release throws: a cluster must not stop while it stores the lock.
     release: async () => {
       if (held) await lock.release();
       held = false;
@@ -37,7 +38,7 @@ export function lockWhileUp(lock: RunLock, isOfNobody: (held: LockRecord) => Pro
   };
 }
 
-/** Whether it was done: a cluster that does not answer, or cannot write any more, is none that could hold a lock. */
+/** Returns whether the request succeeded. A cluster that is unreachable or can no longer write cannot hold a lock. */
 async function unlessSilent(asked: Promise<void>): Promise<boolean> {
   try {
     await asked;

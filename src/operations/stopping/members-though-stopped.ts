@@ -6,9 +6,9 @@ import { isSilence } from './is-silence.js';
 import { type StoppedMachine, stoppedMachine } from './stopped-machine.js';
 
 /**
- * The members of a cluster that may be stopped: as it says itself where one of its nodes answers over HTTP; else as the
- * machine of the one that stopped last remembers them, over SSH, beginning with the nodes that settings name; else those.
- * Throws NotPermitted where a node answers and refuses the login.
+ * Returns the members of a cluster that may be stopped. Sources, in order: the HTTP API; the data of the node that
+ * stopped last, found over SSH starting from the configured nodes; the configured nodes. Throws NotPermitted if a node
+ * refuses the login.
  */
 export async function membersThoughStopped(cluster: Cluster): Promise<readonly string[]> {
   try {
@@ -16,7 +16,7 @@ export async function membersThoughStopped(cluster: Cluster): Promise<readonly s
   } catch (error) {
     if (!isSilence(error)) throw error;
   }
-  // Of an address alone the machine's own tools tell which node it is.
+  // If only an address is configured, the node tools on that machine supply the node name.
   await cluster.target();
   const known = cluster.nodes.filter(({ name }) => isFullName(name));
   const first = await Promise.all(known.map(remembered));
@@ -26,7 +26,7 @@ export async function membersThoughStopped(cluster: Cluster): Promise<readonly s
   return membersOf([...first, ...others], names);
 }
 
-/** A node that was made to leave while another one was down is known to that one still: whoever stopped last knows best. */
+/** Prefers the list of the node that stopped last: a node still lists members that were removed while it was down. */
 function membersOf(machines: readonly (StoppedMachine | undefined)[], named: readonly string[]): readonly string[] {
   const told = machines.flatMap((machine) => (machine === undefined || machine.members.length === 0 ? [] : [machine]));
   const [last] = told.toSorted((one, other) => one.ranWith.length - other.ranWith.length);
@@ -39,7 +39,7 @@ const namesOf = (machine: StoppedMachine | undefined): readonly string[] => [
   ...(machine?.record?.order ?? []),
 ];
 
-/** That a machine is not reached is the affair of the checks. */
+/** Returns undefined for an unreachable machine, which the preflight reports. */
 async function remembered(node: Node): Promise<StoppedMachine | undefined> {
   try {
     return await stoppedMachine({ name: node.name, node });

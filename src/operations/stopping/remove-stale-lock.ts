@@ -6,13 +6,13 @@ import { lockedBy } from '../run-lock.js';
 import { isRestoredLock } from './restored-lock.js';
 
 /**
- * A stop-cluster that ended before it could give its lock back has left it in the data that came up again. Its cluster runs,
- * so that there is nothing it could go on with. Says so where that cannot be done.
+ * Removes the lock that an interrupted stop-cluster left in the data. The cluster runs again, so that run cannot be
+ * resumed. Warns on failure.
  */
 export async function removeStaleLock({ run, lock, cluster, members, emit }: Engine): Promise<void> {
   try {
     const held = await lock.read();
-    // Or our own, written by a cluster that could not tell so any more.
+    // It may also be this run's lock, if the cluster stored it but could not confirm the write.
     if (held === undefined) return;
     if (held.kind !== 'stop-cluster' && held.run !== run && !(await isRestoredLock(held, members))) return;
     await deleteGlobalParameter(cluster.api, lockParameter);

@@ -4,8 +4,8 @@ import type { AskedMember } from '../member.js';
 import { stoppedMachine } from './stopped-machine.js';
 
 /**
- * A cold backup copies a node while its own run has the lock, so that data that were put back show it for ever. True where the lock
- * is of a backup and a machine bears the mark of restored data: nobody is at work there.
+ * Whether the lock is a stale one from restored data: it belongs to a backup run, and a machine has the restore marker
+ * file. A cold backup copies a node while holding the lock, so the restored data contains it.
  */
 export async function isRestoredLock({ kind }: LockRecord, members: readonly AskedMember[]): Promise<boolean> {
   if (kind !== 'backup') return false;

@@ -1,32 +1,32 @@
 import type { StopRecord } from './stop-record.js';
 import type { StoppedMachine } from './stopped-machine.js';
 
-/** A node with what its machine tells; `machine` is undefined where that is not reached. */
+/** A node and the facts from its machine. `machine` is undefined if it is unreachable. */
 export interface Stopped {
   readonly name: string;
   readonly runs: boolean;
-  /** Its runtime is up, and RabbitMQ in it is not: it may have stopped that by itself, and wait for the others (pause_minority). */
+  /** The Erlang runtime is up but RabbitMQ is stopped, possibly waiting for the other nodes (pause_minority). */
   readonly paused?: boolean;
   readonly machine: StoppedMachine | undefined;
 }
 
 export interface StartOrder {
-  /** Those that run, then the others as they are to be started. */
+  /** The running nodes, then the others in start order. */
   readonly order: readonly string[];
   readonly khepri: boolean;
-  /** None can be up before the others are there: they are started side by side. */
+  /** True if the nodes wait for each other and must start in parallel. */
   readonly together: boolean;
-  /** Those that stopped last: with Mnesia nothing comes up before one of them is. Empty where that is not known. */
+  /** The nodes that stopped last; empty if unknown. With Mnesia, no node boots before one of them is up. */
   readonly last: readonly string[];
   readonly by: 'data' | 'record' | 'nobody';
-  /** Of the last stop-cluster. */
+  /** The record of the last stop-cluster. */
   readonly record: StopRecord | undefined;
 }
 
 /**
- * Last down, first up: with Mnesia a node boots only when one is up that was there after it had stopped, for its tables may
- * be newer there. Each node's own data say who ran when it stopped; where they do not, what stop-cluster left does. With
- * Khepri each waits for most of the others, and so they do with Mnesia where all went at once and none was the last.
+ * Last down, first up: with Mnesia, a node boots only once a node that outlived it is up, because that node may have
+ * newer tables. Each node's data lists the nodes that ran when it stopped; failing that, the stop-cluster record gives
+ * the order. With Khepri each node waits for a majority. Mnesia nodes also wait for each other if all stopped at once.
  */
 export function startOrder(nodes: readonly Stopped[]): StartOrder {
   const record = latest(nodes);
@@ -56,7 +56,7 @@ export function startOrder(nodes: readonly Stopped[]): StartOrder {
   };
 }
 
-/** How many others ran on when it stopped; undefined where nobody tells. */
+/** Returns how many other nodes still ran when this one stopped, or undefined if unknown. */
 function outlivedBy({ name, machine }: Stopped): number | undefined {
   if (machine === undefined || machine.ranWith.length === 0) return undefined;
   return machine.ranWith.filter((other) => other !== name).length;
@@ -67,5 +67,5 @@ function latest(nodes: readonly Stopped[]): StopRecord | undefined {
   return records.toSorted((one, other) => (one.begun < other.begun ? 1 : -1))[0];
 }
 
-/** Two that nobody tells of are equal: Infinity less itself is no number. */
+/** Treats two unknown ranks as equal (Infinity - Infinity is NaN). */
 const compare = (one: number, other: number): number => (one === other ? 0 : one - other);

@@ -11,12 +11,12 @@ import { stateTruths } from '../tables/state-truths.js';
 import { waitingHelpsNewcomer } from '../wait-until.js';
 import { inSilence } from './is-silence.js';
 
-/** How far a node is that is started with all others: by its own tools, for nobody else may answer. */
+/** A node's progress in start-cluster. It comes from the node tools, because the other nodes may be down. */
 export interface StartFacts {
   readonly runs: boolean;
 }
 
-/** What happens to each node of a cluster that is started. */
+/** The steps for each node of start-cluster. */
 export const startTurn: Turn<StartFacts> = {
   steps: [
     { state: 'start', isDone: ({ runs }) => runs, perform: start },
@@ -37,12 +37,12 @@ export const startTurn: Turn<StartFacts> = {
 const hasBooted = async ({ member }: NodeContext): Promise<true | string> =>
   (await applicationRuns(member)) || 'RabbitMQ is starting there';
 
-/** By its service, which ends its start when the broker is up; with others that wait for it, it is under way already. */
+/** Starts the service, which returns when the broker is up. If the nodes start in parallel, the job is already running. */
 async function start(context: NodeContext): Promise<void> {
   const { member } = context;
   const { service } = await member.service.probe();
   if (service === 'active') {
-    // Its service runs: starting that once more would do nothing. It may be about to boot.
+    // Starting an active service would do nothing. RabbitMQ may be about to boot.
     await context
       .wait(async () => (await applicationRuns(member)) || 'RabbitMQ does not run there', { timeout: 60 })
       .catch((error: unknown) => {
@@ -63,7 +63,7 @@ async function start(context: NodeContext): Promise<void> {
   }
 }
 
-/** One that does not boot is left stopped: systemd would try it for ever, and nobody would see why. */
+/** Stops a broker that fails to boot and returns the error. Otherwise systemd would retry forever and hide the cause. */
 async function whyNot({ member, plan, engine }: NodeContext, error: CheckFailed): Promise<CheckFailed> {
   const log = await lastWords(member.node);
   await runAsRoot(member.node.host, [...member.service.stopArgv], { deadline: 120_000 });
@@ -76,7 +76,7 @@ async function whyNot({ member, plan, engine }: NodeContext, error: CheckFailed)
   });
 }
 
-/** Those that wait for others with their runtime up, and RabbitMQ in it stopped. */
+/** Returns the members whose runtime is up while RabbitMQ is stopped, waiting for other nodes. */
 async function pausedAmong(members: readonly NodeContext['member'][]): Promise<readonly string[]> {
   const isPaused = async (member: NodeContext['member']) =>
     (await member.service.probe()).service === 'active' && !(await applicationRuns(member));
@@ -87,11 +87,14 @@ async function pausedAmong(members: readonly NodeContext['member'][]): Promise<r
 const wayWithoutIt = (name: string): string =>
   `${name} may be waiting for it (cluster_partition_handling): to bring that into service without it: ${commandToType('start_app', [], { node: name })}\n`;
 
-/** Said wherever somebody might think of it. */
+/** The warning against force_boot, shown wherever a user might consider it. */
 export const noForce = (others: readonly string[]): string =>
   `Do not help yourself with force_boot: a node that is forced does not wait for what ${others.join(' and ') || 'the others'} may know better, and that is lost. It is for nodes whose others are gone for good`;
 
-/** Every node by its own word: all are members, all run, none is apart. True, or what is not so. */
+/**
+ * Returns true if each started node reports the full member list, all started nodes running and no partition; otherwise
+ * the problem.
+ */
 export async function allSeeAll(
   members: readonly NodeContext['member'][],
   started: readonly string[],

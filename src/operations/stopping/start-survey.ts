@@ -5,17 +5,17 @@ import { applicationRuns } from '../membership/own-view.js';
 import type { Stopped } from './start-order.js';
 import { stoppedMachine } from './stopped-machine.js';
 
-/** A node of a cluster that is to be started, looked at over SSH alone. */
+/** A node of a cluster to start, surveyed over SSH only. */
 export interface Starting extends Stopped {
   readonly member: Member;
   readonly probe: BrokerProbe | undefined;
-  /** RabbitMQ's version on its disk; empty where nobody tells. */
+  /** The installed RabbitMQ version; empty if unknown. */
   readonly version: string;
   /** Why its machine could not be asked. */
   readonly problem: CliError | undefined;
 }
 
-/** Looks at it, and touches nothing. Throws no error of ours. */
+/** Surveys a node without changing it. Returns a CliError in `problem` instead of throwing it. */
 export async function surveyStarting(member: Member): Promise<Starting> {
   const { name } = member;
   try {
@@ -42,7 +42,7 @@ export async function surveyStarting(member: Member): Promise<Starting> {
   }
 }
 
-/** Of packages of another kind the version is not needed. */
+/** Ignores a CliError: with other kinds of packages the version is not needed. */
 function unlessOurs(error: unknown): undefined {
   if (!(error instanceof CliError)) throw error;
 }

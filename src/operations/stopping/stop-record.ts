@@ -3,26 +3,29 @@ import { runAsRabbitmq } from '../../ssh/as-rabbitmq.js';
 import type { Baseline } from '../baseline.js';
 import type { Member } from '../member.js';
 
-/** What stop-cluster leaves on every machine, for whoever starts the cluster again from anywhere. No secrets. */
+/**
+ * The record that stop-cluster writes to every machine, so that the cluster can be started from anywhere. Contains no
+ * secrets.
+ */
 export interface StopRecord {
   readonly version: 1;
   readonly run: string;
   readonly cluster: string;
-  /** `deploy on bastion`. */
+  /** User and host, such as `deploy on bastion`. */
   readonly by: string;
   readonly begun: string;
   /** Every member in the order in which they stop; those that were down before come first. */
   readonly order: readonly string[];
-  /** All of them are down: false while it is under way, and where it came to no end. */
+  /** True once all members are down; false during the stop or if it never finished. */
   readonly done: boolean;
-  /** How the cluster was. */
+  /** The state of the cluster before the stop. */
   readonly baseline?: Baseline;
 }
 
-/** Beside the data, where it outlives a reboot. */
+/** Stored beside the data, so that it survives a reboot. */
 export const stopRecordFile = '/var/lib/rabbitmq/rabbitctl-stop.json';
 
-/** The record in a line of text; undefined where there is none, or none that can be read. */
+/** Parses a record. Returns undefined if it is missing or invalid. */
 export function readStopRecord(text: string | undefined): StopRecord | undefined {
   try {
     const record = JSON.parse(text ?? '') as Partial<StopRecord> | null;
@@ -32,11 +35,11 @@ export function readStopRecord(text: string | undefined): StopRecord | undefined
   }
 }
 
-/** Leaves it on a machine, whole or not at all. Throws CheckFailed, and what `runAsRabbitmq` throws. */
+/** Writes the record atomically. Throws CheckFailed and the errors of `runAsRabbitmq`. */
 export const putStopRecord = (member: Member, record: StopRecord): Promise<void> =>
   write(member, putScript, JSON.stringify(record));
 
-/** Takes it away: the cluster runs again. Throws as `putStopRecord` does. */
+/** Deletes the record once the cluster runs again. Throws like `putStopRecord`. */
 export const forgetStopRecord = (member: Member): Promise<void> => write(member, 'rm -f -- "$1"');
 
 async function write({ name, node }: Member, script: string, input = ''): Promise<void> {
@@ -49,7 +52,7 @@ async function write({ name, node }: Member, script: string, input = ''): Promis
   });
 }
 
-// Two nodes of one machine leave the same record there, at the same time.
+// Two nodes on one machine write the same record concurrently.
 const putScript = `
 umask 077; new=$1.$$
 cat > "$new" && sync "$new" && mv -f "$new" "$1"

@@ -13,7 +13,7 @@ import { isDown } from './is-down.js';
 import { forgetStopRecord } from './stop-record.js';
 import { stoppedMachine } from './stopped-machine.js';
 
-/** A node that this run stopped, or found stopped half-way, is started again; one that was down before stays so. */
+/** Restarts a node that this run stopped or found half stopped. A node that was down before the run stays down. */
 export async function stopRetreat(engine: Engine, node: NodePlan): Promise<Retreat> {
   const context = contextOf(engine, node);
   const { member } = context;
@@ -25,11 +25,11 @@ export async function stopRetreat(engine: Engine, node: NodePlan): Promise<Retre
   const isStopping = job.state === 'running' || probe.service === 'deactivating';
   if (wasDown(node) || !(isDown(probe) || isStopping)) return { words: undefined, go: forget };
   const go = async () => {
-    // What was begun comes to its end: a start in between would be lost in it.
+    // Let the stop finish first, or the start would be lost.
     const ended = async () => isDown(await member.service.probe()) || 'it is still being stopped';
     if (isStopping) await context.wait(ended, { every: 1000 });
     engine.emit({ event: 'state', node: node.name, state: 'start' });
-    // With Khepri none comes up before most of them are there.
+    // With Khepri, no node boots until a majority is up.
     if ((await stoppedMachine(member)).khepri === true) {
       await beginAll(
         engine,
@@ -42,13 +42,13 @@ export async function stopRetreat(engine: Engine, node: NodePlan): Promise<Retre
   return { words: `${node.name} is ${isStopping ? 'being ' : ''}stopped, and is started`, go };
 }
 
-/** Before the run began. */
+/** Whether the node was down before the run. */
 const wasDown = ({ standing, from }: NodePlan): boolean => standing === 'done' && from === '';
 
-/** A start that is given up leaves what runs running, and stops nothing. */
+/** Aborting start-cluster stops no node. */
 export const startRetreat = async (): Promise<Retreat> => ({ words: undefined, go: async () => {} });
 
-/** Done is one that is down, of a stop; one that runs, of a start. */
+/** A node is done if it is down (stop-cluster) or running (start-cluster). */
 export async function stopEnd(engine: Engine, node: NodePlan): Promise<NodeEnd> {
   const { member } = contextOf(engine, node);
   const down = isDown(await member.service.probe());
@@ -56,7 +56,7 @@ export async function stopEnd(engine: Engine, node: NodePlan): Promise<NodeEnd> 
   return { standing: done ? 'done' : 'to-do', inService: !down && (await applicationRuns(member)) };
 }
 
-/** By its machine alone. */
+/** Returns a node's status, asking only its machine. */
 export async function stopStatus({ plan, node, member, done }: StatusOf): Promise<NodeStatus> {
   const { name } = node;
   try {

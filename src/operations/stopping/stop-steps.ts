@@ -7,12 +7,12 @@ import type { Turn } from '../node-turn.js';
 import { stateTruths } from '../tables/state-truths.js';
 import { isDown, leftOfBroker } from './is-down.js';
 
-/** How far a node is that is stopped with all others: by its own machine, for the others may be down. */
+/** A node's progress in stop-cluster. It comes from its machine, because the other nodes may be down. */
 export interface StopFacts {
   readonly down: boolean;
 }
 
-/** What happens to each node of a cluster that is stopped. */
+/** The steps for each node of stop-cluster. */
 export const stopTurn: Turn<StopFacts> = {
   steps: [
     { state: 'gate', isDone: ({ down }) => down, perform: gate },
@@ -29,7 +29,7 @@ export const stopTurn: Turn<StopFacts> = {
   stopped: async ({ context }) => stateTruths[context.state],
 };
 
-/** The lock is ours while there is one, and those that run still see each other: a side that is apart would stop as the last one, too. */
+/** Checks the lock, if still held, and waits until there is no partition: each side would have its own last node to stop. */
 async function gate(context: NodeContext): Promise<void> {
   await context.engine.lock.check();
   await context.wait(() => noneIsApart(context));
@@ -45,7 +45,10 @@ async function noneIsApart({ engine }: NodeContext): Promise<true | string> {
   return true;
 }
 
-/** As its service is stopped: the broker closes its connections and what it writes to. The lock goes while it can still be taken away. */
+/**
+ * Stops the service, so the broker closes its connections and files. Releases the lock before the cluster loses its
+ * majority.
+ */
 async function stop(context: NodeContext): Promise<void> {
   const { member, engine } = context;
   const probes = await Promise.all(engine.members.map((of) => of.service.probe()));
@@ -54,7 +57,7 @@ async function stop(context: NodeContext): Promise<void> {
   await runJob(context, 'stop', member.service.stopArgv);
 }
 
-/** By its machine; and none of those that run still counts it as running. */
+/** Returns true if the machine and all running peers see the node as down, otherwise the reason. */
 async function isGone({ member, engine }: NodeContext): Promise<true | string> {
   const left = leftOfBroker(await member.service.probe());
   if (left !== true) return left;
@@ -66,7 +69,7 @@ async function isGone({ member, engine }: NodeContext): Promise<true | string> {
   return true;
 }
 
-/** One that is stopped does not answer. */
+/** Ignores a CliError: a stopped node does not answer. */
 function unlessOurs(error: unknown): undefined {
   if (!(error instanceof CliError)) throw error;
 }

@@ -5,21 +5,21 @@ import { findBroker } from '../../ssh/broker-scripts.js';
 import type { AskedMember } from '../member.js';
 import { readStopRecord, type StopRecord, stopRecordFile } from './stop-record.js';
 
-/** What the machine of a node knows of its cluster, whether that runs or not. */
+/** Cluster facts read from a node's machine, whether or not the cluster runs. */
 export interface StoppedMachine {
-  /** The members, by RabbitMQ's own file beside its data; empty where there is none, as with Khepri alone. */
+  /** The members in RabbitMQ's cluster_nodes.config; empty without that file, as with Khepri only. */
   readonly members: readonly string[];
-  /** Who ran when it stopped, itself among them; of one that runs, who runs now. Kept with Mnesia alone. */
+  /** The nodes that ran when this one stopped, including itself; for a running node, those that run now. Mnesia only. */
   readonly ranWith: readonly string[];
-  /** Metadata are in Khepri; undefined where the data do not tell. */
+  /** True if the metadata is in Khepri; undefined if unknown. */
   readonly khepri: boolean | undefined;
-  /** What stop-cluster left; none where it was done, and the node was started since. */
+  /** The stop-cluster record; undefined if the stop finished and the node has started since. */
   readonly record: StopRecord | undefined;
-  /** They are those of a backup, and start-cluster has not been at its end since: what they say of a run is of then. */
+  /** True if the data was restored and no start-cluster has finished since. Any run that it records dates from the backup. */
   readonly restored: boolean;
 }
 
-/** Looks at a node's data over SSH: nothing needs to run there. Throws what `runAsRoot` throws. */
+/** Inspects a node's data over SSH; the broker need not run. Throws the errors of `runAsRoot`. */
 export async function stoppedMachine({ name, node }: AskedMember): Promise<StoppedMachine> {
   const argv = ['sh', '-c', stoppedScript, 'rabbitctl', name, stopRecordFile];
   const { stdout, stderr, code } = await runAsRoot(node.host, argv, { deadline: 60_000 });
@@ -31,7 +31,7 @@ export async function stoppedMachine({ name, node }: AskedMember): Promise<Stopp
       ?.slice(word.length + 1);
   const flags = line('flags') ?? '';
   const left = readStopRecord(line('record'));
-  // A machine may have a node of another cluster, too, which was stopped later.
+  // The record may belong to another cluster that has a node on this machine and was stopped later.
   const record = left?.order.includes(name) ? left : undefined;
   return {
     members: namesIn(line('members')),
@@ -42,12 +42,13 @@ export async function stoppedMachine({ name, node }: AskedMember): Promise<Stopp
   };
 }
 
-/** `{[rabbit@mq1,'rabbit@mq-2'],[…]}`: each once. */
+/** Returns the distinct node names in `{[rabbit@mq1,'rabbit@mq-2'],[…]}`. */
 const namesIn = (text = ''): readonly string[] => [
   ...new Set([...text.matchAll(/[0-9A-Za-z_-]+@[0-9A-Za-z._:-]+/g)].map(([name]) => name)),
 ];
 
-// $1 is the node, $2 our own file. The settings, the node's service or the record of its start name the data directory.
+// $1 is the node, $2 the stop record file. The data directory comes from the settings, the node's service or its start
+// record.
 const stoppedScript = `
 node=$1
 ${findBroker}
@@ -72,7 +73,7 @@ done
 exit 0
 `;
 
-/** The data of a backup are the cluster's own from now on. Throws CheckFailed, and what `runAsRabbitmq` throws. */
+/** Deletes the restore marker files. Throws CheckFailed and the errors of `runAsRabbitmq`. */
 export async function forgetRestored({ name, node }: AskedMember): Promise<void> {
   const argv = ['sh', '-c', 'rm -f -- /var/lib/rabbitmq/mnesia/rabbitctl-restored-*', 'rabbitctl'];
   const { stderr, code } = await runAsRabbitmq(node.host, argv, { deadline: 60_000 });

@@ -1,4 +1,7 @@
-/** Words in a broker's log that say why it did not boot, most telling first. Sources: facts/rolling-upgrade-procedure.md §2.2, §2.5; RabbitMQ's docs on upgrades. */
+/**
+ * Log patterns that explain a boot failure, most informative first. Sources: facts/rolling-upgrade-procedure.md §2.2,
+ * §2.5; RabbitMQ's docs on upgrades.
+ */
 const bootFailures: readonly (readonly [RegExp, string])[] = [
   [
     /incompatible_feature_flags|Feature flags: .*unsupported/i,
@@ -31,5 +34,5 @@ const bootFailures: readonly (readonly [RegExp, string])[] = [
   [/otp_version_too_old|requires Erlang/i, 'its Erlang is too old'],
 ];
 
-/** Why the broker did not boot, as far as its log tells. */
+/** Returns the cause of a boot failure, if the log shows it. */
 export const reasonInLog = (log: string): string | undefined => bootFailures.find(([words]) => words.test(log))?.[1];

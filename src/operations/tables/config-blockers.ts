@@ -8,7 +8,10 @@ export interface ConfigFinding {
   readonly source: string;
 }
 
-/** What in rabbitmq.conf and advanced.config troubles the target and did not trouble what runs now; never a value. */
+/**
+ * Finds settings in rabbitmq.conf and advanced.config that are a problem for the target but not for the current
+ * version. Never reports their values.
+ */
 export function configFindings(
   files: Readonly<Record<Setting['file'], string>>,
   from: string,

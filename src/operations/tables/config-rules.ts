@@ -1,20 +1,20 @@
 import type { ConfigFinding } from './config-blockers.js';
 
-/** What a version does with a setting that its predecessors took otherwise. */
+/** A setting that a version treats differently from its predecessors. */
 export interface ConfigRule {
-  /** The first version that is troubled. */
+  /** The first affected version. */
   readonly since: string;
   /** The dotted name: `frame_max` in rabbitmq.conf, `rabbit.frame_max` in advanced.config. */
   readonly key: RegExp;
-  /** Which values are troubled; every one when there is no such rule. */
+  /** Selects the affected values. Default: all. */
   readonly when?: (value: string) => boolean;
   readonly level: ConfigFinding['level'];
-  /** Comes after the name of the setting. */
+  /** Message text that follows the setting's name. */
   readonly says: string;
   readonly source: string;
 }
 
-/** A name in rabbitmq.conf that a version's schema has no more stops the broker; in advanced.config nothing reads it. */
+/** A key that was removed from the schema prevents the boot if it is in rabbitmq.conf. In advanced.config it is ignored. */
 export const configRules: readonly ConfigRule[] = [
   {
     ...{ since: '3.12.0', key: /^management\.(enable_uaa|uaa_(client_id|client_secret|location))$/, level: 'blocker' },
@@ -90,7 +90,7 @@ export const configRules: readonly ConfigRule[] = [
   },
 ];
 
-/** A default that changes, for whoever has not set it. */
+/** A changed default. Applies only if the key is not set. */
 export interface ConfigDefault {
   readonly since: string;
   readonly key: RegExp;
@@ -105,7 +105,7 @@ export const configDefaults: readonly ConfigDefault[] = [
   },
 ];
 
-/** A size in bytes, as rabbitmq.conf may have it (`4096`, `4KB`); 0 is no limit. */
+/** Whether a size from rabbitmq.conf (`4096`, `4KB`) is below `limit` bytes. 0 means unlimited. */
 function isBelow(value: string, limit: number): boolean {
   const [, digits, unit = ''] = /^(\d+)\s*([a-z]*)$/i.exec(value) ?? [];
   const factor = { '': 1, b: 1, kb: 1024 }[unit.toLowerCase()];

@@ -1,4 +1,4 @@
-/** From which version on a deprecated feature is denied unless it is permitted on purpose, or is gone. */
+/** The first version in which each deprecated feature is denied by default or removed. */
 export const deniedSince: Readonly<
   Record<string, { readonly since: string; readonly gone?: true; readonly source: string }>
 > = {

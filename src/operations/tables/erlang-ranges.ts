@@ -6,7 +6,10 @@ export interface ErlangRange {
   readonly to: string;
 }
 
-/** First and last RabbitMQ version of a row, and the Erlang that it supports; later patches of a series are as its last. Source: RabbitMQ's guide which-erlang. */
+/**
+ * First and last RabbitMQ version, then the supported Erlang range. Later patches of a series use its last row. Source:
+ * RabbitMQ's guide which-erlang.
+ */
 const rows: readonly (readonly [string, string, string, string])[] = [
   ['3.8.0', '3.8.3', '21.3', '22'],
   ['3.8.4', '3.8.8', '21.3', '23'],
@@ -51,7 +54,7 @@ export function isErlangSupported(rabbitmq: string, erlang: string): boolean | u
   return compareNumbers(erlang, range.from) >= 0 && compareNumbers(prefix(erlang, range.to), range.to) <= 0;
 }
 
-/** As many numbers as the limit has: 26.2.5 is within 26.2. */
+/** Truncates a version to as many components as the limit has, so 26.2.5 is within 26.2. */
 const prefix = (version: string, limit: string): string =>
   version.split('.').slice(0, limit.split('.').length).join('.');
 

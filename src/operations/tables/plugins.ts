@@ -6,7 +6,7 @@ import { seriesOf } from './upgrade-path.js';
 export const pluginsOf = (enabledPlugins: string): readonly string[] =>
   [...enabledPlugins.replaceAll(/%.*/g, '').matchAll(/'([^']+)'|\w+/g)].map(([name, quoted]) => quoted ?? name);
 
-/** Enabled plugins that the target treats differently, or that must be brought for it by hand. */
+/** Finds enabled plugins that the target treats differently or that must be installed for it manually. */
 export function pluginFindings(plugins: readonly string[], from: string, to: string): readonly ConfigFinding[] {
   const passes = (since: string): boolean => compareVersions(from, since) < 0 && compareVersions(to, since) >= 0;
   const begun = changes.filter(({ plugin, since }) => plugins.includes(plugin) && passes(since));
@@ -50,7 +50,10 @@ const changes: readonly Change[] = [
   },
 ];
 
-/** What comes with RabbitMQ's own packages, and what these depend on. Source: plugins.mk and deps/ of the tags v3.12.14 to v4.3.5. */
+/**
+ * Plugins shipped in RabbitMQ's packages, and their dependencies. Source: plugins.mk and deps/ of the tags v3.12.14 to
+ * v4.3.5.
+ */
 const shipped: ReadonlySet<string> = new Set([
   ...['rabbitmq_amqp1_0', 'rabbitmq_amqp_client', 'amqp10_client', 'amqp_client', 'oauth2_client'],
   ...['rabbitmq_auth_backend_cache', 'rabbitmq_auth_backend_http', 'rabbitmq_auth_backend_internal_loopback'],

@@ -2,8 +2,8 @@ import { compareVersions } from '../../cluster/capabilities.js';
 import { seriesOf } from './upgrade-path.js';
 
 /**
- * Flags that a series requires and its predecessors did not: read from the `required` stability in the source of each
- * series' tags (rabbit_core_ff.erl and each plugin's). 4.0's hold for 4.1 and 4.2, when they are reached from 3.13.
+ * Flags that each series newly requires. Source: the `required` stability in each series' tags (rabbit_core_ff.erl and
+ * the plugins' equivalents). The 4.0 flags also apply to upgrades from 3.13 to 4.1 or 4.2.
  */
 const requiredFrom: Readonly<Record<string, readonly string[]>> = {
   '3.11': [
@@ -29,8 +29,8 @@ const requiredFrom: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * Flags that must be on before the hop; of a hop that leaves series out, those of every one that is passed. Of a target that
- * is newer than this table, those that are known.
+ * Returns the flags that must be enabled before an upgrade, including those of skipped series. For a target newer than
+ * the table, returns the known flags.
  */
 export function flagsRequiredBefore(from: string, to: string): readonly string[] {
   return Object.entries(requiredFrom)

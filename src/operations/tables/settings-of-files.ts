@@ -11,7 +11,7 @@ export const settingsOf = (files: Readonly<Record<Setting['file'], string>>): re
   ...settingsOfTerms(files['advanced.config']),
 ];
 
-/** `key = value` lines of rabbitmq.conf without comments; the last of a name counts, as for the broker. */
+/** Parses the `key = value` lines of rabbitmq.conf, ignoring comments. As in the broker, the last value of a key wins. */
 export function settingsOfConf(text: string): readonly Setting[] {
   const found = new Map<string, string>();
   for (const line of text.split('\n')) {
@@ -22,8 +22,8 @@ export function settingsOfConf(text: string): readonly Setting[] {
 }
 
 /**
- * Settings of advanced.config: `[{rabbit, [{frame_max, 4096}]}].` has `rabbit.frame_max`, by the names of the atoms that
- * begin the tuples around it. The value is the term that follows, without blanks and comments.
+ * Parses advanced.config. A name joins the first atoms of the enclosing tuples: `[{rabbit, [{frame_max, 4096}]}].`
+ * yields `rabbit.frame_max`. The value is the following term, without whitespace and comments.
  */
 export function settingsOfTerms(text: string): readonly Setting[] {
   const tokens = tokensOf(text);
@@ -45,13 +45,13 @@ export function settingsOfTerms(text: string): readonly Setting[] {
 const opens = new Set(['{', '[', '<<']);
 const closes = new Set(['}', ']', '>>']);
 
-/** Atoms, numbers, brackets and commas; a text in quotes is one token, and comments are none. */
+/** Splits text into atoms, numbers, quoted strings, brackets and commas. Drops comments. */
 function tokensOf(text: string): readonly string[] {
   const pattern = /%.*|"(?:[^"\\]|\\[\s\S])*"|'(?:[^'\\]|\\[\s\S])*'|<<|>>|[{}[\],]|[^\s{}[\],"'%<>]+/g;
   return [...text.matchAll(pattern)].map(([token]) => token).filter((token) => !token.startsWith('%'));
 }
 
-/** One atom, number or text, or all up to the bracket that closes it. */
+/** Returns the term at `start`: an atom, number or string, or everything up to the matching bracket. */
 function termAt(tokens: readonly string[], start: number): string {
   let depth = 0;
   for (let end = start; end < tokens.length; end++) {

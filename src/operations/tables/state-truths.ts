@@ -1,6 +1,6 @@
 import type { NodeState } from '../state-name.js';
 
-/** What is true of a node whose turn stops in that state: for the one who must decide what next. */
+/** The condition of a node whose turn stopped in each state. Helps the operator decide the next step. */
 export const stateTruths: Readonly<Record<NodeState, string>> = {
   gate: 'the node was not touched',
   'hook-before': 'the node was not touched, but for what the hook did',

@@ -1,7 +1,7 @@
 import { compareVersions } from '../../cluster/capabilities.js';
 
 export type PathVerdict =
-  /** May be rolled: within a series, and to the same version with a higher package revision. */
+  /** A rolling upgrade is supported. Includes upgrades within a series and to a higher package revision of the same version. */
   | { readonly kind: 'legal' }
   | { readonly kind: 'downgrade' }
   /** `chain`: the series to go through, such as 3.8, 3.9, 3.10; empty when there is no way. */
@@ -13,8 +13,8 @@ export interface PathFacts {
 }
 
 /**
- * Series by series, what may be rolled to directly. Sources: RabbitMQ's upgrade guide (docs/upgrade.md, and version-3.13's),
- * release notes 3.8.0, 3.9.0, 3.10.0, 3.11.0, 3.12.0, 3.13.0, 4.0.1, 4.1.0, 4.2.0, 4.3.0.
+ * The direct rolling upgrade targets of each series. Sources: RabbitMQ's upgrade guide (docs/upgrade.md, and
+ * version-3.13's), release notes 3.8.0, 3.9.0, 3.10.0, 3.11.0, 3.12.0, 3.13.0, 4.0.1, 4.1.0, 4.2.0, 4.3.0.
  */
 const hops: Readonly<Record<string, readonly string[]>> = {
   '3.7': ['3.8'],
@@ -30,13 +30,19 @@ const hops: Readonly<Record<string, readonly string[]>> = {
   '4.3': [],
 };
 
-/** Newest patch of each series that this table knows; later ones are as good. Source: the server's tags at v4.3.5, which-erlang for 4.2. */
+/**
+ * Newest known patch of each series; later ones are accepted too. Source: the server's tags at v4.3.5, which-erlang for
+ * 4.2.
+ */
 const newestPatch: Readonly<Record<string, string>> = {
   ...{ '3.8': '3.8.35', '3.9': '3.9.29', '3.10': '3.10.25', '3.11': '3.11.28', '3.12': '3.12.14', '3.13': '3.13.7' },
   ...{ '4.0': '4.0.9', '4.1': '4.1.8', '4.2': '4.2.10', '4.3': '4.3.5' },
 };
 
-/** From which patch of a series the next one may be rolled to. Sources: release notes 3.8.0 (from 3.7.18), 3.12.0 (from 3.11.18). */
+/**
+ * Minimum patch for a rolling upgrade to the next series. Sources: release notes 3.8.0 (from 3.7.18), 3.12.0 (from
+ * 3.11.18).
+ */
 const leastPatch: Readonly<Record<string, string>> = { '3.7': '3.7.18', '3.11': '3.11.18' };
 
 /** Whether RabbitMQ supports a rolling upgrade from one version to another. */
@@ -69,7 +75,7 @@ export function judgePath(from: string, to: string, { khepri }: PathFacts): Path
   return { kind: 'illegal', chain, reason: 'series are left out' };
 }
 
-/** The shortest way from series to series, both included; empty when there is none. */
+/** Returns the shortest upgrade path between two series, including both; empty if there is none. */
 export function legalChain(from: string, to: string): readonly string[] {
   const target = seriesOf(to);
   let ways: readonly (readonly string[])[] = [[seriesOf(from)]];
@@ -90,7 +96,7 @@ interface Advice {
 
 const before = (version: string, limit: string): boolean => compareVersions(version, limit) < 0;
 
-/** What is supported, but has a known edge. Sources: release notes 3.13.4, 4.0.1, 4.1.8, 4.2.3, 4.3.5; server#11380, #15271. */
+/** Supported upgrades with a known caveat. Sources: release notes 3.13.4, 4.0.1, 4.1.8, 4.2.3, 4.3.5; server#11380, #15271. */
 const advices: readonly Advice[] = [
   {
     ...{ from: '3.12', to: '3.13', applies: (from, to) => !before(from, '3.12.14') && before(to, '3.13.4') },
@@ -111,7 +117,7 @@ const advices: readonly Advice[] = [
   },
 ];
 
-/** Edges of a hop that is supported. */
+/** Returns the caveats of a supported upgrade. */
 export function pathWarnings(from: string, to: string): readonly string[] {
   const starts = (version: string, series: string) => seriesOf(version) === series || version.startsWith(`${series}.`);
   const edges = advices
@@ -138,11 +144,14 @@ function isBefore(one: string, other: string): boolean {
   return compareVersions(candidateOf(one), candidateOf(other)) < 0;
 }
 
-/** `4.3.0-rc.1` is 3.1, a beta 2.x, an alpha 1.x, and a release comes after all of these. */
+/**
+ * Returns a sort key for the pre-release stage: 1.x for an alpha, 2.x for a beta, 3.1 for `4.3.0-rc.1`. A release sorts
+ * last.
+ */
 function candidateOf(version: string): string {
   const [, stage = '', number = '0'] = /[-~](alpha|beta|rc)\.?(\d*)/.exec(version) ?? [];
   return `${{ alpha: 1, beta: 2, rc: 3 }[stage] ?? 4}.${number || '0'}`;
 }
 
-/** `3.10` of 3.10.8. */
+/** Returns `3.10` for 3.10.8. */
 export const seriesOf = (version: string): string => version.split('.').slice(0, 2).join('.');
