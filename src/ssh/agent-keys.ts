@@ -13,22 +13,22 @@ const requestIdentities = Buffer.from([0, 0, 0, 1, 11]);
 const identitiesAnswer = 12;
 
 export interface AgentQuestion {
-  /** ms until we are logged in: the agent is to leave time for the rest. */
+  /** Deadline for the whole login in ms. The agent gets only part of it. */
   readonly connectDeadline: number;
-  /** Told why the agent could not be asked. */
+  /** Called with the reason if the agent cannot be queried. */
   readonly skip: (name: string, reason: string) => void;
-  /** Ends the question. Without it, the question does not keep the process alive. */
+  /** Aborts the request. Without a signal, the request does not keep the process alive. */
   readonly signal?: AbortSignal;
 }
 
-/** What the agent at this socket holds, certificates and security keys included; empty when it does not answer in ten seconds. */
+/** Lists the agent's keys, including certificates and security keys. Empty if it does not answer within ten seconds. */
 export async function agentKeys(
   socketPath: string | undefined,
   { connectDeadline, skip, signal }: AgentQuestion,
 ): Promise<AgentKey[]> {
   if (socketPath === undefined) return [];
   await signatures.get(socketPath);
-  // It may have to wake a smart card, or to ask a person.
+  // The agent may have to wake a smart card or prompt the user.
   const patience = Math.min(10_000, (connectDeadline * 2) / 3);
   const last = silences.get(socketPath);
   const isKnown = last !== undefined && last.until > Date.now() && last.patience >= patience;
@@ -42,7 +42,10 @@ export async function agentKeys(
   }
 }
 
-/** Has an agent sign. It may ask somebody for each use of a key, and answers nobody else meanwhile: our questions wait for that. */
+/**
+ * Makes key listings wait for a pending signature. The agent may prompt for each use of a key, and answers no other
+ * request meanwhile.
+ */
 export function whileSigning<T>(socketPath: string, signing: Promise<T>): Promise<T> {
   const before = signatures.get(socketPath);
   const over = Promise.allSettled([before, signing]).then(() => {
@@ -54,7 +57,7 @@ export function whileSigning<T>(socketPath: string, signing: Promise<T>): Promis
 
 const signatures = new Map<string, Promise<void>>();
 
-/** Who was silent is not waited for again for a while (`until` is ms since the epoch): it is asked twice for each host. */
+/** Agents that timed out, skipped up to `until` (ms since the epoch). Otherwise each host would wait for them twice. */
 const silences = new Map<string, { readonly patience: number; readonly until: number }>();
 
 const silent = new Error('no answer');
@@ -64,7 +67,10 @@ function explain(error: NodeJS.ErrnoException, patience: number): string {
   return error.code === 'ENOENT' ? 'no such socket' : (error.code ?? error.message);
 }
 
-/** The answer with its length, or what there is of it when the agent hangs up. Rejects with `silent`, or with what the socket says. */
+/**
+ * Returns the length-prefixed response, which is partial if the agent disconnects. Rejects with `silent` or the socket
+ * error.
+ */
 function answerOf(socketPath: string, patience: number, signal: AbortSignal | undefined): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     let received = Buffer.alloc(0);

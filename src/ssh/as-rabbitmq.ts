@@ -4,14 +4,17 @@ import type { Host, Output, RunOptions } from './host.js';
 import { quoteWord } from './quote.js';
 
 /**
- * Runs a program as the user rabbitmq: what is written where that user may write, is written so. Root would follow the links that
- * it can put there, and write, or hand over, any file of the machine. Throws what `runAsRoot` throws, and needs no sudo where the
- * login is rabbitmq's.
+ * Runs a program as the user rabbitmq. Use it for all writes to directories which that user can write to: root would
+ * follow symlinks planted there, and could overwrite or hand over any file. Needs no sudo if the login user is
+ * rabbitmq. Throws the errors of `runAsRoot`.
  */
 export const runAsRabbitmq = (host: Host, argv: readonly string[], options: RunOptions = {}): Promise<Output> =>
   runScript(host, asRabbitmqScript, argv, options);
 
-/** A part of a script of root's that rabbitmq runs, for the same reason. It has the same $1 and so on, and an exit code. */
+/**
+ * Wraps part of a root script to run as rabbitmq (see `runAsRabbitmq`). The part gets the same arguments and returns an
+ * exit code.
+ */
 export const rabbitmqRuns = (part: string): string =>
   `(${becomeRabbitmq}become_rabbitmq sh -c ${quoteWord(part)} rabbitctl "$@")`;
 

@@ -3,13 +3,13 @@ import type { Host, Output, RunOptions } from './host.js';
 import { runPastSudo, sudoMarks } from './sudo-output.js';
 
 /**
- * Runs a program as root: as it is when the login is root's, else through `sudo -n`. Its exit code is an answer.
- * @throws NotPermitted (sudo says no, or wants a password), Unavailable (no sudo), and what Host.run throws
+ * Runs a program as root: directly for a root login, otherwise through `sudo -n`. A non-zero exit code does not throw.
+ * @throws NotPermitted (sudo refuses or needs a password), Unavailable (no sudo), and the errors of Host.run
  */
 export const runAsRoot = (host: Host, argv: readonly string[], options: RunOptions = {}): Promise<Output> =>
   runScript(host, asRootScript, argv, options);
 
-/** The same with a script that ends in `asRootScript`. */
+/** Like `runAsRoot`, with a script that ends in `asRootScript`. */
 export async function runScript(
   host: Host,
   script: string,
@@ -22,13 +22,16 @@ export async function runScript(
   return output;
 }
 
-/** The argv that does so, for output that is too large to be collected. Run it with `runPastSudo`. */
+/** Returns the argv that runs a program as root, for output too large to collect. Run it with `runPastSudo`. */
 export const asRootArgv = (argv: readonly string[]): string[] => ['sh', '-c', asRootScript, 'rabbitctl', ...argv];
 
 const word = 'rabbitctl-cannot:';
 const cannot = 69;
 
-/** LANG before sudo, whose messages are read here; what sudo refuses is told apart from what the program says by asking first. */
+/**
+ * Sets LANG because sudo's messages are parsed. Runs `sudo -l` first to distinguish a refusal from the program's own
+ * errors.
+ */
 export const asRootScript = `${sudoMarks}
 cannot() { echo "${word} $*" >&2; exit ${cannot}; }
 cd / || exit

@@ -3,7 +3,7 @@ import { runAsRoot } from './as-root.js';
 import type { Host } from './host.js';
 import type { JobState, Launcher } from './launcher.js';
 
-/** Programs as root on a machine without systemd. Each has a session of its own, and outlives the connection that began it. */
+/** Runs jobs as root on a machine without systemd. Each job has its own session and outlives the SSH connection. */
 export function backgroundLauncher(host: Host): Launcher {
   const script = async (text: string, name: string, argv: readonly string[] = []): Promise<string> => {
     const words = ['sh', '-c', text, 'rabbitctl', `${jobs}/${name}`, ...argv];
@@ -19,7 +19,7 @@ export function backgroundLauncher(host: Host): Launcher {
   };
 }
 
-/** Gone with a reboot, as the units of systemd are. */
+/** Job directory. A reboot clears it, like systemd's transient units. */
 const jobs = '/run/rabbitctl-jobs';
 
 const runs = `
@@ -38,7 +38,7 @@ const stateScript = `${runs}
 if [ ! -d "$1" ]; then echo absent; elif runs "$1"; then echo running; else cat "$1/code" 2>/dev/null || echo 1; fi
 `;
 
-/** A job that was killed has left no code. */
+/** A killed job leaves no exit code. */
 function stateOf(said: string): JobState {
   if (said === 'absent' || said === 'running') return { state: said };
   const code = Number(said);

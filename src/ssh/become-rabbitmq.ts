@@ -1,4 +1,4 @@
-/** A shell function for scripts of root's: becomes rabbitmq with a program and its words. In brackets the script goes on after it. */
+/** Shell function for root scripts that execs a command as rabbitmq. Call it in a subshell if the script must continue. */
 export const becomeRabbitmq = `
 become_rabbitmq() {
   [ "$(id -un)" = rabbitmq ] && exec "$@"

@@ -1,12 +1,14 @@
-/** Where a machine keeps how its brokers were started that are no services; root's alone, for the environment of a broker may hold secrets. */
+/**
+ * Holds the start records of brokers that are not services. Only root can read it, because a broker's environment may
+ * hold secrets.
+ */
 export const recordDirectory = '/var/lib/rabbitctl/brokers';
 
 /**
- * Shell functions that find the broker of exactly one node on a machine, run as root. `$node` is the node's full name.
- *
- * A machine may run several brokers, and systemd may run some of them, or none. A running broker is known by the files that
- * it has open: its data and its log bear its full name. One that has none open yet, or a service that is stopped, is known
- * by its settings, as RabbitMQ reads them.
+ * Shell functions, run as root, that find one node's broker on a machine. `$node` is the full node name.
+ * A machine may run several brokers, with or without systemd. A running broker is identified by its open files: the
+ * data and log paths contain its full name. A broker with none open yet, or a stopped service, is identified by its
+ * settings, as RabbitMQ reads them.
  */
 export const findBroker = `
 PATH=$PATH:/usr/sbin:/sbin:/usr/lib/erlang/bin:/usr/local/lib/erlang/bin:/usr/lib64/erlang/bin
@@ -135,7 +137,10 @@ find_broker() {
 }
 `;
 
-/** $1 is the node. Prints facts, a line each. A process is named by its pid and when the kernel started it, so no clock can blur it. */
+/**
+ * $1 is the node. Prints one fact per line. Identifies a process by pid and kernel start time, which clock changes do
+ * not affect.
+ */
 export const probeScript = `
 node=$1
 ${findBroker}
@@ -158,8 +163,8 @@ exit 0
 `;
 
 /**
- * Writes down how a broker runs that is no service: a shell script with the environment, the directory and the words of its
- * process, which starts it again. With words of its own the script runs these instead: the node's tools find its cookie there.
+ * Records how to restart a broker that is not a service: a shell script with the environment, directory and arguments
+ * of its process. Given arguments, the script runs them instead, so that node tools find the broker's cookie.
  */
 const recordBroker = `
 quoted() { sed -z "s/'/'\\\\\\\\''/g; s/^/'/; s/\\$/'/" | tr '\\0' ' '; }
@@ -200,7 +205,7 @@ const cannot = `
 cannot() { echo "$*" >&2; exit 69; }
 `;
 
-/** $1 is the node. Ends when its broker has ended, and says why where it cannot stop it. */
+/** $1 is the node. Exits when its broker has stopped, or prints why it cannot be stopped. */
 export const stopScript = `
 node=$1
 ${findBroker}${recordBroker}${cannot}
@@ -219,7 +224,10 @@ in_its_place rabbitmqctl -n "$node" stop || exit
 while lives; do sleep 0.2; done
 `;
 
-/** $1 is the node. Ends when its broker is up, or has failed. Installing a package masks the service for as long as the machine runs. */
+/**
+ * $1 is the node. Exits when its broker is up or has failed. Unmasks the service, which a package installation masks
+ * until the next reboot.
+ */
 export const startScript = `
 node=$1
 ${findBroker}${recordBroker}${cannot}

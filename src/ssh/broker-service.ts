@@ -1,30 +1,33 @@
-/** What a machine knows of its broker, running or not. */
+/** The state of a broker, running or not, as its machine reports it. */
 export interface BrokerProbe {
-  /** In systemd's words, also of a broker that runs by itself; `unknown` where the machine knows no broker of this name. */
+  /** State in systemd's terms, even for a broker outside systemd; `unknown` if the machine has no broker of this name. */
   readonly service: 'active' | 'activating' | 'deactivating' | 'inactive' | 'failed' | 'unknown';
-  /** What runs this very node: a service of systemd, its own process, or a container around it. Undefined as for `unknown`. */
+  /**
+   * How the node runs: as a systemd service, as a standalone process or in a container. Undefined if the machine has no
+   * such broker.
+   */
   readonly runner?: 'systemd' | 'itself' | 'container';
-  /** The service of systemd: `rabbitmq-server.service`, or one that somebody wrote for a second broker. */
+  /** The systemd unit: `rabbitmq-server.service`, or a custom unit for a second broker. */
   readonly unit?: string;
-  /** Why it failed, in systemd's word: `exit-code`, `timeout` … */
+  /** systemd's failure reason: `exit-code`, `timeout` … */
   readonly result?: string;
-  /** Names this very process, from its start to its end, as `isSameInstance` compares it. Undefined when none runs. */
+  /** Identifies the process for its lifetime; compare with `isSameInstance`. Undefined if none runs. */
   readonly instance: string | undefined;
   /** When that process started: seconds since 1970, on that machine's clock. */
   readonly startedAt: number | undefined;
-  /** RabbitMQ's version of that process, where there is no other way to know what it runs. */
+  /** The RabbitMQ version of the process, set if there is no other way to determine it. */
   readonly version?: string;
-  /** How many processes of this node there are. */
+  /** Number of processes of this node. */
   readonly processes: number;
-  /** Other brokers that run on the machine: their names, or process ids where they show none. */
+  /** Other brokers running on the machine: their names, or pids if the name is unknown. */
   readonly others?: readonly string[];
   /** epmd still knows the node's name. */
   readonly registered: boolean;
 }
 
-/** How the broker of one machine is looked at, stopped and started. */
+/** Probes, stops and starts the broker on one machine. */
 export interface BrokerService {
-  /** One round trip. Throws what Host.run throws. */
+  /** Takes one round trip. Throws the errors of Host.run. */
   probe(): Promise<BrokerProbe>;
   /** To be run as root; ends when the broker has ended. */
   readonly stopArgv: readonly string[];
@@ -33,8 +36,8 @@ export interface BrokerService {
 }
 
 /**
- * Whether two instances are one process. Where only HTTP tells when it started, as in `NAME ~SECONDS`, that is blurred by how
- * old its statistics are, so that a minute more or less is the same.
+ * Whether two instance ids denote the same process. A start time from HTTP (`NAME ~SECONDS`) varies with the age of the
+ * statistics, so it has a tolerance of one minute.
  */
 export function isSameInstance(one: string, other: string): boolean {
   const [[name, started], [otherName, otherStarted]] = [one.split(' ~'), other.split(' ~')];

@@ -1,6 +1,6 @@
 import { NotPermitted, Unavailable } from '../errors.js';
 
-/** Why the far side would not open a channel. */
+/** The server refused to open a channel. */
 export class ChannelRefused extends Error {
   constructor(
     message: string,
@@ -19,7 +19,7 @@ export function sessionRefused(name: string, cause: ChannelRefused): NotPermitte
   });
 }
 
-/** The error for a tunnel that the host did not make. */
+/** Returns the error for a tunnel that the host did not open. */
 export function tunnelRefused(name: string, target: string, cause: ChannelRefused): NotPermitted | Unavailable {
   if (cause.reason === 1) {
     return new NotPermitted(`${name} does not allow tunnels: ${cause.message}`, {

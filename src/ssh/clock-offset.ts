@@ -3,13 +3,13 @@ import type { Host } from './host.js';
 
 /** How far another machine's clock is ahead of this one's. */
 export interface ClockOffset {
-  /** Seconds; behind is negative. */
+  /** In seconds; negative if the remote clock is behind. */
   readonly offset: number;
-  /** Seconds that this may be wrong, for the line takes its time. */
+  /** Error margin in seconds, due to network latency. */
   readonly within: number;
 }
 
-/** Asks a machine for its time. Throws CheckFailed when `date` does not tell it, and what Host.run throws. */
+/** Measures a machine's clock offset. Throws CheckFailed if `date` prints no time, and the errors of Host.run. */
 export async function clockOffset(host: Host): Promise<ClockOffset> {
   let begun = Date.now();
   const onStart = () => {
@@ -17,7 +17,7 @@ export async function clockOffset(host: Host): Promise<ClockOffset> {
   };
   const { stdout, code } = await host.run(['date', '+%s.%N'], { deadline: 10_000, onStart });
   const ended = Date.now();
-  // BusyBox knows no nanoseconds.
+  // BusyBox does not support nanoseconds.
   const seconds = Number(stdout.trim().replace(/\.%?N?$/, ''));
   if (code !== 0 || stdout.trim() === '' || Number.isNaN(seconds)) {
     throw new CheckFailed(`date on ${host.name} does not tell the time`);

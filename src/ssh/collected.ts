@@ -1,12 +1,12 @@
 import { Unavailable } from '../errors.js';
 
-/** bytes of stdout that are taken in whole: what is longer is no answer, and would not fit into one text of Node.js either. */
+/** Maximum bytes of stdout to collect. Longer output is not a plausible answer and would not fit into a Node.js string. */
 export const mostOutput = 256 * 1024 * 1024;
 
-/** bytes of stderr that are kept from its beginning, and as many from its end. */
+/** Bytes kept from each end of stderr. */
 export const keptOfComplaints = 64 * 1024;
 
-/** Collects stdout, or throws Unavailable when it never ends. `who` completes "… printed more than 256 MiB". */
+/** Collects stdout and throws Unavailable above the limit. `who` is the subject of "… printed more than 256 MiB". */
 export class CollectedOutput {
   readonly #chunks: Uint8Array[] = [];
   readonly #who: string;
@@ -30,7 +30,7 @@ export class CollectedOutput {
   }
 }
 
-/** Collects stderr: of a program that complains for ever, what it said first and what it said last. */
+/** Collects stderr, keeping only the start and end of long output. */
 export class CollectedComplaints {
   readonly #first: Uint8Array[] = [];
   readonly #last: Uint8Array[] = [];
@@ -48,7 +48,7 @@ export class CollectedComplaints {
     if (rest.length === 0) return;
     this.#last.push(rest);
     this.#lastLength += rest.length;
-    // Whole chunks go, so that a flood costs no copies.
+    // Drop whole chunks to avoid copying.
     while (this.#lastLength - (this.#last[0]?.length ?? 0) >= keptOfComplaints) {
       const gone = this.#last.shift()?.length ?? 0;
       this.#lastLength -= gone;

@@ -1,12 +1,12 @@
 import { CliError, ConfigError, type ErrorFacts, Interrupted, NotPermitted, Unavailable } from '../errors.js';
 import type { ResolvedHost } from './ssh-config.js';
 
-/** The server and we share no algorithm: the system's ssh, which knows more of them, may still get in. */
+/** The server and ssh2 share no algorithm. The system's ssh supports more and may succeed. */
 export class NoCommonAlgorithm extends Unavailable {}
 
 /**
- * The server takes no more tries, and has counted one that is not the system's ssh's: after a signature ssh2 does not tell what
- * the server still takes, so it is asked (login.ts). The system's ssh may still get in.
+ * The server's limit of attempts was reached, counting an extra request: after a signature, ssh2 does not report the
+ * remaining methods, so login.ts asks for them. The system's ssh needs no such request and may succeed.
  */
 export class OneTryTooMany extends NotPermitted {
   constructor(host: ResolvedHost, cause: Error) {
@@ -14,12 +14,12 @@ export class OneTryTooMany extends NotPermitted {
   }
 }
 
-/** Whether sshd ended the login for its MaxAuthTries. */
+/** Whether sshd ended the login because of MaxAuthTries. */
 export function isTooManyTries(error: Error): boolean {
   return /too many auth/i.test(error.message);
 }
 
-/** Why a connection did not come about, for a person. `error` is what Node or ssh2 says; nothing of it shows but the words. */
+/** Turns a connection error of Node or ssh2 into a user-facing error. Only its message is shown. */
 export function explainConnect(error: unknown, host: ResolvedHost): CliError {
   if (error instanceof CliError) return error; // it says already what is wrong
   const { code, message, level } = error as { code?: unknown; message: string; level?: string };
@@ -68,7 +68,7 @@ export function explainConnect(error: unknown, host: ResolvedHost): CliError {
   return fail(`no SSH connection to ${where}: ${message}`, `Try: ssh -v ${host.alias}`);
 }
 
-/** Nothing came back within the connect deadline. */
+/** Error for no response within the connect deadline. */
 export function noAnswer(host: ResolvedHost): CliError {
   return new Unavailable(
     `${host.alias}: ${host.hostname}:${host.port} does not answer within ${host.connectDeadline / 1000} seconds`,
@@ -78,12 +78,12 @@ export function noAnswer(host: ResolvedHost): CliError {
   );
 }
 
-/** The host was closed while we were logging in to it. */
+/** Error for a Host that was closed during the login. */
 export function loginAborted(host: ResolvedHost): CliError {
   return new Interrupted(`the login to ${host.alias} was given up`);
 }
 
-/** The server took the connection and closed it before we were logged in. */
+/** Error for a server that accepted the connection but closed it before the login finished. */
 export function closedEarly(host: ResolvedHost, cause?: unknown): CliError {
   return new Unavailable(
     `${host.alias}: ${host.hostname}:${host.port} closed the connection before the login was done`,
@@ -94,7 +94,7 @@ export function closedEarly(host: ResolvedHost, cause?: unknown): CliError {
   );
 }
 
-/** The server had shown its key when it closed the connection, so it is not one that takes nobody. */
+/** Error for a connection closed after the key exchange, so the server is not refusing all clients. */
 export function closedAtLogin(host: ResolvedHost): CliError {
   return new Unavailable(
     `${host.alias}: ${host.hostname}:${host.port} closed the connection before the login was done`,
@@ -104,7 +104,7 @@ export function closedAtLogin(host: ResolvedHost): CliError {
   );
 }
 
-/** The server has shown its key, and then not let us in or refused us for so many ms. */
+/** Error for a server that neither accepted nor refused the login within `time` ms after the key exchange. */
 export function loginHangs(host: ResolvedHost, time: number): CliError {
   return new Unavailable(
     `${host.alias}: ${host.hostname}:${host.port} answers, but did not finish the login within ${time / 1000} seconds`,
@@ -114,17 +114,17 @@ export function loginHangs(host: ResolvedHost, time: number): CliError {
   );
 }
 
-/** What was tried to log in. */
+/** The attempts of a login. */
 export interface LoginFacts {
   /** `publickey key@host from the agent (SHA256:…)` */
   readonly tried: readonly string[];
   /** Whether ssh_config lets keys be tried at all. */
   readonly usesKeys: boolean;
-  /** Methods the server would still take. */
+  /** Methods that the server still accepts. */
   readonly accepted: readonly string[];
-  /** Encrypted key files that nobody could be asked about. */
+  /** Encrypted key files whose passphrase could not be prompted for. */
   readonly locked: readonly string[];
-  /** Key files that were passed over, with the reason. */
+  /** Skipped key files, with the reason. */
   readonly skipped: readonly string[];
 }
 
@@ -157,6 +157,6 @@ function tooManyKeys({ alias }: ResolvedHost, cause: Error): [string, ErrorFacts
   return [`${alias}: too many keys were tried (${cause.message})`, { hint: nameTheKey, cause }];
 }
 
-/** What to do when a server was shown too many keys. */
+/** Hint for a server that was offered too many keys. */
 export const nameTheKey =
   'Name the one key to use: ssh.identity, or IdentityFile with IdentitiesOnly yes in ~/.ssh/config.';

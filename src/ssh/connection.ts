@@ -19,10 +19,13 @@ import { ourStream, type TerminalSize } from './terminal.js';
 
 const { Client } = ssh2;
 
-/** ms for the login itself: ConnectTimeout is only for the connection and its keys. A directory service may be slow. */
+/**
+ * Authentication timeout in ms; a directory service may be slow. ConnectTimeout covers only the connection and key
+ * exchange.
+ */
 const loginTime = 30_000;
 
-/** ms for a login that somebody may have to approve on a telephone: as long as sshd waits (LoginGraceTime). */
+/** Timeout in ms for a login that may need approval on a phone. Matches sshd's LoginGraceTime. */
 const approvalTime = 120_000;
 
 /** An SSH connection, logged in. */
@@ -31,7 +34,7 @@ export class Connection {
   readonly #name: string;
   #closing = false;
   #lost: Error | undefined;
-  /** What commands have to look at when the line is lost, before ssh2 closes their channels. */
+  /** Callbacks of running commands, called on connection loss before ssh2 closes their channels. */
   readonly #onLoss = new Set<() => void>();
   /** Settles when the connection is gone, for whatever reason. */
   readonly gone: Promise<void>;
@@ -52,8 +55,8 @@ export class Connection {
   }
 
   /**
-   * Runs a shell line, with a terminal when its size is given.
-   * @throws ChannelRefused, Unavailable (`reached` when the line may have been run)
+   * Runs a shell command, with a terminal if a size is given.
+   * @throws ChannelRefused, Unavailable (`reached` if the command may have run)
    */
   execute(line: string, terminal?: TerminalSize): Promise<Session> {
     const pty = terminal && { term: terminal.term, cols: terminal.columns, rows: terminal.rows };
@@ -63,7 +66,7 @@ export class Connection {
     );
   }
 
-  /** A TCP connection made from the far side. Throws ChannelRefused, Unavailable. */
+  /** Opens a TCP connection from the remote host. Throws ChannelRefused, Unavailable. */
   async forward(host: string, port: number): Promise<Duplex> {
     const failure = async () => (this.#lost && !this.#closing ? this.cut(true) : undefined);
     return this.#open(
@@ -72,7 +75,7 @@ export class Connection {
     );
   }
 
-  /** The error for something that the line was cut under. */
+  /** Returns the error for a lost connection. */
   cut(reached: boolean): Unavailable {
     const detail = this.#lost ? `: ${this.#lost.message}` : '';
     return new Unavailable(`the connection to ${this.#name} was lost${detail}`, { reached, cause: this.#lost });
@@ -82,7 +85,7 @@ export class Connection {
     return this.#lost === undefined && !this.#closing;
   }
 
-  /** Says goodbye and waits until the socket is shut, half a second at most. */
+  /** Disconnects and waits up to half a second for the socket to close. */
   async close(): Promise<void> {
     this.#closing = true;
     this.#client.end();
@@ -91,12 +94,12 @@ export class Connection {
     clearTimeout(timer);
   }
 
-  /** `use` takes the channel while ssh2 hands it over: what the server sends right behind must find a listener. */
+  /** Calls `use` synchronously in ssh2's callback, so that listeners are attached before the server's next message. */
   #open<T>(ask: (done: ssh2.ClientCallback) => unknown, use: (channel: ssh2.ClientChannel) => T): Promise<T> {
     return new Promise((resolve, reject) => {
       const refused = async (error: Error & { reason?: unknown }) => {
         if (typeof error.reason === 'number') return reject(new ChannelRefused(error.message, error.reason));
-        // A request that fails on a live line was refused; one on a dying line finds out a moment later.
+        // A failure on a live connection is a refusal. A connection loss shows only a tick later.
         await new Promise((next) => setImmediate(next));
         reject(this.#lost ? this.cut(error.message === 'Unable to exec') : new ChannelRefused(error.message, 1));
       };
@@ -110,8 +113,9 @@ export class Connection {
 }
 
 /**
- * Logs in on a stream that leads to the host. The host key is verified before anything of ours is sent.
- * @throws NotPermitted (host key, login), Unavailable, ConfigError (keys, known_hosts), Interrupted (`signal`, or a person who is asked)
+ * Logs in over a stream to the host. Verifies the host key before sending any credentials.
+ * @throws NotPermitted (host key, login), Unavailable, ConfigError (keys, known_hosts), Interrupted (`signal`, or a
+ * cancelled prompt)
  */
 export async function logIn(
   settings: SshSettings,
@@ -121,21 +125,21 @@ export async function logIn(
 ): Promise<Connection> {
   const debug = (line: string) => settings.debug?.(`${host.alias}: ${line}`);
   const client = new Client();
-  // Our own reason is more exact than what ssh2 says once it was told to stop.
+  // This reason is more precise than the error that ssh2 emits after being stopped.
   let reason: unknown;
   const stop = (error: unknown) => {
     reason ??= error;
   };
   const aborted = () => loginAborted(host);
   let giveUp: (error: unknown) => void = stop;
-  // "Open this page to sign in": whoever sits here must see it now, not in the error.
+  // The user must see messages such as "Open this page to sign in" now, not later in an error.
   const show = (said: Uint8Array) => void ourStream('stderr').write(said);
   if (settings.askSecret) route.stderr?.on('data', show);
   try {
     const check = await untilAborted(hostKeyCheck(host, debug), signal, aborted);
-    // Closed while the known hosts were read: nobody would tell us any more.
+    // If the socket closed while known_hosts was read, no further event would report it.
     if (route.socket.destroyed) throw closedEarly(host);
-    // SSH knows no line that is open in one direction, and ssh2 waits for its close: a ProxyCommand or a tunnel only ends.
+    // SSH has no half-open connections. ssh2 waits for 'close', but a ProxyCommand or tunnel only emits 'end'.
     route.socket.once('end', () => route.socket.destroy());
     const patience = new Patience(host.connectDeadline, () => noAnswer(host));
     const renew = (least: number) => {
@@ -144,7 +148,7 @@ export async function logIn(
     };
     const attended: Attended = (work) =>
       patience.suspended(work).catch((error: unknown) => {
-        // Ctrl-C at one question means the login, not on to the next question.
+        // Ctrl-C at a prompt aborts the whole login.
         if (error instanceof Interrupted) giveUp(error);
         throw error;
       });
@@ -152,7 +156,7 @@ export async function logIn(
     const patientAsk =
       ask &&
       (async (prompt: string) => {
-        // The next key's turn comes after the end.
+        // The next key may still be tried after an abort.
         if (signal.aborted || reason instanceof Interrupted) throw aborted();
         return attended(() => ask(prompt));
       });

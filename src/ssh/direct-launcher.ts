@@ -3,8 +3,9 @@ import type { Host } from './host.js';
 import type { JobState, Launcher } from './launcher.js';
 
 /**
- * Programs over the connection itself, as they are, for machines without systemd. They do not outlive us: a cut line may end
- * them, and whoever comes back finds them absent and begins them again, so they are to be such that this does no harm.
+ * Runs jobs directly over the connection, for the operator's own commands; needs no systemd. They do not outlive this
+ * process, and a lost connection may end them. A resumed run finds them absent and restarts them, so they must be safe
+ * to repeat.
  */
 export function directLauncher(host: Host): Launcher {
   const jobs = new Map<string, { state: JobState; output: string }>();
@@ -34,5 +35,5 @@ export function directLauncher(host: Host): Launcher {
   };
 }
 
-/** As a program's exit code (sysexits: EX_SOFTWARE). */
+/** Exit code for an internal error (sysexits: EX_SOFTWARE). */
 const defect = 70;

@@ -1,10 +1,11 @@
 import type { ProcessIds } from './marks.js';
 
 /**
- * Ends the process group that $1 leads, with signal $2. Where $1 leads none, as behind some prefixes, it ends $1 and its command $3.
- * What sudo started belongs to somebody else, and only somebody who may act for that user can end it: so sudo is asked once more, per owner.
- * The group's processes one by one: what procps 4.0.7 (Debian 14) has for `kill` takes no `-- -GROUP`.
- * An Erlang VM that is only just starting forgets a TERM: it is told again, and what outlives its leader is killed.
+ * Sends signal $2 to the process group led by $1. If $1 leads none, as with some prefixes, signals $1 and its command
+ * $3.
+ * Processes started by sudo belong to other users, so they are signalled through sudo, once per owner. They are listed
+ * by pid, because `kill` of procps 4.0.7 (Debian 14) does not accept `-- -GROUP`.
+ * A starting Erlang VM ignores TERM, so TERM is repeated. Processes that outlive their leader are killed.
  */
 const endScript = `
 pid=$1 signal=$2 command=$3

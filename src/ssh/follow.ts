@@ -7,24 +7,25 @@ import type { Limits } from './limits.js';
 
 /** A program that was started, wherever it runs. */
 export interface Started {
-  /** Undefined when it shares our terminal. */
+  /** Undefined if the program shares rabbitctl's terminal. */
   readonly streams:
     | { readonly stdin: Writable | null; readonly stdout: Readable; readonly stderr: Readable }
     | undefined;
-  /** The exit code, 128 + n for signal n; rejects with Unavailable when the line is cut. */
+  /** The exit code, 128 + n for signal n. Rejects with Unavailable if the connection is lost. */
   readonly exited: Promise<number>;
-  /** Ends its process group. Resolves when that is asked for; `exited` says when it is done. */
+  /** Signals the process group. Resolves once the signal is sent; `exited` reports the exit. */
   end(signal: EndSignal): Promise<void>;
-  /** Lets go of it. */
+  /** Detaches from the program. */
   abandon(): void;
 }
 
-/** ms between TERM and KILL, and between KILL and letting go */
+/** Delay in ms between TERM and KILL, and between KILL and detaching. */
 const grace = 3000;
 
 /**
- * Follows a started program to its end: feeds stdin, takes its output, keeps the deadline and the abort signal.
- * @throws TimedOut, Interrupted (the program is then ended), Unavailable (cut off, or without end), and what `onOutput` throws.
+ * Waits for a started program: writes stdin, reads the output, and enforces the deadline and the abort signal.
+ * @throws TimedOut, Interrupted (both terminate the program), Unavailable (connection lost, or too much output), and
+ * errors of `onOutput`.
  */
 export async function follow(started: Started, options: RunOptions, limits: Limits): Promise<Output> {
   const collected = { stdout: new CollectedOutput(limits.what), stderr: new CollectedComplaints() };
@@ -46,9 +47,9 @@ export async function follow(started: Started, options: RunOptions, limits: Limi
   }
 }
 
-/** TERM, a moment to tidy up, KILL: then we let go whatever happens. Whether it ended. */
+/** Sends TERM, then KILL after a grace period, then detaches in any case. Returns whether the program exited. */
 async function finish(started: Started): Promise<boolean> {
-  // Output that nobody takes any more must not keep the program from ending.
+  // Discard unread output, which could block the exit.
   for (const stream of [started.streams?.stdout, started.streams?.stderr]) stream?.removeAllListeners('data').resume();
   const gone = started.exited.then(
     () => true,
@@ -58,7 +59,7 @@ async function finish(started: Started): Promise<boolean> {
     if (await within(0, gone)) break;
     const ending = started.end(signal);
     await within(grace, Promise.all([ending, gone]));
-    // Its leader may be gone before the rest of its group, which is still being ended: on a host that is busy that takes longer.
+    // The leader may exit before the rest of its group. Terminating the rest takes longer on a busy host.
     if (await within(0, gone)) await within(2 * grace, ending);
   }
   const isOver = await within(0, gone);
@@ -66,9 +67,9 @@ async function finish(started: Started): Promise<boolean> {
   return isOver;
 }
 
-/** What sudo started may be somebody else's, and then only sudo may end it. */
+/** Adds a hint that the program may still run: if sudo started it as another user, only sudo can kill it. */
 function notEnded(error: unknown): unknown {
-  // It has not even begun, and that is said.
+  // The existing hint says that the program never started.
   if (error instanceof CliError && error.hint !== undefined) return error;
   const facts = {
     cause: error,
@@ -83,7 +84,7 @@ function feed(stdin: Writable | null, input: string | Uint8Array | undefined): v
   stdin?.end(input ?? '');
 }
 
-/** Hands on chunk after chunk, and waits while one is being taken. */
+/** Passes each chunk to `take`, with backpressure. */
 function drain(
   stream: Readable | undefined,
   take: (chunk: Uint8Array) => void | Promise<void>,
@@ -102,13 +103,13 @@ function drain(
       taking.then(() => stream.resume(), reject);
     });
     stream.once('error', reject);
-    // The end may be told while the last chunk is still being taken.
+    // The stream may end while `take` still handles the last chunk.
     stream.once('end', () => (taking ?? Promise.resolve()).then(() => resolve(), reject));
     stream.once('close', () => (taking ?? Promise.resolve()).then(() => resolve(), reject));
   });
 }
 
-/** Whether this settles in so many ms. */
+/** Whether `work` settles within `time` ms. */
 async function within(time: number, work: Promise<unknown>): Promise<boolean> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<false>((resolve) => {

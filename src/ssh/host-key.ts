@@ -16,13 +16,13 @@ import {
 import type { ResolvedHost } from './ssh-config.js';
 
 export interface HostKeyCheck {
-  /** Host key algorithms to offer: those that known_hosts has for this host first, else a host known by RSA looks changed. */
+  /** Host key algorithms to offer, those in known_hosts first. Otherwise a host known by its RSA key would appear changed. */
   readonly algorithms: readonly string[];
   /** Whether a certificate authority is trusted for this host: only the system's ssh can check that. */
   readonly trustsAuthority: boolean;
   /**
-   * Judges the key that the host showed; returns only when it may be trusted, after adding it where that is allowed.
-   * @throws NotPermitted for an unknown, changed or revoked key, ConfigError when known_hosts cannot be written.
+   * Verifies the host's key, and adds a new key to known_hosts if allowed.
+   * @throws NotPermitted for an unknown, changed or revoked key, ConfigError if known_hosts cannot be written.
    */
   verify(key: Uint8Array, address: string | undefined): Promise<void>;
 }
@@ -60,7 +60,7 @@ export function fingerprint(key: string): string {
   return `SHA256:${createHash('sha256').update(Buffer.from(key, 'base64')).digest('base64').replace(/=+$/, '')}`;
 }
 
-/** A host on another port may still be known under its plain name, but only by that very key. */
+/** For a non-default port, an entry without the port also counts, but only if its key matches. */
 function judge(all: readonly KnownHost[], name: string, portless: string | undefined, key: string): Standing {
   const found = standing(all, name, key);
   if (found.is !== 'unknown' || portless === undefined) return found;
@@ -76,7 +76,7 @@ function orderedAlgorithms(entries: readonly KnownHost[], configured: readonly s
   return [...algorithms.filter(isKnown), ...algorithms.filter((algorithm) => !isKnown(algorithm))];
 }
 
-/** What ssh2 can check, without SHA-1 and DSA. */
+/** The algorithms that ssh2 can verify, except SHA-1 and DSA. */
 const supported = [
   'ssh-ed25519',
   'ecdsa-sha2-nistp256',
@@ -86,7 +86,7 @@ const supported = [
   'rsa-sha2-256',
 ];
 
-/** Adds the key to the user's known_hosts: one write, so that hosts in parallel do not tear each other's lines. */
+/** Appends the key to the user's known_hosts in one write, so that parallel logins do not interleave lines. */
 async function remember(host: ResolvedHost, name: string, key: string): Promise<void> {
   const file = host.userKnownHosts[0];
   if (file === undefined) return;

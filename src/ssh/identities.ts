@@ -3,7 +3,7 @@ import { type AgentKey, agentKeys } from './agent-keys.js';
 import { type KeyFile, readKeyFiles } from './key-files.js';
 import type { ResolvedHost } from './ssh-config.js';
 
-/** One key to log in with: the agent has it, or a file. */
+/** A login key, from the agent or a file. */
 export interface Identity {
   /** For messages: the path, or the agent's comment. */
   readonly name: string;
@@ -11,7 +11,7 @@ export interface Identity {
   readonly blob: Buffer | undefined;
   /** The agent's socket when the agent signs. */
   readonly agent: string | undefined;
-  /** The file when we sign. */
+  /** The key file, if rabbitctl signs. */
   readonly file: KeyFile | undefined;
 }
 
@@ -40,7 +40,7 @@ export async function identitiesFor(
   return [...named, ...others, ...own];
 }
 
-/** For messages: `ED25519 SHA256:… (name)`. */
+/** Describes a key for messages: `name (SHA256:…)`. */
 export function describeIdentity({ name, blob }: Identity): string {
   if (blob === undefined) return name;
   return `${name} (SHA256:${createHash('sha256').update(blob).digest('base64').replace(/=+$/, '')})`;

@@ -1,15 +1,15 @@
 import { Duplex, type Readable, type Writable } from 'node:stream';
 
 /**
- * Two one-way streams as an ordinary socket-like stream: an SSH channel, or a child's stdout and stdin.
- * Unlike those it can be destroyed, reports errors, and tells a cut line from an end.
+ * Joins two one-way streams (an SSH channel, or a child's stdout and stdin) into a socket-like stream. Unlike them, it
+ * can be destroyed, reports errors, and distinguishes a lost connection from EOF.
  */
 export class JoinedStream extends Duplex {
   readonly #from: Readable;
   readonly #to: Writable;
   readonly #close: () => void;
 
-  /** `close` lets go of what is underneath; `failure` tells, once reading has ended, whether that was no proper end. */
+  /** `close` releases the underlying streams. `failure` is called at EOF and returns an error if the end was abnormal. */
   constructor(from: Readable, to: Writable, close: () => void, failure: () => Promise<Error | undefined>) {
     super({ allowHalfOpen: true });
     this.#from = from;

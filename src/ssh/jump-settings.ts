@@ -3,19 +3,19 @@ import { type ResolvedHost, resolveHost } from './ssh-config.js';
 import { expandPath, expandTokens } from './ssh-paths.js';
 import type { SshSettings } from './ssh-settings.js';
 
-/** More hops than anybody has: a jump host that is reached through itself. */
+/** Hop limit. A longer chain means that a jump host is reached through itself. */
 const mostHops = 8;
 
-/** A jump host, as our settings have it and as OpenSSH would see it. */
+/** A jump host's settings and its resolved OpenSSH configuration. */
 export interface JumpHost {
   readonly settings: SshSettings;
   readonly host: ResolvedHost;
 }
 
 /**
- * The jump host right before this host, which is itself the one before `hops` others; undefined when nothing is between.
- * It is tried with the keys of the settings first, then with its own of ~/.ssh/config.
- * @throws ConfigError when it has no end, and what `resolveHost` throws
+ * Returns the jump host directly before `host`, or undefined. `hops` counts the hosts that follow `host` in the chain.
+ * Keys from the settings are tried before the jump host's own from ~/.ssh/config.
+ * @throws ConfigError for an endless chain, and the errors of `resolveHost`
  */
 export async function jumpHostOf(
   settings: SshSettings,
@@ -27,7 +27,7 @@ export async function jumpHostOf(
   if (jump === undefined) return undefined;
   const { identity = [], ...others } = jump;
   const found = await resolveHost(others, signal);
-  // `Host *` with a ProxyJump names the jump host itself too: it is reached directly.
+  // A ProxyJump under `Host *` also matches the jump host itself, which is reached directly.
   if (found.hostname === host.hostname && found.port === host.port) return undefined;
   if (hops >= mostHops) throw new ConfigError(`${found.alias}: too many jump hosts; does one lead to itself?`);
   const identityFiles = [...identity.map((path) => expandPath(path, found)), ...found.identityFiles];

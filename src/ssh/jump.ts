@@ -8,8 +8,8 @@ import type { ResolvedHost } from './ssh-config.js';
 import type { SshSettings } from './ssh-settings.js';
 
 /**
- * Connects and logs in, over as many jump hosts as it takes; each one is verified like any other host.
- * @throws Interrupted when `signal` ends it, and what `logIn` throws
+ * Connects and logs in through any jump hosts, verifying each like any other host.
+ * @throws Interrupted if `signal` aborts, and the errors of `logIn`
  */
 export async function connectHost(
   settings: SshSettings,
@@ -41,7 +41,7 @@ async function routeThrough(
 ): Promise<Route> {
   const opening = between.forward(host.hostname, host.port);
   try {
-    // Its sshd would try for minutes.
+    // The jump host's sshd would keep trying for minutes.
     const patience = new Patience(host.connectDeadline, () => noAnswer(host));
     const socket = await untilAborted(patience.race(opening), signal, () => loginAborted(host));
     return { socket, address: undefined, reason: async () => undefined };

@@ -5,14 +5,14 @@ import { StringReader } from './agent-keys.js';
 export interface KeyFile {
   readonly path: string;
   readonly content: string;
-  /** The public key in its wire form; undefined when only the passphrase would tell. */
+  /** The public key in wire format; undefined if it cannot be read without the passphrase. */
   readonly blob: Buffer | undefined;
   readonly encrypted: boolean;
   /** False when the file holds only a public key: it then only names a key of the agent. */
   readonly isPrivate: boolean;
 }
 
-/** Reads the identity files that exist, in order. Files that are missing or not readable are told to `skip`. */
+/** Reads the identity files in order. Calls `skip` for missing or unreadable ones. */
 export async function readKeyFiles(
   paths: readonly string[],
   skip: (path: string, reason: string) => void,

@@ -1,7 +1,7 @@
 import { visibleLines } from '../format/visible.js';
 import type { ResolvedHost } from './ssh-config.js';
 
-/** What a server wants to know, with what it says beside. */
+/** A server's prompts and accompanying text. */
 export interface Questions {
   readonly name: string;
   readonly instructions: string;
@@ -9,8 +9,8 @@ export interface Questions {
 }
 
 /**
- * Puts a server's questions to somebody, one after the other. What it says beside ("open this page to sign in") stands before the
- * first: `ask` shows both at once, so that those of other hosts do not come between.
+ * Shows the server's prompts to the user in order. Accompanying text ("open this page to sign in") goes into the same
+ * `ask` call as the first prompt, so that prompts of other hosts cannot come between them.
  */
 export async function answersTo(
   { name, instructions, prompts }: Questions,
@@ -26,12 +26,12 @@ export async function answersTo(
   return given;
 }
 
-/** `user@host`, as ssh names it when it asks: with several hosts one must know whose code is wanted. */
+/** Returns `user@host` as in ssh's prompts, so that the user knows which host is asking. */
 export function loginName({ user, hostKeyAlias, hostname }: ResolvedHost): string {
   return `${user}@${hostKeyAlias ?? hostname}`;
 }
 
-/** The server has not let us in yet, and is not to write what it likes to the terminal. */
+/** Escapes control characters: before the login, the server must not write arbitrary text to the terminal. */
 function harmless(text: string): string {
   return visibleLines(text.replaceAll('\r\n', '\n'));
 }

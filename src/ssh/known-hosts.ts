@@ -15,20 +15,20 @@ export interface KnownHost {
   readonly key: string;
 }
 
-/** How the key that a host showed stands against known_hosts. */
+/** The result of looking up a host's key in known_hosts. */
 export type Standing =
   | { readonly is: 'known' }
   | { readonly is: 'unknown'; readonly elsewhere: readonly KnownHost[] }
   | { readonly is: 'changed'; readonly entry: KnownHost }
   | { readonly is: 'revoked'; readonly entry: KnownHost };
 
-/** All lines of these files, in order; a file that does not exist has none. Throws ConfigError for one that cannot be read. */
+/** Reads the entries of these files in order, skipping missing files. Throws ConfigError for an unreadable one. */
 export async function readKnownHosts(files: readonly string[]): Promise<KnownHost[]> {
   const lists = await Promise.all(files.map(async (file) => parseKnownHosts(file, await textOf(file))));
   return lists.flat();
 }
 
-/** The usable lines of one known_hosts file. Comments and lines that mean nothing are passed over, as OpenSSH does. */
+/** Parses one known_hosts file. Like OpenSSH, skips comments and invalid lines. */
 export function parseKnownHosts(file: string, text: string): KnownHost[] {
   return text.split('\n').flatMap((content, index) => {
     const fields = content.trim().split(/[ \t]+/);
@@ -37,18 +37,18 @@ export function parseKnownHosts(file: string, text: string): KnownHost[] {
     const [names, type, key] = fields;
     if (marker !== 'key' && marker !== 'revoked' && marker !== 'cert-authority') return [];
     if (names === undefined || type === undefined || key === undefined) return [];
-    // ssh does not see such a line; a revoked or an authority's key is never left out for its form.
+    // Like ssh, ignore a malformed key. Revoked and authority entries are kept even if malformed.
     if (marker === 'key' && !isKey(type, key)) return [];
     return [{ file, line: index + 1, marker, names, type, key }];
   });
 }
 
-/** The lines that speak of a host under this name (`mq1`, or `[mq1]:2222`). */
+/** Returns the entries that match a host name (`mq1`, or `[mq1]:2222`). */
 export function entriesFor(entries: readonly KnownHost[], name: string): KnownHost[] {
   return entries.filter((entry) => matchesNames(entry.names, name));
 }
 
-/** Judges a key (base64) that a host showed. A revoked key is bad under any line that names the host; else the first equal key counts. */
+/** Looks up a host's key (base64). A revocation in any entry for the host wins; otherwise one matching key is enough. */
 export function standing(all: readonly KnownHost[], name: string, key: string): Standing {
   const entries = entriesFor(all, name);
   const revoked = entries.find((entry) => entry.marker === 'revoked' && entry.key === key);
@@ -72,7 +72,7 @@ export function hashedName(name: string, salt: Uint8Array): string {
   return `|1|${Buffer.from(salt).toString('base64')}|${hash}`;
 }
 
-/** The type that a base64 public key says of itself. */
+/** Returns the type encoded in a base64 public key. */
 export function keyType(key: string): string {
   const blob = Buffer.from(key, 'base64');
   return blob.length < 4 ? '' : blob.toString('latin1', 4, 4 + blob.readUInt32BE(0));
@@ -81,7 +81,7 @@ export function keyType(key: string): string {
 const keyTypes =
   /^(ssh-(ed25519|rsa|dss)|ecdsa-sha2-nistp(256|384|521)|sk-(ssh-ed25519|ecdsa-sha2-nistp256)@openssh\.com)$/;
 
-/** Whether this is base64 of a whole key of that type: strings up to the very end, the first of them the type. */
+/** Whether `key` is the base64 of a complete key: length-prefixed strings up to the last byte, starting with `type`. */
 function isKey(type: string, key: string): boolean {
   const blob = Buffer.from(key, 'base64');
   if (!keyTypes.test(type) || keyType(key) !== type || blob.toString('base64') !== key) return false;
@@ -121,7 +121,7 @@ async function textOf(file: string): Promise<string> {
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code;
     if (code === 'ENOENT' || code === 'ENOTDIR') return '';
-    // A list that may hold a revoked or another key must not be passed over.
+    // Do not skip the file: it may hold a revoked or different key.
     throw new ConfigError(`cannot read ${file}: ${code}`, { cause: error });
   }
 }

@@ -1,12 +1,15 @@
 import { Unavailable } from '../errors.js';
 import type { Limits } from './limits.js';
 
-/** ms from the login until somebody is told, and until it is given up: longer than the minute that locks of profiles wait. */
+/**
+ * Time in ms from the login to the warning, and to giving up. The latter exceeds the minute that locks in shell
+ * profiles wait.
+ */
 const patience = { note: 10_000, end: 120_000 };
 
 /**
- * From the login on until a command says that it has begun. In between the login shell reads its files, and what hangs there
- * hangs without a word: here it gets one, and an end.
+ * Watches the time from the login to the command's start. The login shell's startup files can hang silently in between,
+ * so this warns and finally times out.
  */
 export class LateStart {
   readonly #limits: Limits;
@@ -21,7 +24,7 @@ export class LateStart {
     this.#warn = warn;
   }
 
-  /** We are logged in and have asked for the command. */
+  /** Starts the timers. Call it after logging in and requesting the command. */
   asked({ note, end } = patience): void {
     if (this.#isOver || this.#timers.length > 0) return;
     this.#limits.waitsFor = { hint: hint(this.#hostName), since: Date.now() };
@@ -39,7 +42,7 @@ export class LateStart {
     ];
   }
 
-  /** It has begun, or there is nothing to wait for any more. */
+  /** Stops the timers once the command has started or is no longer awaited. */
   over(): void {
     this.#isOver = true;
     this.#limits.waitsFor = undefined;
@@ -50,5 +53,5 @@ export class LateStart {
 const hint = (hostName: string): string =>
   `What the login shell of that user reads (~/.bashrc and the like) seems to hang. ${trySsh(hostName)}`;
 
-/** What shows an operator what the login shell does before a command. */
+/** Suggests an ssh call that shows what the login shell does before a command. */
 export const trySsh = (hostName: string): string => `Try: ssh ${hostName.replace(/:(\d+)$/, ' -p $1')} true`;

@@ -1,4 +1,4 @@
-/** Where something that was begun stands. `absent`: never begun, or cleared away. */
+/** The state of a job. `absent`: never started, or cleared. */
 export interface JobState {
   readonly state: 'absent' | 'running' | 'succeeded' | 'failed';
   /** Its exit code, once it has ended. */
@@ -6,15 +6,15 @@ export interface JobState {
 }
 
 /**
- * Runs programs as root that go on when the connection is cut, and can be asked about later, by whoever comes back.
- * Names are `rabbitctl-RUN-STATE`. Methods throw what Host.run throws.
+ * Runs jobs as root. They survive a lost connection, and any later process can query them. Names are
+ * `rabbitctl-RUN-STATE`. Methods throw the errors of Host.run.
  */
 export interface Launcher {
-  /** Starts it and does not wait for its end. One of that name that runs already is left to run: it is the same. */
+  /** Starts a job without waiting for it. Does nothing if a job of that name is running. */
   begin(name: string, argv: readonly string[]): Promise<void>;
   state(name: string): Promise<JobState>;
-  /** The last lines that it printed. */
+  /** Returns the job's last output lines. */
   output(name: string): Promise<string>;
-  /** Forgets one that has ended. */
+  /** Removes a finished job. */
   clear(name: string): Promise<void>;
 }

@@ -2,7 +2,7 @@ import { CliError, Interrupted, TimedOut } from '../errors.js';
 import { onAbort } from '../on-abort.js';
 import type { RunOptions } from './host.js';
 
-/** The deadline and the abort signal of one run: a race that everything slow takes part in. */
+/** The deadline and abort signal of one `Host.run` call. Every slow operation races against them. */
 export class Limits {
   /** ms since the epoch */
   readonly began = Date.now();
@@ -14,10 +14,10 @@ export class Limits {
   readonly #signal: AbortSignal | undefined;
   readonly #interrupt: () => void;
 
-  /** While something has not even begun: what may be the reason, for whom the time runs out meanwhile, and since when. */
+  /** Set until the command starts: the likely cause, as the hint for a timeout, and when the wait began. */
   waitsFor: { readonly hint: string; readonly since: number } | undefined;
 
-  /** Completes "… took longer than 5 seconds": `rabbitmqctl status on mq1`. */
+  /** The subject of "… took longer than 5 seconds", such as `rabbitmqctl status on mq1`. */
   readonly what: string;
 
   constructor({ deadline, signal }: RunOptions, what: string) {
@@ -38,7 +38,7 @@ export class Limits {
     this.#timer = setTimeout(() => this.#reject(this.#withReason(overdue(deadline, what))), deadline);
   }
 
-  /** Ends it with this error. */
+  /** Fails the call with this error. */
   giveUp(error: CliError): void {
     this.#reject(error);
   }
@@ -48,23 +48,23 @@ export class Limits {
     const { hint, since } = this.waitsFor;
     const facts = { hint, cause: error };
     if (error instanceof TimedOut) return new TimedOut(error.message, facts);
-    // Whoever changes their mind at once is told of nothing.
+    // An immediate interrupt gets no hint.
     const isLate = Date.now() - since > 2000;
     return error instanceof Interrupted && isLate ? new Interrupted(error.message, facts) : error;
   }
 
-  /** Whatever comes first: the work, or TimedOut, or Interrupted. */
+  /** Returns the result of `work`, unless TimedOut or Interrupted comes first. */
   race<T>(work: Promise<T>): Promise<T> {
     work.catch(() => {}); // the loser of the race may still fail
     return Promise.race([this.#over, work]);
   }
 
-  /** Throws TimedOut or Interrupted once it is over. */
+  /** Throws TimedOut or Interrupted after the deadline or an abort. */
   check(): void {
     if (this.#error) throw this.#error;
   }
 
-  /** Aborted once it is over, with TimedOut or Interrupted as its reason. */
+  /** Aborts with TimedOut or Interrupted as its reason. */
   get signal(): AbortSignal {
     return this.#controller.signal;
   }

@@ -56,7 +56,7 @@ function startLocal(argv: readonly string[], { cwd, env, terminal, input }: RunO
   const child = startChild(program, rest, {
     ...(cwd === undefined ? {} : { cwd }),
     env: { ...process.env, ...env },
-    // Its own process group: it can then be ended with all its children, and Ctrl-C is ours to act on.
+    // A separate process group can be killed as a whole, and leaves Ctrl-C to rabbitctl.
     detached: !terminal,
     stdio: terminal ? 'inherit' : [input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'],
   });
@@ -68,14 +68,14 @@ function startLocal(argv: readonly string[], { cwd, env, terminal, input }: RunO
 }
 
 /**
- * In our own terminal Ctrl-C reaches the program by itself, and what it does then is its own affair: an Erlang shell
- * shows a menu. To end it for the abort signal as well would not let it. TERM, which reaches only us, is handed on.
+ * Drops the abort signal. A program in the local terminal receives Ctrl-C directly and must be free to handle it: an
+ * Erlang shell shows a menu. TERM reaches only rabbitctl and is forwarded.
  */
 function withoutCtrlC({ deadline, signal }: RunOptions): RunOptions {
   return { ...(deadline === undefined ? {} : { deadline }), ...(signal?.aborted ? { signal } : {}) };
 }
 
-/** A child process as `follow` wants it. */
+/** Adapts a child process for `follow`. */
 export function startedChild(child: ChildProcess, terminal: boolean, end: Started['end']): Started {
   const { stdin, stdout, stderr } = child;
   const survive = () => {};
@@ -95,7 +95,7 @@ export function startedChild(child: ChildProcess, terminal: boolean, end: Starte
   };
 }
 
-/** spawn, with what it throws at once told like what it emits. */
+/** Calls spawn, and reports a synchronous E2BIG like an emitted one. */
 export function startChild(
   program: string,
   rest: readonly string[],
@@ -117,7 +117,7 @@ export function childExit(child: ChildProcess): Promise<number> {
   });
 }
 
-/** A program that is not there is no error of ours: a shell says 127, and so do we. */
+/** Turns a spawn failure into an exit code as a shell does: 127 for a missing program. */
 function notStarted(error: unknown, [program = '']: readonly string[], { cwd }: RunOptions) {
   const { code, syscall } = error as NodeJS.ErrnoException;
   if (!syscall?.startsWith('spawn')) return undefined;

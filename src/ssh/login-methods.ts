@@ -1,4 +1,4 @@
-/** The ways to log in that we know, in the order of OpenSSH, each with the option that turns it off. */
+/** Supported login methods in OpenSSH's order, each with the option that disables it. */
 const switches = {
   publickey: 'pubkeyauthentication',
   'keyboard-interactive': 'kbdinteractiveauthentication',
@@ -7,7 +7,7 @@ const switches = {
 
 export type LoginMethod = keyof typeof switches;
 
-/** The ways to log in that ssh_config leaves, in the order that it wants. `options` are the lines of `ssh -G`. */
+/** Returns the login methods that ssh_config allows, in its preferred order. `options` is the output of `ssh -G`. */
 export function loginMethods(options: ReadonlyMap<string, readonly string[]>): readonly LoginMethod[] {
   const known = Object.keys(switches) as LoginMethod[];
   const preferred = options.get('preferredauthentications')?.[0]?.split(',') ?? known;

@@ -5,17 +5,17 @@ import { type LoginMethod, loginMethods } from './login-methods.js';
 import type { ResolvedHost } from './ssh-config.js';
 import type { SshSettings } from './ssh-settings.js';
 
-/** What to try next. */
+/** The next login attempt. */
 export type LoginStep =
   | { readonly method: 'none' }
   | { readonly method: 'publickey'; readonly identity: Identity }
   | { readonly method: 'keyboard-interactive' }
   | { readonly method: 'password'; readonly password: string };
 
-/** Does what may wait for a person, also one who is asked for another host. */
+/** Runs work that may wait for user input, including a prompt for another host. */
 export type Attended = <T>(work: () => Promise<T>) => Promise<T>;
 
-/** Goes through the ways to log in that ssh_config allows, in its order, and remembers them for the error. */
+/** Tries the login methods that ssh_config allows, in its order, and records the attempts for the error message. */
 export class Login {
   readonly #host: ResolvedHost;
   readonly #ask: SshSettings['askSecret'];
@@ -38,9 +38,12 @@ export class Login {
     this.#methods = loginMethods(host.options);
   }
 
-  /** The next way to try. `accepted` are the methods the server still takes, null before it has said so. Throws NotPermitted or ConfigError when there is none left. */
+  /**
+   * Returns the next attempt. `accepted` lists the methods that the server still accepts; null if not yet known. Throws
+   * NotPermitted or ConfigError if none is left.
+   */
   async step(accepted: readonly string[] | null): Promise<LoginStep> {
-    // The way to learn what the server takes. ssh2 keeps nothing of an answer to a signature, so it is asked for again.
+    // 'none' makes the server list its methods. ssh2 discards the list in the reply to a signature, so ask again.
     if (accepted === null || this.#signed) {
       this.#signed = false;
       return { method: 'none' };
@@ -56,29 +59,29 @@ export class Login {
     return this.#refuse();
   }
 
-  /** A key was signed with: unless we are then logged in, the server refused it or wants a second step. */
+  /** Records a signature. If the login continues after it, the server refused the key or requires a second step. */
   signed(): void {
     this.#signed = true;
     this.#hasSigned = true;
   }
 
-  /** What to tell of the error that ended the login. */
+  /** Returns the error to report for a failed login. */
   ended(error: Error): Error {
     return this.#hasSigned && isTooManyTries(error) ? new OneTryTooMany(this.#host, error) : error;
   }
 
-  /** A key file that needs a passphrase nobody can be asked for. */
+  /** Records a key file whose passphrase cannot be prompted for. */
   lock(path: string): void {
     this.#locked.push(path);
   }
 
-  /** A key that could not be used. */
+  /** Records a key that could not be used. */
   skip(name: string, reason: string): void {
     this.#skipped.push(`${name}: ${reason}`);
   }
 
   async #nextKey(): Promise<LoginStep | undefined> {
-    // The agent may be asking somebody for another host.
+    // The agent may be prompting the user for another host.
     this.#identities ??= this.#attended(() => identitiesFor(this.#host, this.#passOver));
     const identity = (await this.#identities)[this.#next++];
     if (identity === undefined) return undefined;
@@ -86,7 +89,7 @@ export class Login {
     return { method: 'publickey', identity };
   }
 
-  /** Passwords and one-time codes are asked for only where there is a terminal, three times as ssh does. */
+  /** Prompts for a password or one-time code: only on a terminal and, like ssh, at most three times. */
   async #prompt(method: 'keyboard-interactive' | 'password'): Promise<LoginStep | undefined> {
     if (this.#ask === undefined || this.#prompts >= 3) return undefined;
     this.#prompts += 1;
@@ -105,7 +108,7 @@ export class Login {
     });
   }
 
-  /** A default key file that is not there is nothing to speak of. */
+  /** Does not report a missing default key file. */
   readonly #passOver = (path: string, reason: string): void => {
     if (reason !== 'no such file' || !/\/\.ssh\/id_[a-z0-9_]+$/.test(path)) this.skip(path, reason);
   };

@@ -3,7 +3,7 @@ import type { Host } from './host.js';
 import type { Launcher } from './launcher.js';
 import { systemdLauncher } from './systemd-launcher.js';
 
-/** Runs programs by what the machine has: systemd, or sessions of their own. The machine is asked once, with the first program. */
+/** Runs jobs through systemd if the machine has it, otherwise in separate sessions. Detects this on first use. */
 export function machineLauncher(host: Host): Launcher {
   let found: Promise<Launcher> | undefined;
   const find = async (): Promise<Launcher> => {

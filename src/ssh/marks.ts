@@ -1,9 +1,11 @@
 /**
- * Runs the words behind $1 and writes the mark $1 to stdout and stderr, before their first byte and after their last one: what stands
- * outside of the marks comes from a login shell, its files, PAM or a container engine. Where the marks reach nobody, nothing starts.
- * The first mark has two process ids, those of this shell and of the command. This shell leads the process group and outlives
- * a TERM, so that a command that tidies up can end with its own exit code; `2>/dev/null` hides what the shell says of signals.
- * One line, which every login shell can hand on. QUIT is not trapped: busybox would have the command ignore it.
+ * Runs the arguments after $1 and writes the mark $1 before and after their output, on both stdout and stderr. Text
+ * outside the marks comes from a login shell, its startup files, PAM or a container engine. If the first mark cannot be
+ * written, the command does not start.
+ * The first mark includes the pids of this shell and the command. This shell leads the process group and survives TERM,
+ * so the command can clean up and return its own exit code. `2>/dev/null` hides the shell's signal messages.
+ * The script is one line so that every login shell can pass it on. QUIT is not trapped: busybox would make the command
+ * ignore it.
  */
 export const markScript = [
   'trap : HUP INT TERM',
@@ -23,15 +25,15 @@ export function newMark(): string {
   return `rabbitctl-mark-${Math.random().toString(36).slice(2)}${Math.random().toString(36).slice(2)}`;
 }
 
-/** The process that leads the group of a command, and the command's own. */
+/** The pids of a command and of its process group's leader. */
 export interface ProcessIds {
   readonly leader: number;
   readonly command: number;
 }
 
-/** bytes that are kept of what others print, before the command and after it */
+/** Bytes of foreign output kept from before the command, and from after it. */
 const keptNoise = 2000;
-/** Two process ids with their blanks and the end of the line. */
+/** Maximum length of two pids with their spaces and the newline. */
 const longestIds = 24;
 const nothing = Buffer.alloc(0);
 
@@ -41,10 +43,10 @@ export class MarkedOutput {
   ids: ProcessIds | undefined;
   readonly #mark: Buffer;
   readonly #endMark: Buffer;
-  /** What may be a part of a mark. */
+  /** Buffered bytes that may be the start of a mark. */
   #held: Buffer = Buffer.alloc(0);
   #isOver = false;
-  /** What was not the command's: the beginning of it. */
+  /** The first bytes of the output outside the marks. */
   readonly #noise = { before: nothing, after: nothing };
 
   constructor(mark: string) {
@@ -52,7 +54,7 @@ export class MarkedOutput {
     this.#endMark = Buffer.from(`${mark}.`);
   }
 
-  /** What others printed before the command began and after it ended: the beginning of each. */
+  /** The first bytes of the foreign output before and after the command. */
   get noise(): { readonly before: string; readonly after: string } {
     return { before: this.#noise.before.toString(), after: this.#noise.after.toString() };
   }
@@ -68,7 +70,7 @@ export class MarkedOutput {
     return this.ids === undefined ? this.#untilBegun(seen) : this.#untilOver(seen);
   }
 
-  /** What is still held when the stream ends: the command's own when it was killed, for then it has no mark at its end. */
+  /** Flushes the buffer at the end of the stream. A killed command has no end mark, so these bytes are its output. */
   rest(): Uint8Array {
     const rest = this.#held;
     this.#held = nothing;
@@ -84,7 +86,7 @@ export class MarkedOutput {
         this.ids = { leader: Number(leader), command: Number(command) };
         return this.#untilOver(seen.subarray(at + this.#mark.length + line.length));
       }
-      // A login shell that prints each line it runs prints the mark as well, but no process ids behind it.
+      // A login shell that traces its commands also prints the mark, but without pids.
       if (behind.length < longestIds && /^( (\d+( \d*)?)?)?$/.test(behind)) return this.#hold(seen, at, 'before');
     }
     return this.#hold(seen, startOfPart(seen, this.#mark), 'before');
@@ -98,7 +100,7 @@ export class MarkedOutput {
     return seen.subarray(0, end);
   }
 
-  /** Keeps what begins at `from` for the next chunk. What stands before it passes, or is noise. */
+  /** Buffers the bytes from `from` for the next chunk. Earlier bytes are returned, or recorded as noise. */
   #hold(seen: Buffer, from: number, noise?: 'before'): Uint8Array {
     this.#held = Buffer.from(seen.subarray(from));
     const certain = seen.subarray(0, from);
@@ -112,7 +114,7 @@ export class MarkedOutput {
   }
 }
 
-/** Where a part of `mark` begins with which `seen` ends; its length when there is none. */
+/** Returns the offset of a partial `mark` at the end of `seen`, or `seen.length` if there is none. */
 function startOfPart(seen: Buffer, mark: Buffer): number {
   const first = Math.max(0, seen.length - mark.length + 1);
   for (let at = seen.indexOf(mark[0] as number, first); at >= 0; at = seen.indexOf(mark[0] as number, at + 1)) {

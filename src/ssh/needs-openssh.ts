@@ -7,9 +7,9 @@ import { type KeyFile, readKeyFiles } from './key-files.js';
 import type { ResolvedHost } from './ssh-config.js';
 
 /**
- * Why only the system's own ssh can log in to this host: ssh2 has no certificates, security keys, smart cards, PKCS#8, Kerberos, revocation lists or other sources of host keys.
- * Undefined when ssh2 will do, or when there is no ssh binary to turn to. Throws ConfigError for unreadable known_hosts.
- * `signal` ends the question to the agent.
+ * Returns why this host needs the system's ssh. ssh2 does not support certificates, security keys, smart cards, PKCS#8,
+ * Kerberos, revocation lists or other host key sources. Returns undefined if ssh2 suffices or there is no ssh binary.
+ * Throws ConfigError for unreadable known_hosts. `signal` aborts the agent request.
  */
 export async function needsOpenSsh(
   host: ResolvedHost,
@@ -65,7 +65,7 @@ function special(type: string): string | undefined {
   return /^sk-(ssh|ecdsa)-/.test(type) ? 'a security key' : undefined;
 }
 
-/** klist looks into every kind of cache (KCM:, API:, KEYRING:) and passes over tickets that have run out. */
+/** Uses klist, which checks every cache type (KCM:, API:, KEYRING:) and ignores expired tickets. */
 async function hasTicket(): Promise<boolean> {
   const failure = await promisify(execFile)('klist', ['-s'], { timeout: 2000 }).then(
     () => undefined,
@@ -75,7 +75,7 @@ async function hasTicket(): Promise<boolean> {
   return typeof failure.code === 'number' ? false : hasCache();
 }
 
-/** Without klist: a ticket cache in its usual place; others are named by KRB5CCNAME. */
+/** Used without klist: looks for a ticket cache at KRB5CCNAME or the default path. */
 async function hasCache(): Promise<boolean> {
   const name = process.env.KRB5CCNAME ?? `FILE:/tmp/krb5cc_${process.getuid?.() ?? 0}`;
   return name.startsWith('FILE:') || name.startsWith('/') ? exists(name.replace(/^FILE:/, '')) : true;

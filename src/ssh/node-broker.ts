@@ -7,8 +7,8 @@ import type { Host } from './host.js';
 export const brokerUnit = 'rabbitmq-server.service';
 
 /**
- * The broker of exactly this node, `rabbit@mq1`, on its machine: run by a service of systemd, or by itself. What was started by
- * itself is started again with the environment and the words that its process had: they are kept on the machine when it is stopped.
+ * Controls the broker of one node, such as `rabbit@mq1`, whether it is a systemd service or a standalone process. A
+ * standalone broker restarts with its previous environment and arguments, which the stop saves on the machine.
  */
 export function nodeBroker(host: Host, node: string): BrokerService {
   const script = (text: string): string[] => ['sh', '-c', text, 'rabbitctl', node];

@@ -10,7 +10,7 @@ const { BaseAgent, OpenSSHAgent, utils } = ssh2;
 
 const unlockedKeys = new UnlockedKeys((content, passphrase) => utils.parseKey(content, passphrase));
 
-/** An agent with one key: the server first says whether it would take the key, only then is a passphrase asked for. */
+/** An agent with one key. It prompts for a passphrase only after the server agrees to the key. */
 export class OneKey extends BaseAgent<ssh2.ParsedKey> {
   readonly #identity: Identity;
   readonly #login: Login;
@@ -83,7 +83,7 @@ function signatureOf(
   });
 }
 
-/** An agent whose question to somebody does not keep us alive once the login is given up. */
+/** An agent client whose pending prompt does not keep the process alive after an aborted login. */
 class UnheldAgent extends OpenSSHAgent {
   override getStream(done: ssh2.GetStreamCallback): void {
     super.getStream((error, stream) => {

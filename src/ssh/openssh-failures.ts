@@ -2,10 +2,10 @@ import { type CliError, NotPermitted, Unavailable } from '../errors.js';
 import { nameTheKey } from './connect-failures.js';
 import { mayHaveRun } from './session.js';
 
-/** What the system's ssh ends with when it, and not the command, failed. */
+/** Exit code of the system's ssh when ssh itself fails, not the command. */
 export const sshFailed = 255;
 
-/** Why the system's ssh did not get in, from its own words. `asks`: it could ask for a passphrase. */
+/** Turns the stderr of a failed ssh login into an error. `asks` is true if ssh could prompt for a passphrase. */
 export function explainOpenSsh(host: string, stderr: string, asks: boolean): CliError {
   const said = stderr.trim();
   const facts = { hint: `${said}\nTry: ssh -v ${host}` };
@@ -31,7 +31,7 @@ export function explainOpenSsh(host: string, stderr: string, asks: boolean): Cli
   return new Unavailable(`no SSH connection to ${host}`, facts);
 }
 
-/** The error for a connection that went away under a command. */
+/** Returns the error for a connection lost during a command. */
 export function lineWasCut(host: string, stderr: string): Unavailable {
   return new Unavailable(`the connection to ${host} was lost`, {
     reached: true,

@@ -4,8 +4,8 @@ import { type ResolvedHost, sshArguments } from './ssh-config.js';
 import type { SshSettings } from './ssh-settings.js';
 
 /**
- * The arguments with which `ssh` sees a host as our settings want it. `signal` ends the look at its jump hosts.
- * @throws ConfigError and Interrupted, as `jumpHostOf` does
+ * Translates a host's settings into `ssh` arguments. `signal` aborts the resolution of jump hosts.
+ * @throws ConfigError and Interrupted, like `jumpHostOf`
  */
 export async function sshOptions(
   settings: SshSettings,
@@ -32,17 +32,23 @@ export async function sshOptions(
   ];
 }
 
-/** ssh would start the ssh of a ProxyJump without our settings, so it is a ProxyCommand with them. `none` also rules out a ProxyJump. */
+/**
+ * Uses a ProxyCommand, because a ProxyJump would not inherit rabbitctl's settings. `ProxyCommand=none` also disables
+ * ProxyJump.
+ */
 async function wayTo(settings: SshSettings, host: ResolvedHost, signal: AbortSignal, hops: number): Promise<string[]> {
   const jump = await jumpHostOf(settings, host, signal, hops);
   if (jump === undefined) return host.proxyCommand === undefined ? ['-o', 'ProxyCommand=none'] : [];
   const options = await sshOptions(jump.settings, jump.host, signal, hops + 1);
-  // ssh expands % in a ProxyCommand, ours is to stay what it is.
+  // Escape %, which ssh expands in a ProxyCommand.
   const literal = ['ssh', ...options].map((word) => word.replaceAll('%', '%%'));
   return ['-o', `ProxyCommand=${quoteWords([...literal, '-W', '[%h]:%p', '--', jump.settings.host])}`];
 }
 
-/** ssh_config may set these for a person's own sessions. ssh ends at an option that it does not know yet: `ssh -G` shows what it knows. */
+/**
+ * Disables ssh_config options meant for interactive sessions. An older ssh exits on unknown options, so `ssh -G`
+ * decides which to pass.
+ */
 function withoutTheirOwn({ options }: ResolvedHost): string[] {
   return [
     'ClearAllForwardings=yes',

@@ -25,10 +25,10 @@ import type { ResolvedHost } from './ssh-config.js';
 import type { SshSettings } from './ssh-settings.js';
 import { ourStream } from './terminal.js';
 
-/** ms that a master without commands outlives its last one: ours may end before it can say goodbye. */
+/** Idle lifetime of the master in ms. rabbitctl may exit without closing it. */
 const persistence = 60_000;
 
-/** A machine over the system's own ssh, for what ssh2 cannot do (needs-openssh.ts). One master connection. */
+/** A Host that uses the system's ssh with one master connection, for features that ssh2 lacks (needs-openssh.ts). */
 export class OpenSshHost implements Host {
   readonly name: string;
   readonly #settings: SshSettings;
@@ -68,7 +68,7 @@ export class OpenSshHost implements Host {
         said = `${said}${chunk}`.slice(-2000);
       });
       const output = await follow(started, options, limits);
-      // 255 is also an exit code like any other: only the master can tell.
+      // The command itself may exit with 255, so check whether the master is alive.
       if (output.code === sshFailed && !(await this.#isAlive(master)))
         throw lineWasCut(this.name, `${own?.saidBefore ?? ''}${said}`);
       own?.mustHaveBegun(this.name, trySsh(this.name));
@@ -119,7 +119,7 @@ export class OpenSshHost implements Host {
     return false;
   }
 
-  /** The one master; whoever asks while it is being made waits for the same one. */
+  /** Returns the master connection. Concurrent callers share one attempt. */
   async #connected(): Promise<Master> {
     const idle = Date.now() - this.#lastUse;
     this.#lastUse = Date.now();
@@ -150,14 +150,15 @@ export class OpenSshHost implements Host {
       '--',
       this.#settings.host,
     ];
-    // Ctrl-C in the terminal must not cut the line on which we end the far side: a jump host's ssh, or a ProxyCommand, stays there.
+    // Ignore Ctrl-C: it would reach a jump host's ssh or a ProxyCommand, and cut the connection needed to kill the
+    // remote command.
     const child = spawn('sh', ['-c', `trap '' INT; exec ssh "$@"`, 'ssh', ...argv], {
       stdio: ['ignore', 'ignore', 'pipe'],
     });
     let said = '';
     child.stderr.on('data', (chunk: Buffer) => {
       said = `${said}${chunk}`.slice(-4000);
-      // "Confirm user presence for key …": somebody must touch the key now.
+      // "Confirm user presence for key …": the user must touch the key now.
       if (this.#settings.askSecret && /user presence/.test(String(chunk))) ourStream('stderr').write(chunk);
     });
     const end = () => child.kill();
@@ -174,7 +175,7 @@ export class OpenSshHost implements Host {
   #start({ options }: Master, line: string, own: OwnOutput | undefined): Started {
     const terminal = own === undefined;
     const argv = [...options, terminal ? '-tt' : '-T', '-e', 'none', '--', this.#settings.host, line];
-    // Its own process group, so that Ctrl-C leaves us the line on which the far side is ended.
+    // A separate process group, so that Ctrl-C does not cut the connection needed to kill the remote command.
     const child = startChild('ssh', argv, { detached: !terminal, stdio: terminal ? 'inherit' : 'pipe' });
     return startedSsh(child, own, async (ids, signal) => {
       const ending = [...options, '-T', '--', this.#settings.host, commandLine(endArgv(ids, signal))];
@@ -184,7 +185,7 @@ export class OpenSshHost implements Host {
 }
 
 interface Master {
-  /** 0700, ours alone: it holds the control socket. */
+  /** Private directory (0700) for the control socket. */
   readonly directory: string;
   readonly options: readonly string[];
 }

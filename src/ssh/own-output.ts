@@ -9,7 +9,7 @@ export class OwnOutput {
   readonly stderr: MarkedStream;
   readonly #mark = newMark();
 
-  /** `debug` is told what was left out. */
+  /** `debug` receives the discarded text. */
   constructor(where: string, debug?: (line: string) => void) {
     const tell = (stream: string) => (when: string, text: string) =>
       debug?.(`${where}: left out of ${stream}, from ${when}: ${JSON.stringify(redactText(text))}`);
@@ -17,12 +17,12 @@ export class OwnOutput {
     this.stderr = new MarkedStream(this.#mark, tell('stderr'));
   }
 
-  /** The argv that runs `argv` so that its output is found here. */
+  /** Wraps `argv` so that its output carries this instance's mark. */
   argvFor(argv: readonly string[]): string[] {
     return markedArgv(argv, this.#mark);
   }
 
-  /** Takes what a far side sends. */
+  /** Reads from the remote streams. */
   readFrom(stdout: Readable, stderr: Readable): void {
     for (const [from, to] of [[stdout, this.stdout] as const, [stderr, this.stderr] as const]) {
       from.pipe(to);
@@ -34,7 +34,7 @@ export class OwnOutput {
     this.stderr.once('begun', listener);
   }
 
-  /** The command's process ids; undefined when it does not tell them within two seconds. */
+  /** Returns the command's pids, or undefined if they do not arrive within two seconds. */
   announced(): Promise<ProcessIds | undefined> {
     const { stderr } = this;
     if (stderr.ids !== undefined || stderr.readableEnded) return Promise.resolve(stderr.ids);
@@ -50,8 +50,8 @@ export class OwnOutput {
   }
 
   /**
-   * To be asked when the far side has ended.
-   * @throws Unavailable when it never came to the command: the exit code is then another program's, and tells nothing.
+   * Call this after the remote process has exited.
+   * @throws Unavailable if the command never started: the exit code then belongs to another program.
    */
   mustHaveBegun(where: string, advice: string): void {
     if (this.stderr.ids !== undefined) return;
@@ -59,7 +59,7 @@ export class OwnOutput {
     throw new Unavailable(`the command was not started on ${where}`, { reached: false, hint });
   }
 
-  /** What others said before the command began. */
+  /** Foreign output from before the command started. */
   get saidBefore(): string {
     return `${this.stdout.noiseBefore}${this.stderr.noiseBefore}`;
   }

@@ -1,6 +1,6 @@
 import { onAbort } from '../on-abort.js';
 
-/** A deadline that stands still while a person is typing. */
+/** A deadline that pauses during user input. */
 export class Patience {
   readonly #over: Promise<never>;
   #reject: (error: Error) => void = () => {};
@@ -29,7 +29,7 @@ export class Patience {
     });
   }
 
-  /** So much time from now on, whatever was left; `late` then makes the error. */
+  /** Replaces the remaining time and the error factory. */
   renew(time: number, late: () => Error): void {
     clearTimeout(this.#timer);
     this.#left = time;
@@ -37,7 +37,7 @@ export class Patience {
     if (this.#holds === 0) this.#start(time);
   }
 
-  /** Does this while the clock stands still; the work may do so again. */
+  /** Runs `work` with the deadline paused. Calls may nest. */
   async suspended<T>(work: () => Promise<T>): Promise<T> {
     this.#holds += 1;
     if (this.#holds === 1) this.#stop();
@@ -61,7 +61,10 @@ export class Patience {
   }
 }
 
-/** The work, or `reason()` as its error as soon as the signal is aborted. The work itself goes on: ending it is the caller's. */
+/**
+ * Returns the result of `work`, or rejects with `reason()` as soon as the signal aborts. The caller must cancel the
+ * work itself.
+ */
 export async function untilAborted<T>(work: Promise<T>, signal: AbortSignal, reason: () => Error): Promise<T> {
   let abort = () => {};
   const aborted = new Promise<never>((_resolve, reject) => {

@@ -7,7 +7,7 @@ import { Limits } from './limits.js';
 import { OwnOutput } from './own-output.js';
 import { commandName } from './redact.js';
 
-/** The inside of a container on another host: every argv gets a prefix, such as `docker exec -i rabbitmq1`. */
+/** Returns a Host for a container on `host`. Every argv gets a prefix, such as `docker exec -i rabbitmq1`. */
 export function prefixedHost(host: Host, prefix: readonly string[], debug?: (line: string) => void): Host {
   return new PrefixedHost(host, prefix, debug);
 }
@@ -33,7 +33,7 @@ class PrefixedHost implements Host {
       : this.#runInside(words, options);
   }
 
-  /** Ports of the container as its host sees them. */
+  /** Connects from the container's host, so ports are those visible there. */
   connect(host: string, port: number): Promise<Duplex> {
     return this.#host.connect(host, port);
   }
@@ -42,9 +42,7 @@ class PrefixedHost implements Host {
     return this.#host.close();
   }
 
-  /**
-   * What the prefix itself prints is left out. Ending `docker exec` ends nothing inside: the process there is ended by its own id.
-   */
+  /** Discards the prefix's own output. Killing `docker exec` does not stop the process inside, so that is killed by its pid. */
   async #runInside(words: readonly string[], options: RunOptions): Promise<Output> {
     const limits = new Limits(options, `${commandName(words)} on ${this.name}`);
     limits.check(); // what was given up already is not to start
@@ -77,7 +75,7 @@ class PrefixedHost implements Host {
     const end = async (signal: EndSignal) => {
       if (!begun) return letGo.abort(); // still connecting: nothing is inside that would tell its id
       const ids = await own.announced();
-      // Nothing has begun inside, and nothing will once nobody hears it.
+      // The command has not started, and cannot start once its output is closed.
       if (ids === undefined) return letGo.abort();
       await this.#host.run([...this.#prefix, ...endArgv(ids, signal)]);
     };
@@ -101,14 +99,14 @@ class PrefixedHost implements Host {
 
 const engines = /(^|\/)(docker|podman|nerdctl|kubectl|oc)$/;
 
-/** Directory and variables are to hold inside the container, not for the prefix. */
+/** Applies the directory and variables inside the container, not to the prefix. */
 function within(argv: readonly string[], cwd: string | undefined, env: RunOptions['env']): readonly string[] {
   const variables = Object.entries(env ?? {}).map(([name, value]) => `${name}=${value}`);
   const words = variables.length > 0 ? ['env', ...variables, ...argv] : argv;
   return cwd === undefined ? words : ['sh', '-c', 'cd "$1" && shift && exec "$@"', 'rabbitctl-cd', cwd, ...words];
 }
 
-/** `rabbitmq1` of `docker exec -i rabbitmq1`. */
+/** Returns `rabbitmq1` for `docker exec -i rabbitmq1`. */
 function containerName(prefix: readonly string[]): string {
   return prefix.findLast((word) => !word.startsWith('-')) ?? prefix.join(' ');
 }

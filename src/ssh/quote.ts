@@ -1,18 +1,18 @@
 import { DataError } from '../errors.js';
 
-/** Linux takes no single argument longer than this (MAX_ARG_STRLEN), and sshd hands the whole line to the login shell as one. */
+/** Linux's limit for one argument (MAX_ARG_STRLEN). sshd passes the whole command to the login shell as one argument. */
 export const longestArgument = 128 * 1024 - 1;
 
-/** Where and with what a command runs. */
+/** A command's working directory and environment. */
 export interface Surroundings {
   readonly cwd?: string | undefined;
   readonly env?: Readonly<Record<string, string>> | undefined;
 }
 
 /**
- * The one shell line for an argv. This is the only place in rabbitctl where quoting happens.
- * `exec` makes the command take the login shell's process id, and with it the lead of the process group.
- * @throws DataError for what no shell line can carry: a NUL byte, an impossible variable name, more than 128 KiB.
+ * Builds the shell command for an argv. All quoting in rabbitctl happens here. With `exec`, the command takes over the
+ * login shell's pid and so leads the process group.
+ * @throws DataError for a NUL byte, an invalid variable name, or more than 128 KiB.
  */
 export function commandLine(argv: readonly string[], { cwd, env }: Surroundings = {}): string {
   if (argv[0] === undefined || /^(-|$)/.test(argv[0]))
@@ -33,11 +33,11 @@ export function quoteWords(argv: readonly string[]): string {
 export function quoteWord(text: string): string {
   if (text.includes('\0')) throw new DataError('an argument holds a NUL byte, which no program can be given');
   if (/^[A-Za-z0-9_./:@%+-][A-Za-z0-9_./:@%+=,-]*$/.test(text)) return text;
-  // Backslash and ! stand outside the quotes: fish unescapes the one inside them, csh expands the other.
+  // Backslash and ! go outside the quotes: inside them, fish unescapes backslashes and csh expands !.
   return `'${text.replace(/['\\!]/g, (character) => `'\\${character}'`)}'`;
 }
 
-/** What an argument list that is too long for the far side is refused with. `bytes` is its length. */
+/** Returns the error for an argument list that is too long. `bytes` is its length. */
 export function tooLong(bytes: number | undefined): DataError {
   const size = bytes === undefined ? '' : ` (${bytes} bytes)`;
   return new DataError(`the command line is too long for one program start${size}`, {

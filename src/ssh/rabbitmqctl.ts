@@ -11,14 +11,14 @@ export interface ToolOptions extends RunOptions {
   readonly sudo?: boolean;
 }
 
-/** The argv that runs a node's own tool on its machine, in one round trip. */
+/** Returns the argv that runs a node tool on its machine in one round trip. */
 export function toolArgv(tool: string, args: readonly string[], sudo = true): string[] {
   return ['sh', '-c', toolScript, 'rabbitctl', sudo ? 'sudo' : 'plain', tool, ...args];
 }
 
 /**
- * Runs a node's own tool (`rabbitmqctl`, `rabbitmq-diagnostics`…). Its own exit codes are left alone.
- * @throws NotPermitted (sudo), Unavailable (no such tool, no sudo), and what Host.run throws
+ * Runs a node tool (`rabbitmqctl`, `rabbitmq-diagnostics`…) and returns its exit code unchanged.
+ * @throws NotPermitted (sudo), Unavailable (no such tool, no sudo), and the errors of Host.run
  */
 export async function runTool(
   host: Host,
@@ -32,7 +32,7 @@ export async function runTool(
   return output;
 }
 
-/** A node's own tool as a result: what it prints passes unchanged as it comes, on a terminal too. `start` throws as `runTool` does. */
+/** Returns a Result that streams a node tool's output unchanged, also on a terminal. `start` throws like `runTool`. */
 export function passTool(host: Host, tool: string, args: readonly string[], options: ToolOptions = {}): Passed {
   return {
     kind: 'passed',
@@ -53,7 +53,10 @@ export function passTool(host: Host, tool: string, args: readonly string[], opti
   };
 }
 
-/** Finds out without a terminal whether the tool can be started: on one, what sudo says is not apart from the tool's words. */
+/**
+ * Checks without a terminal that the tool can start. On a terminal, sudo's messages cannot be separated from the tool's
+ * output.
+ */
 async function checkStart(
   host: Host,
   tool: string,
@@ -71,8 +74,9 @@ async function checkStart(
 }
 
 /**
- * What a node's own tool answers in JSON.
- * @throws CheckFailed with the tool's own exit code and its stderr as hint; Unavailable when what it prints is no JSON; what `runTool` throws
+ * Runs a node tool and parses its JSON output.
+ * @throws CheckFailed with the tool's exit code and its stderr as the hint; Unavailable if the output is not JSON; the
+ * errors of `runTool`
  */
 export async function toolJson(
   host: Host,
@@ -97,7 +101,7 @@ export async function toolJson(
   });
 }
 
-/** Holds back what sudo or our script say on stderr until it is clear whether the tool runs. */
+/** Buffers stderr from sudo or `toolScript` until it is clear whether the tool runs. */
 class HeldComplaints {
   text = '';
   readonly #sink: Sink;
@@ -112,7 +116,7 @@ class HeldComplaints {
     if (stream === 'stderr' && !this.#passing) {
       this.#held.push(chunk);
       this.text = Buffer.concat(this.#held).toString();
-      // An unfinished line may still become one of sudo's; a warning of sudo's may come before the tool's words.
+      // An incomplete line may still turn out to be sudo's, and a sudo warning may precede the tool's output.
       const lines = this.text.split('\n');
       const rest = lines.pop() ?? '';
       if (lines.every((line) => startComplaint.test(line)) && rest.length < 200) return;
@@ -127,12 +131,12 @@ class HeldComplaints {
     this.text = '';
     const held = this.#held;
     this.#held = [];
-    // All at once, in their order: what comes meanwhile must not overtake them.
+    // Submit all chunks at once and in order, so that new output cannot overtake them.
     await Promise.all(held.map((chunk) => this.#sink('stderr', chunk)));
   }
 }
 
-/** Why the tool never ran, if so. sudo ends with 1; so may the tool, but then the last word is not sudo's. */
+/** Returns why the tool never ran, or undefined if it did. Both sudo and the tool may exit with 1, so stderr decides. */
 function complaintIn(stderr: string, code: number): string | undefined {
   if (code !== 1 && code !== scriptFailed) return undefined;
   const lines = stderr.trim().split('\n');

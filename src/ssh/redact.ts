@@ -6,7 +6,7 @@ const secretOption =
 const keyCommand = /^add_(signing|uaa)_key$/;
 const keyOption = /^(--(?:json|pem))(=|$)/;
 const secretAssignment = /^([A-Z_]*(?:PASSWORD|PASSPHRASE|SECRET|TOKEN|COOKIE)[A-Z_]*=).+/s;
-/** How many words after these commands are still no secret: `add_user NAME PASSWORD`. */
+/** Number of non-secret arguments after each command: 1 for `add_user NAME PASSWORD`. */
 const openWords: Readonly<Record<string, number>> = {
   add_user: 1,
   change_password: 1,
@@ -20,14 +20,14 @@ const openWords: Readonly<Record<string, number>> = {
   eval: 0,
   exec: 0,
 };
-/** What may be read although a password is somewhere near. */
+/** Options that are safe to show even next to a password. */
 const harmlessOption =
   /^(-[nqstlp]|--(node|quiet|silent|timeout|longnames|formatter|vhost|dry-run|script-name|pre-hashed-password|cipher|hash|iterations))(=|$)/;
 const tool = /(^|\/)rabbitmq(ctl|-(diagnostics|plugins|queues|streams|upgrade))$/;
-/** Options of the tools whose value is a word of its own. */
+/** Node tool options whose value is a separate argument. */
 const optionsWithValue = ['-n', '--node', '-t', '--timeout', '-p', '--vhost', '--formatter', '--script-name'];
 
-/** An argv on one line for --debug: secrets starred, scripts of ours cut short. Never for running. */
+/** Formats an argv as one line for --debug, with secrets masked and scripts elided. Never execute the result. */
 export function redactedLine(argv: readonly string[]): string {
   return redactArguments(argv)
     .map((word) => (word === markScript || word.includes('\n') ? '<script>' : word))
@@ -36,7 +36,7 @@ export function redactedLine(argv: readonly string[]): string {
     .join(' ');
 }
 
-/** What an error calls a command: its program and, for RabbitMQ's tools, the command's name: the first word after the options. */
+/** Names a command in errors: its program and, for node tools, the first argument after the options. */
 export function commandName(argv: readonly string[]): string {
   const words = argv[0] === 'sh' && argv[3] === 'rabbitctl' ? argv.slice(5) : argv;
   const [program = '', ...rest] = words;
@@ -48,7 +48,7 @@ export function commandName(argv: readonly string[]): string {
 function redactArguments(argv: readonly string[]): string[] {
   let hideNext = false;
   let inTool = false;
-  /** Words that start with `-` are no options any more. */
+  /** True once arguments that start with `-` are no longer options. */
   let onlyWords = false;
   let openLeft: number | undefined;
   const hasKey = argv.some((word) => keyCommand.test(word));
@@ -72,13 +72,19 @@ function redactArguments(argv: readonly string[]): string[] {
   });
 }
 
-/** How many words after this one are still no secret; undefined when none is expected. `docker exec` is not `rabbitmqctl exec`. */
+/**
+ * Returns the number of non-secret arguments after this one, or undefined if no secret follows. `docker exec` is not
+ * `rabbitmqctl exec`.
+ */
 function startOfSecrets(word: string, inTool: boolean): number | undefined {
   if (!Object.hasOwn(openWords, word) || (word === 'exec' && !inTool)) return undefined;
   return openWords[word];
 }
 
-/** Stars the passwords inside URIs, JSON and assignments. A password may hold `@` and `/`: the last `@` ends it, of the string or before a blank. */
+/**
+ * Masks passwords in URIs, JSON and assignments. A URI password may contain `@` and `/`, so it extends to the last `@`
+ * in the quoted string or before whitespace.
+ */
 export function redactText(text: string): string {
   return text
     .replace(/("[a-z][a-z0-9+.-]*:(?:\\?\/){2}[^\s:"]*:)(?:[^"\\]|\\.)*@/gi, '$1***@')

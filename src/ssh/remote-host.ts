@@ -13,7 +13,7 @@ import { mayHaveRun, resize, type Session, startedOn } from './session.js';
 import { Slots } from './slots.js';
 import { attachTerminal, type TerminalSize, terminalSize, toOurTerminal } from './terminal.js';
 
-/** One less than sshd's own default, so that there is always a place for ending a command. */
+/** One less than sshd's default, to keep a session free for killing a command. */
 const usualSessions = 9;
 
 interface Command {
@@ -25,12 +25,12 @@ interface Command {
   readonly late: LateStart;
 }
 
-/** A machine over one ssh2 connection, made on first use, shared by all commands and tunnels, made anew when it was lost. */
+/** A Host over one ssh2 connection, shared by all commands and tunnels. Connects on first use and after a connection loss. */
 export class RemoteHost implements Host {
   readonly name: string;
   readonly #open: (signal: AbortSignal) => Promise<Connection>;
   readonly #debug: (line: string) => void;
-  /** The first command that does not begin tells of the host. */
+  /** Cleared after the first late start, to warn only once per host. */
   #warn: ((line: string) => void) | undefined;
   readonly #slots = new Slots(usualSessions);
   #connection: Promise<Connection> | undefined;
@@ -106,7 +106,7 @@ export class RemoteHost implements Host {
     await connection?.close();
   }
 
-  /** The one connection; whoever asks while it is being made waits for the same one. */
+  /** Returns the connection. Concurrent callers share one attempt. */
   connection(): Promise<Connection> {
     if (this.#connection) return this.#connection;
     const opening = this.#open(this.#life.signal);
@@ -123,7 +123,7 @@ export class RemoteHost implements Host {
     try {
       return await limits.race(starting);
     } catch (error) {
-      // Given up while it was only starting: what starts all the same must not stay.
+      // Aborted while starting: kill the command if it starts anyway.
       starting.then(({ started }) => started.end('TERM').finally(() => started.abandon())).catch(() => {});
       throw error;
     }
@@ -165,7 +165,7 @@ export class RemoteHost implements Host {
         const alone = isRefusal && !this.#slots.shrink();
         this.#slots.leave();
         if (!isRefusal) throw error;
-        // sshd frees a place a moment after we see its command end.
+        // sshd frees a session slightly after the client sees its command end.
         if (alone && ++refusals > 5) throw sessionRefused(this.name, error);
         if (alone) await new Promise((resolve) => setTimeout(resolve, 50 * refusals));
       }

@@ -8,14 +8,14 @@ import { JoinedStream } from './joined-stream.js';
 import type { ResolvedHost } from './ssh-config.js';
 import { expandTokens } from './ssh-paths.js';
 
-/** The byte stream on which SSH is spoken. */
+/** The byte stream that carries SSH. */
 export interface Route {
   readonly socket: Duplex;
-  /** The address at the other end, where we know it. */
+  /** The remote address, if known. */
   readonly address: string | undefined;
-  /** What ended the stream early, where the stream itself cannot tell. */
+  /** Returns why the stream ended early, if the stream itself cannot report it. */
   readonly reason: () => Promise<string | undefined>;
-  /** What a ProxyCommand says beside: it may want something of a person. */
+  /** A ProxyCommand's stderr, which may ask the user to act. */
   readonly stderr?: Readable;
 }
 
@@ -47,7 +47,7 @@ export function openTcp(host: ResolvedHost, signal: AbortSignal): Promise<Route>
     socket.once('connect', () => {
       settle();
       socket.off('error', fail);
-      // Until the login listens, a reset must not end the process: the login finds the socket destroyed.
+      // A reset before the login adds its listener must not crash the process. The login detects the destroyed socket.
       socket.on('error', () => {});
       socket.setNoDelay(true);
       socket.setKeepAlive(true, 15_000);
@@ -56,12 +56,15 @@ export function openTcp(host: ResolvedHost, signal: AbortSignal): Promise<Route>
   });
 }
 
-/** The user's ProxyCommand, whose stdin and stdout are the connection. It is a line of their own config, so a shell reads it. */
+/**
+ * Starts the user's ProxyCommand, whose stdin and stdout are the connection. It comes from the user's own config, so it
+ * runs in a shell.
+ */
 export function openProxyCommand(host: ResolvedHost, command: string): Route {
   if (host.options.get('proxyusefdpass')?.[0] === 'yes') {
     throw new ConfigError(`${host.alias}: ProxyUseFdpass is not supported`);
   }
-  // Ctrl-C in the terminal must not cut the line on which we end the far side.
+  // Ctrl-C must not cut the connection needed to kill the remote command.
   const line = `trap '' INT; exec ${expandTokens(command, host)}`;
   const child = spawn('sh', ['-c', line], { stdio: ['pipe', 'pipe', 'pipe'] });
   let complaint = '';
@@ -72,17 +75,17 @@ export function openProxyCommand(host: ResolvedHost, command: string): Route {
     child.once('close', () => resolve());
     child.once('error', () => resolve());
   });
-  // Its last words and its exit code come a moment after its output has ended.
+  // The last stderr output and the exit code arrive shortly after stdout ends.
   const reason = async () => {
     await Promise.race([closed, new Promise((resolve) => setTimeout(resolve, 500).unref())]);
     return complaint.trim() || (child.exitCode ? `it ended with code ${child.exitCode}` : undefined);
   };
-  // With its stdin shut it ends by itself, and may still say why; one that does not is told to.
+  // Closing stdin lets the command exit and print a reason. Kill it if it does not exit.
   const close = () => {
     child.stdin.end();
     const timer = setTimeout(() => {
       child.kill();
-      // What it started itself may hold on to its output, and is not to hold us.
+      // Its children may hold the pipes open, which must not keep this process alive.
       child.stdout.destroy();
       child.stderr.destroy();
     }, 200);
@@ -92,7 +95,10 @@ export function openProxyCommand(host: ResolvedHost, command: string): Route {
   return { socket, address: undefined, reason, stderr: child.stderr };
 }
 
-/** The error of a login, or what the ProxyCommand said when it ended under it. Errors of ours are the more exact. */
+/**
+ * Replaces a login error with the ProxyCommand's message if that failed. A CliError other than Unavailable is more
+ * precise and is kept.
+ */
 export async function withReason(error: unknown, route: Route): Promise<unknown> {
   if (error instanceof CliError && !(error instanceof Unavailable)) return error;
   const reason = await route.reason();
@@ -100,12 +106,15 @@ export async function withReason(error: unknown, route: Route): Promise<unknown>
   return new Error(`the ProxyCommand failed: ${reason}`, { cause: error });
 }
 
-/** ms for each address of a name but the last: a far host takes one lost packet; the deadline is for all of them. */
+/**
+ * Timeout in ms for each address of a name except the last. It allows one lost packet to a distant host; all addresses
+ * share the deadline.
+ */
 function attemptDeadline(connectDeadline: number): number {
   return Math.max(10, Math.min(3000, Math.floor(connectDeadline / 3))); // Node takes no less than 10
 }
 
-/** With several addresses Node throws all failures at once; the first says enough. */
+/** With several addresses, Node throws an AggregateError. Its first error is enough. */
 function firstOf(error: Error): unknown {
   return error instanceof AggregateError ? (error.errors[0] as unknown) : error;
 }

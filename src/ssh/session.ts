@@ -10,7 +10,7 @@ import type { TerminalSize } from './terminal.js';
 /** The part of ssh2's channel that a command needs. */
 export interface SessionChannel extends Writable, Pick<Readable, 'resume'> {
   readonly stderr: Readable;
-  /** Holds, as `state`, whether the far side has ended its output. */
+  /** Its `state` shows whether the remote side has ended its output. */
   readonly incoming: unknown;
   close(): void;
   signal(name: string): void;
@@ -26,15 +26,15 @@ export interface Session {
 export interface SessionFacts {
   /** For messages. */
   readonly hostName: string;
-  /** What finds the command's own output; undefined on a terminal, which shows all there is. */
+  /** Extracts the command's own output. Undefined on a terminal, which shows everything. */
   readonly own: OwnOutput | undefined;
-  /** The error for a line that was cut under the command. */
+  /** Returns an error if the connection was lost during the command. */
   readonly cut: () => Unavailable | undefined;
-  /** Runs a shell line beside this one and waits for its end. */
+  /** Runs a shell command in a second session and waits for it. */
   readonly beside: (line: string) => Promise<void>;
 }
 
-/** A command on an open channel, as `follow` wants it. */
+/** Adapts a command on an open channel for `follow`. */
 export function startedOn({ channel, exited }: Session, facts: SessionFacts): Started {
   const { own } = facts;
   own?.readFrom(channel, channel.stderr);
@@ -51,7 +51,8 @@ export function startedOn({ channel, exited }: Session, facts: SessionFacts): St
       const ids = await own.announced();
       if (ids === undefined) {
         channel.signal(signal);
-        // Nothing has begun, and nothing will once nobody hears it: what still holds the channel there is not to hold us.
+        // The command has not started, and cannot start once its output is closed. Do not wait for a remote process
+        // that holds the channel open.
         channel.close();
         return letGo();
       }
@@ -69,21 +70,21 @@ export function startedOn({ channel, exited }: Session, facts: SessionFacts): St
   };
 }
 
-/** Tells the far side that our window has another size. */
+/** Sends the new window size to the remote side. */
 export function resize(channel: SessionChannel, { rows, columns }: TerminalSize): void {
   channel.setWindow(rows, columns, 0, 0);
 }
 
 /**
- * The exit code, 128 + n for signal n; undefined when the channel is closed without one, or cut before the far side ended it:
- * output may then be missing. What is put into `onLoss` is to be called when the line is lost, before ssh2 closes its channels.
- * To be called while the channel is being handed over: a fast server sends its exit code right behind.
+ * Resolves to the exit code, 128 + n for signal n. Resolves to undefined if the channel closes without one or is cut
+ * before EOF, so output may be missing. The `onLoss` callbacks must run on connection loss, before ssh2 closes its
+ * channels. Call this synchronously on receiving the channel: a fast server sends the exit code at once.
  */
 export function exitOf(channel: SessionChannel, onLoss: Set<() => void>): Promise<number | undefined> {
   return new Promise((resolve) => {
     let code: number | undefined;
     let wasCut = false;
-    // A slow reader learns of the end later than we: what counts is what had come when the line was lost.
+    // A slow reader sees EOF late, so check whether EOF had arrived when the connection was lost.
     const look = () => {
       wasCut = (channel.incoming as { readonly state: string }).state === 'open';
     };
@@ -105,10 +106,10 @@ async function certainExit(exited: Promise<number | undefined>, { hostName, cut 
   throw cut() ?? new Unavailable(closed, { reached: true, hint: mayHaveRun });
 }
 
-/** What the reader of a cut line must know. */
+/** Hint for a connection lost during a command. */
 export const mayHaveRun = 'The command may have run, in part or to its end: look before you repeat it.';
 
-/** The number of `SIGTERM`; 0 for a name that this system does not know. */
+/** Returns the number of a signal such as `SIGTERM`, or 0 if this system does not know the name. */
 function signalNumber(name: string | undefined): number {
   return (constants.signals as Record<string, number | undefined>)[name ?? ''] ?? 0;
 }

@@ -1,4 +1,4 @@
-/** Places for commands on one connection: sshd allows only so many at a time (MaxSessions, 10 by default). */
+/** A semaphore for the commands on one connection: sshd limits concurrent sessions (MaxSessions, 10 by default). */
 export class Slots {
   #limit: number;
   #taken = 0;
@@ -8,13 +8,13 @@ export class Slots {
     this.#limit = limit;
   }
 
-  /** Resolves when there is a place; the caller gives it back with `leave`. */
+  /** Waits for a slot. Release it with `leave`. */
   async enter(): Promise<void> {
     while (this.#taken >= this.#limit) await new Promise<void>((resolve) => this.#waiting.push(resolve));
     this.#taken += 1;
   }
 
-  /** As `enter`, unless `race` gives the wait up: a place that is had only then goes to the next one. */
+  /** Like `enter`, but `race` may abort the wait. A slot acquired after that goes to the next waiter. */
   async enterUnless(race: (entering: Promise<void>) => Promise<void>): Promise<void> {
     const entering = this.enter();
     try {
@@ -30,7 +30,7 @@ export class Slots {
     this.#waiting.shift()?.();
   }
 
-  /** The server has said no: there are fewer places than we thought. False when we hold none but the one refused. */
+  /** Lowers the limit after the server refused a session. Returns false if no other slot is in use. */
   shrink(): boolean {
     if (this.#taken <= 1) return false;
     this.#limit = Math.max(1, Math.min(this.#limit, this.#taken - 1));

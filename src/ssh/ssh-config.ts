@@ -5,19 +5,19 @@ import { ConfigError, Interrupted } from '../errors.js';
 import { expandPath } from './ssh-paths.js';
 import type { SshSettings } from './ssh-settings.js';
 
-/** What OpenSSH would do for a host: `ssh -G` and our settings in one, paths expanded. */
+/** A host's effective OpenSSH configuration: `ssh -G` merged with the settings, with paths expanded. */
 export interface ResolvedHost {
   /** As the user wrote it. */
   readonly alias: string;
   readonly hostname: string;
   readonly port: number;
   readonly user: string;
-  /** What `~` stands for: the account's home, which is not always $HOME. */
+  /** The value of `~`: the account's home, which is not always $HOME. */
   readonly home: string;
   readonly identityFiles: readonly string[];
   readonly certificateFiles: readonly string[];
   readonly identitiesOnly: boolean;
-  /** The agent's socket; undefined: none is to be used. */
+  /** The agent's socket; undefined to use no agent. */
   readonly identityAgent: string | undefined;
   readonly userKnownHosts: readonly string[];
   readonly globalKnownHosts: readonly string[];
@@ -33,18 +33,17 @@ export interface ResolvedHost {
   readonly bindAddress: string | undefined;
   /** ms */
   readonly connectDeadline: number;
-  /** ms between signs of life */
+  /** Keep-alive interval in ms. */
   readonly aliveInterval: number;
   readonly aliveCount: number;
-  /** Every line of `ssh -G`, for what only the system's ssh can do. */
+  /** All options from `ssh -G`, to detect features that need the system's ssh. */
   readonly options: ReadonlyMap<string, readonly string[]>;
 }
 
 /**
- * Resolves what `ssh` would do for these settings, with `ssh -G` as the parser of ~/.ssh/config;
- * without an ssh binary, the settings and OpenSSH's defaults.
- * `signal` ends it: a `Match exec` may take its time.
- * @throws ConfigError when ssh cannot read its config, or a name could be read as something else by a shell.
+ * Resolves a host's configuration, using `ssh -G` to parse ~/.ssh/config. Without an ssh binary, uses the settings and
+ * OpenSSH's defaults. `signal` aborts it, since a `Match exec` may be slow.
+ * @throws ConfigError if ssh cannot read its config, or a name is unsafe in a shell.
  */
 export async function resolveHost(settings: SshSettings, signal?: AbortSignal): Promise<ResolvedHost> {
   checkName(settings.host, 'host name');
@@ -93,7 +92,7 @@ export async function resolveHost(settings: SshSettings, signal?: AbortSignal): 
   };
 }
 
-/** The options that make `ssh` (for -G, and for real in openssh.ts) see the host as the settings want it. */
+/** Translates the settings into `ssh` options, for `ssh -G` and for the connections of openssh.ts. */
 export function sshArguments(settings: SshSettings): string[] {
   return [
     ...(settings.configFile === undefined ? [] : ['-F', settings.configFile]),
@@ -131,12 +130,15 @@ async function askSsh(settings: SshSettings, signal?: AbortSignal): Promise<Map<
   }
 }
 
-/** `ssh -G` prints a list of files without the quotes it has in ssh_config: what does not begin like a path goes on with the one before. */
+/** `ssh -G` prints file lists without quotes, so a part that does not start like a path continues the previous one. */
 function pathsOf(line: string): string[] {
   return line.split(/^[/~%$]/.test(line) ? / (?=[/~%$])/ : ' ');
 }
 
-/** A Windows domain's backslash (`CORP\jdoe`) is let through as ssh does it: not at the end, where a shell would take it for what follows. */
+/**
+ * Like ssh, allows a Windows domain's backslash (`CORP\jdoe`), except at the end, where a shell would escape the next
+ * character.
+ */
 function checkUser(name: string): string {
   return checkName(name, 'user name', name.replace(/\\(?!$)/g, ''));
 }
@@ -156,7 +158,10 @@ function agentSocket(configured: string | undefined, expand: (path: string) => s
 
 const known = (value: string | undefined) => (value === 'none' || value === '' ? undefined : value);
 
-/** ssh itself says what it takes `~` for (askSsh): in Bun userInfo() has $HOME. An ssh that leaves the `~` there is of no help. */
+/**
+ * Prefers ssh's own expansion of `~` (see askSsh), because userInfo() returns $HOME in Bun. Falls back if ssh leaves
+ * `~` unexpanded.
+ */
 function homeOf(options: ReadonlyMap<string, readonly string[]>): string {
   const said = options.get('controlpath')?.[0];
   if (said?.startsWith('/')) return said.replace(/\/$/, '');

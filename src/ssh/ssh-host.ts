@@ -20,7 +20,7 @@ class SshHost implements Host {
   readonly #settings: SshSettings;
   #resolved: Promise<ResolvedHost> | undefined;
   #host: Promise<Host> | undefined;
-  /** Aborted by `close`: ends the choice of a way, and what it asks for. */
+  /** Aborted by `close`: cancels the choice of SSH client and its queries. */
   readonly #life = new AbortController();
 
   constructor(settings: SshSettings) {
@@ -32,7 +32,7 @@ class SshHost implements Host {
   async run(argv: readonly string[], options: RunOptions = {}): Promise<Output> {
     const { signal, deadline, ...rest } = options;
     const limits = new Limits(options, `${commandName(argv)} on ${this.name}`);
-    // One clock for all: from the call on, whichever way is then taken.
+    // One deadline from the call on, whichever client is used.
     const limited = signal === undefined && deadline === undefined ? rest : { ...rest, signal: limits.signal };
     try {
       return await this.#with((host) => host.run(argv, limited), limits);
@@ -58,7 +58,8 @@ class SshHost implements Host {
     try {
       return await work(await limits.race(host));
     } catch (error) {
-      // ssh2 knows fewer algorithms than the system's ssh, and needs more tries. Nothing was sent yet, so it may be tried again.
+      // ssh2 supports fewer algorithms than the system's ssh and uses more login attempts. No command was sent, so a
+      // retry is safe.
       const mayGetIn = error instanceof NoCommonAlgorithm || error instanceof OneTryTooMany;
       if (!mayGetIn || !(await this.#hasOpenSsh())) throw error;
       if (this.#host === host) this.#host = this.#openSsh(error.message);
@@ -112,7 +113,7 @@ class SshHost implements Host {
   readonly #debug = (line: string): void => this.#settings.debug?.(line);
 }
 
-/** A jump host that needs the system's ssh makes the whole way need it. */
+/** If any jump host needs the system's ssh, the whole route does. */
 async function routeNeedsOpenSsh(
   settings: SshSettings,
   host: ResolvedHost,

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { hostname as localHostname, userInfo } from 'node:os';
 
-/** What the tokens of ssh_config stand for. */
+/** Values for the tokens of ssh_config. */
 export interface Tokens {
   readonly alias: string;
   readonly hostname: string;
@@ -12,7 +12,7 @@ export interface Tokens {
   readonly home: string;
 }
 
-/** A path of ssh_config: `~`, `%` tokens and `${VARIABLE}` replaced, as ssh_config(5) TOKENS has it. */
+/** Expands `~`, `%` tokens and `${VARIABLE}` in an ssh_config path (ssh_config(5), TOKENS). */
 export function expandPath(path: string, tokens: Tokens): string {
   const home = path === '~' || path.startsWith('~/') ? `${tokens.home}${path.slice(1)}` : path;
   const withVariables = home.replace(/\$\{(\w+)\}/g, (whole, name: string) => process.env[name] ?? whole);

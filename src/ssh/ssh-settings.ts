@@ -1,4 +1,4 @@
-/** How to reach a machine over SSH. What is not given here is what `ssh -G HOST` says. */
+/** SSH settings for a machine. Missing values come from `ssh -G HOST`. */
 export interface SshSettings {
   /** A name as one would give it to `ssh`: an alias of ~/.ssh/config, a DNS name or an address. */
   readonly host: string;
@@ -12,14 +12,14 @@ export interface SshSettings {
   readonly knownHosts?: readonly string[];
   /** An ssh config file instead of ~/.ssh/config (`ssh -F`). */
   readonly configFile?: string;
-  /** Add an unknown host key to known_hosts instead of refusing it; a changed key is refused all the same. */
+  /** Add an unknown host key to known_hosts instead of refusing it. A changed key is still refused. */
   readonly acceptNewHostKeys?: boolean;
-  /** ms for the connection and the exchange of keys; default 15,000. The login itself may take longer. */
+  /** Timeout in ms for the connection and key exchange; default 15,000. Authentication may take longer. */
   readonly connectDeadline?: number;
   /** Asks on the terminal (passphrase of a key); absent when there is no terminal. */
   readonly askSecret?: (prompt: string) => Promise<string>;
-  /** A line for whoever sits there. */
+  /** Shows a warning to the user. */
   readonly warn?: (line: string) => void;
-  /** One line an event, redacted: for --debug. */
+  /** Receives one redacted line per event, for --debug. */
   readonly debug?: (line: string) => void;
 }

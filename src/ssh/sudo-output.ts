@@ -41,7 +41,7 @@ export async function runPastSudo(host: Host, argv: readonly string[], options: 
 
 /** Passes a stream unchanged, unless its first line names a mark. */
 class SudoFilter {
-  /** The start of the stream, while it may still be that line. */
+  /** The start of the stream, buffered while it may still be the mark line. */
   #head: Buffer | undefined = Buffer.alloc(0);
   #marked: MarkedOutput | undefined;
 

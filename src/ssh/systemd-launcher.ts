@@ -3,13 +3,13 @@ import { runAsRoot } from './as-root.js';
 import type { Host, Output } from './host.js';
 import type { JobState, Launcher } from './launcher.js';
 
-/** Programs as transient units of systemd: they outlive the connection that began them. */
+/** Runs jobs as transient systemd units, which outlive the SSH connection. */
 export function systemdLauncher(host: Host): Launcher {
   const ask = async (name: string): Promise<JobState> => stateOf(host, await show(host, name));
   return {
     state: ask,
     begin: async (name, argv) => {
-      // One that has ended has left its name behind; one that runs is not begun twice.
+      // The script frees the name of a finished unit and leaves a running one alone.
       const { code, stderr } = await runAsRoot(
         host,
         ['sh', '-c', beginScript, 'rabbitctl', unit(name), ...argv.map(literal)],
@@ -38,7 +38,7 @@ export function systemdLauncher(host: Host): Launcher {
 const limit = { deadline: 60_000 };
 const unit = (name: string): string => `${name}.service`;
 
-// systemd puts variables into a command line; to it, two dollars are one.
+// systemd expands variables in a command line; `$$` is a literal dollar sign.
 const literal = (word: string): string => word.replaceAll('$', '$$$$');
 
 // RemainAfterExit keeps the unit, and with it the exit code, until it is cleared away.
@@ -57,11 +57,11 @@ function show(host: Host, name: string) {
   return host.run(['systemctl', 'show', '-p', properties, unit(name)], limit);
 }
 
-/** Throws Unavailable where systemd does not say: what is not known must not pass for a job that runs. */
+/** Throws Unavailable if systemd does not answer: an unknown state must not count as running. */
 function stateOf({ name }: Host, { stdout, stderr, code }: Output): JobState {
   const facts = Object.fromEntries(stdout.split('\n').map((line) => line.split(/=(.*)/s).slice(0, 2)));
   if (facts.LoadState === undefined || facts.ActiveState === undefined) {
-    // Where systemd does not run it has no jobs.
+    // Without systemd there are no jobs.
     if (code === 127 || /not been booted with systemd/.test(stderr)) return { state: 'absent' };
     const said = stderr.trim().split('\n').at(-1) || `code ${code}, and no word`;
     throw new Unavailable(`systemctl does not answer on ${name}: ${said}`);

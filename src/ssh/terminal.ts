@@ -1,13 +1,13 @@
 import type { Readable, Writable } from 'node:stream';
 
-/** What the far side's terminal is told about ours. */
+/** The local terminal's properties, as sent to the remote side. */
 export interface TerminalSize {
   readonly term: string;
   readonly columns: number;
   readonly rows: number;
 }
 
-/** Our terminal as it is now; 80 by 24 when stdout is none. */
+/** Returns the current terminal size, or 80 by 24 if stdout is not a terminal. */
 export function terminalSize(): TerminalSize {
   const { columns = 80, rows = 24 } = ourStream('stdout');
   return { term: process.env.TERM ?? 'dumb', columns, rows };
@@ -17,8 +17,8 @@ export function terminalSize(): TerminalSize {
 type Keyboard = Readable & { readonly isTTY?: boolean; setRawMode?: (raw: boolean) => unknown };
 
 /**
- * Connects our keyboard to the far side: every key as it is (Ctrl-C too), and each change of the window's size.
- * @returns what puts our terminal back as it was.
+ * Forwards raw keystrokes, including Ctrl-C, and window size changes to the remote side.
+ * @returns a function that restores the local terminal.
  */
 export function attachTerminal(
   far: Writable,
@@ -30,7 +30,7 @@ export function attachTerminal(
   const forward = (chunk: Uint8Array) => {
     if (far.writable) far.write(chunk);
   };
-  // A pipe's end is Ctrl-D on a terminal, which is what the far side has.
+  // The remote side has a terminal, so send a pipe's EOF as Ctrl-D.
   const end = () => forward(Buffer.from([4]));
   const changed = () => resize(terminalSize());
   keyboard.on('data', forward);
@@ -46,14 +46,14 @@ export function attachTerminal(
   };
 }
 
-/** Writes output of the far side to our own terminal, as fast as it takes it. */
+/** Writes remote output to the local terminal, with backpressure. */
 export function toOurTerminal(stream: 'stdout' | 'stderr', chunk: Uint8Array): Promise<void> | undefined {
   const ours = ourStream(stream);
   if (ours.write(chunk)) return undefined;
   return new Promise((resolve) => ours.once('drain', resolve));
 }
 
-/** Its reader may have gone, and nobody else may have opened it: that must not end the process. */
+/** Returns stdout or stderr and ensures that it has an error listener, so that a closed reader cannot crash the process. */
 export function ourStream(name: 'stdout' | 'stderr'): NodeJS.WriteStream {
   const stream = process[name];
   return stream.listenerCount('error') > 0 ? stream : stream.on('error', () => {});

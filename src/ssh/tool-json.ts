@@ -1,6 +1,6 @@
 /**
- * The JSON in what a tool printed: 3.x may put log and warning lines before it, and lists come one element a line.
- * Undefined when there is none.
+ * Parses the JSON in a node tool's output; undefined if there is none. 3.x may print log and warning lines before it,
+ * and lists have one element per line.
  */
 export function parseToolJson(stdout: string): unknown {
   for (let start = 0; start >= 0 && start < stdout.length; start = nextLine(stdout, start)) {

@@ -1,23 +1,25 @@
 import { becomeRabbitmq } from './become-rabbitmq.js';
 import { sudoMarks } from './sudo-output.js';
 
-/** What our script says, on stderr, when the tool could not be started. Its exit code is then `scriptFailed`. */
+/** Prefix of the script's stderr message if the tool cannot start. The exit code is then `scriptFailed`. */
 export const scriptWord = 'rabbitctl-cannot:';
 export const scriptFailed = 69;
 
 /**
- * Runs a RabbitMQ tool of the machine as the user rabbitmq. $1 is `sudo` or `plain`, $2 the tool, the rest its arguments,
- * which stay words all the way. With `check sudo` or `check plain` in place of $1 it only finds out whether it could: that
- * is the only way to tell sudo's words from the tool's on a terminal, where stderr is not apart. Where sudo would want a
- * password for some things, or does not list what it allows, only a short run of the tool is certain. Debian's wrappers in /usr/sbin expand arguments a second time, so the tool itself is called.
- * The directory must be one that rabbitmq can read, and LANG is set before sudo, which keeps it.
- * Since 4.0 Debian's tools look for plugins where none are: its wrapper helps rabbitmq-plugins alone, so that the others do not
- * know the commands of plugins. Here all are told by an option, which sudo lets through.
- * Since 4.0 add_user and its like read stdin only when they have no options: the node is the one that the tool takes by itself,
- * or told by variables, which sudo lets through only with SETENV; and so are long names.
- * Sudo's messages are read by us, so they are to be in English.
- * Links of ours by the names of the tools are passed over: asked as the node's own tool we would ask for that again, and so on.
- * What was started here and is us all the same, by way of a wrapper, is told by RABBITCTL_ASKS, and refuses (start.ts).
+ * Runs a node tool as the user rabbitmq. $1 is `sudo` or `plain`, $2 the tool, and the rest its arguments, which are
+ * never re-split.
+ * - With `check sudo` or `check plain` as $1, it only tests whether the tool can start. A terminal has no separate
+ * stderr, so this is the only way to tell sudo's messages from the tool's. If sudo needs a password for some commands
+ * or does not list its permissions, only a short run of the tool is conclusive.
+ * - It calls the tool directly, because Debian's wrappers in /usr/sbin expand arguments a second time.
+ * - The working directory must be readable by rabbitmq.
+ * - LANG is set before sudo, which keeps it. rabbitctl parses sudo's messages, so they must be in English.
+ * - Since 4.0, Debian's tools look for plugins in the wrong directory. Its wrapper fixes only rabbitmq-plugins, so the
+ * others lack plugin commands. The script gives all tools `--plugins-dir`, which sudo lets through.
+ * - Since 4.0, add_user and similar commands read stdin only if they have no options. The node name and long names then
+ * come from the tool's defaults or from variables, which sudo passes only with SETENV.
+ * - Links to rabbitctl with a tool's name are skipped to avoid endless recursion. If a wrapper starts rabbitctl anyway,
+ * it sees RABBITCTL_ASKS and refuses to run (start.ts).
  */
 export const toolScript = `${becomeRabbitmq}${sudoMarks}
 mode=$1 tool=$2; shift 2
@@ -82,7 +84,7 @@ sudo_prints -u rabbitmq && sudo_marked rabbitmq env \${long:+RABBITMQ_USE_LONGNA
 exec sudo -n -u rabbitmq -- "$path" "$@"
 `;
 
-/** A sentence of sudo's own, or one of our script's: never the tool's. */
+/** Matches a message from sudo or `toolScript`, never from the tool. */
 export const startComplaint = new RegExp(
   `^(${scriptWord}|sudo: |sudo-rs: |Sorry, user |\\S+ is not (in the sudoers file|allowed to run sudo))`,
 );

@@ -1,10 +1,10 @@
 import type { KeyFile } from './key-files.js';
 import type { SshSettings } from './ssh-settings.js';
 
-/** The key is encrypted and there is nobody to ask. */
+/** The key is encrypted and prompting is not possible. */
 export class KeyLocked extends Error {}
 
-/** Private keys in memory: a passphrase is asked for once in a run, however many hosts want the key. */
+/** Caches private keys in memory, so that a passphrase is prompted for once for all hosts. */
 export class UnlockedKeys<Key> {
   readonly #parse: (content: string, passphrase?: string) => Key | Error;
   readonly #keys = new Map<string, Promise<Key>>();
@@ -17,7 +17,7 @@ export class UnlockedKeys<Key> {
   open(file: KeyFile, ask: SshSettings['askSecret']): Promise<Key> {
     const key = this.#keys.get(file.path) ?? this.#unlock(file, ask);
     this.#keys.set(file.path, key);
-    // A failure is not remembered: the next host may have somebody to ask.
+    // Do not cache a failure: the next host may be able to prompt.
     key.catch(() => this.#keys.delete(file.path));
     return key;
   }

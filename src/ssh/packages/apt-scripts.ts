@@ -1,8 +1,8 @@
 import { nothingStarts } from './nothing-starts.js';
 
 /**
- * Runs a command and, when somebody else has one of the locks, again, for five minutes: apt waits for dpkg's lock only,
- * apt-mark and dpkg for none. stderr goes through a file: a service that is started would keep a pipe open.
+ * Retries a command for five minutes while another process holds a lock: apt waits only for dpkg's lock, apt-mark and
+ * dpkg for none. stderr goes through a file, because a started service would keep a pipe open.
  */
 const patiently = `
 patiently() {
@@ -18,19 +18,19 @@ patiently() {
 }
 `;
 
-/** $1 is the package: RabbitMQ and Erlang as dpkg has them, and when rabbitmq-server's files were last put there. */
+/** $1 is the package. Prints dpkg's RabbitMQ and Erlang packages, and when rabbitmq-server's files were last installed. */
 export const installedScript = `
 dpkg-query -W -f 'package \${db:Status-Want} \${db:Status-Status} \${Package} \${Version}\\n' "$1" 'erlang*' esl-erlang 2>/dev/null
 echo "at $(stat -c %Y "/var/lib/dpkg/info/$1.list" 2>/dev/null)"
 `;
 
-/** $1 is PACKAGE=VERSION: what would change, without locks and without root. */
+/** $1 is PACKAGE=VERSION. Simulates the installation; needs no locks and no root. */
 export const simulateScript = `
 LC_ALL=C.UTF-8; export LC_ALL
 exec apt-get --simulate --no-install-recommends --allow-change-held-packages install "$1"
 `;
 
-/** The file that apt has of PACKAGE=VERSION; nothing when it has none. */
+/** Prints the path of PACKAGE=VERSION in apt's archives, if it is there. */
 const archived = `
 archived() {
   eval "$(apt-config shell archives Dir::Cache::archives/d)"
@@ -39,10 +39,10 @@ archived() {
 `;
 
 /**
- * $1 is PACKAGE=VERSION. `apt-get download` needs no lock, works while dpkg is interrupted, and copies from a repository
- * of files, too, though before apt 3 under that repository's names: what lies in the archives under apt's own is found by
- * `install --no-download`. What there is now is fetched for the way back, if it can be had: a repository may have dropped it.
- * Lists that were renewed since need not know what is there already, with all that it needs.
+ * $1 is PACKAGE=VERSION. `apt-get download` needs no lock, works while dpkg is interrupted, and also copies from file
+ * repositories. Before apt 3 it keeps their file names, so files are renamed to the names that `install --no-download`
+ * looks for. Also fetches the installed versions for a rollback, if a repository still has them. A package already
+ * staged with its dependencies is accepted even if refreshed lists no longer have it.
  */
 export const stageScript = `${archived}
 staged() {
@@ -71,8 +71,8 @@ exit 0
 `;
 
 /**
- * What an earlier try left half done is finished first. Changed settings stay, and so do the marks that apt takes away from
- * what it is told to install: held, and not wanted for itself.
+ * First completes an interrupted earlier attempt. Keeps changed configuration files, and restores the hold and auto
+ * marks that `apt-get install` removes.
  */
 const install = `${patiently}${nothingStarts}${archived}
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
@@ -88,8 +88,8 @@ install() {
 `;
 
 /**
- * $1 is the unit, $2 PACKAGE=VERSION. Downloads nothing: what is installed is what was staged, even when lists that were
- * renewed in between do not know it any more.
+ * $1 is the unit, $2 PACKAGE=VERSION. Installs the staged packages without downloading, even if refreshed lists no
+ * longer have them.
  */
 export const installScript = `${install}
 nothing_starts "$1" || exit
@@ -98,7 +98,7 @@ names=\${2%%=*} file=
 install --no-download "\${file:-$2}"
 `;
 
-/** $1 is the unit, the rest PACKAGE=VERSION. A file in the archives does even when no repository has that version any more. */
+/** $1 is the unit, the rest PACKAGE=VERSION. A file in the archives works even if no repository has that version any more. */
 export const restoreScript = `${install}
 nothing_starts "$1" || exit
 shift

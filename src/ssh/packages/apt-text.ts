@@ -16,7 +16,7 @@ export function installedIn(text: string, broker: string, host: string): Install
     });
   }
   return {
-    // Half-installed or half-configured is not that version.
+    // A half-installed or half-configured package must not equal that version.
     version: own.status === 'installed' ? own.version : `${own.version} (${own.status})`,
     rabbitmq: rabbitVersion(own.version),
     installedAt: Number(rows.find(([word]) => word === 'at')?.[1] || 0),
@@ -30,7 +30,7 @@ export function versionsIn(policy: string): readonly string[] {
   return policy.split('\n').flatMap((line) => /^ (?:\*\*\*| {3}) (\S+)(?: -?\d+)?$/.exec(line)?.[1] ?? []);
 }
 
-/** `Inst name [old] (new …)`, `Remv name [old]`. */
+/** Parses `Inst name [old] (new …)` and `Remv name [old]` lines. */
 export function changesIn(simulation: string): readonly PackageChange[] {
   return simulation.split('\n').flatMap((line) => {
     const [, verb, name = '', from, to] = /^(Inst|Remv) (\S+)(?: \[([^\]]+)\])?(?: \((\S+))?/.exec(line) ?? [];
@@ -38,10 +38,10 @@ export function changesIn(simulation: string): readonly PackageChange[] {
   });
 }
 
-/** Whether apt failed because a repository did not answer, or does not have what its lists say. */
+/** Whether apt failed because a repository was unreachable or lacks a listed file. */
 export const notReached = ({ stderr }: Output): boolean => /^E: (Failed|Unable) to fetch/m.test(stderr);
 
-/** What apt says is wrong: dependencies that do not fit are on stdout, all else on stderr. */
+/** Extracts apt's error text: unmet dependencies from stdout, the rest from stderr. */
 export function aptWords({ stdout, stderr }: Output): string {
   const [, unmet = ''] = stdout.split(/^The following packages have unmet dependencies:\n/m);
   const errors = stderr.split('\n').filter((line) => !line.startsWith('W:'));

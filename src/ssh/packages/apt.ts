@@ -15,9 +15,9 @@ import type { Package, PackageManager } from './package-manager.js';
 import { findVersion } from './package-version.js';
 
 /**
- * RabbitMQ as a Debian package. What there is to install is what the machine's package lists know: nothing here runs
- * `apt-get update`. The way back works without a repository when `stage` still found the present packages in one, or when
- * they are in apt's archives from before; else `restoreArgv` needs a repository that has them.
+ * Manages RabbitMQ as a Debian package. Uses the machine's current package lists and never runs `apt-get update`. A
+ * rollback works offline if `stage` could download the installed packages or apt's archives already had them. Otherwise
+ * `restoreArgv` needs a repository that has them.
  */
 export function aptPackages(host: Host): PackageManager {
   return {

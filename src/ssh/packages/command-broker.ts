@@ -2,19 +2,19 @@ import type { BrokerProbe, BrokerService } from '../broker-service.js';
 import type { Host } from '../host.js';
 import { type CommandPlace, filled } from './command-templates.js';
 
-/** What HTTP tells of a broker that runs. */
+/** A running broker as the HTTP API reports it. */
 export interface RunningBroker {
-  /** Seconds since 1970, some seconds more or less: statistics lag. */
+  /** Seconds since 1970. May be off by a few seconds, because statistics lag. */
   readonly startedAt: number;
   readonly version: string;
-  /** Of its process, in the namespace that it runs in: a container may have the same one each time. */
+  /** The pid in the broker's namespace. In a container it may be the same after every start. */
   readonly pid: string;
 }
 
 /**
- * A broker that is stopped and started by the operator's own commands. Whether it runs is asked of the cluster, whose other
- * members see a drained one, too: `lookUp` is undefined when it does not run. What is left of it is asked of its machine,
- * where that is known. Two of its instances are told apart by their pids, and by when they started, roughly.
+ * A broker that the operator's own commands stop and start. `lookUp` asks the cluster, which also sees a drained node,
+ * and returns undefined if the broker is down. Leftover processes are checked on its machine, if known. Instances
+ * differ by pid and approximate start time.
  */
 export function commandBroker(
   { node, templates, machine }: CommandPlace,
@@ -43,12 +43,12 @@ async function leftOn(machine: Host | undefined, node: string): Promise<Left> {
   const { stdout } = await machine.run(['sh', '-c', leftScript], { deadline: 60_000 });
   const [count = '', ...names] = stdout.trim().split('\n');
   const registered = names.includes(node.split('@')[0] ?? '');
-  // A process does not show whose it is: those of other nodes of the same machine are still registered.
+  // A process does not show its node, so subtract the other nodes registered with epmd.
   const others = names.filter((name) => name !== node.split('@')[0] && !name.startsWith('rabbitmqcli')).length;
   return { processes: Math.max(Number(count) - others, registered ? 1 : 0), registered };
 }
 
-/** How many brokers run, and the names that epmd knows, where the two tools are to be had. */
+/** Prints the number of running brokers and the registered names, if pgrep and epmd are available. */
 const leftScript = `
 PATH=$PATH:/usr/lib/erlang/bin:/usr/local/lib/erlang/bin:/usr/lib64/erlang/bin
 pgrep -c -f -- 'beam.* -s (rabbit|rabbit_prelaunch) (boot|start)' || [ $? = 1 ] || echo 0

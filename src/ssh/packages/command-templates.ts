@@ -1,8 +1,8 @@
 import type { Host } from '../host.js';
 
-/** The operator's own ways of handling RabbitMQ, for tarballs, containers and anything else: argv with {node}, {host}, {version}. */
+/** The operator's commands for tarballs, containers and other installations: argv templates with {node}, {host}, {version}. */
 export interface CommandTemplates {
-  /** A restart has none. */
+  /** Not set for a restart. */
   readonly install?: readonly string[];
   readonly stop: readonly string[];
   readonly start: readonly string[];
@@ -10,11 +10,11 @@ export interface CommandTemplates {
   readonly version: readonly string[];
   /** Downloads what `install` needs. */
   readonly stage?: readonly string[];
-  /** On this machine, or on each node's. They run as they are: sudo is theirs to call. */
+  /** Run locally or on each node's machine. Commands that need root must call sudo themselves. */
   readonly where: 'local' | 'node';
 }
 
-/** A template with its places filled in, word by word. */
+/** Substitutes the placeholders in each argument of a template. */
 export function filled(argv: readonly string[], node: string, version = ''): string[] {
   const host = node.replace(/^[^@]*@/, '');
   return argv.map((word) =>
@@ -25,7 +25,7 @@ export function filled(argv: readonly string[], node: string, version = ''): str
 export interface CommandPlace {
   /** Where the templates run. */
   readonly runner: Host;
-  /** Where the broker's processes are; not known when the templates run here and the node elsewhere. */
+  /** The broker's machine; undefined if the templates run locally and the node is remote. */
   readonly machine?: Host;
   readonly node: string;
   readonly templates: CommandTemplates;

@@ -5,9 +5,9 @@ import type { PackageManager } from './package-manager.js';
 import { rabbitVersion } from './package-version.js';
 
 /**
- * RabbitMQ installed by the operator's own commands. Nothing is known of other packages, of times or of holding: a node
- * counts as done when its version command and the broker itself both say the target. Every target may be had: which
- * versions there are is known when `stage` or `install` fails.
+ * Manages RabbitMQ through the operator's own commands. Other packages, install times and holds are unknown: a node is
+ * done when both the version command and the broker report the target. Any target is accepted; an unavailable version
+ * fails in `stage` or `install`.
  */
 export function commandPackages({ runner, node, templates }: CommandPlace): PackageManager {
   const run = async (what: keyof typeof templates, argv: readonly string[], deadline: number): Promise<Output> => {

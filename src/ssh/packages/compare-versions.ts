@@ -1,7 +1,7 @@
 /**
- * Negative, zero or positive: which of two package versions of one distribution is the older one, by Debian's rules
- * (deb-version(7)), which RPM's differ from only in corners: epoch, then runs of other characters and of digits in turn,
- * `~` before everything, even the end.
+ * Compares two package versions of one distribution; negative if the first is older. Uses Debian's rules
+ * (deb-version(7)), which differ from RPM's only in corner cases: the epoch, then alternating runs of non-digits and
+ * digits. `~` sorts before everything, even the end of the string.
  */
 export function comparePackageVersions(one: string, other: string): number {
   const [left, right] = [parts(one), parts(other)];
@@ -19,7 +19,7 @@ function parts(version: string) {
 
 function compareRuns(one: string, other: string): number {
   const [left, right] = [one, other].map((text) => text.match(/\D+|\d+/g) ?? []);
-  // Always first a run without digits, be it an empty one.
+  // Always start with a non-digit run, possibly empty.
   const inTurn = (runs: readonly string[] = []) => (/^\d/.test(runs[0] ?? '') ? ['', ...runs] : runs);
   const [a, b] = [inTurn(left), inTurn(right)];
   for (let index = 0; index < Math.max(a.length, b.length); index++) {
@@ -38,7 +38,7 @@ function compareText(one: string, other: string): number {
   return 0;
 }
 
-/** `~`, the end, letters, all else. */
+/** Sort order: `~`, end of string, letters, other characters. */
 function weight(character: string | undefined): number {
   if (character === '~') return -1;
   if (character === undefined) return 0;

@@ -1,7 +1,7 @@
 import { CheckFailed } from '../../errors.js';
 import type { Host } from '../host.js';
 
-/** Which package manager brought the machine's RabbitMQ. Throws CheckFailed when none did, and what Host.run throws. */
+/** Detects the package manager that installed RabbitMQ. Throws CheckFailed if none did, and the errors of Host.run. */
 export async function detectPackages(host: Host): Promise<'apt' | 'dnf'> {
   const { stdout } = await host.run(['sh', '-c', script], { deadline: 60_000 });
   const found = stdout.trim();
@@ -11,7 +11,7 @@ export async function detectPackages(host: Host): Promise<'apt' | 'dnf'> {
   });
 }
 
-// What was removed may have left its settings behind.
+// A removed package may have left its configuration files.
 const script = `
 case $(dpkg-query -W -f '\${db:Status-Status}' rabbitmq-server 2>/dev/null) in
 '' | not-installed | config-files) ;;

@@ -1,6 +1,6 @@
 import { nothingStarts } from './nothing-starts.js';
 
-/** The plugin of dnf 4 keeps its locks in a file of lines, dnf 5 in one of TOML; both may be read by everybody. */
+/** Prints the version locks. dnf 4's plugin stores one per line, dnf 5 uses TOML; both files are world-readable. */
 const locks = `
 locks() {
   list=$(sed -n 's/^ *locklist *= *//p' /etc/dnf/plugins/versionlock.conf 2>/dev/null)
@@ -8,21 +8,24 @@ locks() {
 }
 `;
 
-/** $1 is the package: RabbitMQ and Erlang as rpm has them, with the time of their installation, and what is locked. */
+/** $1 is the package. Prints rpm's RabbitMQ and Erlang packages with their install times, then the version locks. */
 export const installedScript = `${locks}
 rpm -qa --queryformat 'package %{NAME} %{VERSION}-%{RELEASE} %{INSTALLTIME}\\n' "$1" 'erlang*' 'esl-erlang*' || exit
 locks
 exit 0
 `;
 
-/** $1 is the package, the rest options: VERSION-RELEASE of all that the repositories have, and of what is installed. */
+/** $1 is the package, the rest are options. Prints the installed and all available versions as VERSION-RELEASE. */
 export const versionsScript = `
 package=$1; shift
 rpm -qa --queryformat 'installed %{VERSION}-%{RELEASE}\\n' "$package"
 exec dnf "$@" repoquery --available --queryformat '%{version}-%{release}\\n' "$package"
 `;
 
-/** Locks are for upgrades of everything, not for this one. In dnf 4 they are a plugin's, in dnf 5 excludes like others. */
+/**
+ * Ignores version locks, which are meant for system-wide upgrades. They are a plugin in dnf 4 and ordinary excludes in
+ * dnf 5.
+ */
 const unlocked = `${locks}
 LC_ALL=C.UTF-8; export LC_ALL
 unlocked=--disableplugin=versionlock
@@ -31,7 +34,10 @@ dnf5*) locks | grep -q '"rabbitmq-server"' && unlocked='--setopt=disable_exclude
 esac
 `;
 
-/** $1 is PACKAGE-VERSION: the table of what would change, then what is installed now. Saying no ends with 1, as a failure does. */
+/**
+ * $1 is PACKAGE-VERSION. Prints the transaction table, then the installed packages. `--assumeno` exits with 1, like a
+ * failure.
+ */
 export const simulateScript = `${unlocked}
 rpm -q "$1" >/dev/null 2>&1 && exit
 dnf --assumeno $unlocked install "$1" && code=0 || code=$?
@@ -39,7 +45,7 @@ rpm -qa --queryformat 'was %{NAME} %{VERSION}-%{RELEASE}\\n'
 exit $code
 `;
 
-/** $1 is PACKAGE-VERSION. What there is now is fetched for the way back, if it can be had: a repository may have dropped it. */
+/** $1 is PACKAGE-VERSION. Also fetches the installed versions for a rollback, if a repository still has them. */
 export const stageScript = `${unlocked}
 set -- "$1" --assumeyes $unlocked --setopt=keepcache=1
 package=$1; shift
@@ -55,8 +61,8 @@ exit 0
 `;
 
 /**
- * Runs dnf. Of scriptlets that fail dnf 4 says nothing in its exit code, so that is looked for; to dnf 5 the lock, which is
- * of the old version by now, is in the way. What was locked is locked again, as the version that is there then.
+ * Runs dnf. Searches the output for failed scriptlets, which dnf 4's exit code ignores. For dnf 5, first deletes the
+ * old version's lock, which would block it. A locked package is locked again at the resulting version.
  */
 const install = `${nothingStarts}${unlocked}
 install() {
@@ -75,14 +81,20 @@ install() {
 }
 `;
 
-/** $1 is the unit, $2 PACKAGE-VERSION. Downloads nothing. That very one is there already when an earlier try failed in its scriptlets. */
+/**
+ * $1 is the unit, $2 PACKAGE-VERSION. Downloads nothing. Reinstalls a version that is already present, as after a
+ * failed scriptlet.
+ */
 export const installScript = `${install}
 nothing_starts "$1" || exit
 rpm -q "$2" >/dev/null 2>&1 && verb=reinstall || verb=install
 install --cacheonly $verb "$2"
 `;
 
-/** $1 is the unit, the rest PACKAGE-VERSION. What would not fit to them goes. From the cache if it has all, else from a repository. */
+/**
+ * $1 is the unit, the rest PACKAGE-VERSION. Removes conflicting packages. Uses the cache if it is complete, otherwise a
+ * repository.
+ */
 export const restoreScript = `${install}
 nothing_starts "$1" || exit
 shift
@@ -91,7 +103,7 @@ rpm -q "$@" >/dev/null 2>&1 && exit 1
 install install --allowerasing "$@"
 `;
 
-/** $1 is `hold` or `unhold`, $2 the package. Locked is the version that is there now. */
+/** $1 is `hold` or `unhold`, $2 the package. `hold` locks the installed version. */
 export const holdScript = `${locks}
 LC_ALL=C.UTF-8; export LC_ALL
 if locks | grep -q "$2"; then

@@ -10,7 +10,7 @@ export function installedIn(text: string, broker: string, host: string): Install
     .map(([name = '', version = '', time]) => ({
       ...{ name, version, time: Number(time) },
     }));
-  // After a transaction that was cut short, the old and the new one may both be there.
+  // After an interrupted transaction, both versions may be installed.
   const own = packages.filter(({ name }) => name === broker);
   const [first] = own;
   if (first === undefined) {
@@ -27,14 +27,14 @@ export function installedIn(text: string, broker: string, host: string): Install
   };
 }
 
-/** dnf 4 has a line a lock, `rabbitmq-server-0:4.0.5-1.el8.*`, with `!` for what is kept out; dnf 5 has tables of TOML. */
+/** dnf 4 has one lock per line, `rabbitmq-server-0:4.0.5-1.el8.*`, with `!` for excludes. dnf 5 has TOML tables. */
 function isLocked(text: string, broker: string): boolean {
   if (text.split('\n').some((line) => line.startsWith(`${broker}-`))) return true;
   const [, ...tables] = text.split(/^\[\[packages\]\]$/m);
   return tables.some((table) => table.includes(`name = "${broker}"`) && !/comparator = "!="/.test(table));
 }
 
-/** What `versionsScript` prints, newest first. `known` tells whether dnf had anything to look into. */
+/** Parses the output of `versionsScript`, newest first. `known` is true if dnf listed any available version. */
 export function versionsIn(text: string): { readonly versions: readonly string[]; readonly known: boolean } {
   const available = text.split('\n').filter((line) => /^\d\S*-\S+$/.test(line));
   const installed = rowsOf(text, 'installed').map(([version = '']) => version);
@@ -45,8 +45,8 @@ export function versionsIn(text: string): { readonly versions: readonly string[]
 const byNumbers = new Intl.Collator('en', { numeric: true });
 
 /**
- * The table of a transaction, `name arch [epoch:]version repository size` below headings such as `Upgrading:`, and what was
- * there before. Undefined when there is no such table: dnf could not resolve it.
+ * Parses a transaction table (`name arch [epoch:]version repository size` under headings such as `Upgrading:`) and the
+ * installed versions. Returns undefined if there is no table because dnf could not resolve the transaction.
  */
 export function changesIn(text: string): readonly PackageChange[] | undefined {
   if (text.trim() === '') return [];
@@ -62,7 +62,7 @@ export function changesIn(text: string): readonly PackageChange[] | undefined {
   });
 }
 
-/** A name that is too long for its column stands on a line of its own: what is indented further belongs to it. */
+/** If a name is too long for its column, the row continues on the next line, indented further. */
 function sectionsOf(table: string): readonly (readonly [string, readonly string[][]])[] {
   const sections: [string, string[][]][] = [];
   for (const line of table.split('\n')) {
@@ -78,7 +78,7 @@ function sectionsOf(table: string): readonly (readonly [string, readonly string[
 export const notReached = ({ stdout, stderr }: Output): boolean =>
   /Failed to download|Cannot download|Curl error|Librepo error|No more mirrors/i.test(`${stdout}${stderr}`);
 
-/** What dnf says is wrong, without its progress and its advice to go round what is wrong. */
+/** Extracts dnf's error text, without progress output and suggested workarounds. */
 export function dnfWords({ stdout, stderr }: Output): string {
   const lines = (stderr.trim() || stdout.trim()).split('\n').filter((line) => line.trim() !== '' && !noise.test(line));
   return [...new Set(lines)].slice(-12).join('\n');

@@ -16,8 +16,8 @@ import type { Package, PackageManager } from './package-manager.js';
 import { findVersion } from './package-version.js';
 
 /**
- * RabbitMQ as an RPM, by dnf 4 or 5. Versions are VERSION-RELEASE, as rpm prints them: `4.0.5-1.el8`. What root's dnf has in
- * its cache is looked at first; what is not there is asked of the repositories, as dnf does.
+ * Manages RabbitMQ as an RPM with dnf 4 or 5. Versions are VERSION-RELEASE as rpm prints them: `4.0.5-1.el8`. Like dnf,
+ * checks root's cache first, then the repositories.
  */
 export function dnfPackages(host: Host): PackageManager {
   const asRoot = (script: string, values: readonly string[], deadline = 300_000): Promise<Output> =>

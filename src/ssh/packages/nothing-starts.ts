@@ -1,8 +1,7 @@
 /**
- * A shell function: until the broker is started on purpose, nothing starts the unit $1. It is masked for as long as the
- * machine runs. A unit of the operator's own in /etc cannot be masked at run time; to that one, for as long as this script
- * takes, a condition is added that never holds, so that starting it is no error and does nothing. Fails when it runs already:
- * a machine that was rebooted a moment ago has started it by itself.
+ * Shell function that keeps unit $1 down until the broker is started deliberately. It masks the unit until the next
+ * reboot. A custom unit in /etc cannot be masked at run time, so while the script runs it gets an always-false
+ * condition, which makes a start a successful no-op. Fails if the unit already runs, as it does after a reboot.
  */
 export const nothingStarts = `
 nothing_starts() {

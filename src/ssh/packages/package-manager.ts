@@ -4,7 +4,7 @@ export interface Package {
   readonly version: string;
 }
 
-/** `from` is undefined for a new package, `to` for one that goes. */
+/** `from` is undefined for a new package, `to` for a removed one. */
 export interface PackageChange {
   readonly name: string;
   readonly from: string | undefined;
@@ -14,41 +14,41 @@ export interface PackageChange {
 export interface Installed {
   /** The package's version: `4.0.5-5`. */
   readonly version: string;
-  /** RabbitMQ's own: `4.0.5`. */
+  /** The RabbitMQ version: `4.0.5`. */
   readonly rabbitmq: string;
   /** When the package was last installed: seconds since 1970, on that machine's clock. */
   readonly installedAt: number;
-  /** The package manager leaves it alone in an upgrade of everything. */
+  /** True if system-wide upgrades skip the package. */
   readonly held: boolean;
-  /** rabbitmq-server and every package of Erlang: what the way back restores. */
+  /** rabbitmq-server and all Erlang packages. A rollback restores these. */
   readonly packages: readonly Package[];
 }
 
 /**
- * How RabbitMQ gets onto one machine. Methods throw Unavailable when the machine or its repository is not reached,
- * NotPermitted when sudo says no, DataError for a version that cannot be had, CheckFailed when the package manager fails.
+ * Installs RabbitMQ on one machine. Methods throw Unavailable if the machine or its repository is unreachable,
+ * NotPermitted if sudo refuses, DataError for an unavailable version, and CheckFailed if the package manager fails.
  */
 export interface PackageManager {
   readonly name: 'apt' | 'dnf' | 'command';
   /** Changes nothing. */
   installed(): Promise<Installed>;
   /**
-   * The package version that `target` means: that very one, or the newest one of that RabbitMQ version. DataError names
-   * the versions that there are. Changes nothing, not even the package lists.
+   * Resolves `target` to a package version: an exact match, or the newest package of that RabbitMQ version. DataError
+   * lists the available versions. Changes nothing, not even the package lists.
    */
   candidate(target: string): Promise<string>;
-  /** What installing it would change, Erlang included. Changes nothing. */
+  /** Lists the changes that installing `version` would make, including Erlang. Changes nothing. */
   changes(version: string): Promise<readonly PackageChange[]>;
-  /** Downloads all that the installation needs, and touches no installed file. `deadline` in ms, half an hour when not given. */
+  /** Downloads the required packages without changing installed files. `deadline` is in ms; default: 30 minutes. */
   stage(version: string, deadline?: number): Promise<void>;
   /**
-   * To be run as root while the broker is stopped: installs exactly that, downloads nothing, lets nothing start the broker.
-   * Run again it finishes what was cut short. What was held stays held.
+   * Returns the command that installs exactly `version`. Run it as root while the broker is stopped. It downloads
+   * nothing, keeps the broker down and preserves holds. Running it again completes an interrupted installation.
    */
   installArgv(version: string): readonly string[];
-  /** The way back, to be run like `installArgv`: exactly these packages. May download. */
+  /** Returns the command that rolls back to exactly these packages. Run it like `installArgv`. May download. */
   restoreArgv(packages: readonly Package[]): readonly string[];
-  /** The same for a person to type, line by line; the last one starts the broker. */
+  /** Returns the commands for a manual rollback. The last one starts the broker. */
   wayBack(packages: readonly Package[]): readonly (readonly string[])[];
   hold(held: boolean): Promise<void>;
 }
