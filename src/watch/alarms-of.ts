@@ -1,7 +1,7 @@
 import type { ClusterNode } from '../api/nodes.js';
 import type { AlarmRecord } from './record.js';
 
-/** Alarms of all nodes, as the row of each tells them: no request of their own. */
+/** Derives the alarms from the node rows, without an extra request. */
 export const alarmsOf = (rows: readonly ClusterNode[]): readonly AlarmRecord[] =>
   rows.flatMap(({ name: node = '', running, mem_alarm, disk_free_alarm, fd_used, fd_total }) => {
     if (running !== true) return [];

@@ -1,4 +1,4 @@
-/** At most six characters: `12,034`, `123k`, `1.2M`; a dash for what is not known. */
+/** Formats a number in at most six characters: `12,034`, `123k`, `1.2M`; a dash if unknown. */
 export function amount(value: number | null | undefined): string {
   if (value === null || value === undefined) return '–';
   const size = Math.abs(value);
@@ -11,7 +11,7 @@ export function amount(value: number | null | undefined): string {
   return `${Math.abs(scaled) < 99.95 ? scaled.toFixed(1) : Math.round(scaled)}${unit}`;
 }
 
-/** A second: slow ones with a digit behind the point. */
+/** Formats a rate per second, with one decimal for low rates. */
 export const rate = (value: number | null | undefined): string =>
   value !== null && value !== undefined && value > 0 && value < 9.95 ? value.toFixed(1) : amount(value);
 
@@ -31,7 +31,7 @@ export function bytes(value: number | null | undefined): string {
 export const percent = (value: number | null | undefined): string =>
   value === null || value === undefined ? '–' : `${Math.round(value)} %`;
 
-/** Of the limit; null where one of the two is not known. */
+/** Returns the usage as a percentage of the limit, or null if either is unknown. */
 export const shareOf = ({
   used,
   limit,
@@ -40,7 +40,7 @@ export const shareOf = ({
   readonly limit: number | null;
 }): number | null => (used === null || limit === null || limit <= 0 ? null : (used / limit) * 100);
 
-/** `42s`, `8m`, `5h`, `12d`: of ms. */
+/** Formats ms as `42s`, `8m`, `5h` or `12d`. */
 export function age(ms: number | null | undefined): string {
   if (ms === null || ms === undefined) return '–';
   const seconds = Math.max(0, Math.floor(ms / 1000));

@@ -4,7 +4,7 @@ import { type ClusterNode, listNodes } from '../api/nodes.js';
 import { asRecord, columnList, listOf } from '../api/shapes.js';
 import type { NodeRecord, RatesRecord, TotalsRecord } from './record.js';
 
-/** What one node tells of all, from its statistics. */
+/** Cluster-wide statistics as one node reports them. */
 export interface Statistics {
   readonly totals: TotalsRecord;
   readonly rates: RatesRecord;
@@ -12,15 +12,16 @@ export interface Statistics {
 }
 
 /**
- * Who is a member, who of them runs, who is drained: without statistics, for which a node asks all others, and waits when
- * one of them goes away. `patience`: ms until another node had better be asked. Throws what the API throws; NotPermitted without the tag monitoring.
+ * Lists the members with their running and drained state. Omits statistics, for which the node would query all peers
+ * and block if one disappears. `patience` is the time in ms before failover. Throws API errors; NotPermitted without
+ * the tag monitoring.
  */
 export async function askMembers(api: ManagementApi, patience: number | undefined): Promise<readonly ClusterNode[]> {
   const query = { columns: columnList(['name', 'running', 'being_drained']), disable_stats: true };
   return listOf(api, await api.request('GET', path`nodes`, { query, ...(patience !== undefined && { patience }) }));
 }
 
-/** Two requests, whatever the cluster's size; only what is shown crosses the line. Throws what the API throws. */
+/** Fetches only the displayed fields, in two requests for any cluster size. API errors propagate. */
 export async function askStatistics(api: ManagementApi): Promise<Statistics> {
   const columns = ['queue_totals', 'object_totals', 'message_stats', 'churn_rates', 'rates_mode'];
   const [overview, rows] = await Promise.all([
@@ -31,7 +32,7 @@ export async function askStatistics(api: ManagementApi): Promise<Statistics> {
   return { totals: totalsOf(asRecord(queued), asRecord(objects)), rates: ratesOf(stats), rows };
 }
 
-/** A node's row as a record has it; `http` is added by whoever asked it. */
+/** Converts a node row to a record. The caller adds `http`. */
 export function nodeRecord(row: ClusterNode & { readonly name: string }): Omit<NodeRecord, 'http' | 'version'> {
   return {
     ...{
@@ -51,7 +52,7 @@ export function nodeRecord(row: ClusterNode & { readonly name: string }): Omit<N
   };
 }
 
-/** A row of a member of which nothing is known. */
+/** Returns the record of a member without data. */
 export const unknownNode = (name: string): Omit<NodeRecord, 'http' | 'version'> => ({ ...nodeRecord({ name }) });
 
 const nodeColumns = [
@@ -72,7 +73,7 @@ function totalsOf(queued: Fields, objects: Fields): TotalsRecord {
   };
 }
 
-/** What never happened is missing; without statistics all is. */
+/** The API omits the rate of an event that never happened (0), and all rates if statistics are off (null). */
 function ratesOf({ message_stats, churn_rates, rates_mode }: Fields): RatesRecord {
   const [messages, churn] = [asRecord(message_stats), asRecord(churn_rates)];
   const never = message_stats === undefined || rates_mode === 'none' ? null : 0;
@@ -86,7 +87,7 @@ function ratesOf({ message_stats, churn_rates, rates_mode }: Fields): RatesRecor
   };
 }
 
-/** `publish_details.rate`. */
+/** Reads a rate such as `publish_details.rate`. */
 export const rateIn = (stats: Fields, name: string): number | null => numberOf(asRecord(stats[`${name}_details`]).rate);
 
 const sum = (one: number | null, other: number | null): number | null =>
@@ -94,6 +95,6 @@ const sum = (one: number | null, other: number | null): number | null =>
 
 const used = (amount: unknown, limit: unknown) => ({ used: numberOf(amount), limit: numberOf(limit) });
 
-/** Up to 3.x some statistics are texts where they cannot be had. */
+/** Up to 3.x, some statistics are strings when unavailable. */
 const numberOf = (value: unknown): number | null =>
   typeof value === 'number' ? value : value instanceof Number ? Number(value) : null;

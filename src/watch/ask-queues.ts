@@ -3,10 +3,10 @@ import { asRecord, columnList } from '../api/shapes.js';
 import { rateIn } from './ask-cluster.js';
 import type { QueueRecord, QueueSort, QueuesRecord } from './record.js';
 
-/** How many are asked for: the server sorts, and a cluster may have a hundred thousand. */
+/** Number of queues to request. The server sorts them, since a cluster may have 100,000. */
 const page = 100;
 
-/** The queues with most messages, and how many queues there are. Throws what the API throws. */
+/** Fetches the longest queues and the total queue count. API errors propagate. */
 export async function askQueues(
   api: ManagementApi,
   sort: QueueSort,

@@ -2,17 +2,17 @@ import { CliError } from '../errors.js';
 import type { Clock } from '../operations/clock.js';
 
 interface Answer<T> {
-  /** When it was asked: ISO 8601. */
+  /** Request time in ISO 8601. */
   readonly time: string;
   readonly value: T;
 }
 
-/** A question of which nobody has to wait for the answer: one at a time, and the last answer stays until the next comes. */
+/** Runs one background request at a time and keeps the latest result. */
 export class Background<T> {
   last: Answer<T> | undefined;
-  /** The last question had no answer. */
+  /** True if the last request failed. */
   failed = false;
-  /** What should not happen. */
+  /** An unexpected error (not a CliError). */
   defect: unknown;
   readonly #clock: Clock;
   #asking: Promise<void> | undefined;
@@ -23,8 +23,8 @@ export class Background<T> {
   }
 
   /**
-   * Asks, unless a question is under way, or the last one took more than one `sparing`th of the time since. Resolves when
-   * no question is under way any more; never rejects.
+   * Starts a request unless one is pending, or less than `sparing` times the last request's duration has passed since
+   * its start. Resolves when none is pending; never rejects.
    */
   ask(time: string, sparing: number, question: (() => Promise<T>) | undefined): Promise<void> {
     if (question !== undefined && this.#asking === undefined && this.#clock.now() >= this.#due)
@@ -32,7 +32,7 @@ export class Background<T> {
     return this.#asking ?? Promise.resolve();
   }
 
-  /** The last answer, if it was asked after that, in ms since 1970. */
+  /** Returns the latest result if it was requested at or after `time` (ms since 1970). */
   since(time: number): Answer<T> | undefined {
     return this.last !== undefined && Date.parse(this.last.time) >= time ? this.last : undefined;
   }

@@ -2,14 +2,14 @@ import type { AlarmRecord, EventKind, EventRecord, NodeRecord, WatchRecord } fro
 
 export type Looked = Omit<WatchRecord, 'events'>;
 
-/** What has become otherwise from one record to the next. Of the first record: what is not as it should be. */
+/** Returns the changes between two records. For the first record, returns the existing problems. */
 export function eventsBetween(before: Looked | undefined, after: Looked): readonly EventRecord[] {
   const event = (kind: EventKind, node: string | null, message: string): EventRecord => ({
     ...{ time: after.time, kind, node, message },
   });
   return [
     ...answerEvents(before, after, event),
-    // Of nobody's word nothing follows about who is a member.
+    // If no node answered, the member list is unknown.
     ...(after.answered_by === null ? [] : memberEvents(before, after, event)),
     ...after.nodes.flatMap((node) => nodeEvents(before?.nodes.find(sameName(node)), node, event)),
     ...(after.statistics_time === null ? [] : alarmEvents(before, after, event)),
@@ -17,15 +17,15 @@ export function eventsBetween(before: Looked | undefined, after: Looked): readon
 }
 
 /**
- * The record that the next one is compared with: what cannot be known just now is as it was known last. A node that was
- * down before nobody answered is not down anew.
+ * Returns the record to compare the next one with, replacing unknown values with the last known ones. A node that was
+ * already down is then not reported again after a period without answers.
  */
 export function remembered(before: Looked | undefined, after: Looked): Looked {
   const nodes = after.nodes.map((node): NodeRecord => {
     const known = before?.nodes.find(sameName(node));
     if (known === undefined) return node;
     if (node.running === null && after.answered_by === null) return { ...known, http: node.http };
-    // Of one that is down nothing is to be remembered: it comes back as another process.
+    // Keep no values of a node that is down: it returns as a new process.
     if (node.running === false) return node;
     return node.uptime === null ? { ...node, uptime: known.uptime, partitions: known.partitions } : node;
   });
@@ -78,7 +78,7 @@ function nodeEvents(before: NodeRecord | undefined, after: NodeRecord, event: Ma
   return found;
 }
 
-/** It was never seen down, and has run for less time than before. */
+/** Detects a restart between two records by a lower uptime. */
 const wasRestarted = (before: NodeRecord | undefined, { uptime, running }: NodeRecord): boolean =>
   before?.uptime != null && uptime !== null && running === true && uptime < before.uptime;
 
@@ -93,5 +93,5 @@ function alarmEvents(before: Looked | undefined, after: Looked, event: Make): re
   ];
 }
 
-/** `file descriptors`. */
+/** Returns a resource's display name, such as `file descriptors`. */
 export const alarmWord = ({ resource }: Pick<AlarmRecord, 'resource'>): string => resource.replace('_', ' ');

@@ -3,20 +3,20 @@ import { displayWidth, isNarrow } from '../format/display-width.js';
 import type { Size } from './screen-lines.js';
 import type { Line, Tone } from './segments.js';
 
-/** A column of the screen; of what takes two columns the second is empty. */
+/** One screen cell. The second cell of a wide character is empty. */
 interface Cell {
   readonly text: string;
   readonly tone: Tone;
 }
 
-/** What stands on the screen, so that only what differs is sent: a slow line has little to carry, and nothing flickers. */
+/** Tracks the screen's contents so that only changes are sent. This suits slow connections and avoids flicker. */
 export class Frame {
   #rows: readonly (readonly Cell[])[] = [];
   #size: Size = { columns: 0, rows: 0 };
 
   constructor(readonly colour: boolean) {}
 
-  /** The escapes and text that make of the last frame this one; all of it after another size. */
+  /** Returns the escapes and text that turn the last frame into this one. Redraws everything after a resize. */
   update(lines: readonly Line[], size: Size): string {
     const anew = size.columns !== this.#size.columns || size.rows !== this.#size.rows;
     const before = anew ? [] : this.#rows;
@@ -26,7 +26,7 @@ export class Frame {
     return (anew ? '\x1b[0m\x1b[2J' : '') + changes.join('');
   }
 
-  /** The next frame is drawn as if nothing stood there. */
+  /** Forces a full redraw of the next frame. */
   forget(): void {
     this.#size = { columns: 0, rows: 0 };
   }

@@ -1,12 +1,12 @@
 import { shareOf } from './amounts.js';
 import type { QueueRecord, WatchRecord } from './record.js';
 
-/** As wide as any sparkline may get. */
+/** Maximum sparkline width. */
 const longest = 240;
 
 type Values = (number | null)[];
 
-/** What the sparklines show: the last values of what was seen, the newest last. */
+/** Recent values for the sparklines, newest last. */
 export class History {
   readonly #cluster = new Map<string, Values>();
   readonly #memory = new Map<string, Values>();
@@ -24,17 +24,17 @@ export class History {
     for (const queue of queues) push(this.#queues, queueKey(queue), queue.messages);
   }
 
-  /** Of a rate or a total by its key in the record. */
+  /** Returns the history of a rate or total by its key in the record. */
   of(name: string): readonly (number | null)[] {
     return this.#cluster.get(name) ?? [];
   }
 
-  /** Percent of what it may use. */
+  /** Returns a node's memory history, in percent of its limit. */
   memoryOf(node: string): readonly (number | null)[] {
     return this.#memory.get(node) ?? [];
   }
 
-  /** Messages. */
+  /** Returns the history of a queue's message count. */
   lengthOf(queue: QueueRecord): readonly (number | null)[] {
     return this.#queues.get(queueKey(queue)) ?? [];
   }
@@ -49,7 +49,7 @@ function push(series: Map<string, Values>, name: string, value: number | null): 
   series.set(name, values);
 }
 
-/** What is seen no more is forgotten: a cluster makes new queues all the time. */
+/** Drops series that are no longer listed, because a cluster keeps creating new queues. */
 function keep(series: Map<string, Values>, names: readonly string[]): void {
   const wanted = new Set(names);
   for (const name of series.keys()) if (!wanted.has(name)) series.delete(name);

@@ -1,15 +1,15 @@
 import { type Section, sections, type View } from './screen-state.js';
 
-/** What a key asks for beside another view. */
+/** A key action other than a view change. */
 export type Wish = 'quit' | 'interrupt' | 'sort' | 'sort-back' | 'redraw';
 
-/** How far the lists can be scrolled, and by how much PgDn does it. */
+/** The maximum scroll offset of each list, and the PgDn step. */
 export interface Reach {
   readonly furthest: Readonly<Record<Section, number>>;
   readonly page: number;
 }
 
-/** A key's effect: another view, or a wish. */
+/** Returns a key's effect: a new view or an action. */
 export function pressed(key: string, view: View, { furthest, page }: Reach): View | Wish {
   if (key === '\x03') return 'interrupt';
   if (key === 'q' || key === 'Q') return 'quit';
@@ -27,7 +27,7 @@ export function pressed(key: string, view: View, { furthest, page }: Reach): Vie
   return { ...view, scroll: { ...view.scroll, [view.focus]: at } };
 }
 
-/** What comes in one piece may be several keys: typed fast, or over a slow line. */
+/** Splits input into keys. Fast typing or a slow connection can put several in one chunk. */
 export const keysIn = (text: string): readonly string[] => text.match(/\x1b[[O][\d;]*[A-Za-z~]|[\s\S]/gu) ?? [];
 
 function next(focus: View['focus'], by: number): View['focus'] {

@@ -6,7 +6,7 @@ import { type EventRecord, type QueueSort, queueSorts, type WatchRecord } from '
 import { furthest, type Size, screenLines } from './screen-lines.js';
 import { firstView, type ScreenState, type View } from './screen-state.js';
 
-/** Where it is drawn. */
+/** The output terminal. */
 export interface Canvas {
   columns(): number;
   rows(): number;
@@ -17,15 +17,15 @@ export interface LiveViewOptions {
   readonly clock: Clock;
   readonly colour: boolean;
   readonly replay?: { readonly file: string; readonly speed: number } | undefined;
-  /** The longest queues by another measure, please. */
+  /** Requests another sort key for the longest queues. */
   readonly sort: (by: QueueSort) => void;
   readonly quit: (how: 'quit' | 'interrupt') => void;
 }
 
-/** Events that are kept to be looked at. */
+/** Maximum number of events kept. */
 const most = 500;
 
-/** The screen of `watch`: what records say and keys choose, drawn where it differs. */
+/** The screen of `watch`: shows records, handles keys and redraws only the changes. */
 export class LiveView {
   readonly #frame: Frame;
   readonly #history = new History();
@@ -35,7 +35,7 @@ export class LiveView {
   #sort: QueueSort = 'messages';
   #ended = false;
   #drawing: Promise<void> = Promise.resolve();
-  /** Drawn meanwhile: once more when the terminal has taken the last picture. */
+  /** True if another draw is due once the terminal has accepted the current frame. */
   #pending = false;
   #busy = false;
 
@@ -46,7 +46,7 @@ export class LiveView {
     this.#frame = new Frame(options.colour);
   }
 
-  /** What happens while the picture stands still is remembered, and shown when it goes on. */
+  /** Shows a record. While paused, still collects history and events for later. */
   show(record: WatchRecord): void {
     this.#history.add(record);
     this.#events = [...this.#events, ...record.events].slice(-most);
@@ -54,7 +54,7 @@ export class LiveView {
     this.draw();
   }
 
-  /** There is nothing more to come, and the person may still look. */
+  /** Marks the end of the records. The screen stays open. */
   end(): void {
     this.#ended = true;
     this.draw();
@@ -65,19 +65,19 @@ export class LiveView {
     this.draw();
   }
 
-  /** Another size: all is drawn anew. */
+  /** Redraws everything after a resize. */
   resized(): void {
     this.#frame.forget();
     this.draw();
   }
 
-  /** A slow line is not filled with pictures that are old when they come: while one is under way, the next is the newest. */
+  /** Coalesces draws while a frame is being written, so that stale frames do not pile up on a slow connection. */
   draw(): void {
     this.#pending = true;
     if (!this.#busy) this.#drawing = this.#drawPending();
   }
 
-  /** All is on the screen. */
+  /** Resolves when all frames are written. */
   drawn(): Promise<void> {
     return this.#drawing;
   }
@@ -122,7 +122,7 @@ export class LiveView {
   }
 }
 
-/** At once by what is known; the server is asked for the right ones in the next interval. */
+/** Re-sorts the known queues at once. The next interval fetches the right queues for the new key. */
 function sorted(record: WatchRecord | undefined, by: QueueSort): WatchRecord | undefined {
   const { queues } = record ?? {};
   if (record === undefined || !queues || queues.sorted_by === by) return record;

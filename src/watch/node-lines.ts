@@ -6,7 +6,7 @@ import type { Line, Tone } from './segments.js';
 import { sparkline } from './sparkline.js';
 import { type Column, fitting, rowLine, titleLine } from './table-lines.js';
 
-/** A line for each node, under one of titles; those that are not well come first where not all can be seen. */
+/** Returns a header and one row per node. Unhealthy nodes come first, in case not all rows fit. */
 export function nodeLines(
   record: WatchRecord,
   history: History,
@@ -19,7 +19,7 @@ export function nodeLines(
   };
 }
 
-/** In a word or two, and how bad that is. */
+/** Returns a short state label and its severity. */
 export function stateOf(
   node: NodeRecord,
   { answered_by, alarms }: Pick<WatchRecord, 'answered_by' | 'alarms'>,
@@ -118,6 +118,6 @@ const httpText = ({ http }: NodeRecord): string =>
 
 const fullness = (share: number | null): Tone => (share === null || share < 80 ? 'plain' : share < 95 ? 'warn' : 'bad');
 
-/** As the free disk comes near to where publishers are blocked. */
+/** Returns the tone for free disk space as it nears the limit that blocks publishers. */
 const shortness = ({ free, limit }: NodeRecord['disk']): Tone =>
   free === null || limit === null || free > limit * 2 ? 'plain' : free > limit ? 'warn' : 'bad';

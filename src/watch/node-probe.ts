@@ -5,20 +5,23 @@ import { CliError, Interrupted, TimedOut, Unavailable } from '../errors.js';
 import { stopwatch } from '../stopwatch.js';
 import type { HttpRecord } from './record.js';
 
-/** Whether one node answers at its own address, and in how many ms: one small request an interval, none while one is under way. */
+/**
+ * Measures whether a node answers at its own address, and its latency in ms. Sends one small request per interval,
+ * unless one is pending.
+ */
 export class NodeProbe {
-  /** What came of the last question; undefined before the first answer. */
+  /** Result of the last request; undefined until the first one finishes. */
   http: HttpRecord | undefined;
   version: string | undefined;
   /** Why it did not answer. */
   error: CliError | undefined;
-  /** What should not happen: whoever waits for the next record is to know. */
+  /** An unexpected error, to be passed to the caller that awaits the next record. */
   defect: unknown;
   #asking: Promise<void> | undefined;
 
   constructor(readonly node: Node) {}
 
-  /** Resolves when it has answered, or when the time of a request is over; never rejects. */
+  /** Resolves when the node answers or the request times out; never rejects. */
   ask(): Promise<void> {
     this.#asking ??= this.#ask().finally(() => {
       this.#asking = undefined;
@@ -48,7 +51,7 @@ export class NodeProbe {
   }
 }
 
-/** In a few words: it stands in a column. */
+/** Returns a reason short enough for a table column. */
 export function reason(error: CliError): string {
   if (error instanceof TimedOut) return 'no answer in time';
   return error instanceof Unavailable ? shortReason(error) : (error.message.split('\n', 1)[0] ?? '');

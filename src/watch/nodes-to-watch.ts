@@ -3,13 +3,13 @@ import { memberNames } from '../cluster/members.js';
 import { CheckFailed, DataError, TimedOut, Unavailable } from '../errors.js';
 
 /**
- * All members and all nodes that settings name; the latter alone while nobody answers, which is no reason not to look.
- * Throws NotPermitted, and what settings get wrong. Over HTTP alone: nothing is started on a machine.
+ * Returns all members and configured nodes, or only the configured ones if no node answers. Throws NotPermitted and
+ * settings errors. Uses only HTTP and runs nothing on a machine.
  */
 export async function nodesToWatch(cluster: Cluster): Promise<readonly Node[]> {
   try {
     const names = await memberNames(cluster.api);
-    // One that is known by its address alone is a member: it must not be looked at twice.
+    // Resolve the name of a member configured only by address, or it would be watched twice.
     if (cluster.nodes.some(({ name }) => !name.includes('@'))) await cluster.target();
     return [...new Set([...(await cluster.named(names)), ...cluster.nodes])];
   } catch (error) {

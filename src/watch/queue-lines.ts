@@ -6,7 +6,7 @@ import type { Line } from './segments.js';
 import { sparkline } from './sparkline.js';
 import { type Column, fitting, rowLine, titleLine } from './table-lines.js';
 
-/** The longest queues, a line each, under one of titles. */
+/** Returns a header and one row for each of the longest queues. */
 export function queueLines(
   record: WatchRecord,
   history: History,
@@ -63,7 +63,7 @@ function columnsOf({ queues, time }: WatchRecord, history: History, width: numbe
   ];
 }
 
-/** A long list is not asked for each time: then it is said how old it is. */
+/** A long queue list is not fetched every interval, so the title shows its age when it is stale. */
 function titleOf(queues: WatchRecord['queues'], now: string): string {
   if (queues === null) return 'longest queues';
   const old = Date.parse(now) - Date.parse(queues.time);

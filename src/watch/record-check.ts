@@ -1,7 +1,7 @@
-/** What is wrong within a value: the key, a path for one further inside; undefined where all is well. */
+/** Returns the key or dotted path of an invalid field, or undefined if the value is valid. */
 type Check = (value: unknown) => string | undefined;
 
-/** The key of a line that is not as watch writes it, for instance `nodes.memory`; undefined for a record. */
+/** Returns the path of a record's first invalid field, such as `nodes.memory`, or undefined if it is valid. */
 export const wrongInRecord: Check = (value) => record(value);
 
 const when =
@@ -24,7 +24,7 @@ const list =
   (value) =>
     Array.isArray(value) ? value.map(check).find((wrong) => wrong !== undefined) : '';
 
-/** Keys that are not named here may be there, too: later ones are added. */
+/** Allows unknown keys, which later releases may add. */
 const having =
   (checks: Readonly<Record<string, Check>>): Check =>
   (value) => {

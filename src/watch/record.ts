@@ -1,34 +1,34 @@
 import { visibleJson } from '../format/visible.js';
 
-/** One interval of `watch`: a line of its NDJSON, and of a recording. Keys are only ever added while `version` stays. */
+/** One interval of `watch`: a line of its NDJSON output or of a recording. Within one `version`, keys are only added. */
 export interface WatchRecord {
   readonly version: 1;
-  /** When it was asked: ISO 8601, UTC. */
+  /** Request time in ISO 8601, UTC. */
   readonly time: string;
   readonly cluster: string;
-  /** Seconds between two records, as wanted. */
+  /** Requested interval between records in seconds. */
   readonly interval: number;
-  /** Who told of the members; null while nobody answers. */
+  /** The node that reported the members; null if none answers. */
   readonly answered_by: string | null;
-  /** Of when totals, rates, alarms and the numbers of nodes are: before `time` where the server is slow; null: there are none. */
+  /** Time of the totals, rates, alarms and node metrics. Earlier than `time` if the server is slow; null if there are none. */
   readonly statistics_time: string | null;
-  /** Why nobody answers. */
+  /** Why no node answers. */
   readonly problem: string | null;
   readonly nodes: readonly NodeRecord[];
   readonly totals: TotalsRecord;
   readonly rates: RatesRecord;
   readonly queues: QueuesRecord | null;
   readonly alarms: readonly AlarmRecord[];
-  /** What is otherwise than in the record before. */
+  /** Changes since the previous record. */
   readonly events: readonly EventRecord[];
 }
 
-/** What is not known is null. */
+/** Unknown values are null. */
 export interface NodeRecord {
   readonly name: string;
   /** As the node that answered sees it. */
   readonly running: boolean | null;
-  /** Asked by ourselves, at its own address; null while the first answer is waited for. */
+  /** Result of probing the node at its own address; null until the first probe finishes. */
   readonly http: HttpRecord | null;
   readonly version: string | null;
   readonly drained: boolean | null;
@@ -36,12 +36,12 @@ export interface NodeRecord {
   readonly uptime: number | null;
   /** Bytes. */
   readonly memory: UsedRecord;
-  /** Bytes; `free` is to stay above `limit`. */
+  /** In bytes. `free` must stay above `limit`. */
   readonly disk: { readonly free: number | null; readonly limit: number | null };
   readonly file_descriptors: UsedRecord;
   readonly erlang_processes: UsedRecord;
   readonly run_queue: number | null;
-  /** New ones a second. */
+  /** New connections per second. */
   readonly connections_opened: number | null;
   readonly channels_opened: number | null;
   /** Nodes that it is partitioned from. */
@@ -59,7 +59,7 @@ export interface UsedRecord {
   readonly limit: number | null;
 }
 
-/** Of the whole cluster. */
+/** Cluster-wide totals. */
 export interface TotalsRecord {
   readonly messages: number | null;
   readonly ready: number | null;
@@ -76,16 +76,16 @@ export const rateNames = [
 ] as const;
 export type RateName = (typeof rateNames)[number];
 
-/** A second, as the server averages them over its last samples; null where it keeps none. */
+/** Rates per second, averaged by the server over its last samples; null if it keeps none. */
 export type RatesRecord = { readonly [Name in RateName]: number | null };
 
 export interface QueuesRecord {
-  /** They are asked less often than the rest where that takes long: ISO 8601. */
+  /** Request time in ISO 8601. Queues are fetched less often than other data if the request is slow. */
   readonly time: string;
-  /** How many there are. */
+  /** Total number of queues. */
   readonly count: number;
   readonly sorted_by: QueueSort;
-  /** The first of them, the largest first. */
+  /** The longest queues, in descending order. */
   readonly longest: readonly QueueRecord[];
 }
 
@@ -101,7 +101,7 @@ export interface QueueRecord {
   readonly ready: number;
   readonly unacknowledged: number;
   readonly consumers: number | null;
-  /** A second. */
+  /** Messages per second. */
   readonly publish: number | null;
   readonly deliver: number | null;
 }
@@ -114,7 +114,7 @@ export interface AlarmRecord {
 export interface EventRecord {
   readonly time: string;
   readonly kind: EventKind;
-  /** Null: the cluster. */
+  /** Null for a cluster-wide event. */
   readonly node: string | null;
   readonly message: string;
 }
@@ -137,9 +137,12 @@ export type EventKind =
   | 'nobody_answers'
   | 'somebody_answers';
 
-/** Down, silent, raised: what a reader should look at. */
+/** Whether an event needs attention. */
 export const isBad = ({ kind }: Pick<EventRecord, 'kind'>): boolean =>
   ['down', 'silent', 'restarted', 'alarm', 'partition', 'nobody_answers'].includes(kind);
 
-/** A line of NDJSON, with its end; what others chose cannot take a terminal over. */
+/**
+ * Formats a record as an NDJSON line with its newline. Escapes control characters, so that untrusted names cannot
+ * control the terminal.
+ */
 export const recordLine = (record: WatchRecord): string => `${visibleJson(JSON.stringify(record))}\n`;

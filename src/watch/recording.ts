@@ -6,7 +6,7 @@ import { fileError } from '../file-error.js';
 import { recordLine, type WatchRecord } from './record.js';
 import { wrongInRecord } from './record-check.js';
 
-/** A file of records, a line each; what is there already stays. */
+/** An append-only file with one record per line. */
 export class Recording {
   readonly #file: FileHandle;
 
@@ -41,8 +41,8 @@ export class Recording {
 }
 
 /**
- * The records of a file, as they were written. A last line that is cut off, as a recorder that was killed leaves it, is left
- * out. Throws DataError for what is no recording, with the line's number.
+ * Yields the records of a file in order. Ignores a truncated last line, as left by a killed recorder. Throws DataError
+ * with the line number for an invalid record.
  */
 export async function* recorded(path: string): AsyncGenerator<WatchRecord, void> {
   let held: { readonly text: string; readonly number: number } | undefined;

@@ -4,16 +4,16 @@ import { recorded } from './recording.js';
 
 export interface ReplayOptions {
   readonly file: string;
-  /** So many times as fast as it was; 0: without waiting. */
+  /** Speed factor; 0 means no waiting. */
   readonly speed: number;
   readonly clock: Clock;
   readonly signal: AbortSignal;
 }
 
-/** The longest that is waited between two records, in ms: while nobody recorded nothing can be seen. */
+/** Maximum wait between two records in ms. Skips gaps in the recording. */
 const longest = 10_000;
 
-/** A recording, played as it was made. Ends with the signal. Throws DataError for what is no recording. */
+/** Plays a recording with its original timing until the signal aborts. Throws DataError for an invalid recording. */
 export async function* replay({ file, speed, clock, signal }: ReplayOptions): AsyncGenerator<WatchRecord, void> {
   let before: number | undefined;
   for await (const record of recorded(file)) {

@@ -12,7 +12,7 @@ import { reportFile } from './report/report-file.js';
 import { ReportWriter } from './report/report-writer.js';
 import { Sampler } from './sampler.js';
 
-/** What `watch` is given of its command. */
+/** The part of the command context that `watch` uses. */
 export interface AskedWatch {
   readonly cluster: Cluster;
   readonly flags: WatchFlags;
@@ -24,7 +24,7 @@ export interface AskedWatch {
 }
 
 export interface WatchFlags {
-  /** ms. */
+  /** Sampling interval in ms. */
   readonly interval: number;
   readonly for: number | undefined;
   readonly record: string | undefined;
@@ -33,9 +33,9 @@ export interface WatchFlags {
   readonly report: string | undefined;
 }
 
-/** The whole terminal. */
+/** The terminal in full-screen mode. */
 interface Taken extends Canvas {
-  /** Somebody can type. */
+  /** True if keyboard input is available. */
   readonly keyboard: boolean;
   close(): void;
 }
@@ -46,7 +46,7 @@ interface CanvasEvents {
   gone(): void;
 }
 
-/** Looks until the time is over, the recording ends, or somebody has seen enough. */
+/** Watches until the time is up, the recording ends or the user quits. */
 export function runWatch(asked: AskedWatch): Result {
   return { kind: 'passed', verbatim: true, writesFiles: true, start: (sink) => new Watch(asked).run(sink) };
 }
@@ -88,13 +88,14 @@ class Watch {
 
   async #show(sink: Sink, keep: (record: WatchRecord) => Promise<void>): Promise<void> {
     const records = this.#records();
-    // Before the screen is taken: whoever is not let in, or asked for a password, reads that on the usual one.
+    // Fetch the first record before entering full-screen mode, so that login errors and password prompts appear on the
+    // normal screen.
     const next = () => untilAborted(records.next(), this.#signal);
     const first = await next();
     if (first.done) return;
     const canvas = await this.#canvas();
     const view = canvas && this.#open(canvas);
-    // What is late shows as late although nothing comes.
+    // Redraw every second, so that stale data is marked even if no record arrives.
     const stopClock = view === undefined ? undefined : systemClock.every(1000, () => view.draw());
     try {
       for (let got: Next = first; !got.done; got = await next()) {
@@ -102,7 +103,7 @@ class Watch {
         view?.show(got.value);
         if (view === undefined && !this.#onlyReport) await sink('stdout', Buffer.from(recordLine(got.value)));
       }
-      // A recording that is over can still be looked at.
+      // Keep the view open after the recording ends.
       if (view !== undefined && canvas?.keyboard && !this.#isGone && this.#asked.flags.replay !== undefined) {
         view.end();
         await untilAborted(new Promise<never>(() => {}), this.#signal);
@@ -111,7 +112,7 @@ class Watch {
     } finally {
       stopClock?.();
       canvas?.close();
-      // A question may be under way that nobody waits for any more.
+      // An abandoned request may still be in flight.
       records.return().catch(() => {});
     }
   }
@@ -123,7 +124,7 @@ class Watch {
     return replay({ file, speed: this.#onlyReport ? 0 : (speed ?? 1), ...options });
   }
 
-  /** A recording is made a page of: nobody need look at it meanwhile, unless a speed says so. */
+  /** True when converting a recording to a report without --speed; nothing is displayed then. */
   get #onlyReport(): boolean {
     const { replay: file, report, speed } = this.#asked.flags;
     return file !== undefined && report !== undefined && speed === undefined;
@@ -136,7 +137,7 @@ class Watch {
     return fullScreen({
       typed: (text) => view()?.typed(text),
       resized: () => view()?.resized(),
-      // In another session (setsid) no signal comes of it: it goes on for its files, where it has any.
+      // In another session (setsid), closing the terminal sends no signal. Continue only if there are files to write.
       gone: () => {
         this.#isGone = true;
         if (flags.record === undefined && flags.report === undefined) this.#stop.abort('interrupt');
@@ -162,7 +163,7 @@ class Watch {
 
 type Next = IteratorResult<WatchRecord, void>;
 
-/** What comes next, or the end when somebody has seen enough; leaves nothing behind with the signal, which may live for days. */
+/** Resolves to the next record, or to `done` on abort. Removes its listener, because the signal may live for days. */
 function untilAborted(coming: Promise<Next>, signal: AbortSignal): Promise<Next> {
   return new Promise((resolve, reject) => {
     const end = () => resolve({ done: true, value: undefined });

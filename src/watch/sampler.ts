@@ -16,16 +16,16 @@ export interface SamplerOptions {
   readonly interval: number;
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  /** ms since 1970: no record after that. */
+  /** Epoch time in ms after which sampling stops. */
   readonly until?: number | undefined;
 }
 
 /**
- * Looks at a cluster once an interval. A node that hangs costs the time of its own request and nobody else's: another one
- * is asked for the whole, and each is asked whether it is there by itself.
+ * Samples a cluster once per interval. A hanging node delays only its own request: each node is probed separately, and
+ * another node provides the cluster-wide data.
  */
 export class Sampler {
-  /** By what the longest queues are chosen, from the next question on. */
+  /** Sort key for the longest queues; takes effect with the next request. */
   sort: QueueSort = 'messages';
   readonly #cluster: Cluster;
   readonly #options: SamplerOptions;
@@ -34,7 +34,7 @@ export class Sampler {
   readonly #statistics: Background<Statistics>;
   readonly #queues: Background<QueuesRecord>;
   #last: WatchRecord | undefined;
-  /** What is known, to tell what is new. */
+  /** The last known state, used to detect events. */
   #known: Looked | undefined;
 
   constructor(cluster: Cluster, options: SamplerOptions) {
@@ -44,7 +44,10 @@ export class Sampler {
     this.#queues = new Background(options.clock);
   }
 
-  /** Ends with the signal, or when the time is over. Throws NotPermitted when no node lets us in at first. */
+  /**
+   * Yields records until the signal aborts or the time is up. Throws NotPermitted if every node refuses access at the
+   * first sample.
+   */
   async *records(): AsyncGenerator<WatchRecord, void> {
     const { clock, signal, interval, until = Number.POSITIVE_INFINITY } = this.#options;
     this.#probes = (await nodesToWatch(this.#cluster)).map((node) => new NodeProbe(node));
@@ -52,7 +55,7 @@ export class Sampler {
       this.#last = await this.#look(new Date(clock.now()).toISOString());
       if (signal.aborted) return;
       yield this.#last;
-      // What took longer than an interval is not made up for.
+      // Do not catch up on missed intervals.
       next = Math.max(next + interval, clock.now());
       if (next > until) return;
       await clock.sleep(next - clock.now(), signal).catch(() => {});
@@ -68,14 +71,14 @@ export class Sampler {
     if (members !== undefined) await this.#follow(members);
     const asking = [this.#askStatistics(time), this.#askQueues(time)];
     const rest = probing.filter(({ probe }) => expected.includes(probe)).map((one) => one.asking);
-    // The first picture may take a little longer: it is to have something in it.
+    // Wait longer for the first sample, so that the first screen has data.
     const grace = this.#last === undefined ? 2000 : Math.min(1000, interval / 2);
     await this.#atMost(grace, Promise.all([...rest, ...asking]));
     for (const { defect } of [this.#statistics, this.#queues, ...this.#probes]) if (defect !== undefined) throw defect;
     return this.#record(time, members, problem);
   }
 
-  /** Waits so many ms, and leaves no timer behind that would keep the process. */
+  /** Waits at most `ms` for `work`, and cancels the timer so that it does not keep the process alive. */
   async #atMost(ms: number, work: Promise<unknown>): Promise<void> {
     const { clock, signal } = this.#options;
     const enough = new AbortController();
@@ -84,7 +87,7 @@ export class Sampler {
     enough.abort();
   }
 
-  /** Whoever answered last, else the next that is not known to be silent. */
+  /** Fetches the members from the node that answered last, else from the next one not known to be unresponsive. */
   async #ask(): Promise<{ readonly members?: readonly ClusterNode[]; readonly problem: string | null }> {
     const able = this.#able();
     const failed: CliError[] = this.#probes
@@ -92,7 +95,7 @@ export class Sampler {
       .flatMap(({ error }) => error ?? []);
     for (const [at, probe] of able.entries()) {
       try {
-        // The last one has all the time of a request.
+        // The last candidate gets the full request timeout.
         const members = await askMembers(probe.node.api, at < able.length - 1 ? patience : undefined);
         this.#lead = probe;
         return { members, problem: null };
@@ -112,7 +115,7 @@ export class Sampler {
     return this.#probes.filter(({ http }) => http?.answers !== false).toSorted((a, b) => rank(a) - rank(b));
   }
 
-  /** Members come and go; those of the config file are looked at all the time. */
+  /** Updates the probes as members join and leave. Nodes of the config file are always probed. */
   async #follow(rows: readonly ClusterNode[]): Promise<void> {
     const names = rows.flatMap(({ name }) => name ?? []);
     const added = names.filter((name) => !this.#probes.some(({ node }) => node.name === name));
@@ -121,7 +124,7 @@ export class Sampler {
     this.#probes = [...kept, ...found.map((node) => new NodeProbe(node))];
   }
 
-  /** When one node has not told them in time, another one is asked. */
+  /** Fetches statistics, from a different node if the last request failed. */
   #askStatistics(time: string): Promise<void> {
     const able = this.#able();
     const other = this.#statistics.failed ? able.find((probe) => probe !== this.#lead) : undefined;
@@ -129,7 +132,7 @@ export class Sampler {
     return this.#statistics.ask(time, 0, probe && (() => askStatistics(probe.node.api)));
   }
 
-  /** At most a tenth of the time goes into the list of queues, however long it is. */
+  /** Spends at most a tenth of the time on listing queues, however many there are. */
   #askQueues(time: string): Promise<void> {
     const api = this.#lead?.node.api;
     return this.#queues.ask(time, 10, api && (() => askQueues(api, this.sort, time, 30_000)));
@@ -155,10 +158,10 @@ export class Sampler {
   }
 }
 
-/** ms: who has answered before and does not now hangs, and another one is asked. */
+/** Timeout in ms after which a previously answering node counts as hanging and the next one is asked. */
 const patience = 2000;
 
-/** ms: older statistics say nothing of now. */
+/** Maximum age of usable statistics in ms. */
 const oldest = 30_000;
 
 function nodeOf({ node: { name }, http, version }: NodeProbe, rows: readonly ClusterNode[]): NodeRecord {
@@ -175,7 +178,7 @@ const noTotals: WatchRecord['totals'] = {
 };
 const noRates = Object.fromEntries(rateNames.map((name) => [name, null])) as WatchRecord['rates'];
 
-/** Resolves with the first that answers, or when all have failed: who hangs is not to be asked for the whole. */
+/** Resolves when the first probe answers or all have failed, so that a hanging node is not asked for cluster-wide data. */
 function firstAnswer(probing: readonly { readonly probe: NodeProbe; readonly asking: Promise<void> }[]): Promise<void> {
   return new Promise((resolve) => {
     for (const { probe, asking } of probing) void asking.then(() => probe.http?.answers === true && resolve());

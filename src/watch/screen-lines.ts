@@ -13,7 +13,7 @@ export interface Size {
   readonly rows: number;
 }
 
-/** How far each list can be scrolled until its last row is seen. */
+/** Returns the maximum scroll offset of each list. */
 export function furthest(state: ScreenState, { columns, rows }: Size): Readonly<Record<Section, number>> {
   const { record, events } = state;
   if (record === undefined) return { nodes: 0, queues: 0, events: 0 };
@@ -23,7 +23,7 @@ export function furthest(state: ScreenState, { columns, rows }: Size): Readonly<
   return { nodes: left('nodes'), queues: left('queues'), events: left('events') };
 }
 
-/** The whole screen: exactly so many lines, none of them wider than the screen. Of state and size alone. */
+/** Renders the screen as exactly `rows` lines of at most `columns` width. Depends only on state and size. */
 export function screenLines(state: ScreenState, { columns, rows }: Size): readonly Line[] {
   const head = headLines(state, { columns, rows });
   const foot = [footLine(state, columns)];
@@ -42,12 +42,12 @@ const headLines = (state: ScreenState, { columns, rows }: Size): readonly Line[]
 
 const bodyRows = (state: ScreenState, size: Size): number => Math.max(0, size.rows - headLines(state, size).length - 1);
 
-/** Where there is nothing that is said in a line. */
+/** An empty list needs one row for its placeholder. */
 const atLeastOne = (wanted: Readonly<Record<Section, number>>): Readonly<Record<Section, number>> => ({
   ...{ nodes: wanted.nodes, queues: Math.max(1, wanted.queues), events: Math.max(1, wanted.events) },
 });
 
-/** Nodes, queues and events share what rows there are. */
+/** Renders nodes, queues and events in the available rows. */
 function lists(state: ScreenState, columns: number, room: number): readonly Line[] {
   const { record, history, view } = state;
   if (record === undefined) return [];
@@ -63,7 +63,7 @@ function lists(state: ScreenState, columns: number, room: number): readonly Line
     const shown = all.slice(from, from + height);
     const blank = share.blank && section !== 'events' ? [[]] : [];
     const lines = all.length === 0 ? [[segment(none, 'faint')]] : shown;
-    // The last part takes what is left; padding is done once, at the end.
+    // The last section takes the remaining rows; padding is added once, at the end.
     return [withMore(title, all.length - from - shown.length, from), ...lines, ...blank];
   };
   const chosen = (section: Section) => view.focus === section;
@@ -79,7 +79,7 @@ function noQueues({ record }: ScreenState): string {
   return 'all queues are empty';
 }
 
-/** What cannot be seen is counted behind the title. */
+/** Appends the number of hidden rows to the title. */
 function withMore(title: Line, below: number, above: number): Line {
   const words = [above > 0 ? `${above} above` : '', below > 0 ? `${below} below` : ''].filter(Boolean);
   return words.length === 0 ? title : [...title, segment(`  ${words.join(', ')}`, 'faint')];

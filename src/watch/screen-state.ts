@@ -1,9 +1,9 @@
 import type { History } from './history.js';
 import type { EventRecord, WatchRecord } from './record.js';
 
-/** All that the screen shows: what is known, and what the person at the keyboard has chosen. */
+/** Everything that the screen shows: the data and the user's view settings. */
 export interface ScreenState {
-  /** Undefined until the first one is there. */
+  /** Undefined until the first record arrives. */
   readonly record: WatchRecord | undefined;
   readonly history: History;
   /** The newest last. */
@@ -11,13 +11,13 @@ export interface ScreenState {
   /** ms since 1970. */
   readonly now: number;
   readonly view: View;
-  /** Of a recording that is played. */
+  /** Set while a recording is replayed. */
   readonly replay?: { readonly file: string; readonly speed: number; readonly ended: boolean } | undefined;
 }
 
 export interface View {
   readonly focus: Section;
-  /** Rows of each list that are scrolled off above. */
+  /** Scroll offset of each list, in rows. */
   readonly scroll: Readonly<Record<Section, number>>;
   readonly help: boolean;
   readonly paused: boolean;

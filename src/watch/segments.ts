@@ -11,10 +11,10 @@ export interface Segment {
 
 export type Line = readonly Segment[];
 
-/** Text of others becomes harmless here, and nowhere else. */
+/** Creates a segment and escapes control characters in untrusted text. */
 export const segment = (text: string, tone: Tone = 'plain'): Segment => ({ text: visible(text), tone });
 
-/** Exactly so many columns: cut, or filled with blanks. */
+/** Truncates or pads the text to exactly `width` columns. */
 export function cell(text: string, width: number, tone: Tone = 'plain', align: 'left' | 'right' = 'left'): Segment {
   if (width <= 0) return { text: '', tone };
   const kept = shorten(visible(text), width);
@@ -24,7 +24,7 @@ export function cell(text: string, width: number, tone: Tone = 'plain', align: '
 
 export const widthOf = (line: Line): number => line.reduce((sum, { text }) => sum + displayWidth(text), 0);
 
-/** No wider than the screen. */
+/** Truncates a line to the screen width. */
 export function clipped(line: Line, columns: number): Line {
   let room = columns;
   return line.flatMap(({ text, tone }) => {
@@ -35,7 +35,7 @@ export function clipped(line: Line, columns: number): Line {
   });
 }
 
-/** Two ends of a line; the right one gives way, then the left one is cut. */
+/** Aligns two parts to the ends of a line. If they do not fit, drops the right part and then truncates the left. */
 export function spread(left: Line, right: Line, columns: number): Line {
   const gap = columns - widthOf(left) - widthOf(right);
   return gap < 2 ? clipped(left, columns) : [...left, { text: ' '.repeat(gap), tone: 'plain' }, ...right];

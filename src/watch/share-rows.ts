@@ -1,11 +1,11 @@
 import type { Section } from './screen-state.js';
 
-/** Lines of each list below its title; a list with none is not shown at all. `blank`: an empty line between two lists. */
+/** Rows of each list below its title; 0 hides the list. `blank` puts an empty line between lists. */
 export type Share = Readonly<Record<Section, number>> & { readonly blank: boolean };
 
 /**
- * Who gets how many rows. Nodes come first, for they are few; of many they take two fifths. Events have a fifth, or what
- * the queues leave. On a low screen events go first, then queues.
+ * Divides the rows among the lists. Nodes come first, because they are usually few; many nodes get two fifths. Events
+ * get a fifth, or the rows that queues do not need. A short screen drops events first, then queues.
  */
 export function shareRows(room: number, wanted: Readonly<Record<Section, number>>): Share {
   const parts = room >= 10 ? 3 : room >= 6 ? 2 : 1;

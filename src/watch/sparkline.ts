@@ -1,8 +1,8 @@
 const steps = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
 
 /**
- * The last values as bars, the newest to the right; exactly so many columns. The scale is from zero to the largest of
- * them, or to `top`. What is not known is a blank.
+ * Draws the latest values as bars in exactly `width` columns, newest on the right. The scale runs from zero to `top` or
+ * the largest value. Unknown values are blank.
  */
 export function sparkline(values: readonly (number | null)[], width: number, top?: number): string {
   if (width <= 0) return '';

@@ -5,7 +5,7 @@ import type { ScreenState } from './screen-state.js';
 import { cell, clipped, type Line, segment, spread } from './segments.js';
 import { sparkline } from './sparkline.js';
 
-/** Who is looked at, how it is, who says so and when. */
+/** Renders the header: cluster, status, answering node and time. */
 export function headLine({ record, now, view, replay }: ScreenState, columns: number): Line {
   if (record === undefined) return clipped([segment('asking …', 'title')], columns);
   const left = [segment(record.cluster, 'title'), segment('  '), ...standing(record)];
@@ -38,14 +38,14 @@ function standing({ nodes, answered_by, alarms, problem, time, statistics_time }
   ];
 }
 
-/** They come late while a node goes away. */
+/** Warns about missing or stale statistics, which are delayed while a node goes down. */
 function staleness(time: string, statistics: string | null): Line {
   if (statistics === null) return [segment(', no statistics', 'warn')];
   const seconds = Math.round((Date.parse(time) - Date.parse(statistics)) / 1000);
   return seconds < 10 ? [] : [segment(`, statistics ${seconds} s old`, 'warn')];
 }
 
-/** Rates and lengths with their last minutes, two a line where there is room. */
+/** Renders rates and queue lengths with sparklines of the last minutes, two per line if they fit. */
 export function gaugeLines({ record, history }: ScreenState, columns: number): readonly Line[] {
   const half = columns >= 70 ? Math.floor((columns - 2) / 2) : columns;
   const gauge = ({ label, name, kind }: Gauge): Line => {
@@ -86,7 +86,7 @@ const gauges: readonly (readonly [Gauge, Gauge])[] = [
   ],
 ];
 
-/** What has no sparkline. */
+/** Renders the totals and rates that have no sparkline. */
 export function totalsLine({ record }: ScreenState, columns: number): Line {
   if (record === undefined) return [];
   const { totals, rates } = record;

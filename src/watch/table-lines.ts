@@ -5,13 +5,13 @@ export interface Column<Row> {
   readonly title: string;
   readonly width: number;
   readonly align?: 'right';
-  /** The lower, the earlier it gives way on a narrow screen; the first column never does. */
+  /** On a narrow screen, columns of lower rank are dropped first. The first column always stays. */
   readonly rank: number;
   readonly show: (row: Row) => string;
   readonly tone?: (row: Row) => Tone;
 }
 
-/** The columns that fit, the first of which takes what room is left up to its greatest width. */
+/** Returns the columns that fit. The first one takes the remaining width, up to `most`. */
 export function fitting<Row>(
   columns: readonly Column<Row>[],
   width: number,

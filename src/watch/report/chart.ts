@@ -8,13 +8,13 @@ export interface ChartLine {
 export interface Chart {
   readonly title: string;
   readonly lines: readonly ChartLine[];
-  /** How values are written. */
+  /** Formats a value. */
   readonly unit: (value: number) => string;
-  /** The scale ends here, or where the largest value needs it to. */
+  /** Top of the scale; raised if a value exceeds it. */
   readonly top?: number | undefined;
 }
 
-/** ms since 1970 of the first point, and ms between two points. */
+/** The time axis: `start` is the epoch time of the first point, `width` the distance between points, both in ms. */
 export interface Span {
   readonly start: number;
   readonly width: number;
@@ -24,7 +24,10 @@ export interface Span {
 const size = { width: 720, height: 200, left: 64, right: 8, top: 8, bottom: 22 };
 const plot = { width: size.width - size.left - size.right, height: size.height - size.top - size.bottom };
 
-/** One chart as a figure with inline SVG; lines are told apart by colour and dash, and named below with their last and largest value. */
+/**
+ * Renders a chart as a figure with inline SVG. Lines differ in colour and dash; the legend shows their last and largest
+ * values.
+ */
 export function chartFigure({ title, lines, unit, top }: Chart, span: Span): string {
   const largest = lines.reduce((most, { values }) => Math.max(most, peakOf(values)), 0);
   const end = niceTop(Math.max(largest, top ?? 0));
@@ -46,7 +49,7 @@ ${drawn.join('\n')}
 <ul>${legend.join('')}</ul></figure>`;
 }
 
-/** A gap where nothing is known; a single point between two gaps is a dot. */
+/** Builds the SVG path. Unknown values leave a gap, and an isolated point becomes a dot. */
 function pathOf(values: readonly (number | null)[], end: number, count: number): string {
   let pen = false;
   return values
@@ -55,7 +58,7 @@ function pathOf(values: readonly (number | null)[], end: number, count: number):
         pen = false;
         return '';
       }
-      // Of a level line the ends are enough.
+      // A horizontal run needs only its end points.
       if (pen && value === values[at - 1] && value === values[at + 1]) return '';
       const place = `${x(count <= 1 ? 0 : at / (count - 1))} ${y(value / end)}`;
       const alone = !pen && (values[at + 1] ?? null) === null;
@@ -68,7 +71,7 @@ function pathOf(values: readonly (number | null)[], end: number, count: number):
 
 function valueLine(end: number, share: number, unit: (value: number) => string): string {
   const at = y(share);
-  // Between 0 and 1 of what is counted there is nothing.
+  // Omit the middle label if it repeats the top one, as for a count from 0 to 1.
   const label = share === 0.5 && unit(end / 2) === unit(end) ? '' : unit(end * share);
   return `<path class="grid" d="M${size.left} ${at}H${size.width - size.right}"/><text x="${size.left - 6}" y="${at + 4}" text-anchor="end">${escaped(label)}</text>`;
 }
@@ -86,7 +89,7 @@ const round = (value: number): number => Math.round(value * 10) / 10;
 const peakOf = (values: readonly (number | null)[]): number =>
   values.reduce<number>((most, value) => Math.max(most, value ?? 0), 0);
 
-/** 1, 2 or 5 times a power of ten. */
+/** Rounds up to 1, 2 or 5 times a power of ten. */
 function niceTop(value: number): number {
   if (value <= 0) return 1;
   const power = 10 ** Math.floor(Math.log10(value));

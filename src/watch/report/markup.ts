@@ -1,6 +1,6 @@
 import { visible } from '../../format/visible.js';
 
-/** Text that stands in a page as it is, whoever chose it: no markup, no attribute's end, no control characters. */
+/** Escapes untrusted text for HTML content and attributes, including control characters. */
 export const escaped = (text: string): string =>
   visible(text).replaceAll(/[&<>"']/g, (character) => entities[character] ?? character);
 
@@ -12,5 +12,5 @@ const entities: Readonly<Record<string, string>> = {
   "'": '&#39;',
 };
 
-/** `2026-11-30 12:03:41`, UTC: whoever reads the page may be elsewhere. */
+/** Formats a time as `2026-11-30 12:03:41`, in UTC because the reader may be in another time zone. */
 export const utc = (time: number): string => new Date(time).toISOString().slice(0, 19).replace('T', ' ');

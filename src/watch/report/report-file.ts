@@ -3,8 +3,8 @@ import { UsageError } from '../../errors.js';
 import { fileError } from '../../file-error.js';
 
 /**
- * The path of --report, once it is known that it can be written: not only after an hour is that told. A page takes the place
- * of what is in the file, so that it must not be that of a recording, by whatever path (links, `./`). Throws UsageError, FileError.
+ * Checks up front that the --report path is writable, and returns it. The report overwrites its file, so the path must
+ * not lead to a recording, even through links or `./`. Throws UsageError, FileError.
  */
 export async function reportFile(
   path: string,
@@ -21,7 +21,7 @@ export async function reportFile(
   }
 }
 
-/** False where one of them is not there, or is a device: nothing is lost in it. */
+/** False if either path is missing or a device, because no data can be lost then. */
 async function isSameFile(one: string, other: string): Promise<boolean> {
   const [a, b] = await Promise.all([one, other].map((path) => stat(path, { bigint: true }).catch(() => undefined)));
   return a?.isFile() === true && a.dev === b?.dev && a.ino === b.ino;

@@ -6,10 +6,10 @@ import { escaped, utc } from './markup.js';
 import { reportStyle } from './report-style.js';
 import type { Watched } from './report-writer.js';
 
-/** Lines of one chart: more cannot be told apart. */
+/** Maximum number of lines per chart; more would be indistinguishable. */
 const mostLines = 16;
 
-/** One page that needs nothing beside itself: no script, no font, no picture from elsewhere. */
+/** Renders a self-contained page without scripts, external fonts or images. */
 export function reportPage(watched: Watched): string {
   const { first, last, slots } = watched;
   const span = { start: slots.start, width: slots.width, count: slots.count };
@@ -99,7 +99,7 @@ function chartsOf(watched: Watched): readonly Chart[] {
     { title: 'Nodes that run (1) or are down (0)', unit: amount, lines: each('runs') },
     { title: 'Time to answer over HTTP', unit: (value) => `${amount(value)} ms`, lines: each('http') },
   ];
-  // A server without statistics has no rates: an empty chart would only say so once more.
+  // Omit empty charts, such as the rates of a server without statistics.
   return charts.filter(({ lines }) => lines.some(({ values }) => values.some((value) => value !== null)));
 }
 

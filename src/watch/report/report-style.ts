@@ -3,7 +3,7 @@ const dark = ['#6cb6ff', '#ff9a66', '#6fcf7f', '#d19cf0', '#e6b84d', '#4fd0d0', 
 
 const colours = (of: readonly string[]): string => of.map((colour, at) => `--c${at}:${colour};`).join('');
 
-/** Readable on light and on dark, as the reader's system has it; printed on paper, too. */
+/** CSS for light and dark system themes and for print. */
 export const reportStyle = `
 :root{color-scheme:light dark;--text:#1c2228;--back:#fff;--faint:#66707a;--grid:#dfe3e7;--bad:#b3261e;${colours(light)}}
 @media (prefers-color-scheme:dark){:root{--text:#e4e8ec;--back:#14181c;--faint:#9aa4ae;--grid:#333b43;--bad:#ff8a80;${colours(dark)}}}

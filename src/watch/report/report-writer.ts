@@ -6,7 +6,7 @@ import { type EventRecord, rateNames, type WatchRecord } from '../record.js';
 import { reportPage } from './report-page.js';
 import { Slots } from './slots.js';
 
-/** What a report is made of. */
+/** The data of a report. */
 export interface Watched {
   readonly first: WatchRecord;
   readonly last: WatchRecord;
@@ -17,11 +17,11 @@ export interface Watched {
   readonly events: readonly EventRecord[];
 }
 
-/** Queues that are remembered: of those with fewer messages nobody asks. */
+/** Number of queues to keep; the shorter ones are dropped. */
 const mostQueues = 200;
 const mostEvents = 1000;
 
-/** Gathers records, and makes the page of them. */
+/** Collects records and writes the report page. */
 export class ReportWriter {
   readonly #path: string;
   #watched: { first: WatchRecord; last: WatchRecord; slots: Slots } | undefined;

@@ -1,9 +1,9 @@
 import { Defect } from '../../errors.js';
 
-/** How many points a chart has at most: there is no more room in it. */
+/** Maximum number of points that fit in a chart. */
 const most = 600;
 
-/** Of the values of a slot one is kept: the worst that was seen. */
+/** Which value of a slot counts as the worst and is kept. */
 export type Keep = 'largest' | 'smallest';
 
 interface Series {
@@ -11,20 +11,17 @@ interface Series {
   values: (number | null)[];
 }
 
-/**
- * Values by time in slots of equal length. When there are too many, each two become one: what is held does not grow with
- * the time that is watched.
- */
+/** Time series in slots of equal length. When there are too many slots, adjacent pairs merge, so memory use stays bounded. */
 export class Slots {
   readonly #series = new Map<string, Series>();
   #count = 0;
 
   constructor(
     readonly start: number,
-    /** ms. */
+    /** Slot length in ms. */
     public width: number,
   ) {
-    // With what is no number the search for a slot would never end.
+    // With NaN, the search for a slot would never end.
     if (!(Number.isFinite(start) && width > 0)) throw new Defect(`slots from ${start}, of ${width} ms`);
   }
 
@@ -44,7 +41,7 @@ export class Slots {
     series.values[at] = worse(series.values[at] ?? null, value, keep);
   }
 
-  /** One value a slot; null where nothing was seen. */
+  /** Returns one value per slot; null for a slot without samples. */
   of(name: string): readonly (number | null)[] {
     const values = this.#series.get(name)?.values ?? [];
     return Array.from({ length: this.#count }, (_, at) => values[at] ?? null);
