@@ -1,22 +1,22 @@
-/** What an error may carry beside its message. */
+/** Optional details of an error. */
 export interface ErrorFacts {
   /** What the reader can do next: one or more short lines. */
   readonly hint?: string;
-  /** The broker node the error is about. */
+  /** The node that the error concerns. */
   readonly node?: string;
-  /** Where a real tool uses another exit code for this very case. */
+  /** Overrides the default exit code where the node tool uses a different one. */
   readonly exitCode?: number;
-  /** It ends so with a JSON formatter, too. */
+  /** Keeps the same exit code with a JSON formatter. */
   readonly sameInJson?: true;
-  /** What a JSON formatter prints beside the message. */
+  /** Extra fields that a JSON formatter prints with the message. */
   readonly details?: Readonly<Record<string, unknown>>;
   readonly cause?: unknown;
 }
 
 /**
- * Every failure that a person is meant to read. Classes say what the reader must do;
- * the exit codes are those of sysexits, as RabbitMQ's own tools use them
- * (rabbitmq_cli `core/exit_codes.ex`). Anything else that is thrown is a bug of ours: 70.
+ * Base class of all user-facing errors. The subclass indicates what the user must do. Exit codes follow sysexits, as
+ * the node tools use them (rabbitmq_cli `core/exit_codes.ex`). Any other exception is a bug in rabbitctl and exits with
+ * 70.
  */
 export abstract class CliError extends Error {
   abstract readonly defaultExitCode: number;
@@ -46,12 +46,12 @@ export class UsageError extends CliError {
   readonly defaultExitCode = 64;
 }
 
-/** A value is refused, or names nothing. `reason` is the server's own word where there is one. */
+/** A value is refused or refers to nothing that exists. The reason is the server's own, if it gave one. */
 export class DataError extends CliError {
   readonly defaultExitCode: number = 65;
 }
 
-/** The server has no such thing (HTTP 404). Commands turn it into what the real tool says. */
+/** HTTP 404. Commands convert it to rabbitmqctl's error. */
 export class NotFound extends DataError {}
 
 export class NoSuchUser extends CliError {
@@ -59,8 +59,8 @@ export class NoSuchUser extends CliError {
 }
 
 /**
- * The node, its API or its machine does not answer.
- * `reached` tells whether a request may have had an effect: only what never left may be tried elsewhere.
+ * The node, its API or its machine does not answer. `reached` is true if the request may have had an effect; only an
+ * unsent request may be retried elsewhere.
  */
 export class Unavailable extends CliError {
   readonly defaultExitCode = 69;
@@ -72,17 +72,17 @@ export class Unavailable extends CliError {
   }
 }
 
-/** The broker answered, and refused or said that something is not well. */
+/** The broker answered with a refusal or reported a problem. */
 export class CheckFailed extends CliError {
   readonly defaultExitCode = 69;
 }
 
-/** A file or directory of this machine cannot be had, made or written: 66, 73 or 74. */
+/** A local file or directory cannot be read, created or written: exit code 66, 73 or 74. */
 export class FileError extends CliError {
   readonly defaultExitCode = 74;
 }
 
-/** A defect of ours, found by ourselves. */
+/** A bug that rabbitctl detected in itself. */
 export class Defect extends CliError {
   readonly defaultExitCode = 70;
 }
@@ -91,7 +91,7 @@ export class TimedOut extends CliError {
   readonly defaultExitCode = 75;
 }
 
-/** Somebody else holds what this needs. */
+/** Another process holds a required lock. */
 export class Locked extends CliError {
   readonly defaultExitCode = 75;
 }
@@ -101,7 +101,7 @@ export class NotPermitted extends CliError {
   readonly defaultExitCode = 77;
 }
 
-/** Our own settings, keys or files are at fault. */
+/** rabbitctl's settings, keys or files are invalid. */
 export class ConfigError extends CliError {
   readonly defaultExitCode = 78;
 }
@@ -112,9 +112,9 @@ export class Interrupted extends CliError {
 }
 
 /**
- * HTTP cannot give what was asked (a pid, an option, a formatter): not a failure to be shown,
- * but the sign for the pipeline to hand the same argv to the node's own tool (design: "one rule crosses the two").
- * The message completes the sentence "asking the node's own tool: …".
+ * HTTP cannot provide something that was requested (a pid, an option, a formatter). The pipeline does not show this as
+ * a failure, but passes the same argv to the node tool. The message completes the sentence "asking the node's own tool:
+ * …".
  */
 export class NotOverHttp extends CliError {
   readonly defaultExitCode = 69;

@@ -1,23 +1,23 @@
 import { CliError, FileError } from './errors.js';
 
-/** What was to be done with a file: look into it, or make it what it shall be. */
+/** The attempted file operation. */
 export type FileUse = 'read' | 'write';
 
-/** What `work` throws of this file is told as that: which file, why not, what to do. Throws FileError; a CliError as it is. */
+/** Runs `work` and converts file system errors to a FileError with file, reason and hint. A CliError passes through. */
 export async function readingFile<T>(file: string, work: () => Promise<T>): Promise<T> {
   return work().catch((cause: unknown) => {
     throw fileError(cause, file, 'read');
   });
 }
 
-/** The same of a file or directory that is made or written. */
+/** Like `readingFile`, for creating or writing a file or directory. */
 export async function writingFile<T>(file: string, work: () => Promise<T>): Promise<T> {
   return work().catch((cause: unknown) => {
     throw fileError(cause, file, 'write');
   });
 }
 
-/** An error of the file system in words; any other one as it is. */
+/** Converts a file system error to a FileError; returns other errors unchanged. */
 export function fileError(cause: unknown, file: string, use: FileUse): unknown {
   const { code } = (cause ?? {}) as NodeJS.ErrnoException;
   if (cause instanceof CliError || !(cause instanceof Error) || code === undefined || !/^E[A-Z0-9]+$/.test(code))
@@ -31,7 +31,7 @@ export function fileError(cause: unknown, file: string, use: FileUse): unknown {
   });
 }
 
-/** An error that nobody has put into words, where it says of which file it is; undefined of any other one. */
+/** Converts an unhandled file system error that has a path to a FileError. Returns undefined for other errors. */
 export function untoldFileError(error: unknown): FileError | undefined {
   const { path, syscall = '' } = (error ?? {}) as NodeJS.ErrnoException;
   const use = usesOf[syscall];
@@ -40,7 +40,7 @@ export function untoldFileError(error: unknown): FileError | undefined {
   return told instanceof FileError ? told : undefined;
 }
 
-/** As sysexits has it: no input, cannot create, or the disk itself. */
+/** Returns the sysexits code: no input, cannot create, or I/O error. */
 function exitCodeOf(code: string, use: FileUse): number {
   if (ofTheDisk.has(code)) return 74;
   return use === 'read' ? 66 : 73;

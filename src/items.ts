@@ -1,14 +1,14 @@
-/** A list as it comes, some of it at a time. */
+/** A list that arrives in batches. */
 export type Items<Item> = AsyncIterable<readonly Item[]>;
 
-/** The whole list. */
+/** Collects all batches into one array. */
 export async function collected<Item>(items: Items<Item>): Promise<readonly Item[]> {
   const all: (readonly Item[])[] = [];
   for await (const some of items) all.push(some);
   return all.flat();
 }
 
-/** What is made of each part of a list, when it comes. */
+/** Maps each batch as it arrives. */
 export async function* mapped<Item, Made>(
   items: Items<Item>,
   make: (some: readonly Item[]) => readonly Made[],
@@ -16,7 +16,7 @@ export async function* mapped<Item, Made>(
   for await (const some of items) yield make(some);
 }
 
-/** The same list, of which the first items are there: a request that fails at once fails here, and not while it is printed. */
+/** Prefetches the first batch, so that an immediate failure is thrown here and not during printing. */
 export async function begun<Item>(items: Items<Item>): Promise<Items<Item>> {
   const rest = items[Symbol.asyncIterator]();
   const first = await rest.next();

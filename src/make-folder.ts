@@ -2,9 +2,9 @@ import { mkdirSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 
 /**
- * Makes a folder that only its owner may enter, with those that are missing above it; false when it was there. One by one:
- * where a folder is there and yet can hold none (/proc), Node's recursive mkdir never returns. Throws what the file system
- * throws, EEXIST where something else has the name.
+ * Creates an owner-only folder and its missing parents. Returns false if it already existed. Works level by level,
+ * because Node's recursive mkdir never returns under a folder such as /proc. Throws file system errors, including
+ * EEXIST if the path is not a folder.
  */
 export function makeFolder(folder: string, withAbove = true): boolean {
   try {
@@ -12,7 +12,7 @@ export function makeFolder(folder: string, withAbove = true): boolean {
     return true;
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    // There already, or another process was faster.
+    // The folder already existed, or another process just created it.
     if (code === 'EEXIST' && statSync(folder).isDirectory()) return false;
     if (code !== 'ENOENT' || !withAbove) throw error;
     makeFolder(dirname(folder));

@@ -1,7 +1,7 @@
 /**
- * The candidate that `word` was meant to be, or undefined when none is like it: one that is a slip away (a letter too few, too
- * many, another one, or two swapped), else by Jaro, 0.77 and more, as the real tool suggests. By Jaro alone `delte_queue`
- * would be declare_queue.
+ * Returns the candidate most similar to `word`, or undefined. Prefers one a single edit away (insertion, deletion,
+ * substitution or transposition), else requires a Jaro similarity of at least 0.77, like rabbitmqctl. Jaro alone would
+ * suggest declare_queue for `delte_queue`.
  */
 export function nearest(word: string, candidates: Iterable<string>): string | undefined {
   let best: string | undefined;
@@ -27,7 +27,7 @@ export function isOneSlip(one: string, other: string): boolean {
   return left.length === 2 && right.length === 2 && left[0] === right[1] && left[1] === right[0];
 }
 
-/** How many letters are too few, too many, another one or swapped with their neighbour (optimal string alignment). */
+/** Returns the edit distance: insertions, deletions, substitutions and adjacent transpositions (optimal string alignment). */
 export function slips(one: string, other: string): number {
   let [before, last]: number[][] = [[], Array.from({ length: other.length + 1 }, (_, column) => column)];
   for (let row = 1; row <= one.length; row++) {
@@ -62,7 +62,7 @@ export function jaro(left: string, right: string): number {
   return (found / one.length + found / other.length + (found - back) / found) / 3;
 }
 
-/** Where the longer word has the shorter one's letters, none of its letters used twice. */
+/** Returns the positions of the shorter word's letters in the longer word, each used at most once. */
 function matches(shorter: readonly string[], longer: readonly string[]): readonly number[] {
   const reach = Math.floor(longer.length / 2) - 1;
   const used = new Set<number>();

@@ -1,4 +1,7 @@
-/** Starts a clock that nobody sets; the function says how many ms ago that was. Node loads a module for `performance`, 1 ms. */
+/**
+ * Starts a monotonic timer and returns a function that gives the elapsed ms. Avoids `performance`, which takes Node 1
+ * ms to load.
+ */
 export function stopwatch(): () => number {
   const started = process.hrtime();
   return () => {
