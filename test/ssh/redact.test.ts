@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { asRootArgv } from '../../src/ssh/as-root.js';
 import { toolArgv } from '../../src/ssh/rabbitmqctl.js';
 import { commandName, redactedLine } from '../../src/ssh/redact.js';
 
@@ -62,6 +63,8 @@ describe('a command’s name', () => {
     [['rabbitmqctl', '--', 'geheim!'], 'rabbitmqctl'],
     [['systemctl', 'stop', 'rabbitmq-server'], 'systemctl'],
     [['apt-get', 'install', 'x'], 'apt-get'],
+    [asRootArgv(['tar', '-c']), 'tar'],
+    [['sh', '-c', 'true', 'rabbitctl'], 'sh'],
   ])('%#: %s', (argv, name) => {
     expect(commandName(argv)).toBe(name);
   });
