@@ -32,12 +32,8 @@ interface Kept extends Names {
 /** Cache lifetimes in ms: `freshFor` for names, `leftAloneFor` for a failed lookup. */
 const freshFor = 30_000;
 const leftAloneFor = 10_000;
-/**
- * In ms: `atPrompt` is the longest wait, counted from process start. `atLeast` is the minimum, so that a nearby cluster
- * can answer even on a slow machine.
- */
+/** How long a shell's prompt waits for the cluster, in ms. */
 const atPrompt = 100;
-const atLeast = 40;
 /** Timeout in seconds for a background lookup. */
 const patience = 5;
 
@@ -57,8 +53,9 @@ export async function liveNames(
   const kept = await read(file);
   if (kept !== undefined && serves(kept, wanted) && !(patient && kept.failed)) return kept.names;
   if (!settings.nodes.every(logsInAlone)) return [];
-  const wait = patient ? patience * 1000 : Math.max(atLeast, atPrompt - performance.now());
-  const signal = AbortSignal.timeout(wait);
+  // Loading undici takes as long as the whole wait, so the clock starts afterwards.
+  await import('../api/transport.js');
+  const signal = AbortSignal.timeout(patient ? patience * 1000 : atPrompt);
   // With a timeout, a hung node leaves time for the next one.
   const timeout = patient ? { value: patience, origin: 'completion' } : settings.timeout;
   const names = await asked(wanted, { ...settings, timeout }, env, signal);
