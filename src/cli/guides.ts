@@ -61,5 +61,5 @@ const ownPages: Readonly<Record<string, string>> = {
   'on-node': 'docs/ssh.md',
   completion: 'docs/completion.md',
   'install-links': 'docs/completion.md',
-  settings: 'README.md',
+  settings: 'docs/configuration.md',
 };

@@ -1,7 +1,4 @@
-/**
- * Holds the start records of brokers that are not services. Only root can read it, because a broker's environment may
- * hold secrets.
- */
+/** Start records of brokers that are not services. Only root can read them: an environment may hold secrets. */
 export const recordDirectory = '/var/lib/rabbitctl/brokers';
 
 /**

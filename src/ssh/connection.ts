@@ -19,10 +19,7 @@ import { ourStream, type TerminalSize } from './terminal.js';
 
 const { Client } = ssh2;
 
-/**
- * Authentication timeout in ms; a directory service may be slow. ConnectTimeout covers only the connection and key
- * exchange.
- */
+/** Login timeout in ms; a directory service may be slow. ConnectTimeout ends with the key exchange. */
 const loginTime = 30_000;
 
 /** Timeout in ms for a login that may need approval on a phone. Matches sshd's LoginGraceTime. */

@@ -1,4 +1,4 @@
-/** What README tells of exit codes, in the manual's words. */
+/** The table of docs/exit-codes.md, for the manual page. */
 export const exitCodes: readonly (readonly [string, string])[] = [
   ['0', 'done'],
   ['64', 'the command line is wrong'],

@@ -9,7 +9,7 @@ import { hostPlaces } from '../lab/places.js';
 import { withLab } from '../lab/with-lab.js';
 import { buildReleases, committedSources, type Releases } from './built-releases.js';
 
-// What people are given, built as README says: it works where nothing of this tree is, and a second build has the same bytes.
+// What people are given, built as docs/releases.md says: it works where nothing of this tree is, and a second build has the same bytes.
 
 const client = /^\d+\.\d+\.\d+\ncommit: [0-9a-f]{40}\nbuild: /;
 
