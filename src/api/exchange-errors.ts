@@ -27,12 +27,14 @@ export function explainExchange(error: unknown, endpoint: Endpoint, settings: Li
     return new ApiUnavailable('tls', text, { reached: true, hint, cause: error });
   }
   // With TLS 1.3, a server reports a missing client certificate after the handshake, if at all.
-  const perhaps = endpoint.secure
-    ? settings.cert === undefined && 'if it asks for a client certificate: cert = "cert.pem" and key = "key.pem"'
-    : `if the port speaks TLS: url = "https://${where}"`;
+  const certificate =
+    settings.cert === undefined
+      ? 'if it asks for a client certificate: cert = "cert.pem" and key = "key.pem"'
+      : `or it refused the client certificate ${settings.cert}`;
+  const perhaps = endpoint.secure ? certificate : `if the port speaks TLS: url = "https://${where}"`;
   return new ApiUnavailable('cut', `${where} closed the connection before it answered`, {
     reached: true,
-    hint: `the node may have just stopped${perhaps ? `; ${perhaps}` : ''}`,
+    hint: `the node may have just stopped; ${perhaps}`,
     cause: error,
   });
 }
