@@ -9,15 +9,14 @@ import { parityText } from './parity-text.js';
 import { referencePages } from './reference-text.js';
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
+const pages = await referencePages(tableOf(await sourceConfig()));
 
 test('docs/reference says what the declarations say (npm run docs)', async () => {
-  const pages = await referencePages(tableOf(await sourceConfig()));
   for (const [name, text] of pages) expect(await readFile(`${root}/docs/reference/${name}`, 'utf8')).toBe(text);
   expect((await readdir(`${root}/docs/reference`)).toSorted()).toEqual([...pages.keys()].toSorted());
 });
 
 test('what a guide names of docs/ is there', async () => {
-  const pages = await referencePages(tableOf(await sourceConfig()));
   const named = [...pages.values()].flatMap((text) =>
     [...text.matchAll(/^Guide: \[.*\]\((.*)\)$/gm)].map((match) => match[1]),
   );
