@@ -1,7 +1,6 @@
 import { text as textOf } from 'node:stream/consumers';
 import { commandToType } from '../advice.js';
 import type { Node } from '../cluster/cluster.js';
-import { hostOf } from '../config/node-name.js';
 import { CheckFailed, DataError, UsageError } from '../errors.js';
 import { type Result, silence } from '../format/result.js';
 import type { Context } from './context.js';
@@ -79,12 +78,7 @@ function expression(name: string, type: 'json' | 'pem', key: string): string {
 }
 
 async function evaluate(node: Node, input: string, signal: AbortSignal) {
-  const { runTool } = await import('../ssh/rabbitmqctl.js');
-  const longnames = hostOf(node.name).includes('.') ? ['--longnames'] : [];
-  return runTool(node.host, 'rabbitmqctl', [...longnames, '--node', node.name, 'eval'], {
-    ...{ input, signal, deadline: 75_000 },
-    ...(node.sudo === undefined ? {} : { sudo: node.sudo }),
-  });
+  return node.tool('rabbitmqctl', ['eval'], { input, signal, deadline: 75_000, longnamesFirst: true });
 }
 
 function checkJson(key: string): void {

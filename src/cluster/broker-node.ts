@@ -2,10 +2,10 @@ import type { ManagementApi } from '../api/management-api.js';
 import { shortHost } from '../config/node-name.js';
 import type { NodeSettings } from '../config/node-settings.js';
 import type { Surroundings } from '../config/surroundings.js';
-import type { Host } from '../ssh/host.js';
+import type { Host, Output } from '../ssh/host.js';
 import { apiOnlyHost } from './api-only-host.js';
 import { askVersion } from './ask-version.js';
-import type { Node, NodeVersion } from './cluster.js';
+import type { Node, NodeVersion, ToolCallOptions } from './cluster.js';
 import { apiOpener, hostOfNode, type Logins } from './connections.js';
 import { httpCannotAnswer } from './http-cannot-answer.js';
 import { ownListeners, ownName, ownVersion } from './own-facts.js';
@@ -54,6 +54,11 @@ export class BrokerNode implements Node {
   async learnName(): Promise<string> {
     this.#name ??= (await this.#answeringName()) ?? `rabbit@${shortHost(new URL(this.address.url).hostname)}`;
     return this.#name;
+  }
+
+  async tool(tool: string, words: readonly string[], options?: ToolCallOptions): Promise<Output> {
+    const { callTool } = await import('./tool-call.js');
+    return callTool(this, tool, words, options);
   }
 
   version(): Promise<NodeVersion> {

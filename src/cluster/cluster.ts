@@ -1,11 +1,18 @@
 import type { ManagementApi } from '../api/management-api.js';
-import type { Host } from '../ssh/host.js';
+import type { Host, Output, RunOptions } from '../ssh/host.js';
 
 export interface NodeVersion {
   /** `3.10.8`. */
   readonly rabbitmq: string;
   /** `25.2.3`. */
   readonly erlang: string;
+}
+
+export interface ToolCallOptions extends RunOptions {
+  /** Suppresses the tool's banner. */
+  readonly quiet?: boolean;
+  /** Needed by commands that read stdin: ssh/tool-script.ts recognises them only with --longnames before --node. */
+  readonly longnamesFirst?: boolean;
 }
 
 /** A node: its HTTP API and its machine. Both connect on first use. */
@@ -19,6 +26,11 @@ export interface Node {
   readonly host: Host;
   /** Whether node tools run through sudo; undefined means only if the machine requires it. */
   readonly sudo: boolean | undefined;
+  /**
+   * Runs a node tool for this node, with --node, --longnames and sudo as needed. Returns any exit code. Throws
+   * NotPermitted (sudo), Unavailable (no such tool) and the errors of `Host.run`.
+   */
+  tool(tool: string, words: readonly string[], options?: ToolCallOptions): Promise<Output>;
   /** Fetched once and cached. */
   version(): Promise<NodeVersion>;
 }

@@ -1,6 +1,5 @@
 import type { Listener } from '../api/overview.js';
 import { asRecord } from '../api/shapes.js';
-import { hostOf } from '../config/node-name.js';
 import type { Node, NodeVersion } from './cluster.js';
 
 // Node tool queries for facts that HTTP cannot give. They load the SSH code on first use, because most commands need
@@ -33,33 +32,25 @@ export async function ownVersion(node: Asked): Promise<NodeVersion> {
   return { rabbitmq: versionIn(rabbitmq), erlang };
 }
 
-/** Whether the RabbitMQ application runs on the node. Throws what `runTool` throws. */
-export async function ownApplicationRuns({ host, name, sudo }: Asked): Promise<boolean> {
-  const { runTool } = await import('../ssh/rabbitmqctl.js');
-  const longnames = hostOf(name).includes('.') ? ['--longnames'] : [];
-  const { code } = await runTool(
-    host,
-    'rabbitmq-diagnostics',
-    ['--node', name, ...longnames, 'check_running'],
-    toolOptions(sudo),
-  );
+/** Whether the RabbitMQ application runs on the node. Throws what `Node.tool` throws. */
+export async function ownApplicationRuns(node: Node): Promise<boolean> {
+  const { code } = await node.tool('rabbitmq-diagnostics', ['check_running'], toolOptions);
   return code === 0;
 }
 
 /** Returns the default node name of the machine's node tools, whether or not the node is running. */
 export async function ownName({ host, sudo }: Omit<Asked, 'name'>): Promise<string | undefined> {
-  const { toolJson } = await import('../ssh/rabbitmqctl.js');
-  return textOf(asRecord(await toolJson(host, 'rabbitmqctl', ['version'], toolOptions(sudo))).node);
+  const { callToolForJson } = await import('./tool-call.js');
+  return textOf(asRecord(await callToolForJson({ host, sudo }, 'rabbitmqctl', ['version'], toolOptions)).node);
 }
 
-async function ask({ host, name, sudo }: Asked, tool: string, ...command: readonly string[]): Promise<unknown> {
-  const { toolJson } = await import('../ssh/rabbitmqctl.js');
-  const longnames = hostOf(name).includes('.') ? ['--longnames'] : [];
-  return toolJson(host, tool, ['--node', name, ...longnames, ...command], toolOptions(sudo));
+async function ask(node: Asked, tool: string, ...command: readonly string[]): Promise<unknown> {
+  const { callToolForJson } = await import('./tool-call.js');
+  return callToolForJson(node, tool, command, toolOptions);
 }
 
 // cluster_status times out after 60 s; the other commands would wait forever.
-const toolOptions = (sudo: boolean | undefined) => ({ deadline: 75_000, ...(sudo === undefined ? {} : { sudo }) });
+const toolOptions = { deadline: 75_000 };
 
 /**
  * Extracts the version from any of these shapes: `{"value":{"version":"3.10.8"}}`, `{"version":"4.0.5"}`,

@@ -1,9 +1,7 @@
 import { commandToType } from '../advice.js';
 import { getEffectiveConfiguration } from '../api/effective-configuration.js';
-import { hostOf } from '../config/node-name.js';
 import { CheckFailed, NotFound } from '../errors.js';
 import { settingsOfTerms } from '../operations/tables/settings-of-files.js';
-import { runTool } from '../ssh/rabbitmqctl.js';
 import type { Answering, Asked } from './ask-nodes.js';
 import { eachNode } from './each-node.js';
 import type { Finding, Outcome } from './finding.js';
@@ -32,10 +30,8 @@ async function environmentOf({ node, name }: Answering): Promise<string> {
     return await getEffectiveConfiguration(node.api);
   } catch (error) {
     if (!(error instanceof NotFound)) throw error;
-    const long = hostOf(name).includes('.') ? ['--longnames'] : [];
-    const words = ['--quiet', '--node', name, ...long, 'environment', '--formatter', 'erlang'];
-    const sudo = node.sudo === undefined ? {} : { sudo: node.sudo };
-    const { stdout, stderr, code } = await runTool(node.host, 'rabbitmqctl', words, { deadline: 60_000, ...sudo });
+    const words = ['environment', '--formatter', 'erlang'];
+    const { stdout, stderr, code } = await node.tool('rabbitmqctl', words, { quiet: true, deadline: 60_000 });
     if (code === 0) return stdout;
     throw new CheckFailed(`rabbitmqctl environment failed on ${name} with code ${code}`, { hint: stderr.trim() });
   }

@@ -7,6 +7,7 @@ import { CheckFailed, type CliError, NotFound } from '../../src/errors.js';
 import type { Finding, Limits } from '../../src/health/finding.js';
 import type { HealthReport } from '../../src/health/report.js';
 import { type HealthOptions, takeHealth } from '../../src/health/take-health.js';
+import { withTool } from '../cluster/with-tool.js';
 import { type Answers, administrator, fakeApi } from '../commands/fakes.js';
 
 export const three = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'] as const;
@@ -82,7 +83,7 @@ export function nodeOf(name: string, members: readonly string[], facts: Facts = 
     return { stdout: '', ...ended, ...facts.tools?.[command] };
   };
   const address = fakeApi(heldUp === undefined ? {} : administrator);
-  return { name, api, address, host: { name, run }, sudo: false } as unknown as Node;
+  return withTool({ name, api, address, host: { name, run }, sudo: false }) as unknown as Node;
 }
 
 /** A cluster of these nodes; its members are told by the first that answers, if any does. */

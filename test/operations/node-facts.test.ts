@@ -7,6 +7,7 @@ import type { NodePlan } from '../../src/operations/plan.js';
 import type { BrokerProbe } from '../../src/ssh/broker-service.js';
 import type { JobState } from '../../src/ssh/launcher.js';
 import type { Installed } from '../../src/ssh/packages/package-manager.js';
+import { withTool } from '../cluster/with-tool.js';
 
 const noon = 1_795_600_000;
 const runs: BrokerProbe = { service: 'active', instance: 'b:1:1', startedAt: noon, processes: 1, registered: true };
@@ -43,7 +44,7 @@ interface Shown {
 
 function lookAtNode({ probe, installed = old, jobs = {}, drained = false }: Shown) {
   const of = (name: string, request: () => unknown): Member =>
-    ({ name, node: { name, api: { request: async () => request() }, host: {} } }) as unknown as Member;
+    ({ name, node: withTool({ name, api: { request: async () => request() }, host: {} }) }) as unknown as Member;
   const peer = of('rabbit@mq2', () => [{ name: 'rabbit@mq1', running: true, being_drained: drained }]);
   const member: Member = {
     ...of('rabbit@mq1', () => []),

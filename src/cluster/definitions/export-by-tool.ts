@@ -1,9 +1,7 @@
 import { commandToType } from '../../advice.js';
 import { type ManagementApi, path, type RequestOptions } from '../../api/management-api.js';
 import { asRecord } from '../../api/shapes.js';
-import { hostOf } from '../../config/node-name.js';
 import { CheckFailed, CliError, Unavailable } from '../../errors.js';
-import { runTool } from '../../ssh/rabbitmqctl.js';
 import type { Node } from '../cluster.js';
 
 /** Explains an export failure caused by a non-ASCII cluster name, with a fix. Otherwise returns the error unchanged. */
@@ -30,14 +28,13 @@ export async function exportByTool(
   { signal, deadline }: RequestOptions,
 ): Promise<Uint8Array> {
   const failures: string[] = [];
-  for (const { name, host, sudo } of nodes) {
-    const longnames = hostOf(name).includes('.') ? ['--longnames'] : [];
-    const argv = ['--node', name, ...longnames, '--quiet', 'export_definitions', '--format', 'json', '-'];
+  for (const node of nodes) {
+    const { name } = node;
+    const argv = ['--quiet', 'export_definitions', '--format', 'json', '-'];
     try {
-      const { stdout, stderr, code } = await runTool(host, 'rabbitmqctl', argv, {
+      const { stdout, stderr, code } = await node.tool('rabbitmqctl', argv, {
         ...(signal && { signal }),
         ...(deadline !== undefined && { deadline }),
-        ...(sudo !== undefined && { sudo }),
       });
       // 3.x may write lines of its log first.
       const start = stdout.search(/^\{/m);

@@ -1,6 +1,4 @@
-import { hostOf } from '../../config/node-name.js';
 import { CheckFailed } from '../../errors.js';
-import { runTool } from '../../ssh/rabbitmqctl.js';
 import type { AskedMember } from '../member.js';
 import type { RunOptions } from '../run-options.js';
 
@@ -53,11 +51,10 @@ async function demand(member: AskedMember, words: readonly string[], input?: str
 const failed = ({ name }: AskedMember, command: string, code: number, hint: string): CheckFailed =>
   new CheckFailed(`rabbitmqctl ${command} failed on ${name} with code ${code}`, { node: name, hint });
 
-function run({ name, node }: AskedMember, words: readonly string[], input?: string) {
-  const longnames = hostOf(name).includes('.') ? ['--longnames'] : [];
-  return runTool(node.host, 'rabbitmqctl', [...longnames, '--node', name, ...words], {
+function run({ node }: AskedMember, words: readonly string[], input?: string) {
+  return node.tool('rabbitmqctl', words, {
+    longnamesFirst: true,
     deadline: 60_000,
     ...(input !== undefined && { input: `${input}\n` }),
-    ...(node.sudo === undefined ? {} : { sudo: node.sudo }),
   });
 }

@@ -1,7 +1,5 @@
 import { asRecord } from '../../api/shapes.js';
-import { hostOf } from '../../config/node-name.js';
 import { CheckFailed } from '../../errors.js';
-import { runTool } from '../../ssh/rabbitmqctl.js';
 import { parseToolJson } from '../../ssh/tool-json.js';
 import type { AskedMember } from '../member.js';
 
@@ -14,16 +12,16 @@ export interface ToolAnswer {
 
 /**
  * Runs the node tool with JSON output. Accepts any exit code, because health checks answer with it. Throws the errors
- * of `runTool`.
+ * of `Node.tool`.
  */
 export async function askOwnTool(
-  { node, name }: AskedMember,
+  { node }: AskedMember,
   tool: string,
   ...words: readonly string[]
 ): Promise<ToolAnswer> {
-  const { code, stdout, stderr } = await runTool(node.host, tool, toolWords(name, ...words, '--formatter', 'json'), {
+  const { code, stdout, stderr } = await node.tool(tool, [...words, '--formatter', 'json'], {
+    quiet: true,
     deadline: 120_000,
-    ...(node.sudo === undefined ? {} : { sudo: node.sudo }),
   });
   // A failed check prints its JSON on stderr (observed on 3.8.9).
   return { code, json: asRecord(parseToolJson(stdout) ?? parseToolJson(stderr)), stderr: stderr.trim() };
@@ -42,11 +40,3 @@ export async function demandOfOwnTool(
     hint: answer.stderr || JSON.stringify(answer.json),
   });
 }
-
-const toolWords = (name: string, ...words: readonly string[]): readonly string[] => [
-  '--quiet',
-  '--node',
-  name,
-  ...(hostOf(name).includes('.') ? ['--longnames'] : []),
-  ...words,
-];

@@ -1,8 +1,6 @@
 import { asRecord } from '../../api/shapes.js';
-import { hostOf } from '../../config/node-name.js';
 import { CheckFailed, CliError } from '../../errors.js';
 import type { BrokerProbe } from '../../ssh/broker-service.js';
-import { runTool } from '../../ssh/rabbitmqctl.js';
 import { parseToolJson } from '../../ssh/tool-json.js';
 import type { Member } from '../member.js';
 import { type MachineView, machineView } from './machine.js';
@@ -85,12 +83,12 @@ async function surveyNewcomer(
 const placeOf = ({ member, port }: MachineView) => ({ name: member.name, port });
 
 async function ownData(member: Member): Promise<OwnData> {
-  const { host, sudo } = member.node;
-  const longnames = hostOf(member.name).includes('.') ? ['--longnames'] : [];
   // Without a formatter: that would put the document into a string.
-  const words = ['--quiet', '--node', member.name, ...longnames, 'export_definitions', '-'];
-  const options = { deadline: 120_000, ...(sudo === undefined ? {} : { sudo }) };
-  const json = asRecord(parseToolJson((await runTool(host, 'rabbitmqctl', words, options)).stdout));
+  const { stdout } = await member.node.tool('rabbitmqctl', ['export_definitions', '-'], {
+    quiet: true,
+    deadline: 120_000,
+  });
+  const json = asRecord(parseToolJson(stdout));
   // Missing output does not mean that the node is empty.
   if (!Array.isArray(json.queues)) {
     throw new CheckFailed(`${member.name} does not tell what it has: export_definitions names no queues`, {

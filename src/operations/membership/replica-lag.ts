@@ -1,7 +1,5 @@
 import { asRecord } from '../../api/shapes.js';
-import { hostOf } from '../../config/node-name.js';
 import { CheckFailed } from '../../errors.js';
-import { runTool } from '../../ssh/rabbitmqctl.js';
 import { parseToolJson } from '../../ssh/tool-json.js';
 import { runs } from '../health/running-version.js';
 import { initialSyncPending } from '../health/standing.js';
@@ -43,12 +41,8 @@ export class ReplicaLag {
 async function statusOf({ name, vhost, type }: Copies, { name: peer, node }: AskedMember) {
   const [tool, command] =
     type === 'stream' ? ['rabbitmq-streams', 'stream_status'] : ['rabbitmq-queues', 'quorum_status'];
-  const longnames = hostOf(peer).includes('.') ? ['--longnames'] : [];
-  const words = ['--quiet', '--node', peer, ...longnames, command, name, '--vhost', vhost, '--formatter', 'json'];
-  const { code, stdout, stderr } = await runTool(node.host, tool, words, {
-    deadline: 120_000,
-    ...(node.sudo === undefined ? {} : { sudo: node.sudo }),
-  });
+  const words = [command, name, '--vhost', vhost, '--formatter', 'json'];
+  const { code, stdout, stderr } = await node.tool(tool, words, { quiet: true, deadline: 120_000 });
   const rows = parseToolJson(stdout);
   if (code === 0 && Array.isArray(rows)) return rows.map(asRecord);
   throw new CheckFailed(`${tool} ${command} ${name} failed on ${peer} with code ${code}`, {

@@ -1,6 +1,4 @@
-import { hostOf } from '../../config/node-name.js';
 import { CheckFailed } from '../../errors.js';
-import { runTool } from '../../ssh/rabbitmqctl.js';
 import type { Member } from '../member.js';
 import type { NodeContext } from '../node-context.js';
 
@@ -10,13 +8,10 @@ import type { NodeContext } from '../node-context.js';
  */
 export async function tell(context: NodeContext, to: Member, tool: string, ...words: readonly string[]): Promise<void> {
   const { engine, timeout } = context;
-  const { host, sudo } = to.node;
-  const longnames = hostOf(to.name).includes('.') ? ['--longnames'] : [];
   // The first Ctrl-C waits for the command, because an interrupted node could end up in no cluster. A second one ends
   // the process.
-  const options = { deadline: timeout * 1000, ...(sudo === undefined ? {} : { sudo }) };
-  const all = ['--node', to.name, ...longnames, ...words];
-  const { code, stdout, stderr } = await engine.stopwatch.waiting(() => runTool(host, tool, all, options));
+  const options = { deadline: timeout * 1000 };
+  const { code, stdout, stderr } = await engine.stopwatch.waiting(() => to.node.tool(tool, words, options));
   if (code === 0) return;
   const said = stderr.trim() || stdout.trim();
   throw new CheckFailed(`${tool} ${words[0] ?? ''} failed on ${to.name} with code ${code}`, {

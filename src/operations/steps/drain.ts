@@ -1,8 +1,6 @@
 import { listFeatureFlags } from '../../api/feature-flags.js';
 import { compareVersions } from '../../cluster/capabilities.js';
-import { hostOf } from '../../config/node-name.js';
 import { TimedOut, Unavailable } from '../../errors.js';
-import { runTool } from '../../ssh/rabbitmqctl.js';
 import { runningVersion } from '../health/running-version.js';
 import { isDrained } from '../health/views.js';
 import type { NodeContext } from '../node-context.js';
@@ -66,15 +64,9 @@ export async function canDrain({ member, peers }: NodeContext): Promise<boolean>
  */
 export async function maintain(context: NodeContext, command: 'drain' | 'revive'): Promise<string> {
   const { member, timeout, engine } = context;
-  const longnames = hostOf(member.name).includes('.') ? ['--longnames'] : [];
-  const words = ['--node', member.name, ...longnames, command];
-  const options = {
-    deadline: timeout * 1000,
-    signal: engine.signal,
-    ...(member.node.sudo === undefined ? {} : { sudo: member.node.sudo }),
-  };
+  const options = { deadline: timeout * 1000, signal: engine.signal };
   try {
-    const run = () => runTool(member.node.host, 'rabbitmq-upgrade', words, options);
+    const run = () => member.node.tool('rabbitmq-upgrade', [command], options);
     const { code, stderr } = await engine.stopwatch.waiting(run);
     return code === 0 ? '' : (stderr.trim().split('\n').at(-1) ?? `code ${code}`);
   } catch (error) {

@@ -5,6 +5,7 @@ import type { Member } from '../../../src/operations/member.js';
 import type { RunOptions } from '../../../src/operations/run-options.js';
 import type { MemberMatter, MemberSurvey, Survey } from '../../../src/operations/survey.js';
 import type { Verdict } from '../../../src/operations/verdict.js';
+import { withTool } from '../../cluster/with-tool.js';
 import { itemsByRequest } from '../../items-by-request.js';
 
 export const upgradeTo = (target: string, more: Partial<RunOptions> = {}): RunOptions => ({
@@ -75,7 +76,7 @@ export function member(
       return { stdout: '', stderr: '', seconds: 0, ...tools[command], code: tools[command]?.code ?? 0 };
     },
   };
-  const node = { name, api: api({ ...healthy, ...answers }, version), host, sudo: false };
+  const node = withTool({ name, api: api({ ...healthy, ...answers }, version), host, sudo: false });
   return {
     ...{ name, member: { name, node } as unknown as Member, problems: [] },
     overview: { node: name, rabbitmq_version: version, erlang_version: '26.2.5' },
