@@ -1,14 +1,18 @@
-import type { Cluster } from '../cluster/cluster.js';
+import { type Diagnosis, type Examined, firstFailure } from '../checks/diagnosis.js';
+import { fromHere } from '../checks/http-access.js';
+import { onMachine } from '../checks/machine.js';
+import { lookAtMachine } from '../checks/machine-inspection.js';
+import { betweenNodes, type InspectedNode } from '../checks/peer-connections.js';
+import type { Cluster, Node } from '../cluster/cluster.js';
 import type { Settings } from '../config/settings.js';
+import { CliError, Interrupted } from '../errors.js';
 import type { StreamColours } from '../format/colours.js';
 import type { Result } from '../format/result.js';
 import { visibleJson } from '../format/visible.js';
-import { examine } from './examine.js';
-import { type Examined, firstFailure } from './item.js';
 import { treeText } from './tree-text.js';
 
 /** The part of the command context that `doctor` uses. */
-export interface AskedDoctor {
+export interface DoctorContext {
   readonly cluster: Cluster;
   readonly settings: Settings;
   readonly args: { readonly nodes: readonly string[] };
@@ -17,7 +21,7 @@ export interface AskedDoctor {
 }
 
 /** Examines the nodes and prints the report. Exits with 0, or 69 if a check failed. */
-export function runDoctor({ cluster, settings, args, face, colour }: AskedDoctor): Result {
+export function runDoctor({ cluster, settings, args, face, colour }: DoctorContext): Result {
   return {
     kind: 'passed',
     verbatim: true,
@@ -33,5 +37,63 @@ export function runDoctor({ cluster, settings, args, face, colour }: AskedDoctor
 const nodeJson = (examined: Examined): object => {
   const first = firstFailure(examined);
   const { node, branches } = examined;
-  return { node, first: first === undefined ? null : first, branches };
+  return {
+    node,
+    first: first === undefined ? null : diagnosisJson(first),
+    branches: branches.map(({ title, items }) => ({ title, items: items.map(diagnosisJson) })),
+  };
 };
+
+const diagnosisJson = ({ name, level, message, advice }: Diagnosis): object => ({
+  name,
+  state: level,
+  says: message,
+  advice,
+});
+
+/**
+ * Examines nodes read-only: their machines, the connections between them, and HTTP from this machine. Failures become
+ * items of the result. Throws DataError for a name that matches no member.
+ */
+export async function examine(
+  cluster: Cluster,
+  settings: Settings,
+  names: readonly string[],
+): Promise<readonly Examined[]> {
+  const asked = names.length > 0 ? await cluster.named(names) : await everyNode(cluster);
+  const looked = new Map<Node, InspectedNode>();
+  // Without a cluster, the default node is the local one, which is unrelated to the named nodes.
+  const ours = names.length > 0 && settings.nodes[0].name.origin === 'built in';
+  const peers = ours ? [] : await everyNode(cluster);
+  await Promise.all(
+    [...new Set([...asked, ...peers])].map(async (node) => {
+      looked.set(node, { node, machine: await lookAtMachine(node, settings.apiOnly.value) });
+    }),
+  );
+  return Promise.all(asked.map((node) => examineOne(node, looked, settings)));
+}
+
+async function examineOne(node: Node, looked: ReadonlyMap<Node, InspectedNode>, settings: Settings): Promise<Examined> {
+  const one = looked.get(node);
+  const others = [...looked.values()].filter((other) => other.node !== node);
+  const [between, here] = await Promise.all([
+    one === undefined ? undefined : betweenNodes(one, others),
+    fromHere(node, settings.forMember(node.name)),
+  ]);
+  const branches = [
+    ...(one === undefined ? [] : [onMachine(node.name, one.machine)]),
+    ...(between ? [between] : []),
+    here,
+  ];
+  return { node: node.name, branches };
+}
+
+/** Returns the nodes of the config file plus, if any node answers, the members. */
+async function everyNode(cluster: Cluster): Promise<readonly Node[]> {
+  try {
+    return [...new Set([...cluster.nodes.filter(({ name }) => name.includes('@')), ...(await cluster.members())])];
+  } catch (error) {
+    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+    return cluster.nodes;
+  }
+}

@@ -1,6 +1,6 @@
+import { type Diagnosis, type Examined, firstFailure } from '../checks/diagnosis.js';
 import { type Paint, painter } from '../format/colours.js';
 import { visible } from '../format/visible.js';
-import { type Examined, firstFailure, type Item } from './item.js';
 
 /** Formats each node's tree of checks and its first failure as text. */
 export function treeText(nodes: readonly Examined[], colour: boolean): string {
@@ -17,15 +17,15 @@ function treeOf(examined: Examined, paint: Paint): string {
   const verdict =
     first === undefined
       ? [paint('  Nothing stands in the way.', 'good')]
-      : [paint(`  First to mend: ${visible(`${first.name}: ${first.says.split('\n')[0]}`)}`, 'bad')];
+      : [paint(`  First to mend: ${visible(`${first.name}: ${first.message.split('\n')[0]}`)}`, 'bad')];
   return [visible(examined.node), ...lines, ...verdict].join('\n');
 }
 
-function itemLines({ name, state, says, advice }: Item, paint: Paint): readonly string[] {
-  const [first = '', ...more] = says.split('\n');
-  const told = state === 'failed' || state === 'warning' ? (advice?.split('\n') ?? []) : [];
+function itemLines({ name, level, message, advice }: Diagnosis, paint: Paint): readonly string[] {
+  const [first = '', ...more] = message.split('\n');
+  const told = level === 'failed' || level === 'warning' ? (advice?.split('\n') ?? []) : [];
   return [
-    `    ${paint(marks[state], tones[state])} ${visible(`${name}: ${first}`)}`,
+    `    ${paint(marks[level], tones[level])} ${visible(`${name}: ${first}`)}`,
     ...more.map((line) => `        ${visible(line)}`),
     ...told.map((line) => `        ${visible(line)}`),
   ];

@@ -1,9 +1,10 @@
+import { worstOf } from '../checks/finding.js';
+import type { Thresholds } from '../checks/thresholds.js';
 import { visibleLines } from '../format/visible.js';
-import { type Limits, worstOf } from './finding.js';
 import type { HealthReport } from './report.js';
 
 /** Formats a Nagios plugin line: the state, the problems, and performance data after a `|`. */
-export function nagiosLine(report: HealthReport, limits: Limits): string {
+export function nagiosLine(report: HealthReport, limits: Thresholds): string {
   const { cluster, level, nodes, findings, passed, notChecked } = report;
   const running = nodes.filter((node) => node.running).length;
   const worst = findings.filter((finding) => finding.level === worstOf(findings));
@@ -25,7 +26,7 @@ export const unknownLine = (reason: string, cluster?: string): string =>
 const onOneLine = (text: string): string => text.replaceAll('|', '/').replaceAll(/\s+/g, ' ');
 
 /** Formats performance data as label, value, warning, critical, min, max: `'rabbit@mq1 memory'=12.5%;80;95;0;100`. */
-function measured({ nodes, totals }: HealthReport, limits: Limits): string {
+function measured({ nodes, totals }: HealthReport, limits: Thresholds): string {
   const { warning, critical } = limits.memory;
   const ofNodes = nodes.flatMap(({ name, memory, disk }) => [
     ...(memory.used === undefined || !memory.limit

@@ -1,16 +1,16 @@
+import type { HealthFinding, NotChecked } from '../checks/finding.js';
 import { type Paint, painter } from '../format/colours.js';
+import { counted, paragraph } from '../format/prose.js';
 import { visible } from '../format/visible.js';
 import { type Grouped, grouped } from '../operations/progress/grouped.js';
-import { counted, paragraph } from '../operations/progress/words.js';
-import { runText } from './about-run.js';
-import type { Finding, NotChecked } from './finding.js';
+import { runText } from './current-run.js';
 import type { HealthReport } from './report.js';
 
 /** Formats the text report: a summary line, the findings with advice (worst first), and the count of passed checks. */
 export function reportText(report: HealthReport, colour: boolean): string {
   const paint = painter(colour);
   const { findings, passed, notChecked } = report;
-  const of = (level: Finding['level']) => {
+  const of = (level: HealthFinding['level']) => {
     const found = findings.filter((finding) => finding.level === level);
     return grouped(found, words).map((one) => ({
       ...one,
@@ -36,7 +36,7 @@ export function reportText(report: HealthReport, colour: boolean): string {
 
 function heading({ cluster, level, nodes, findings }: HealthReport, paint: Paint): string {
   const running = nodes.filter((node) => node.running).length;
-  const count = (of: Finding['level']) => findings.filter((finding) => finding.level === of).length;
+  const count = (of: HealthFinding['level']) => findings.filter((finding) => finding.level === of).length;
   const found = [
     ...(count('critical') > 0 ? [`${count('critical')} critical`] : []),
     ...(count('warning') > 0 ? [counted(count('warning'), 'warning')] : []),
@@ -48,14 +48,14 @@ function heading({ cluster, level, nodes, findings }: HealthReport, paint: Paint
 const tones = { ok: 'good', warning: 'active', critical: 'bad' } as const;
 
 /** Grouping key: identical findings are printed once for all their nodes. */
-const words = ({ check, message }: Finding): readonly string[] => [check, message];
+const words = ({ check, message }: HealthFinding): readonly string[] => [check, message];
 
-interface Told extends Grouped<Finding> {
+interface FindingGroup extends Grouped<HealthFinding> {
   /** One entry per node, because the suggested commands name the node. */
   readonly advice: readonly string[];
 }
 
-function lines({ said: { check, level, message }, nodes, advice }: Told, paint: Paint): readonly string[] {
+function lines({ said: { check, level, message }, nodes, advice }: FindingGroup, paint: Paint): readonly string[] {
   const mark = paint(level === 'critical' ? '✗' : '!', tones[level]);
   const todo = new Set(advice.flatMap((text) => text.split('\n')));
   return [

@@ -1,15 +1,14 @@
-import type { RunUnderWay } from '../operations/health/run-under-way.js';
-import type { RunSeen } from './about-run.js';
-import type { Answering } from './ask-nodes.js';
 import {
   type CheckName,
   checkNames,
-  type Finding,
+  type HealthFinding,
   type Level,
   type NotChecked,
   type Outcome,
   worstOf,
-} from './finding.js';
+} from '../checks/finding.js';
+import type { AnsweringNode } from '../checks/snapshot.js';
+import type { RunSeen, RunUnderWay } from './current-run.js';
 
 /** The result of `health`. The JSON output has the same fields in snake_case. */
 export interface HealthReport {
@@ -20,7 +19,7 @@ export interface HealthReport {
   /** The run that currently holds the cluster. */
   readonly run: RunUnderWay | undefined;
   /** The worst first. */
-  readonly findings: readonly Finding[];
+  readonly findings: readonly HealthFinding[];
   /** Checks that found nothing, and were made on every node. */
   readonly passed: readonly CheckName[];
   readonly notChecked: readonly NotChecked[];
@@ -60,7 +59,7 @@ export function healthReport({
 }: {
   readonly cluster: string;
   readonly nodes: readonly NodeHealth[];
-  readonly first: Answering | undefined;
+  readonly first: AnsweringNode | undefined;
   readonly outcome: Outcome;
   readonly skipped: readonly string[];
   readonly run: RunSeen;
@@ -77,10 +76,36 @@ export function healthReport({
   };
 }
 
-function totalsOf(first: Answering | undefined): Totals {
+function totalsOf(first: AnsweringNode | undefined): Totals {
   const { queue_totals: queued, object_totals: objects } = first?.overview ?? {};
   return {
     ...{ messages: queued?.messages, unacknowledged: queued?.messages_unacknowledged },
     ...{ queues: objects?.queues, connections: objects?.connections, channels: objects?.channels },
+  };
+}
+
+/** Builds the JSON report (`version` 1). Unknown values are null. */
+export function reportJson(report: HealthReport): object {
+  const { cluster, level, nodes, totals, run, findings, passed, notChecked } = report;
+  return {
+    ...{ version: 1, cluster, level },
+    run: run === undefined ? null : { ...run, node: run.node ?? null, state: run.state ?? null },
+    nodes: nodes.map(nodeJson),
+    totals: Object.fromEntries(Object.entries(totals).map(([name, value]) => [name, value ?? null])),
+    findings: findings.map(({ check, level, node, message, advice, value, names }) => ({
+      ...{ check, level, node: node ?? null, message, advice },
+      ...(value !== undefined && { value }),
+      ...(names !== undefined && { names }),
+    })),
+    passed,
+    not_checked: notChecked.map(({ check, node, reason }) => ({ check, node: node ?? null, reason })),
+  };
+}
+
+function nodeJson({ name, running, answers, version, erlang, memory, disk, fileDescriptors }: NodeHealth): object {
+  const known = (use: object) => Object.fromEntries(Object.entries(use).map(([key, value]) => [key, value ?? null]));
+  return {
+    ...{ name, running, answers, version: version ?? null, erlang: erlang ?? null },
+    ...{ memory: known(memory), disk: known(disk), file_descriptors: known(fileDescriptors) },
   };
 }

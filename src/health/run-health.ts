@@ -1,3 +1,5 @@
+import { checkNames, type Level } from '../checks/finding.js';
+import type { Thresholds } from '../checks/thresholds.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { type Given, type ThresholdName, thresholdNames, thresholdOf } from '../config/health-thresholds.js';
 import type { Settings } from '../config/settings.js';
@@ -6,15 +8,13 @@ import type { StreamColours } from '../format/colours.js';
 import type { Result } from '../format/result.js';
 import { visibleJson, visibleLines } from '../format/visible.js';
 import { nearest } from '../nearest.js';
-import { exitCodeOf } from './exit-code.js';
-import { checkNames, type Limits } from './finding.js';
 import { nagiosLine } from './nagios-line.js';
-import { reportJson } from './report-json.js';
+import { reportJson } from './report.js';
 import { reportText } from './report-text.js';
 import { takeHealth } from './take-health.js';
 
 /** The part of the command context that `health` uses. */
-export interface AskedHealth {
+export interface HealthContext {
   readonly cluster: Cluster;
   readonly settings: Settings;
   readonly flags: { readonly [Name in ThresholdName]?: Given | undefined } & {
@@ -26,9 +26,9 @@ export interface AskedHealth {
 }
 
 /** Runs the checks, prints the report and exits with 0, 1 or 2. Throws UsageError or ConfigError for an unknown check. */
-export function runHealth(asked: AskedHealth): Result {
-  const { cluster, settings, flags, face, colour } = asked;
-  const options = { limits: limitsOf(asked), skip: skippedBy(asked), apiOnly: settings.apiOnly.value };
+export function runHealth(context: HealthContext): Result {
+  const { cluster, settings, flags, face, colour } = context;
+  const options = { limits: limitsOf(context), skip: skippedBy(context), apiOnly: settings.apiOnly.value };
   return {
     kind: 'passed',
     verbatim: true,
@@ -44,12 +44,12 @@ export function runHealth(asked: AskedHealth): Result {
 }
 
 /** Precedence: flag, config file, default. */
-function limitsOf({ settings, flags }: AskedHealth): Limits {
+function limitsOf({ settings, flags }: HealthContext): Thresholds {
   const entries = thresholdNames.map((name) => [name, thresholdOf(name, flags[name] ?? settings.health[name]?.value)]);
-  return Object.fromEntries(entries) as Limits;
+  return Object.fromEntries(entries) as Thresholds;
 }
 
-function skippedBy({ settings, flags }: AskedHealth): readonly string[] {
+function skippedBy({ settings, flags }: HealthContext): readonly string[] {
   const typed = flags.skip?.split(',').map((name) => name.trim());
   const skip = typed ?? settings.health.skip?.value ?? [];
   const wrong = skip.find((name) => !checkNames.some((known) => known === name));
@@ -63,3 +63,6 @@ function meant(wrong: string): string {
   const likely = nearest(wrong, checkNames);
   return likely === undefined ? '' : `Did you mean ${likely}? `;
 }
+
+/** Exit code per level, matching the Nagios states. */
+export const exitCodeOf: Readonly<Record<Level, number>> = { ok: 0, warning: 1, critical: 2 };

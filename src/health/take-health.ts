@@ -1,41 +1,47 @@
+import { checkCertificates } from '../checks/certificates.js';
+import { checkClocks } from '../checks/clock.js';
+import { checkDeprecatedFeatures } from '../checks/deprecated-features.js';
+import { eachNode, firstNode } from '../checks/each-node.js';
+import { checkFeatureFlags } from '../checks/feature-flags.js';
+import { type CheckName, mergeOutcomes, type Outcome } from '../checks/finding.js';
+import { checkListeners } from '../checks/listeners.js';
+import { checkMembership } from '../checks/membership.js';
+import { checkMetadataStore } from '../checks/metadata-store.js';
+import { checkQueues } from '../checks/queues.js';
+import { checkQuorum } from '../checks/quorum.js';
+import { checkChurn, checkResources } from '../checks/resources.js';
+import { answering, askNodes, membersOf, type NodeAnswers, rowOf, type Snapshot } from '../checks/snapshot.js';
+import type { Thresholds } from '../checks/thresholds.js';
+import { checkVersions } from '../checks/versions.js';
+import { checkVhosts } from '../checks/vhosts.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { CheckFailed, NotPermitted, TimedOut, Unavailable } from '../errors.js';
-import { aboutRun, seeRun } from './about-run.js';
-import { type Asked, answering, askNodes, type NodeAnswers, rowOf } from './ask-nodes.js';
-import { certificates } from './certificates.js';
-import { churn } from './churn.js';
-import { clock } from './clock.js';
-import { features } from './features.js';
-import { type CheckName, type Limits, type Outcome, together } from './finding.js';
-import { listeners } from './listeners.js';
-import { membersOf } from './members-of.js';
-import { membership } from './membership.js';
-import { metadataStore } from './metadata-store.js';
-import { queues } from './queues.js';
-import { quorum } from './quorum.js';
+import { aboutRun, seeRun } from './current-run.js';
 import { type HealthReport, healthReport, type NodeHealth } from './report.js';
-import { resources } from './resources.js';
-import { versions } from './versions.js';
-import { vhosts } from './vhosts.js';
 
 /** The checks of each function. A function is not called if all its checks are skipped. */
-const groups: readonly (readonly [readonly CheckName[], (asked: Asked) => Promise<Outcome>])[] = [
-  [['reach', 'members', 'running', 'partitions', 'maintenance'], membership],
-  [['alarms', 'memory', 'disk', 'file-descriptors'], resources],
-  [['listeners'], listeners],
-  [['vhosts'], vhosts],
-  [['leaders', 'mirrors', 'queue-length', 'unacknowledged'], queues],
-  [['quorum'], quorum],
-  [['metadata-store'], metadataStore],
-  [['connection-churn', 'channel-churn'], churn],
-  [['feature-flags', 'deprecated-features'], features],
-  [['certificates'], certificates],
-  [['versions'], versions],
-  [['clock'], clock],
+const groups: readonly (readonly [readonly CheckName[], (snapshot: Snapshot) => Promise<Outcome>])[] = [
+  [['reach', 'members', 'running', 'partitions', 'maintenance'], checkMembership],
+  [['alarms', 'memory', 'disk', 'file-descriptors'], checkResources],
+  [['listeners'], checkListeners],
+  [['vhosts'], (snapshot) => eachNode(snapshot, 'vhosts', checkVhosts)],
+  [['leaders', 'mirrors', 'queue-length', 'unacknowledged'], checkQueues],
+  [['quorum'], (snapshot) => eachNode(snapshot, 'quorum', (node) => checkQuorum(node, membersOf(snapshot.nodes)))],
+  [['metadata-store'], (snapshot) => eachNode(snapshot, 'metadata-store', checkMetadataStore)],
+  [['connection-churn', 'channel-churn'], checkChurn],
+  [['feature-flags'], checkFeatureFlags],
+  [
+    ['deprecated-features'],
+    (snapshot) =>
+      firstNode(snapshot, 'deprecated-features', async (node) => (await checkDeprecatedFeatures(node)) ?? []),
+  ],
+  [['certificates'], checkCertificates],
+  [['versions'], checkVersions],
+  [['clock'], checkClocks],
 ];
 
 export interface HealthOptions {
-  readonly limits: Limits;
+  readonly limits: Thresholds;
   readonly skip: readonly string[];
   readonly apiOnly: boolean;
 }
@@ -47,10 +53,10 @@ export interface HealthOptions {
 export async function takeHealth(cluster: Cluster, { limits, skip, apiOnly }: HealthOptions): Promise<HealthReport> {
   const nodes = await askNodes(await everyNode(cluster));
   refuseStranger(nodes);
-  const asked: Asked = { cluster, limits, nodes, apiOnly };
+  const snapshot: Snapshot = { cluster, limits, nodes, apiOnly };
   const wanted = groups.filter(([checks]) => checks.some((check) => !skip.includes(check)));
-  const [run, ...outcomes] = await Promise.all([seeRun(nodes), ...wanted.map(([, check]) => check(asked))]);
-  const { found, notChecked } = together(outcomes);
+  const [run, ...outcomes] = await Promise.all([seeRun(nodes), ...wanted.map(([, check]) => check(snapshot))]);
+  const { found, notChecked } = mergeOutcomes(outcomes);
   const outcome = { found: found.map((finding) => aboutRun(finding, run)), notChecked };
   const [first] = answering(nodes);
   return healthReport({ cluster: cluster.name, nodes: healthOfNodes(nodes), first, outcome, skipped: skip, run });

@@ -1,5 +1,5 @@
+import { isDrained } from '../checks/views.js';
 import { CliError } from '../errors.js';
-import { isDrained } from './health/views.js';
 import type { NodeContext } from './node-context.js';
 import type { Stop, Turn } from './node-turn.js';
 import type { Step } from './step.js';

@@ -1,9 +1,9 @@
 import type { Package, PackageChange } from '../ssh/packages/package-manager.js';
 import type { Afterwards } from './membership/afterwards.js';
+import type { Verdict } from './preflight/verdict.js';
 import type { RunKind } from './run-kind.js';
 import type { RunOptions } from './run-options.js';
 import type { StateName } from './state-name.js';
-import type { Verdict } from './verdict.js';
 
 export type Outcome = 'done' | 'nothing-to-do' | 'blocked' | 'paused' | 'aborted';
 

@@ -1,7 +1,7 @@
+import { viewFrom } from '../checks/views.js';
 import { CliError } from '../errors.js';
 import type { Engine } from './engine.js';
 import type { NodeStanding } from './event.js';
-import { viewFrom } from './health/views.js';
 import type { Member } from './member.js';
 import { nodeContext } from './node-context.js';
 import { lookAt } from './node-facts.js';

@@ -23,6 +23,9 @@ export interface LockRecord {
   readonly state?: StateName;
 }
 
+/** Heartbeat interval in ms. */
+export const beatEvery = 10_000;
+
 export const lockParameter = 'rabbitctl_lock';
 export const planParameter = 'rabbitctl_plan';
 

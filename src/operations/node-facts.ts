@@ -1,7 +1,7 @@
+import { isDrained } from '../checks/views.js';
 import { type BrokerProbe, isSameInstance } from '../ssh/broker-service.js';
 import type { JobState } from '../ssh/launcher.js';
 import type { Installed } from '../ssh/packages/package-manager.js';
-import { isDrained } from './health/views.js';
 import { jobName } from './job.js';
 import type { NodeContext } from './node-context.js';
 

@@ -1,12 +1,12 @@
+import type { NodeView } from '../checks/views.js';
 import type { Cluster } from '../cluster/cluster.js';
 import type { Engine } from './engine.js';
 import type { NodeStanding } from './event.js';
-import type { NodeView } from './health/views.js';
 import type { Member, Parties } from './member.js';
 import type { NodePlan, Plan } from './plan.js';
+import type { Verdict } from './preflight/verdict.js';
 import type { NodeStatus } from './progress/status-text.js';
 import type { RunOptions } from './run-options.js';
-import type { Verdict } from './verdict.js';
 
 /**
  * The behaviour specific to one kind of run. The engine provides the rest: confirmation, lock, journal, node order,

@@ -9,7 +9,7 @@ import { execute } from './execute.js';
 import { noRun, unfinishedRun } from './find-run.js';
 import { type RecordedRun, recordedRuns } from './journal.js';
 import { withProgress } from './known-progress.js';
-import { isDeadHere, type LockRecord, lockParameter, lockRecordOf } from './lock-record.js';
+import { beatEvery, isDeadHere, type LockRecord, lockParameter, lockRecordOf } from './lock-record.js';
 import { seeLock } from './lock-seen.js';
 import { MachineLock } from './machine-lock.js';
 import { openEngine } from './open-engine.js';
@@ -18,7 +18,7 @@ import { exitCodeOf } from './outcome.js';
 import type { Plan } from './plan.js';
 import { isUnwritten, planInCluster } from './plan-in-cluster.js';
 import { commandOf, mayBeStopped, type RunKind } from './run-kind.js';
-import { beatEvery, lockedBy } from './run-lock.js';
+import { lockedBy } from './run-lock.js';
 
 export interface Resumable {
   readonly run: string;

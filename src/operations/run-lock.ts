@@ -3,15 +3,12 @@ import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '.
 import type { ManagementApi } from '../api/management-api.js';
 import { CliError, Locked } from '../errors.js';
 import type { Clock } from './clock.js';
-import { type LockRecord, lockParameter, lockRecordOf, planParameter, whoHolds } from './lock-record.js';
+import { beatEvery, type LockRecord, lockParameter, lockRecordOf, planParameter, whoHolds } from './lock-record.js';
 import type { Member } from './member.js';
 import type { Plan } from './plan.js';
 import type { PlanParameter } from './plan-in-cluster.js';
 import { commandOf } from './run-kind.js';
 import type { StateName } from './state-name.js';
-
-/** Heartbeat interval in ms. */
-export const beatEvery = 10_000;
 
 /** The lock methods that a run uses. */
 export type ClusterLock = Pick<

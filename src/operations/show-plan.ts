@@ -4,12 +4,12 @@ import { seeLock } from './lock-seen.js';
 import { bothAreMembers } from './membership/both-members.js';
 import { nothingToDo } from './nothing-to-do.js';
 import { openParties } from './open-parties.js';
+import type { Verdict } from './preflight/verdict.js';
 import { procedureOf } from './procedure-of.js';
 import { planJson, planText } from './progress/plan-text.js';
 import { lockedBy } from './run-lock.js';
 import type { RunOptions } from './run-options.js';
 import { unfinishedBefore } from './unfinished.js';
-import type { Verdict } from './verdict.js';
 
 /** Prints the plan and the preflight verdicts without changing anything. Resolves to 0, or 69 if there is a blocker. */
 export async function showPlan(console: Console, options: RunOptions, json: boolean): Promise<number> {

@@ -1,3 +1,4 @@
+import { counted } from '../format/prose.js';
 import type { Console } from './console.js';
 import type { RunEvent } from './event.js';
 import { type Ended, execute } from './execute.js';
@@ -8,18 +9,17 @@ import { openEngine } from './open-engine.js';
 import { openParties } from './open-parties.js';
 import { exitCodeOf } from './outcome.js';
 import type { Plan } from './plan.js';
+import type { Verdict } from './preflight/verdict.js';
 import { procedureOf } from './procedure-of.js';
 import { wordsOf } from './progress/course-text.js';
 import { planText } from './progress/plan-text.js';
 import { openRenderer } from './progress/renderer.js';
 import { blockersIn } from './progress/verdict-text.js';
-import { counted } from './progress/words.js';
 import { lockMachine } from './resume-run.js';
 import { newRunId } from './run-id.js';
 import { lockedBy } from './run-lock.js';
 import type { RunOptions } from './run-options.js';
 import { unfinishedBefore } from './unfinished.js';
-import type { Verdict } from './verdict.js';
 
 /**
  * Plans a run, prints the plan, asks for confirmation and executes it. Changes nothing if there is a blocker or the

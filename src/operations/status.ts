@@ -1,11 +1,11 @@
 import { commandToType } from '../advice.js';
+import { drainedNodes, viewFrom } from '../checks/views.js';
 import { CliError } from '../errors.js';
 import { type Claim, claimOnHeld, claimWithoutLock } from './claim.js';
 import type { Console } from './console.js';
 import { unfinishedRun } from './find-run.js';
-import { drainedNodes, viewFrom } from './health/views.js';
 import { type RecordedRun, recordedRuns } from './journal.js';
-import { isDeadHere, type LockRecord } from './lock-record.js';
+import { beatEvery, isDeadHere, type LockRecord } from './lock-record.js';
 import { seeLock } from './lock-seen.js';
 import { type Member, memberNamed } from './member.js';
 import { openParties } from './open-parties.js';
@@ -14,7 +14,7 @@ import { planInCluster } from './plan-in-cluster.js';
 import { procedureOf } from './procedure-of.js';
 import { type NodeStatus, type RunStatus, statusJson, statusText } from './progress/status-text.js';
 import { commandOf, type RunKind } from './run-kind.js';
-import { beatEvery, lockedBy } from './run-lock.js';
+import { lockedBy } from './run-lock.js';
 
 /**
  * Prints the status of this cluster's run, regardless of its owner, from the journal, the lock and the nodes. Changes

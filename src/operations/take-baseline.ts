@@ -2,13 +2,13 @@ import { commandToType } from '../advice.js';
 import { getOverview, getWholeOverview, identity } from '../api/overview.js';
 import { listQueues, type Queue } from '../api/queues.js';
 import { asRecord } from '../api/shapes.js';
+import { isLeaderless } from '../checks/leaders.js';
+import { listed, queueName } from '../checks/message-parts.js';
+import { hasStaleMirror, isFilledByItself } from '../checks/mirrors.js';
 import type { Cluster } from '../cluster/cluster.js';
 import type { Baseline } from './baseline.js';
-import { listed, queueName } from './checks/check.js';
-import { hasStaleMirror, isFilledByItself } from './health/mirror-filling.js';
-import { isLeaderless } from './health/standing.js';
 import type { Member } from './member.js';
-import type { Verdict } from './verdict.js';
+import type { Verdict } from './preflight/verdict.js';
 
 /** Captures the current state of the cluster. API errors propagate. */
 export async function takeBaseline(cluster: Cluster, members: readonly Member[]): Promise<Baseline> {

@@ -1,6 +1,6 @@
 import { unfinishedRun } from './find-run.js';
 import type { Plan } from './plan.js';
-import type { Verdict } from './verdict.js';
+import type { Verdict } from './preflight/verdict.js';
 
 /**
  * Warns if the local journal has an unfinished upgrade whose lock is gone but whose package holds remain. Other kinds

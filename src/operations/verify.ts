@@ -1,7 +1,7 @@
 import { commandToType } from '../advice.js';
+import { listed, queueName } from '../checks/message-parts.js';
 import { Interrupted, TimedOut } from '../errors.js';
 import type { Baseline } from './baseline.js';
-import { listed, queueName } from './checks/check.js';
 import type { Engine } from './engine.js';
 import { Paused } from './paused.js';
 import { commandOf } from './run-kind.js';

@@ -1,4 +1,4 @@
-import { queueName } from '../operations/checks/check.js';
+import { queueName } from '../checks/message-parts.js';
 import { age, amount, rate } from './amounts.js';
 import type { History } from './history.js';
 import type { QueueRecord, QueueSort, WatchRecord } from './record.js';

@@ -4,6 +4,7 @@ import type { OwnToolOptions } from '../../src/cli/context.js';
 import { CliError, NotFound } from '../../src/errors.js';
 import type { Result } from '../../src/format/result.js';
 import { collected } from '../../src/items.js';
+import { withTool } from '../cluster/with-tool.js';
 import { itemsByRequest } from '../items-by-request.js';
 
 export interface Seen {
@@ -100,7 +101,7 @@ export async function runCommand(command: CommandClass, given: Given = {}): Prom
     return { rabbitmq: given.rabbitmq ?? '4.0.5', erlang: given.erlang ?? '27.2' };
   };
   const run = async () => ({ stdout: '', stderr: '', code: given.code ?? 0, seconds: 0 });
-  const node = { name: 'rabbit@mq1', api, address: api, version, host: { name: 'mq1', run } };
+  const node = withTool({ name: 'rabbit@mq1', api, address: api, version, host: { name: 'mq1', run } });
   const context = {
     args: given.args ?? {},
     flags: { vhost: '/', ...given.flags },

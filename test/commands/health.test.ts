@@ -3,8 +3,8 @@ import { ApiUnavailable } from '../../src/api/errors.js';
 import command from '../../src/commands/health.js';
 import { ConfigError, NotPermitted, UsageError } from '../../src/errors.js';
 import { unknownLine } from '../../src/health/nagios-line.js';
+import { failed, nodeOf, row } from '../checks/clusters.js';
 import { run } from '../cli/world.js';
-import { failed, nodeOf, row } from '../health/clusters.js';
 import { type Answers, type Given, runCommand } from './fakes.js';
 
 const name = 'rabbit@mq1';

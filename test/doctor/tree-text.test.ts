@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { failure, ok } from '../../src/doctor/item.js';
+import { failure, ok } from '../../src/checks/diagnosis.js';
 import { treeText } from '../../src/doctor/tree-text.js';
 
 test('what works, what does not, and the first thing to mend', () => {

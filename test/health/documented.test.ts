@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { checkNames } from '../../src/checks/finding.js';
 import { thresholdNames, thresholds } from '../../src/config/health-thresholds.js';
-import { exitCodeOf } from '../../src/health/exit-code.js';
-import { checkNames } from '../../src/health/finding.js';
+import { exitCodeOf } from '../../src/health/run-health.js';
 import { root } from '../surface/source-imports.js';
 
 /** The first three cells of each row of its tables. */

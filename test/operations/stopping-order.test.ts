@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { type Stopped, startOrder } from '../../src/operations/stopping/start-order.js';
 import { readStopRecord, type StopRecord } from '../../src/operations/stopping/stop-record.js';
 import { stoppedMachine } from '../../src/operations/stopping/stopped-machine.js';
-import { member } from './checks/surveys.js';
+import { member } from './preflight/surveys.js';
 
 const [mq1, mq2, mq3] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'] as const;
 const record: StopRecord = {

@@ -3,7 +3,7 @@ import type { Cluster } from '../../src/cluster/cluster.js';
 import type { Baseline } from '../../src/operations/baseline.js';
 import type { Member } from '../../src/operations/member.js';
 import { compareBaseline, takeBaseline } from '../../src/operations/take-baseline.js';
-import { api, told } from './checks/surveys.js';
+import { api, told } from './preflight/surveys.js';
 
 const durable = { durable: true, auto_delete: false, exclusive: false, type: 'classic', state: 'running' };
 

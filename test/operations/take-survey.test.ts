@@ -3,7 +3,7 @@ import type { Cluster } from '../../src/cluster/cluster.js';
 import { CheckFailed, DataError, NotFound, NotPermitted, Unavailable } from '../../src/errors.js';
 import type { Member } from '../../src/operations/member.js';
 import { takeSurvey } from '../../src/operations/take-survey.js';
-import { type Answers, api, restart, upgradeTo } from './checks/surveys.js';
+import { type Answers, api, restart, upgradeTo } from './preflight/surveys.js';
 
 const mark = '\u0001rabbitctl\u0001\n';
 const facts = ['', 'log.console = true\n', '', '', '1000\n', '2000\n', '3000\n', 'here\n'].join(mark);

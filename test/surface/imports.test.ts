@@ -4,6 +4,13 @@ import { importsOfSources, loadedWith } from './source-imports.js';
 
 const sources = importsOfSources();
 
+const belowChecks = ['cluster/', 'config/', 'api/', 'ssh/', 'errors.ts'];
+
+/** The pure files of `format` that folders use to write text for people. */
+const text = ['result', 'visible', 'colours', 'display-width', 'prose', 'grouped', 'time-text'].map(
+  (name) => `format/${name}.ts`,
+);
+
 /** Who may import whom (ARCHITECTURE.md): types and `import()` count as well. */
 const allowed: Readonly<Record<string, readonly string[]>> = {
   commands: [
@@ -11,7 +18,6 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'cluster/',
     'config/',
     'api/',
-    'ssh/rabbitmqctl.ts',
     'operations/',
     'health/',
     'doctor/',
@@ -23,68 +29,26 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'items.ts',
     'nearest.ts',
   ],
-  cli: [
-    'cluster/',
-    'config/',
-    'format/',
-    'ssh/rabbitmqctl.ts',
-    'ssh/host.ts',
-    'errors.ts',
-    'file-error.ts',
-    'items.ts',
-    'nearest.ts',
-  ],
+  cli: ['cluster/', 'config/', 'format/', 'ssh/host.ts', 'errors.ts', 'file-error.ts', 'items.ts', 'nearest.ts'],
   config: ['api/', 'ssh/host.ts', 'ssh/terminal.ts', 'errors.ts', 'make-folder.ts', 'nearest.ts'],
   cluster: [
     ...['config/', 'api/', 'ssh/', 'format/', 'errors.ts', 'file-error.ts', 'items.ts', 'make-folder.ts', 'nearest.ts'],
     'stopwatch.ts',
   ],
-  health: [
-    ...[
-      'cluster/',
-      'config/',
-      'api/',
-      'ssh/',
-      'errors.ts',
-      'nearest.ts',
-      'format/result.ts',
-      'format/visible.ts',
-      'format/colours.ts',
-    ],
-    ...['operations/health/', 'operations/checks/', 'operations/progress/', 'operations/tables/'],
-  ],
-  doctor: [
-    ...[
-      'cluster/',
-      'config/',
-      'api/',
-      'ssh/',
-      'errors.ts',
-      'format/result.ts',
-      'format/visible.ts',
-      'format/colours.ts',
-    ],
-    ...['operations/health/', 'operations/progress/', 'operations/tables/'],
-  ],
-  watch: [
-    ...['cluster/', 'config/', 'api/', 'errors.ts', 'file-error.ts'],
-    ...['format/result.ts', 'format/visible.ts', 'format/colours.ts', 'format/display-width.ts'],
-    ...['operations/clock.ts', 'operations/checks/check.ts', 'operations/progress/', 'stopwatch.ts'],
-  ],
+  checks: belowChecks,
+  health: ['checks/', ...belowChecks, ...text, 'nearest.ts'],
+  doctor: ['checks/', ...belowChecks, ...text],
+  watch: ['checks/', 'cluster/', 'config/', 'api/', ...text, 'clock.ts', 'errors.ts', 'file-error.ts', 'stopwatch.ts'],
   generate: ['cluster/', 'config/', 'api/', 'errors.ts', 'format/result.ts', 'format/visible.ts'],
   operations: [
-    ...[
-      'cluster/',
-      'config/',
-      'api/',
-      'ssh/',
-      'errors.ts',
-      'file-error.ts',
-      'items.ts',
-      'make-folder.ts',
-      'nearest.ts',
-    ],
-    ...['format/result.ts', 'format/visible.ts', 'format/colours.ts', 'format/display-width.ts'],
+    'checks/',
+    ...belowChecks,
+    ...text,
+    'clock.ts',
+    'file-error.ts',
+    'items.ts',
+    'make-folder.ts',
+    'nearest.ts',
   ],
   api: ['errors.ts', 'items.ts', 'nearest.ts', 'stopwatch.ts'],
   ssh: ['format/result.ts', 'format/visible.ts', 'errors.ts', 'items.ts', 'make-folder.ts', 'nearest.ts'],
@@ -144,20 +108,45 @@ it('each library is imported where it lives, and nowhere else', () => {
 });
 
 it('no file imports itself in a circle', () => {
-  expect(circles()).toEqual([]);
+  const files = new Map([...sources].map(([file, imports]) => [file, loadedWith(imports)]));
+  expect(circles(files)).toEqual([]);
+});
+
+it('the folders of src import each other in no circle, not even for types', () => {
+  const folderOf = (file: string) => /^src\/([^/]+)\//.exec(file)?.[1];
+  const folders = new Map<string, readonly string[]>();
+  for (const [file, imports] of sources) {
+    const folder = folderOf(file);
+    if (folder === undefined) continue;
+    const others = imports.flatMap(({ target }) => folderOf(target) ?? []).filter((other) => other !== folder);
+    folders.set(folder, [...new Set([...(folders.get(folder) ?? []), ...others])]);
+  }
+  expect(circles(folders)).toEqual([]);
+});
+
+it('node tools are called through node.tool(), except for discovery and streamed output', () => {
+  const outsideSsh = [...sources.keys()].filter((file) => !file.startsWith('src/ssh/'));
+  const importers = (wanted: string) =>
+    outsideSsh.filter((file) => sources.get(file)?.some(({ target }) => target === wanted));
+  expect(importers('src/ssh/rabbitmqctl.ts')).toEqual(['src/cluster/tool-call.ts']);
+  expect(new Set(importers('src/cluster/tool-call.ts'))).toEqual(
+    new Set(['src/cluster/broker-node.ts', 'src/cluster/own-facts.ts', 'src/cli/passed-tool.ts']),
+  );
+  const addLongnames = outsideSsh.filter((file) => readFileSync(file, 'utf8').includes("'--longnames'"));
+  expect(addLongnames).toEqual(['src/cluster/tool-call.ts']);
 });
 
 /** Each circle once, as `a → b → a`. */
-function circles(): readonly string[] {
+function circles(graph: ReadonlyMap<string, readonly string[]>): readonly string[] {
   const found: string[] = [];
   const done = new Set<string>();
   const walk = (file: string, trail: readonly string[]): void => {
     const at = trail.indexOf(file);
     if (at !== -1) found.push([...trail.slice(at), file].join(' → '));
     if (at !== -1 || done.has(file)) return;
-    for (const target of loadedWith(sources.get(file) ?? [])) walk(target, [...trail, file]);
+    for (const target of graph.get(file) ?? []) walk(target, [...trail, file]);
     done.add(file);
   };
-  for (const file of sources.keys()) walk(file, []);
+  for (const file of graph.keys()) walk(file, []);
   return found;
 }

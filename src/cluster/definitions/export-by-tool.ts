@@ -29,7 +29,7 @@ export async function exportByTool(
 ): Promise<Uint8Array> {
   const failures: string[] = [];
   for (const node of nodes) {
-    const { name } = node;
+    const { name, host } = node;
     const argv = ['--quiet', 'export_definitions', '--format', 'json', '-'];
     try {
       const { stdout, stderr, code } = await node.tool('rabbitmqctl', argv, {

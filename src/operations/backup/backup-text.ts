@@ -1,4 +1,4 @@
-import { counted } from '../progress/words.js';
+import { counted } from '../../format/prose.js';
 import type { Manifest } from './manifest.js';
 
 /** Returns a human-readable summary of a backup, ending with a newline. */

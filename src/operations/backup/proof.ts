@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { asRecord } from '../../api/shapes.js';
 import { CheckFailed, CliError, DataError } from '../../errors.js';
 import { readingFile } from '../../file-error.js';
-import type { Verdict } from '../verdict.js';
+import type { Verdict } from '../preflight/verdict.js';
 import { type BackedUpNode, type BackupFile, type ConfigurationFile, damagedFiles } from './manifest.js';
 import { readArchive } from './read-archive.js';
 

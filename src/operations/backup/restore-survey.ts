@@ -10,7 +10,7 @@ import { type DefinedObjects, readDefinitions } from '../../cluster/definitions/
 import { readingFile } from '../../file-error.js';
 import { lockParameter, planParameter } from '../lock-record.js';
 import type { AskedMember } from '../member.js';
-import type { Verdict } from '../verdict.js';
+import type { Verdict } from '../preflight/verdict.js';
 import { configurationFiles } from './configuration-files.js';
 import type { BackedUpNode, Manifest } from './manifest.js';
 

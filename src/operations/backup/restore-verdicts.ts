@@ -2,9 +2,9 @@ import { getOverview, identity } from '../../api/overview.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { CliError } from '../../errors.js';
 import type { Member } from '../member.js';
+import type { Verdict } from '../preflight/verdict.js';
 import type { RunOptions } from '../run-options.js';
 import { seriesOf } from '../tables/upgrade-path.js';
-import type { Verdict } from '../verdict.js';
 import type { Manifest } from './manifest.js';
 import { provenParts } from './proof.js';
 

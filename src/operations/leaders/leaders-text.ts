@@ -1,4 +1,4 @@
-import { counted } from '../progress/words.js';
+import { counted } from '../../format/prose.js';
 import { type LedQueue, leadersByNode } from './leader-map.js';
 import type { Move, Prediction } from './predict-moves.js';
 

@@ -1,11 +1,11 @@
 import { commandToType } from '../../advice.js';
 import { rebalanceLeaders } from '../../api/quorum-queues.js';
+import { demandOfOwnTool } from '../../checks/node-queries.js';
+import { drainedNodes, viewFrom } from '../../checks/views.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { CheckFailed, TimedOut, UsageError } from '../../errors.js';
 import type { Clock } from '../clock.js';
-import { demandOfOwnTool } from '../health/own-tool.js';
-import { drainedNodes, viewFrom } from '../health/views.js';
 import { seeLock } from '../lock-seen.js';
 import { lockedBy } from '../run-lock.js';
 import { waitUntil } from '../wait-until.js';

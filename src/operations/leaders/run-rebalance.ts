@@ -1,9 +1,9 @@
 import { printJson } from '../../api/json.js';
 import type { Cluster } from '../../cluster/cluster.js';
+import { counted } from '../../format/prose.js';
 import type { Result } from '../../format/result.js';
 import { visibleJson, visibleLines } from '../../format/visible.js';
 import { systemClock } from '../clock.js';
-import { counted } from '../progress/words.js';
 import { type LedQueue, leadersByNode } from './leader-map.js';
 import { moveJson, type Outcome, outcomeText, type Preview, previewText, queueJson } from './leaders-text.js';
 import { type AskedRebalance, demandWell, previewOf, rebalance } from './rebalance-leaders.js';

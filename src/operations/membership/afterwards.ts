@@ -1,7 +1,7 @@
-import { needsMajority } from '../checks/partition-handling.js';
+import { viewFrom } from '../../checks/views.js';
 import type { Engine } from '../engine.js';
-import { viewFrom } from '../health/views.js';
 import type { AskedMember } from '../member.js';
+import { needsMajority } from '../preflight/settings.js';
 import type { Survey } from '../survey.js';
 import { allCopies, type Copies, copiesIn, isReplicated, majorityOf, titleOf } from './replicas.js';
 

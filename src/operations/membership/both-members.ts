@@ -6,7 +6,7 @@ import { runsOf } from '../find-run.js';
 import type { RecordedRun } from '../journal.js';
 import { planParameter } from '../lock-record.js';
 import type { Plan } from '../plan.js';
-import type { Verdict } from '../verdict.js';
+import type { Verdict } from '../preflight/verdict.js';
 
 /**
  * Blocks replacing a member with another member, which would only remove a node. The exception is an unfinished earlier

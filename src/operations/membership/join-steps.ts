@@ -1,6 +1,6 @@
 import { commandToType } from '../../advice.js';
+import { viewFrom } from '../../checks/views.js';
 import { CheckFailed, CliError } from '../../errors.js';
-import { viewFrom } from '../health/views.js';
 import type { NodeContext } from '../node-context.js';
 import { Paused } from '../paused.js';
 import type { Step } from '../step.js';

@@ -1,6 +1,6 @@
+import { allReplicasCommand } from '../../checks/replica-commands.js';
+import { isDrained } from '../../checks/views.js';
 import type { Engine } from '../engine.js';
-import { allReplicasCommand } from '../health/replica-commands.js';
-import { isDrained } from '../health/views.js';
 import { memberNamed } from '../member.js';
 import { type NodeContext, nodeContext } from '../node-context.js';
 import { Paused } from '../paused.js';

@@ -1,5 +1,5 @@
+import { isDrained, viewFrom } from '../../checks/views.js';
 import { CheckFailed, TimedOut, Unavailable } from '../../errors.js';
-import { isDrained, viewFrom } from '../health/views.js';
 import { runJob } from '../job.js';
 import type { NodeContext } from '../node-context.js';
 import { Paused } from '../paused.js';

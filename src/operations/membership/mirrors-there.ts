@@ -1,5 +1,5 @@
 import { listQueues } from '../../api/queues.js';
-import { isInFilling } from '../health/mirror-filling.js';
+import { isInFilling } from '../../checks/mirrors.js';
 import type { AskedMember } from '../member.js';
 
 /** Names of the classic queues with an unsynchronised mirror on a node (before 4.0). */

@@ -1,5 +1,5 @@
+import { viewFrom } from '../../checks/views.js';
 import { TimedOut } from '../../errors.js';
-import { viewFrom } from '../health/views.js';
 import type { NodeContext } from '../node-context.js';
 import { Paused } from '../paused.js';
 import { copiesOn, titleOf } from './replicas.js';

@@ -1,5 +1,5 @@
 import { asRecord } from '../../api/shapes.js';
-import { askOwnTool, demandOfOwnTool } from '../health/own-tool.js';
+import { askOwnTool, demandOfOwnTool } from '../../checks/node-queries.js';
 import type { Member } from '../member.js';
 
 /** A node's own view of its cluster. */

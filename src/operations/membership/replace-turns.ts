@@ -1,5 +1,5 @@
+import { viewFrom } from '../../checks/views.js';
 import type { Engine } from '../engine.js';
-import { viewFrom } from '../health/views.js';
 import type { NodeContext } from '../node-context.js';
 import type { Turn } from '../node-turn.js';
 import { Paused } from '../paused.js';

@@ -1,8 +1,8 @@
 import { asRecord } from '../../api/shapes.js';
+import { runs } from '../../checks/node-queries.js';
+import { initialSyncPending } from '../../checks/quorum.js';
 import { CheckFailed } from '../../errors.js';
 import { parseToolJson } from '../../ssh/tool-json.js';
-import { runs } from '../health/running-version.js';
-import { initialSyncPending } from '../health/standing.js';
 import type { AskedMember, Member } from '../member.js';
 import type { Copies } from './replicas.js';
 

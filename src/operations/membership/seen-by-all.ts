@@ -1,4 +1,4 @@
-import { type NodeView, viewFrom } from '../health/views.js';
+import { type NodeView, viewFrom } from '../../checks/views.js';
 import type { NodeContext } from '../node-context.js';
 import { waitingHelpsNewcomer } from '../wait-until.js';
 import { ownView } from './own-view.js';

@@ -20,7 +20,6 @@ import {
 import { proveData } from '../backup/proof.js';
 import { otherPlace } from '../backup/put-data.js';
 import { writeDefinitions } from '../before-nodes.js';
-import { type Check, type Finding, findings } from '../checks/check.js';
 import { clusterState } from '../cluster-state.js';
 import type { Engine } from '../engine.js';
 import { halfWayFirst } from '../half-way-first.js';
@@ -28,7 +27,8 @@ import { makePlan } from '../make-plan.js';
 import { lookAt, type NodeFacts } from '../node-facts.js';
 import { type Turn, turnOf } from '../node-turn.js';
 import { Paused } from '../paused.js';
-import { rollingChecks } from '../preflight.js';
+import { rollingChecks } from '../preflight/preflight.js';
+import { type Check, findings, type RunFinding } from '../preflight/verdict.js';
 import type { Procedure } from '../procedure.js';
 import { rollingEnd, rollingRetreat } from '../rolling-retreat.js';
 import { rollingStatus } from '../rolling-status.js';
@@ -64,7 +64,7 @@ const directory: Check = async (_, { backupDir = '' }) => {
 /** Only /var/lib/rabbitmq is copied. Without this check, data elsewhere would be noticed only after the node is stopped. */
 const place: Check = async ({ members }) => {
   const found = await Promise.all(
-    members.map(async ({ member, probe }): Promise<readonly Finding[]> => {
+    members.map(async ({ member, probe }): Promise<readonly RunFinding[]> => {
       // Another check reports an unreachable machine.
       const others = probe === undefined ? '' : await otherPlace(member);
       // tar reads a mount point like any directory.

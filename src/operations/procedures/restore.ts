@@ -22,10 +22,10 @@ import { nodeContext } from '../node-context.js';
 import { turnOf } from '../node-turn.js';
 import { Paused } from '../paused.js';
 import type { NodePlan } from '../plan.js';
-import { applyOverrides } from '../preflight.js';
+import { applyOverrides } from '../preflight/preflight.js';
+import type { Verdict } from '../preflight/verdict.js';
 import type { Procedure } from '../procedure.js';
 import type { RunOptions } from '../run-options.js';
-import type { Verdict } from '../verdict.js';
 
 /** Restores definitions and configuration files into a running cluster. Stops no node. */
 export const restore: Procedure = {

@@ -1,13 +1,13 @@
 import { CliError } from '../../errors.js';
 import { release } from '../after-nodes.js';
-import { startChecks } from '../checks/starting.js';
 import { clusterState } from '../cluster-state.js';
 import type { Engine } from '../engine.js';
 import { inTime } from '../in-time.js';
 import { turnOf } from '../node-turn.js';
 import { Paused } from '../paused.js';
 import type { NodePlan, Plan } from '../plan.js';
-import { preflight } from '../preflight.js';
+import { preflight } from '../preflight/preflight.js';
+import { startChecks } from '../preflight/starting.js';
 import type { Procedure } from '../procedure.js';
 import { beginAll } from '../stopping/begin-all.js';
 import { removeStaleLock } from '../stopping/remove-stale-lock.js';

@@ -1,6 +1,5 @@
 import { release } from '../after-nodes.js';
 import { exportBefore } from '../before-nodes.js';
-import { stopChecks } from '../checks/stopping.js';
 import { clusterState } from '../cluster-state.js';
 import type { Engine } from '../engine.js';
 import { inTime } from '../in-time.js';
@@ -9,6 +8,7 @@ import { makePlan } from '../make-plan.js';
 import { turnOf } from '../node-turn.js';
 import { Paused } from '../paused.js';
 import type { NodePlan } from '../plan.js';
+import { stopChecks } from '../preflight/stopping.js';
 import type { Procedure } from '../procedure.js';
 import { isDown, leftOfBroker } from '../stopping/is-down.js';
 import { putStopRecord, type StopRecord } from '../stopping/stop-record.js';

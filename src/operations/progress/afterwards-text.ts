@@ -1,7 +1,7 @@
-import { listed } from '../checks/check.js';
+import { listed } from '../../checks/message-parts.js';
+import { counted } from '../../format/prose.js';
 import type { Afterwards } from '../membership/afterwards.js';
 import { majorityOf } from '../membership/replicas.js';
-import { counted } from './words.js';
 
 /** Describes the members and fault tolerance: `then` in a plan, `now` after the run. */
 export function afterwardsText(of: Afterwards, when: 'then' | 'now'): string {

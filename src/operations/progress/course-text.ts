@@ -1,10 +1,10 @@
 import { commandToType } from '../../advice.js';
+import { counted } from '../../format/prose.js';
 import type { Closing } from '../membership/afterwards.js';
 import type { Plan } from '../plan.js';
 import type { RunKind } from '../run-kind.js';
 import type { RunOptions } from '../run-options.js';
 import { missingText } from './replica-text.js';
-import { counted } from './words.js';
 
 /** The description, prompt and result messages of a kind of run. */
 interface Course {

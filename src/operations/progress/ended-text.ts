@@ -1,9 +1,9 @@
+import { paragraph, wrapped } from '../../format/prose.js';
 import type { NodeStanding, RunEvent } from '../event.js';
 import type { StateName } from '../state-name.js';
 import { afterwardsText } from './afterwards-text.js';
 import type { RunCommands } from './renderer.js';
 import { duration } from './time-text.js';
-import { paragraph, wrapped } from './words.js';
 
 export type Ended = Extract<RunEvent, { event: 'ended' }>;
 

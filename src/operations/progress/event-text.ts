@@ -1,8 +1,9 @@
+import { counted } from '../../format/prose.js';
 import type { Package } from '../../ssh/packages/package-manager.js';
 import type { RunEvent } from '../event.js';
 import { changesText, packageChanges, packagesText } from './package-text.js';
 import { duration } from './time-text.js';
-import { counted, runTitle, stateWords } from './words.js';
+import { runTitle, stateWords } from './words.js';
 
 export type Tone = 'plain' | 'faint' | 'good' | 'active' | 'bad';
 

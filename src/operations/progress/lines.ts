@@ -1,11 +1,11 @@
 import { painter } from '../../format/colours.js';
+import { counted } from '../../format/prose.js';
 import type { RunEvent } from '../event.js';
 import { Board } from './board.js';
 import { endedText } from './ended-text.js';
 import { eventLines, harmless } from './event-lines.js';
 import type { Look, Renderer, Screen } from './renderer.js';
 import { clockTime } from './time-text.js';
-import { counted } from './words.js';
 
 /** Time in ms after which an unchanged reason is printed again. */
 const sameAgain = 30_000;

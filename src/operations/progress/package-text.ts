@@ -1,5 +1,5 @@
+import { counted } from '../../format/prose.js';
 import type { Package, PackageChange } from '../../ssh/packages/package-manager.js';
-import { counted } from './words.js';
 
 /** `rabbitmq-server 4.0.5-5 → 4.0.9-1, Erlang 1:25.2.3 → 1:27.3 (31 packages), new: libfoo 1.2`; Erlang's many packages as one. */
 export function changesText(changes: readonly PackageChange[]): string {

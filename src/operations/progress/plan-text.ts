@@ -1,14 +1,15 @@
+import { counted, paragraph } from '../../format/prose.js';
 import { nothingToDo } from '../nothing-to-do.js';
 import type { NodePlan, Plan } from '../plan.js';
+import type { Verdict } from '../preflight/verdict.js';
 import { changesMembers, isAboutOne, mayBeStopped } from '../run-kind.js';
 import { type RunOptions, replacedNode } from '../run-options.js';
-import type { Verdict } from '../verdict.js';
 import { afterwardsText } from './afterwards-text.js';
 import { wordsOf } from './course-text.js';
 import { changesText } from './package-text.js';
 import { type Json, plainJson } from './plain-json.js';
 import { verdictsText } from './verdict-text.js';
-import { counted, paragraph, runTitle } from './words.js';
+import { runTitle } from './words.js';
 
 /**
  * Returns the plan as shown before confirmation: the nodes in order with their changes, the verdicts and later prompts.

@@ -1,7 +1,7 @@
-import { allReplicasCommand, eachUpTo, growCommand, replicaCommand } from '../health/replica-commands.js';
+import { allReplicasCommand, eachUpTo, growCommand, replicaCommand } from '../../checks/replica-commands.js';
+import { counted } from '../../format/prose.js';
 import type { Missing } from '../membership/afterwards.js';
 import type { Plan } from '../plan.js';
-import { counted } from './words.js';
 
 /** The prompt shown before a node joins. */
 export const replicasQuestion = ({ nodes, replicasMissing = 0 }: Plan): string =>

@@ -1,7 +1,7 @@
+import { counted, paragraph } from '../../format/prose.js';
+import type { Verdict } from '../preflight/verdict.js';
 import { overrides } from '../run-options.js';
-import type { Verdict } from '../verdict.js';
 import { type Grouped, grouped } from './grouped.js';
-import { counted, paragraph } from './words.js';
 
 /** Lists the blockers, each with its override if it has one, then the warnings, then the count of passed checks. */
 export function verdictsText(verdicts: readonly Verdict[]): string {

@@ -1,9 +1,9 @@
 import { commandToType } from '../../advice.js';
 import { synchroniseQueue } from '../../api/queues.js';
+import { listed, queueName } from '../../checks/message-parts.js';
+import { mirrorCritical, queuesInFilling } from '../../checks/mirrors.js';
+import type { CriticalQueue } from '../../checks/quorum.js';
 import { compareVersions } from '../../cluster/capabilities.js';
-import { listed, queueName } from '../checks/check.js';
-import { type CriticalQueue, mirrorCritical } from '../health/critical-queues.js';
-import { queuesInFilling } from '../health/mirror-filling.js';
 import type { NodeContext } from '../node-context.js';
 import { reached } from '../node-facts.js';
 import type { Step } from '../step.js';

@@ -1,5 +1,4 @@
-import { type CriticalQueue, quorumCritical } from '../health/critical-queues.js';
-import { structuralOf } from '../health/structural.js';
+import { type CriticalQueue, quorumCritical, structuralOf } from '../../checks/quorum.js';
 import type { Member } from '../member.js';
 import type { NodeContext } from '../node-context.js';
 import { reached } from '../node-facts.js';

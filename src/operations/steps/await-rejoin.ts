@@ -1,10 +1,11 @@
 import { commandToType } from '../../advice.js';
+import { raisedAlarms } from '../../checks/alarms.js';
+import { leaderless } from '../../checks/leaders.js';
+import { mirrorCritical } from '../../checks/mirrors.js';
+import { type CriticalQueue, initialSyncPending, quorumCritical, structuralOf } from '../../checks/quorum.js';
+import { viewFrom } from '../../checks/views.js';
 import { CheckFailed } from '../../errors.js';
 import type { Engine } from '../engine.js';
-import { type CriticalQueue, mirrorCritical, quorumCritical } from '../health/critical-queues.js';
-import { initialSyncPending, leaderless, raisedAlarms } from '../health/standing.js';
-import { structuralOf } from '../health/structural.js';
-import { viewFrom } from '../health/views.js';
 import type { Member } from '../member.js';
 import type { NodeContext } from '../node-context.js';
 import type { Step } from '../step.js';

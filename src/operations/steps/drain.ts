@@ -1,8 +1,8 @@
 import { listFeatureFlags } from '../../api/feature-flags.js';
+import { runningVersion } from '../../checks/node-queries.js';
+import { isDrained } from '../../checks/views.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { TimedOut, Unavailable } from '../../errors.js';
-import { runningVersion } from '../health/running-version.js';
-import { isDrained } from '../health/views.js';
 import type { NodeContext } from '../node-context.js';
 import { reached } from '../node-facts.js';
 import { Paused } from '../paused.js';

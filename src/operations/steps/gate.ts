@@ -1,8 +1,8 @@
 import { commandToType } from '../../advice.js';
+import { raisedAlarms } from '../../checks/alarms.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { CheckFailed } from '../../errors.js';
 import { rabbitVersion } from '../../ssh/packages/package-version.js';
-import { raisedAlarms } from '../health/standing.js';
 import type { NodeContext } from '../node-context.js';
 import { reached } from '../node-facts.js';
 import type { Step } from '../step.js';

@@ -1,6 +1,5 @@
 import { listQueues, type Queue } from '../../api/queues.js';
-import { askOwnTool } from '../health/own-tool.js';
-import { runs } from '../health/running-version.js';
+import { askOwnTool, runs } from '../../checks/node-queries.js';
 import type { NodeContext } from '../node-context.js';
 import { reached } from '../node-facts.js';
 import type { Step } from '../step.js';

@@ -1,6 +1,6 @@
 import { commandOnMachine, commandToType } from '../../advice.js';
+import { drainedNodes, type NodeView, viewFrom } from '../../checks/views.js';
 import { TimedOut, Unavailable } from '../../errors.js';
-import { drainedNodes, type NodeView, viewFrom } from '../health/views.js';
 import type { NodeContext } from '../node-context.js';
 import { replacedNode } from '../run-options.js';
 

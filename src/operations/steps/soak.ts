@@ -1,6 +1,6 @@
+import { raisedAlarms } from '../../checks/alarms.js';
+import { viewFrom } from '../../checks/views.js';
 import { CheckFailed, CliError, TimedOut } from '../../errors.js';
-import { raisedAlarms } from '../health/standing.js';
-import { viewFrom } from '../health/views.js';
 import type { NodeContext } from '../node-context.js';
 import type { Step } from '../step.js';
 import { othersAreWell } from './others-are-well.js';

@@ -1,10 +1,10 @@
 import { commandToType } from '../../advice.js';
 import { getOverview, identity } from '../../api/overview.js';
+import { lastWords } from '../../checks/machine-inspection.js';
+import { viewFrom } from '../../checks/views.js';
 import { CheckFailed, CliError, Unavailable } from '../../errors.js';
 import { runAsRoot } from '../../ssh/as-root.js';
 import { dropDataCopy, wantsDataCopy } from '../data-copy.js';
-import { lastWords } from '../health/last-words.js';
-import { viewFrom } from '../health/views.js';
 import { jobName, runJob } from '../job.js';
 import { proofOfBoot } from '../known-progress.js';
 import type { Member } from '../member.js';

@@ -1,5 +1,5 @@
+import { viewFrom } from '../../checks/views.js';
 import { dropDataCopy, wantsDataCopy } from '../data-copy.js';
-import { viewFrom } from '../health/views.js';
 import { runJob } from '../job.js';
 import type { NodeContext } from '../node-context.js';
 import { reached } from '../node-facts.js';

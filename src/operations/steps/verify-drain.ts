@@ -1,7 +1,7 @@
 import { path } from '../../api/management-api.js';
 import { listQueues } from '../../api/queues.js';
 import { listOf } from '../../api/shapes.js';
-import { drainedNodes } from '../health/views.js';
+import { drainedNodes } from '../../checks/views.js';
 import type { Member } from '../member.js';
 import type { NodeContext } from '../node-context.js';
 import { reached } from '../node-facts.js';

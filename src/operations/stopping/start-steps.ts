@@ -1,7 +1,7 @@
 import { commandToType } from '../../advice.js';
+import { lastWords } from '../../checks/machine-inspection.js';
 import { CheckFailed, CliError, TimedOut } from '../../errors.js';
 import { runAsRoot } from '../../ssh/as-root.js';
-import { lastWords } from '../health/last-words.js';
 import { runJob } from '../job.js';
 import { applicationRuns, ownView } from '../membership/own-view.js';
 import type { NodeContext } from '../node-context.js';

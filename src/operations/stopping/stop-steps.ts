@@ -1,5 +1,5 @@
+import { viewFrom } from '../../checks/views.js';
 import { CliError } from '../../errors.js';
-import { viewFrom } from '../health/views.js';
 import { runJob } from '../job.js';
 import { majorityOf } from '../membership/replicas.js';
 import type { NodeContext } from '../node-context.js';

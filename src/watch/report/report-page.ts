@@ -1,4 +1,4 @@
-import { counted } from '../../operations/progress/words.js';
+import { counted } from '../../format/prose.js';
 import { amount, bytes, rate } from '../amounts.js';
 import { isBad } from '../record.js';
 import { type Chart, type ChartLine, chartFigure } from './chart.js';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { otherPlace } from '../../../src/operations/backup/put-data.js';
-import { member } from '../checks/surveys.js';
+import { member } from '../preflight/surveys.js';
 
 const placeBy = (stdout: string) =>
   otherPlace(member('rabbit@mq1', { tools: { rabbitctl: { code: 0, stdout } } }).member);

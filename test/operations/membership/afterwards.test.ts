@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { redundancy } from '../../../src/operations/checks/redundancy.js';
 import { type Change, whatMayFail } from '../../../src/operations/membership/afterwards.js';
 import type { Copies } from '../../../src/operations/membership/replicas.js';
+import { redundancy } from '../../../src/operations/preflight/replicas.js';
 import { afterwardsText } from '../../../src/operations/progress/afterwards-text.js';
 import type { Survey } from '../../../src/operations/survey.js';
-import { restart } from '../checks/surveys.js';
+import { restart } from '../preflight/surveys.js';
 
 const three = ['a', 'b', 'c'];
 const queue = (type: string, members: string, online = members): Copies => ({

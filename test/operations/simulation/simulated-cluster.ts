@@ -4,6 +4,7 @@ import { memberNames } from '../../../src/cluster/members.js';
 import type { Member } from '../../../src/operations/member.js';
 import { nodeBroker } from '../../../src/ssh/node-broker.js';
 import { systemdLauncher } from '../../../src/ssh/systemd-launcher.js';
+import { withTool } from '../../cluster/with-tool.js';
 import type { Life } from './life.js';
 import { simulatedApi } from './simulated-api.js';
 import { simulatedHost } from './simulated-host.js';
@@ -56,7 +57,7 @@ const memberOf = (cluster: Cluster, node: Node): Member => ({
 
 function nodeOf(world: World, node: SimulatedNode, life: Life): Node {
   const api = simulatedApi(world, node, life);
-  return {
+  return withTool({
     ...{
       name: node.name,
       api,
@@ -67,5 +68,5 @@ function nodeOf(world: World, node: SimulatedNode, life: Life): Node {
     version: async () => {
       throw new Error('an upgrade asks anew what runs');
     },
-  };
+  });
 }

@@ -1,0 +1,55 @@
+import { type ClockOffset, clockOffset } from '../ssh/clock-offset.js';
+import { type Diagnosis, ok, warning } from './diagnosis.js';
+import { askEach } from './each-node.js';
+import { type HealthFinding, type NotChecked, type Outcome, outcome } from './finding.js';
+import type { Snapshot } from './snapshot.js';
+import { formatNumber, levelOf, thresholdText } from './thresholds.js';
+
+/** Checks clock skew over SSH, because the HTTP API does not report the time. */
+export async function checkClocks({ nodes, limits, apiOnly }: Snapshot): Promise<Outcome> {
+  if (limits.clock.warning === undefined) return outcome([]);
+  if (apiOnly) return outcome([], [{ check: 'clock', reason: 'it is read over SSH, which --api-only forbids' }]);
+  const { found: offsets, unchecked } = await askEach(nodes, async ({ name, node }) => [
+    { node: name, ...(await clockOffset(node.host)) },
+  ]);
+  const notChecked = unchecked.map(
+    ({ node, error }): NotChecked => ({ check: 'clock', node: node.name, reason: error.message }),
+  );
+  const middle = middleOf(offsets.map(({ offset }) => offset));
+  const found = offsets.flatMap(({ node, offset, within }): readonly HealthFinding[] => {
+    const apart = skewOf(offset - middle, within);
+    const level = levelOf('clock', apart, limits);
+    if (level === 'ok') return [];
+    const way = offset > middle ? 'ahead of' : 'behind';
+    return [
+      {
+        ...{ check: 'clock', level, node, value: Math.round(apart * 10) / 10 },
+        message: `its clock is ${formatNumber(apart)} s ${way} that of the others (${thresholdText('clock', level, limits)})`,
+        advice: 'Let NTP set it (timedatectl, chronyc tracking): certificates, tokens and logs go by it.',
+      },
+    ];
+  });
+  return outcome(found, notChecked);
+}
+
+/** Returns the lower median, so that with two nodes one is the reference for the other. */
+function middleOf(values: readonly number[]): number {
+  const sorted = values.toSorted((a, b) => a - b);
+  return sorted[Math.floor((sorted.length - 1) / 2)] ?? 0;
+}
+
+/** Compares one machine's clock with the local clock. */
+export function checkMachineClock(offset: ClockOffset | undefined): readonly Diagnosis[] {
+  if (offset === undefined) return [];
+  const apart = skewOf(offset.offset, offset.within);
+  const message =
+    apart < 1 ? 'as here' : `${apart.toFixed(1)} s ${offset.offset > 0 ? 'ahead of' : 'behind'} this machine`;
+  return [
+    apart < 5
+      ? ok('clock', message)
+      : warning('clock', message, 'One of the two is wrong (timedatectl): certificates and tokens go by it.'),
+  ];
+}
+
+/** Subtracts the uncertainty caused by network latency. */
+const skewOf = (offset: number, uncertainty: number): number => Math.max(0, Math.abs(offset) - uncertainty);

@@ -1,0 +1,77 @@
+import { commandToType } from '../advice.js';
+import { getEffectiveConfiguration } from '../api/effective-configuration.js';
+import { CheckFailed, NotFound } from '../errors.js';
+import { settingsOfTerms } from '../operations/tables/settings-of-files.js';
+import { eachNode } from './each-node.js';
+import type { HealthFinding, Outcome } from './finding.js';
+import type { AnsweringNode, Snapshot } from './snapshot.js';
+
+/** Finds configured ports on which a node does not listen. */
+export const checkListeners = (snapshot: Snapshot): Promise<Outcome> =>
+  eachNode(snapshot, 'listeners', async (of) => {
+    const open = (of.overview.listeners ?? []).filter(({ node }) => node === of.name).map(({ port }) => port);
+    if (open.length === 0) throw new CheckFailed('its listeners are told to users with the tag monitoring alone');
+    const configured = configuredPorts(await environmentOf(of));
+    return configured.filter(({ port }) => !open.includes(port)).map((missing) => findingOf(of.name, missing));
+  });
+
+const findingOf = (node: string, { protocol, port }: Configured): HealthFinding => ({
+  ...{ check: 'listeners', level: 'critical', node, value: port },
+  message: `does not listen on port ${port} (${protocol}), which its configuration opens`,
+  advice: `A restart of the node opens it again. What became of it: ${commandToType('log_tail', [], { node })}`,
+});
+
+/**
+ * Fetches the configuration as Erlang terms. It contains secrets, so only ports are extracted. HTTP provides it since
+ * 3.10.13.
+ */
+async function environmentOf({ node, name }: AnsweringNode): Promise<string> {
+  try {
+    return await getEffectiveConfiguration(node.api);
+  } catch (error) {
+    if (!(error instanceof NotFound)) throw error;
+    const words = ['environment', '--formatter', 'erlang'];
+    const { stdout, stderr, code } = await node.tool('rabbitmqctl', words, { quiet: true, deadline: 60_000 });
+    if (code === 0) return stdout;
+    throw new CheckFailed(`rabbitmqctl environment failed on ${name} with code ${code}`, { hint: stderr.trim() });
+  }
+}
+
+interface Configured {
+  readonly protocol: string;
+  readonly port: number;
+}
+
+function configuredPorts(terms: string): readonly Configured[] {
+  return settingsOfTerms(terms).flatMap(({ name, value }) => {
+    const protocol = protocols[name];
+    return protocol === undefined ? [] : portsIn(value).map((port) => ({ protocol, port }));
+  });
+}
+
+/** Maps port settings to protocols. Unset settings have defaults and are not checked. */
+const protocols: Readonly<Record<string, string>> = {
+  'rabbit.tcp_listeners': 'amqp',
+  'rabbit.ssl_listeners': 'amqp/ssl',
+  'rabbitmq_mqtt.tcp_listeners': 'mqtt',
+  'rabbitmq_mqtt.ssl_listeners': 'mqtt/ssl',
+  'rabbitmq_stomp.tcp_listeners': 'stomp',
+  'rabbitmq_stomp.ssl_listeners': 'stomp/ssl',
+  'rabbitmq_stream.tcp_listeners': 'stream',
+  'rabbitmq_stream.ssl_listeners': 'stream/ssl',
+  'rabbitmq_management.tcp_config.port': 'http',
+  'rabbitmq_management.ssl_config.port': 'https',
+  'rabbitmq_prometheus.tcp_config.port': 'http/prometheus',
+  'rabbitmq_prometheus.ssl_config.port': 'https/prometheus',
+  'rabbitmq_web_mqtt.tcp_config.port': 'http/web-mqtt',
+  'rabbitmq_web_mqtt.ssl_config.port': 'https/web-mqtt',
+  'rabbitmq_web_stomp.tcp_config.port': 'http/web-stomp',
+  'rabbitmq_web_stomp.ssl_config.port': 'https/web-stomp',
+};
+
+/** Parses `15672`, `[5672]` or `[{"127.0.0.1",5672}]`. Erlang prints ports in the printable range as a string: `"P"`. */
+function portsIn(value: string): readonly number[] {
+  const letters = /^"(.*)"$/s.exec(value)?.[1];
+  if (letters !== undefined) return Array.from(letters, (letter) => letter.charCodeAt(0));
+  return [...value.replaceAll(/"[^"]*"/g, '').matchAll(/\d+/g)].map(([port]) => Number(port));
+}

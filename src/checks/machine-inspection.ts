@@ -1,0 +1,129 @@
+import type { Node } from '../cluster/cluster.js';
+import { CliError, Interrupted } from '../errors.js';
+import { runAsRoot } from '../ssh/as-root.js';
+import { findBroker } from '../ssh/broker-scripts.js';
+import type { BrokerProbe } from '../ssh/broker-service.js';
+import { type ClockOffset, clockOffset } from '../ssh/clock-offset.js';
+import { nodeBroker } from '../ssh/node-broker.js';
+import { attempt, type Diagnosis, ok, skipped } from './diagnosis.js';
+
+/** The facts about a node that could be collected from its machine. */
+export interface Machine {
+  /** Results of the access checks: SSH login, then root. */
+  readonly items: readonly Diagnosis[];
+  readonly probe?: BrokerProbe;
+  readonly facts?: Facts;
+  readonly clock?: ClockOffset;
+  readonly log?: string;
+}
+
+/** Missing facts are undefined. */
+export interface Facts {
+  /** Owner and mode, such as `rabbitmq 400`. */
+  readonly cookieOwner: string | undefined;
+  /** SHA-256, used only for comparison. */
+  readonly cookieHash: string | undefined;
+  /** Version of the fully or partly installed package. */
+  readonly version: string | undefined;
+  /** The dpkg status after an interrupted installation, such as `half-configured`. */
+  readonly halfInstalled?: string | undefined;
+  /** Names and ports registered with epmd: `rabbit` → 25672. */
+  readonly epmd: ReadonlyMap<string, number>;
+  readonly diskFree: number | undefined;
+  readonly diskPercent: number | undefined;
+}
+
+/** Inspects a node's machine over SSH without changing anything. */
+export async function lookAtMachine({ host, name }: Node, apiOnly: boolean): Promise<Machine> {
+  if (apiOnly) return { items: [skipped('SSH', '--api-only: nothing is run on the machines')] };
+  const login = await attempt(
+    'SSH',
+    () => host.run(['true'], { deadline: 30_000 }),
+    () => ok('SSH', `login to ${host.name}`),
+  );
+  if (login.value === undefined) return { items: [login.item] };
+  const root = await attempt(
+    'root',
+    () => runAsRoot(host, ['true'], { deadline: 30_000 }),
+    () => ok('root', 'without a password'),
+  );
+  if (root.value === undefined) return { items: [login.item, root.item] };
+  const [probe, facts, clock, log] = await Promise.all([
+    had(nodeBroker(host, name).probe()),
+    had(runAsRoot(host, ['sh', '-c', factsScript], { deadline: 30_000 }).then(({ stdout }) => factsIn(stdout))),
+    had(clockOffset(host)),
+    had(lastWords({ host, name })),
+  ]);
+  return {
+    items: [login.item, root.item],
+    ...(probe && { probe }),
+    ...(facts && { facts }),
+    ...(clock && { clock }),
+    ...(log !== undefined && { log }),
+  };
+}
+
+/** Returns undefined if a probe is refused or times out, because the other probes may still succeed. */
+async function had<T>(asked: Promise<T>): Promise<T | undefined> {
+  try {
+    return await asked;
+  } catch (error) {
+    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+    return undefined;
+  }
+}
+
+const factsScript = `
+home=$(getent passwd rabbitmq | cut -d: -f6)
+cookie=\${home:-/var/lib/rabbitmq}/.erlang.cookie
+if [ -f "$cookie" ]; then
+  echo "CookieOwner=$(stat -c '%U %a' "$cookie")"
+  echo "CookieHash=$(sha256sum < "$cookie" | cut -d' ' -f1)"
+fi
+dpkg-query -W -f 'Package=\${db:Status-Status}\nVersion=\${Version}\n' rabbitmq-server 2>/dev/null ||
+  rpm -q --qf 'Version=%{VERSION}\n' rabbitmq-server 2>/dev/null
+epmd -names 2>/dev/null | sed -n 's/^name \\(.*\\) at port \\([0-9]*\\)$/Epmd=\\1 \\2/p'
+data=\${home:-/var/lib/rabbitmq}/mnesia
+[ -d "$data" ] || data=\${home:-/var/lib/rabbitmq}
+df -Pk "$data" 2>/dev/null | awk 'NR==2 { print "DiskFree=" $4; sub("%", "", $5); print "DiskPercent=" $5 }'
+exit 0
+`;
+
+function factsIn(text: string): Facts {
+  const lines = text.split('\n').map((line) => line.split(/=(.*)/s).slice(0, 2));
+  const facts: Readonly<Record<string, string | undefined>> = Object.fromEntries(lines);
+  const names = lines.filter(([key]) => key === 'Epmd').map(([, value = '']) => value.split(' '));
+  const number = (value: string | undefined) => (value === undefined || value === '' ? undefined : Number(value));
+  const free = number(facts.DiskFree);
+  return {
+    ...{ cookieOwner: facts.CookieOwner || undefined, cookieHash: facts.CookieHash || undefined },
+    ...packageIn(facts),
+    epmd: new Map(names.map(([name = '', port]) => [name, Number(port)])),
+    ...{ diskFree: free === undefined ? undefined : free * 1024, diskPercent: number(facts.DiskPercent) },
+  };
+}
+
+/** dpkg still lists the version of a removed package. A package that awaits triggers counts as installed. */
+function packageIn({
+  Package: state = 'installed',
+  Version: version = '',
+}: Readonly<Record<string, string | undefined>>): Pick<Facts, 'version' | 'halfInstalled'> {
+  if (version === '' || ['config-files', 'not-installed'].includes(state))
+    return { version: undefined, halfInstalled: undefined };
+  return { version, halfInstalled: /^(half-|unpacked)/.test(state) ? state : undefined };
+}
+
+/** Returns the tail of a broker's output: the systemd journal, then its newest log files. Throws the errors of `runAsRoot`. */
+export async function lastWords({ host, name }: Pick<Node, 'host' | 'name'>): Promise<string> {
+  return (await runAsRoot(host, ['sh', '-c', logScript, 'rabbitctl', name], { deadline: 30_000 })).stdout;
+}
+
+// $1 is the node name: other brokers on the machine have their own logs and services.
+const logScript = `
+node=$1
+${findBroker}
+find_broker
+logs=$(ls -t "/var/log/rabbitmq/$node.log" "/var/log/rabbitmq/$node"_upgrade.log 2>/dev/null | head -2)
+[ -z "$service" ] || journalctl -u "$service" -o cat -n 60 --no-pager 2>/dev/null
+for log in \${logs:-$(ls -t /var/log/rabbitmq/*.log 2>/dev/null | grep -v @ | head -2)}; do tail -n 60 "$log"; done
+`;

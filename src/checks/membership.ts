@@ -1,0 +1,124 @@
+import { commandToType } from '../advice.js';
+import type { ClusterNode } from '../api/nodes.js';
+import type { Overview } from '../api/overview.js';
+import { firstNode } from './each-node.js';
+import { type HealthFinding, mergeOutcomes, type Outcome, outcome } from './finding.js';
+import type { NamedNode } from './node-queries.js';
+import { checkReach, hangingAdvice, hangs } from './reach.js';
+import { membersOf, type Snapshot } from './snapshot.js';
+import { drainedNodes, type NodeView, viewsOf } from './views.js';
+
+/** Compares the nodes' views to find membership conflicts and nodes that are down, partitioned or drained. */
+export async function checkMembership(snapshot: Snapshot): Promise<Outcome> {
+  const members = membersOf(snapshot.nodes);
+  const compared = compareViews(snapshot.nodes, members);
+  const odd = new Set(compared.flatMap(({ kind, node }) => (kind === 'members' ? [node] : [])));
+  const found = compared.filter((one) => {
+    if (one.kind === 'down') return members.includes(one.node);
+    // Nodes that still list a reset node cannot see it, but that is not a network partition.
+    return one.kind !== 'apart' || !(odd.has(one.node) || odd.has(one.from));
+  });
+  const drained = await firstNode(snapshot, 'maintenance', (via) => checkMaintenance(via, via.view));
+  const isOut = new Set([...found, ...drained.found].flatMap(({ node }) => node ?? []));
+  const hanging = new Set(snapshot.nodes.filter(hangs).map(({ name }) => name));
+  return mergeOutcomes([
+    outcome([...found.map((one) => disagreementFinding(one, hanging)), ...strangers(snapshot, members)]),
+    drained,
+    checkReach(snapshot, members, isOut),
+  ]);
+}
+
+/** Describes a disagreement between views. `hanging` names the nodes that accept connections but do not answer. */
+export function disagreementFinding(found: Disagreement, hanging: ReadonlySet<string> = new Set()): HealthFinding {
+  const { node } = found;
+  switch (found.kind) {
+    case 'members':
+      return {
+        ...{ check: 'members', level: 'critical', node, names: found.counts },
+        message: `counts ${found.counts.join(', ')} as members, unlike the others`,
+        advice: `To make it a member again: ${commandToType('add-node', [node])}\nTo have the others forget it: ${commandToType('remove-node', [node])}`,
+      };
+    case 'down':
+      if (hanging.has(node)) {
+        const message = 'is down, as the others see it, and hangs: its port takes connections and nothing answers';
+        return { check: 'running', level: 'critical', node, message, advice: hangingAdvice(node) };
+      }
+      return {
+        ...{ check: 'running', level: 'critical', node },
+        message: 'is down',
+        advice: `Start it: ${commandToType('start-node', [node])}\nIf it never comes back: ${commandToType('remove-node', [node])}`,
+      };
+    case 'apart':
+      return {
+        ...{ check: 'partitions', level: 'critical', node, names: [found.from] },
+        message: `does not see ${found.from}: the cluster is partitioned`,
+        advice: `Mend the network (port 25672, both ways) or the Erlang cookie. Which of the two it is: ${commandToType('doctor')}\nIf the nodes do not find each other then, restart one side: what it took in meanwhile is lost.`,
+      };
+  }
+}
+
+/** Finds nodes of the config file that are not members and do not answer. The comparison of views covers those that answer. */
+const strangers = ({ nodes }: Snapshot, members: readonly string[]): readonly HealthFinding[] =>
+  nodes
+    .filter(({ name, view }) => view === undefined && !members.includes(name) && members.length > 0)
+    .map(({ name, problem }) => ({
+      ...{ check: 'members', level: 'warning', node: name },
+      message: `is named in the config file, but is no member, and does not answer: ${problem?.message ?? ''}`,
+      advice: `Start it and make it a member: ${commandToType('add-node', [name])}\nOr take it out of the config file.`,
+    }));
+
+/** Finds drained nodes. One node's view is enough: all nodes share the maintenance status. */
+export const checkMaintenance = async (
+  via: NamedNode,
+  view: readonly ClusterNode[],
+): Promise<readonly HealthFinding[]> =>
+  [...(await drainedNodes(via, viewsOf(view)))].map((drained) => ({
+    ...{ check: 'maintenance', level: 'warning', node: drained },
+    message: 'is under maintenance: it takes no clients and leads no queue',
+    advice: `When the work is done: ${commandToType('revive', [], { node: drained })}`,
+  }));
+
+/** A node and its responses. Either response proves that it runs. */
+interface Observer {
+  readonly name: string;
+  readonly view?: readonly ClusterNode[] | undefined;
+  readonly overview?: Overview | undefined;
+}
+
+/** A problem found by comparing the views of all nodes. Reported once, even if several nodes see it. */
+export type Disagreement =
+  /** The node's member list differs from the actual members. */
+  | { readonly kind: 'members'; readonly node: string; readonly counts: readonly string[] }
+  | { readonly kind: 'down'; readonly node: string }
+  /** Both run, and this one does not see the other. */
+  | { readonly kind: 'apart'; readonly node: string; readonly from: string };
+
+/** Compares each node's view with the actual members. */
+export function compareViews(nodes: readonly Observer[], members: readonly string[]): readonly Disagreement[] {
+  const wanted = members.toSorted();
+  const answering = new Set(nodes.filter(({ view, overview }) => view ?? overview).map(({ name }) => name));
+  const found = nodes.flatMap(({ name, view }) =>
+    view === undefined ? [] : ofOne(name, viewsOf(view), wanted, answering),
+  );
+  return [...new Map(found.map((one) => [JSON.stringify(one), one])).values()];
+}
+
+function ofOne(
+  name: string,
+  views: readonly NodeView[],
+  wanted: readonly string[],
+  answering: ReadonlySet<string>,
+): readonly Disagreement[] {
+  const counts = views.map((one) => one.name).toSorted();
+  return [
+    ...(counts.join() === wanted.join() ? [] : [{ kind: 'members', node: name, counts } as const]),
+    ...views.flatMap((one): readonly Disagreement[] => [
+      ...(one.running ? [] : [notSeen(name, one.name, answering)]),
+      ...one.partitions.map((other) => ({ kind: 'apart', node: one.name, from: other }) as const),
+    ]),
+  ];
+}
+
+/** A partitioned node may fail some requests: one answer proves that it runs. */
+const notSeen = (by: string, node: string, answering: ReadonlySet<string>): Disagreement =>
+  answering.has(node) ? { kind: 'apart', node: by, from: node } : { kind: 'down', node };

@@ -1,0 +1,76 @@
+import { ApiRefused } from '../api/errors.js';
+import type { Path } from '../api/management-api.js';
+import { getOverview, identity } from '../api/overview.js';
+import { asRecord } from '../api/shapes.js';
+import { compareVersions } from '../cluster/capabilities.js';
+import type { Node } from '../cluster/cluster.js';
+import { CheckFailed, NotFound } from '../errors.js';
+import { parseToolJson } from '../ssh/tool-json.js';
+
+/** A node to query over HTTP or with the node tool. */
+export interface NamedNode {
+  readonly name: string;
+  readonly node: Node;
+}
+
+export interface ToolAnswer {
+  readonly code: number;
+  /** The parsed JSON output; an empty object if there is none. */
+  readonly json: Readonly<Record<string, unknown>>;
+  readonly stderr: string;
+}
+
+/**
+ * Runs the node tool with JSON output. Accepts any exit code, because health checks answer with it. Throws the errors
+ * of `Node.tool`.
+ */
+export async function askOwnTool({ node }: NamedNode, tool: string, ...words: readonly string[]): Promise<ToolAnswer> {
+  const { code, stdout, stderr } = await node.tool(tool, [...words, '--formatter', 'json'], {
+    quiet: true,
+    deadline: 120_000,
+  });
+  // A failed check prints its JSON on stderr (observed on 3.8.9).
+  return { code, json: asRecord(parseToolJson(stdout) ?? parseToolJson(stderr)), stderr: stderr.trim() };
+}
+
+/** Like `askOwnTool`, but throws CheckFailed with the node tool's output on a non-zero exit code. */
+export async function demandOfOwnTool(
+  member: NamedNode,
+  tool: string,
+  ...words: readonly string[]
+): Promise<ToolAnswer> {
+  const answer = await askOwnTool(member, tool, ...words);
+  if (answer.code === 0) return answer;
+  throw new CheckFailed(`${tool} ${words[0] ?? ''} failed on ${member.name} with code ${answer.code}`, {
+    node: member.name,
+    hint: answer.stderr || JSON.stringify(answer.json),
+  });
+}
+
+/**
+ * Asks the member for its current RabbitMQ version; the cache of `Node.version()` is stale after an upgrade. Throws API
+ * errors.
+ */
+export async function runningVersion({ node }: NamedNode): Promise<string> {
+  return (await getOverview(node.api, identity)).rabbitmq_version ?? '';
+}
+
+/** Whether the member runs this version or a newer one. */
+export async function runs(member: NamedNode, version: string): Promise<boolean> {
+  return compareVersions(await runningVersion(member), version) >= 0;
+}
+
+/** Returns the response of a failed check; undefined if it passes, `unknown` if this version lacks it. */
+export async function failedServerCheck(
+  member: NamedNode,
+  check: Path,
+): Promise<Readonly<Record<string, unknown>> | 'unknown' | undefined> {
+  try {
+    await member.node.api.request('GET', check);
+    return undefined;
+  } catch (error) {
+    if (error instanceof NotFound) return 'unknown';
+    if (error instanceof ApiRefused && error.answer.status === 'failed') return error.answer;
+    throw error;
+  }
+}

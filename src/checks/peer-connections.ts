@@ -1,0 +1,94 @@
+import { commandToType } from '../advice.js';
+import { compareVersions } from '../cluster/capabilities.js';
+import type { Node } from '../cluster/cluster.js';
+import { headOf, hostOf } from '../config/node-name.js';
+import { type Branch, type Diagnosis, failure, ok, skipped, warning } from './diagnosis.js';
+import { askEach } from './each-node.js';
+import type { Machine } from './machine-inspection.js';
+
+/** A node and the facts collected from its machine. */
+export interface InspectedNode {
+  readonly node: Node;
+  readonly machine: Machine;
+}
+
+/**
+ * Checks the clustering requirements from this node's side: name resolution, ports 4369 and 25672, same cookie, same
+ * version.
+ */
+export async function betweenNodes(one: InspectedNode, others: readonly InspectedNode[]): Promise<Branch> {
+  const title = 'to the other nodes';
+  if (others.length === 0) return { title, items: [skipped('others', 'no other node is known: name two, or more')] };
+  const { found: lines } = await askEach(
+    one.machine.facts === undefined ? [] : others,
+    async (other) => [await lineTo(one.node, other)],
+    ({ node }, error) => skipped(node.name, error.message),
+  );
+  return { title, items: [...lines, ...cookies(one, others), ...versions(one, others)] };
+}
+
+async function lineTo(from: Node, { node, machine }: InspectedNode): Promise<Diagnosis> {
+  const host = hostOf(node.name);
+  // Where a node does not run, only its epmd can be tried.
+  const port = machine.facts?.epmd.get(headOf(node.name));
+  const ports = ['4369', ...(port === undefined ? [] : [String(port)])];
+  const { stdout, code } = await from.host.run(['bash', '-c', lineScript, 'rabbitctl', host, ...ports], {
+    deadline: 20_000,
+  });
+  if (code === 127) return skipped(node.name, 'its machine has no bash to try with');
+  return lineItem(node.name, host, stdout, port === undefined);
+}
+
+// /dev/tcp is built into bash, so nothing needs to be installed.
+const lineScript = `
+host=$1; shift
+address=$(getent hosts "$host" | awk '{ print $1; exit }')
+[ -n "$address" ] || { echo unresolved; exit 0; }
+echo "address $address"
+for port; do timeout 4 bash -c "exec 3<>/dev/tcp/$host/$port" 2>/dev/null || echo "closed $port"; done
+`;
+
+function lineItem(name: string, host: string, said: string, isDown: boolean): Diagnosis {
+  if (said.startsWith('unresolved')) {
+    return failure(
+      name,
+      `${host} does not resolve there`,
+      `Put ${host} into DNS or /etc/hosts of that machine: nodes find each other by it.`,
+    );
+  }
+  const closed = [...said.matchAll(/^closed (\d+)$/gm)].map(([, port = '']) => port);
+  const address = /^address (.*)$/m.exec(said)?.[1];
+  if (closed.length === 0)
+    return ok(name, `${host} is ${address} there, and answers${isDown ? ' (only epmd: it does not run)' : ''}`);
+  const advice = `Let it through, both ways: 4369 (epmd) and 25672 (Erlang distribution). Does epmd run there, and is ${address} the right address?`;
+  return failure(name, `${host} (${address}) cannot be reached at port ${closed.join(', ')}`, advice);
+}
+
+function cookies({ machine }: InspectedNode, others: readonly InspectedNode[]): readonly Diagnosis[] {
+  const own = machine.facts?.cookieHash;
+  if (own === undefined) return [];
+  const known = others.filter((other) => other.machine.facts?.cookieHash !== undefined);
+  const different = known.filter((other) => other.machine.facts?.cookieHash !== own).map(({ node }) => node.name);
+  if (different.length > 0) {
+    const advice =
+      'Copy that of the cluster to the machine that differs (owner rabbitmq, mode 400), and restart its node.';
+    return [failure('cookie', `differs from that of ${different.join(', ')}: they cannot talk to each other`, advice)];
+  }
+  return known.length === 0
+    ? []
+    : [ok('cookie', `the same as that of ${known.map(({ node }) => node.name).join(', ')}`)];
+}
+
+/** Compares the installed package versions; the running version may be older. */
+function versions({ machine }: InspectedNode, others: readonly InspectedNode[]): readonly Diagnosis[] {
+  const own = machine.facts?.version;
+  if (own === undefined) return [];
+  const different = others.flatMap(({ node, machine: { facts } }) =>
+    facts?.version === undefined || compareVersions(facts.version, own) === 0
+      ? []
+      : [`${node.name} has ${facts.version}`],
+  );
+  if (different.length === 0) return [];
+  const advice = `Install the same version before one joins the other. In a cluster, finish the upgrade: ${commandToType('rolling-upgrade', ['status'])}`;
+  return [warning('version', `it has ${own}, ${different.join(', ')}`, advice)];
+}

@@ -1,0 +1,139 @@
+import { ApiRefused } from '../api/errors.js';
+import { path } from '../api/management-api.js';
+import { listQueues, type Queue } from '../api/queues.js';
+import { asRecord } from '../api/shapes.js';
+import { CheckFailed, NotFound } from '../errors.js';
+import type { HealthFinding } from './finding.js';
+import { listed, queueNames } from './message-parts.js';
+import { askOwnTool, type NamedNode, runs } from './node-queries.js';
+import { replicaAdvice, withMembers } from './replica-commands.js';
+
+/**
+ * Finds queues, streams and RabbitMQ components that lose their majority without this node. Cases that waiting cannot
+ * fix are reported separately. Lists the queues unless `knownQueues` has them.
+ */
+export async function checkQuorum(
+  member: NamedNode,
+  members: readonly string[],
+  knownQueues?: readonly Queue[],
+): Promise<readonly HealthFinding[]> {
+  const critical = await quorumCritical(member);
+  if (critical.length === 0) return [];
+  const queues = knownQueues ?? (await listQueues(member.node.api, undefined, ['type', 'members']));
+  const structural = structuralIn(critical, queues, members);
+  const tooFew = queueNames(structural);
+  const degraded = queueNames(critical.filter((queue) => !structural.includes(queue)));
+  const finding = { check: 'quorum', level: 'warning', node: member.name } as const;
+  const found: HealthFinding[] = [];
+  if (tooFew.length > 0) {
+    const message = `these have too few replicas to do without this node: ${listed(tooFew)}`;
+    const advice = replicaAdvice(withMembers(structural, queues, members), members).join('\n');
+    found.push({ ...finding, lasting: 'structural', names: tooFew, message, advice });
+  }
+  if (degraded.length > 0) {
+    const message = `these would lose their majority without this node: ${listed(degraded)}`;
+    const advice = 'Their other replicas are down or behind: bring those back, and stop no other node until then.';
+    found.push({ ...finding, lasting: 'transient', names: degraded, message, advice });
+  }
+  return found;
+}
+
+/**
+ * A queue, stream or RabbitMQ component that would lose its majority or its only synchronised mirror if the node
+ * stopped now.
+ */
+export interface CriticalQueue {
+  readonly name: string;
+  readonly vhost: string;
+  readonly type: string;
+}
+
+/**
+ * Asks the node for its quorum-critical queues (facts §1: the check is node-local) over HTTP, or through the node tool
+ * before 3.8.10. A drained node is inherently critical, so call this before draining. Throws API and node tool errors.
+ */
+export async function quorumCritical(member: NamedNode): Promise<readonly CriticalQueue[]> {
+  return criticalQueues(member, 'node-is-quorum-critical', 'check_if_node_is_quorum_critical');
+}
+
+/** Like `quorumCritical`, without HTTP, which an unclustered node may refuse. */
+export const quorumCriticalByTool = (member: NamedNode): Promise<readonly CriticalQueue[]> =>
+  byOwnTool(member, 'check_if_node_is_quorum_critical');
+
+/** Runs a server check that names queues, over HTTP or else with the node tool. */
+export async function criticalQueues(
+  member: NamedNode,
+  check: string,
+  command: string,
+): Promise<readonly CriticalQueue[]> {
+  try {
+    await member.node.api.request('GET', path`health/checks/${check}`);
+    return [];
+  } catch (error) {
+    if (error instanceof NotFound) return byOwnTool(member, command);
+    if (!(error instanceof ApiRefused) || error.answer.status !== 'failed') throw error;
+    return queuesInAnswer(error.answer, String(error.answer.reason ?? error.message));
+  }
+}
+
+async function byOwnTool(member: NamedNode, command: string): Promise<readonly CriticalQueue[]> {
+  const { code, json, stderr } = await askOwnTool(member, 'rabbitmq-queues', command);
+  if (code === 0) return [];
+  if (code !== 69 || !Array.isArray(json.queues)) {
+    throw new CheckFailed(`rabbitmq-queues ${command} failed on ${member.name} with code ${code}`, {
+      node: member.name,
+      hint: stderr || JSON.stringify(json),
+    });
+  }
+  return queuesInAnswer(json, String(json.message ?? command));
+}
+
+/** A failed check that names no queue still counts as failed. */
+export function queuesInAnswer(answer: Readonly<Record<string, unknown>>, reason: string): readonly CriticalQueue[] {
+  const queues = Array.isArray(answer.queues) ? answer.queues.map(asRecord) : [];
+  if (queues.length === 0) return [{ name: reason, vhost: '', type: '' }];
+  return queues.map((queue) => ({
+    name: String(queue.name ?? queue.readable_name ?? ''),
+    // RabbitMQ's internal Raft components have no virtual host: "(not applicable)".
+    vhost: String(queue.virtual_host ?? '').replace(/^\(not applicable\)$/, ''),
+    type: String(queue.type ?? ''),
+  }));
+}
+
+/**
+ * Returns the quorum-critical queues for which waiting cannot help: they fail the "quorum + 1" test even with every
+ * replica up (rabbit_quorum_queue:filter_quorum_critical/3). This happens with one or two replicas, with replicas on
+ * forgotten nodes, and with RabbitMQ's internal Raft components in a two-node cluster. `nodes` are the cluster's
+ * members. Throws API errors.
+ */
+export async function structuralOf(
+  critical: readonly CriticalQueue[],
+  via: NamedNode,
+  nodes: readonly string[],
+): Promise<readonly CriticalQueue[]> {
+  if (critical.length === 0) return [];
+  return structuralIn(critical, await listQueues(via.node.api, undefined, ['type', 'members']), nodes);
+}
+
+/** Like `structuralOf`, with the queues and their members already fetched. */
+export function structuralIn(
+  critical: readonly CriticalQueue[],
+  queues: readonly Queue[],
+  nodes: readonly string[],
+): readonly CriticalQueue[] {
+  const replicas = new Map(queues.map((queue) => [`${queue.vhost}\0${queue.name}`, queue.members]));
+  return critical.filter(({ vhost, name }) => {
+    const all = replicas.get(`${vhost}\0${name}`) ?? nodes;
+    return all.filter((node) => nodes.includes(node)).length <= Math.floor(all.length / 2) + 1;
+  });
+}
+
+/**
+ * True if new quorum queue replicas on this member are still catching up. False before 3.13, which lacks the check.
+ * Throws the node tool's errors.
+ */
+export async function initialSyncPending(member: NamedNode): Promise<boolean> {
+  if (!(await runs(member, '3.13.0'))) return false;
+  const check = 'check_if_new_quorum_queue_replicas_have_finished_initial_sync';
+  return (await askOwnTool(member, 'rabbitmq-queues', check)).code !== 0;
+}

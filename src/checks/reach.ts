@@ -1,0 +1,117 @@
+import { commandOnMachine, commandToType } from '../advice.js';
+import { ApiUnavailable, NoConnectionInTime } from '../api/errors.js';
+import { NotPermitted, TimedOut } from '../errors.js';
+import { type HealthFinding, type Outcome, outcome } from './finding.js';
+import { listed } from './message-parts.js';
+import { answering, type NodeAnswers, rowOf, type Snapshot } from './snapshot.js';
+
+/**
+ * Finds members that do not answer although no peer reports them as out. If no node answers, reports them all. If some
+ * only wait for a hanging node, reports that node and marks them as not checked.
+ */
+export function checkReach({ nodes }: Snapshot, members: readonly string[], isOut: ReadonlySet<string>): Outcome {
+  const silent = nodes.filter(
+    ({ name, view }) => view === undefined && !isOut.has(name) && (members.length === 0 || members.includes(name)),
+  );
+  const hanging = nodes.filter(hangs).map(({ name }) => name);
+  const waiting = hanging.length === 0 ? [] : silent.filter(isHeldUp);
+  const found = silent.filter((of) => !waiting.includes(of));
+  return outcome(
+    found.map((of) => findingOf(of, nodes, waiting)),
+    waiting.map(({ name: node }) => ({
+      ...{ check: 'reach', node },
+      reason: `it answers what concerns itself alone, and waits for ${listed(hanging)} with the rest`,
+    })),
+  );
+}
+
+function findingOf(of: NodeAnswers, nodes: readonly NodeAnswers[], waiting: readonly NodeAnswers[]): HealthFinding {
+  const finding = { check: 'reach', level: 'critical', node: of.name } as const;
+  const why = of.problem?.message ?? 'no answer';
+  if (hangs(of)) {
+    const others = waiting.length === 0 ? '' : `, and ${listed(waiting.map(({ name }) => name))} wait for it`;
+    return {
+      ...finding,
+      message: `hangs: its port takes connections and nothing answers${others}`,
+      advice: hangingAdvice(of.name),
+    };
+  }
+  if (isHeldUp(of)) {
+    return {
+      ...finding,
+      message: `answers, but tells nothing of its cluster: ${why}`,
+      advice: 'It waits for a peer that hangs, or has very much to tell: ask again, with a longer --timeout.',
+    };
+  }
+  if (of.problem instanceof NotPermitted) {
+    return { ...finding, message: `answers, and tells us nothing: ${why}`, advice: of.problem.hint ?? loginAdvice };
+  }
+  if (answering(nodes).length === 0) {
+    return {
+      ...finding,
+      message: `does not answer: ${why}`,
+      advice: [
+        `Does it run? ${commandToType('doctor', [of.name])}`,
+        ...(of.problem?.hint === undefined ? [] : [of.problem.hint]),
+      ].join('\n'),
+    };
+  }
+  return ofOneThatRuns(of, nodes, why);
+}
+
+const loginAdvice = 'Its users are not those of the other nodes, or it has others: is it in the same cluster?';
+
+function ofOneThatRuns({ name, problem }: NodeAnswers, nodes: readonly NodeAnswers[], why: string): HealthFinding {
+  const finding = { check: 'reach', level: 'critical', node: name } as const;
+  const protocols = protocolsOf(name, nodes);
+  const listens = protocols.some((protocol) => /^https?$/.test(protocol));
+  const plugins = rowOf(name, nodes)?.enabled_plugins;
+  // Disabling the management plugin also disables its agent. Peers then know the node's listeners, but not its plugins.
+  const isOff = plugins === undefined ? protocols.length > 0 && !listens : !plugins.includes('rabbitmq_management');
+  if (isOff) {
+    return {
+      ...{ ...finding, level: 'warning' },
+      message: 'cannot be asked for its own view: the management plugin is not enabled there',
+      advice: commandToType('plugins enable', ['rabbitmq_management'], { node: name }),
+    };
+  }
+  const isShut = problem instanceof ApiUnavailable && problem.why === 'refused' && listens;
+  const message = `runs, as the others see it, but does not answer: ${why}`;
+  const advice = isShut
+    ? `Its peers know the listener. Either a firewall of its machine refuses the port, or its listeners are suspended: ${commandToType('resume_listeners', [], { node: name })}`
+    : (problem?.hint ?? `Its log may say what hangs: ${commandToType('log_tail', [], { node: name })}`);
+  return { ...finding, message, advice };
+}
+
+/** Returns the protocols of a node's listeners as its peers report them, including suspended listeners. */
+const protocolsOf = (name: string, nodes: readonly NodeAnswers[]): readonly string[] =>
+  answering(nodes).flatMap(({ overview }) =>
+    (overview.listeners ?? []).flatMap(({ node, protocol }) => (node === name && protocol ? [protocol] : [])),
+  );
+
+type Silence = Pick<NodeAnswers, 'problem' | 'speaks'>;
+
+/** True if the port accepts connections but even `whoami` times out: the broker is frozen or starved of CPU. */
+export const hangs = ({ problem, speaks }: Silence): boolean =>
+  !speaks && problem instanceof TimedOut && !(problem instanceof NoConnectionInTime);
+
+/** True if the node answers `whoami` but cluster-wide requests time out: a peer is blocking them. */
+export const isHeldUp = ({ problem, speaks }: Silence): boolean => speaks && problem instanceof TimedOut;
+
+/** The pid file is named after the node, so other brokers on the machine are unaffected. `beam` guards against a reused pid. */
+const killArgv = (node: string) => [
+  'pkill',
+  '--signal=KILL',
+  '--pidfile',
+  `/var/lib/rabbitmq/mnesia/${node}.pid`,
+  'beam',
+];
+
+/** Advice for a hanging broker. The other nodes answer again once they consider it down. */
+export const hangingAdvice = (node: string): string =>
+  [
+    `Look whether the machine is busy: ${commandOnMachine(node, ['top'])}`,
+    `If the broker itself hangs, end it: ${commandOnMachine(node, killArgv(node))}`,
+    `Then start it: ${commandToType('start-node', [node])}`,
+    'The other nodes answer again at the latest when they have given it up (net_ticktime, a minute).',
+  ].join('\n');

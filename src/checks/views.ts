@@ -1,0 +1,74 @@
+import { type ClusterNode, listNodes } from '../api/nodes.js';
+import { asRecord } from '../api/shapes.js';
+import { CheckFailed, CliError } from '../errors.js';
+import { demandOfOwnTool, type NamedNode } from './node-queries.js';
+
+/** A node as seen by a peer or by itself. */
+export interface NodeView {
+  readonly name: string;
+  readonly running: boolean;
+  /** Undefined if the HTTP API does not report it (before 3.11.19, 3.12.1). */
+  readonly drained: boolean | undefined;
+  readonly partitions: readonly string[];
+  readonly ram: boolean;
+  /** Uptime in ms. */
+  readonly uptime: number | undefined;
+}
+
+const columns = ['name', 'running', 'being_drained', 'partitions', 'type', 'uptime'];
+
+/** Returns this member's view of all nodes, from its own HTTP listener. Throws API errors. */
+export async function viewFrom(member: NamedNode): Promise<readonly NodeView[]> {
+  return viewsOf(await listNodes(member.node.api, columns));
+}
+
+/** Converts the response of /api/nodes to views. */
+export const viewsOf = (nodes: readonly ClusterNode[]): readonly NodeView[] =>
+  nodes.map((node) => ({
+    name: node.name ?? '',
+    running: node.running === true,
+    drained: node.being_drained,
+    partitions: node.partitions ?? [],
+    ram: node.type === 'ram',
+    uptime: node.uptime,
+  }));
+
+/**
+ * Returns the nodes that `via` sees under maintenance, over HTTP with fallback to the node tool. Throws the errors of
+ * either.
+ */
+export async function drainedNodes(via: NamedNode, views?: readonly NodeView[]): Promise<ReadonlySet<string>> {
+  const known = views ?? (await viewFrom(via));
+  const told = known.filter((view) => view.drained !== undefined);
+  if (told.length > 0) return new Set(told.filter((view) => view.drained).map((view) => view.name));
+  return drainedByTool(via);
+}
+
+/**
+ * True if a running node is under maintenance. Asks the first peer that sees the node, since a partitioned peer cannot
+ * know. Falls back to the node tool; if that fails, the broker is still starting. Throws if the machine is unreachable.
+ */
+export async function isDrained(member: NamedNode, peers: readonly NamedNode[]): Promise<boolean> {
+  for (const peer of peers) {
+    try {
+      const views = await viewFrom(peer);
+      if (!views.some(({ name, running }) => name === member.name && running)) continue;
+      return (await drainedNodes(peer, views)).has(member.name);
+    } catch (error) {
+      if (!(error instanceof CliError)) throw error;
+    }
+  }
+  try {
+    return (await drainedByTool(member)).has(member.name);
+  } catch (error) {
+    if (error instanceof CheckFailed) return false;
+    throw error;
+  }
+}
+
+async function drainedByTool(via: NamedNode): Promise<ReadonlySet<string>> {
+  const { json } = await demandOfOwnTool(via, 'rabbitmqctl', 'cluster_status');
+  const states = Object.entries(asRecord(json.maintenance_status));
+  // "not under maintenance", "marked for maintenance"; up to 3.12 with colours in it.
+  return new Set(states.filter(([, text]) => !/not under/.test(String(text))).map(([name]) => name));
+}

@@ -1,0 +1,98 @@
+import { commandToType } from '../advice.js';
+import { getGlobalParameter } from '../api/global-parameters.js';
+import type { ManagementApi } from '../api/management-api.js';
+import type { HealthFinding } from '../checks/finding.js';
+import { answering, membersOf, type NodeAnswers } from '../checks/snapshot.js';
+import { CliError, Interrupted, NotPermitted } from '../errors.js';
+import {
+  beatEvery,
+  isDeadHere,
+  type LockRecord,
+  lockParameter,
+  lockRecordOf,
+  mayStartBeside,
+  thisOwner,
+} from '../operations/lock-record.js';
+import { commandOf, type RunKind } from '../operations/run-kind.js';
+
+/** `hidden` means that the user is not permitted to see runs. */
+export type RunSeen = RunUnderWay | 'hidden' | undefined;
+
+/** Returns the run that currently holds the cluster. Ignores a failed request, because the other checks query the same node. */
+export async function seeRun(nodes: readonly NodeAnswers[]): Promise<RunSeen> {
+  const [first] = answering(nodes);
+  if (first === undefined) return undefined;
+  try {
+    return await runUnderWay(first.node.api, membersOf(nodes));
+  } catch (error) {
+    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+    return error instanceof NotPermitted ? 'hidden' : undefined;
+  }
+}
+
+/** Changes the advice to point at the current run: the user must not start or revive a node that a run stopped or drained. */
+export function aboutRun(finding: HealthFinding, run: RunSeen): HealthFinding {
+  if (run === undefined || !(finding.check === 'running' || finding.check === 'maintenance')) return finding;
+  if (run === 'hidden') {
+    const advice = `First ask whether somebody works on it: only a user with the tag policymaker sees runs of rabbitctl.\n${finding.advice}`;
+    return { ...finding, advice };
+  }
+  if (finding.node !== undefined && waitsFor(run, finding.node)) return finding;
+  return { ...finding, advice: `${runText(run)}\n${nextStep(run)}` };
+}
+
+/** `rolling-restart is at work on rabbit@mq2 (stop). It was started by ann on desk (process 4711).` */
+export function runText({ command, standing, owner, node, state }: RunUnderWay): string {
+  const place = `${node ?? 'the cluster'}${state === undefined ? '' : ` (${state})`}`;
+  const does = {
+    'at-work': 'is at work on',
+    paused: 'is paused at',
+    silent: 'gives no sign of life since it worked on',
+  };
+  return `${command} ${does[standing]} ${place}. It was started by ${owner.user} on ${owner.host} (process ${owner.pid}).`;
+}
+
+function nextStep(run: RunUnderWay): string {
+  const { command, standing } = run;
+  const status = `How far it is: ${commandToType(command, ['status'])}`;
+  if (standing === 'at-work') return `Leave the node to it. ${status}`;
+  return `${status}\nTo go on with it: ${commandToType(command, ['resume'], { 'take-over': !isOwnRun(run) })}`;
+}
+
+/** A whole-cluster operation that has the lock of this cluster. */
+export interface RunUnderWay {
+  readonly run: string;
+  /** The command name, such as `rolling-restart`. */
+  readonly command: string;
+  /** `silent`: the owner has sent no heartbeat for 30 s, or is dead. */
+  readonly standing: 'at-work' | 'paused' | 'silent';
+  readonly owner: LockRecord['owner'];
+  readonly started: string;
+  readonly node: string | undefined;
+  readonly state: string | undefined;
+}
+
+/** Returns the run that holds the cluster lock, if any. Needs the policymaker tag. Throws API errors. */
+export async function runUnderWay(api: ManagementApi, members: readonly string[]): Promise<RunUnderWay | undefined> {
+  const held = lockRecordOf(await getGlobalParameter(api, lockParameter), members);
+  if (held === undefined) return undefined;
+  const { run, kind, owner, started, node, state } = held;
+  const isSilent = isDeadHere(held) || Date.now() - Date.parse(held.heartbeat) > beatEvery * 3;
+  const standing = held.paused ? 'paused' : isSilent ? 'silent' : 'at-work';
+  return { run, command: commandOf[kind] ?? kind, standing, owner, started, node, state };
+}
+
+/**
+ * True if the run is on another node, or past all nodes, and would wait for this one if it is down. start-node and
+ * revive are then allowed.
+ */
+export function waitsFor({ command, node, state }: RunUnderWay, name: string): boolean {
+  const kind = (Object.keys(commandOf) as RunKind[]).find((one) => commandOf[one] === command);
+  return kind !== undefined && mayStartBeside({ kind, node, state }, name);
+}
+
+/** True if this user started the run on this machine: `resume` needs no --take-over. */
+export function isOwnRun({ owner }: RunUnderWay): boolean {
+  const { user, host } = thisOwner();
+  return owner.user === user && owner.host === host;
+}

@@ -1,0 +1,76 @@
+import { commandToType } from '../../advice.js';
+import type { ClusterNode } from '../../api/nodes.js';
+import { compareVersions } from '../../cluster/capabilities.js';
+import { type Check, findings, type RunFinding } from './verdict.js';
+
+/** P16: checks that the other nodes have enough memory and file descriptors to take over one node's load. */
+export const capacity: Check = ({ members }) => {
+  const nodes = members.flatMap(
+    ({ name, view }): readonly ClusterNode[] => view?.filter((node) => node.name === name) ?? [],
+  );
+  if (nodes.length < 2) return [];
+  const found = [
+    ...share(
+      nodes.map(({ mem_used: used, mem_limit: limit }) => ({ used, limit })),
+      'memory',
+    ),
+    ...share(
+      nodes.map(({ fd_used: used, fd_total: limit }) => ({ used, limit })),
+      'file descriptors',
+    ),
+  ];
+  return findings('capacity', found, 'the other nodes can carry the load of each');
+};
+
+interface Use {
+  readonly used: number | undefined;
+  readonly limit: number | undefined;
+}
+
+/** Compares total usage with the capacity that remains without the largest node. */
+function share(nodes: readonly Use[], what: string): readonly RunFinding[] {
+  const limits = nodes.map(({ limit = 0 }) => limit);
+  const total = nodes.reduce((sum, { used = 0 }) => sum + used, 0);
+  const left = limits.reduce((sum, limit) => sum + limit, 0) - Math.max(...limits);
+  const percent = left > 0 ? Math.round((total / left) * 100) : 0;
+  if (percent <= 80) return [];
+  const message = `with one node down the others would use ${percent} % of their ${what}. Take load away, or give them more`;
+  return [percent > 100 ? { level: 'blocker', message, override: 'low-capacity' } : { level: 'warning', message }];
+}
+
+/** P15: warns about small or even-sized clusters, where losing a node costs more. */
+export const shape: Check = ({ members }) => {
+  const size = members.length;
+  if (size >= 3 && size % 2 === 1) return findings('shape', [], `${size} nodes`);
+  const message =
+    size === 1
+      ? 'a single node: it cannot be upgraded or restarted without an interruption'
+      : size === 2
+        ? 'two nodes: parts of RabbitMQ that need a majority (Khepri, streams) stop while one is down'
+        : `${size} nodes: an even number tolerates no more failures than ${size - 1}`;
+  return findings('shape', [{ level: 'warning', message, lasting: 'structural' }], '');
+};
+
+/** Checks that the node can be drained. This needs another node, 3.8.8 or later, and a feature flag before 3.11. */
+export const maintenance: Check = ({ members, flags = [] }, { nodes = [] }) => {
+  const found = members
+    .filter(({ name }) => nodes.includes(name))
+    .flatMap(({ name, overview }): readonly RunFinding[] => {
+      const blocker = (message: string): RunFinding => ({
+        level: 'blocker',
+        node: name,
+        message,
+        lasting: 'structural',
+      });
+      if (members.length === 1) return [blocker('is the only node: nobody could take its clients and leaders')];
+      const version = overview?.rabbitmq_version;
+      if (version === undefined || compareVersions(version, '3.11.0') >= 0) return [];
+      if (compareVersions(version, '3.8.8') < 0) return [blocker(`RabbitMQ ${version} has no maintenance mode`)];
+      if (flags.some((flag) => flag.name === 'maintenance_mode_status' && flag.state === 'enabled')) return [];
+      const turnOn = commandToType('enable_feature_flag', ['maintenance_mode_status']);
+      return [
+        blocker(`the feature flag maintenance_mode_status is off, without which it cannot be drained: ${turnOn}`),
+      ];
+    });
+  return findings('maintenance', found, 'the node can be drained');
+};

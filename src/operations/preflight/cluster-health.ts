@@ -1,0 +1,120 @@
+import { alarmFinding } from '../../checks/alarms.js';
+import type { HealthFinding } from '../../checks/finding.js';
+import { isLeaderless, leaderlessFinding, withoutElectedLeader } from '../../checks/leaders.js';
+import { checkMaintenance, compareViews, disagreementFinding } from '../../checks/membership.js';
+import { queueNames } from '../../checks/message-parts.js';
+import { checkMetadataStore, metadataGroupProblem, metadataStoreFinding } from '../../checks/metadata-store.js';
+import { initialSyncPending } from '../../checks/quorum.js';
+import { checkVhosts } from '../../checks/vhosts.js';
+import { getAlarms } from '../../cluster/status/get-alarms.js';
+import type { MemberSurvey, Survey } from '../survey.js';
+import {
+  answeringMembers,
+  asBlocker,
+  type Check,
+  eachMember,
+  findings,
+  type MemberFindings,
+  membersSince,
+  notHad,
+  type RunFinding,
+} from './verdict.js';
+
+/** P2: checks that every node reports the same members, all running, none partitioned or drained. */
+export const membership: Check = async ({ members }) => {
+  const names = members.map(({ name }) => name);
+  const drained = await drainedOf(members);
+  const disagreements = compareViews(members, names).map((found) => asBlocker(disagreementFinding(found)));
+  const found = [...disagreements, ...drained.found];
+  const seenAll = drained.all && members.every(({ view }) => view !== undefined);
+  return findings('membership', found, `${names.length} members, all running, none apart, none drained`, seenAll);
+};
+
+/** Asks only one node: all nodes share the maintenance status. */
+async function drainedOf(members: readonly MemberSurvey[]): Promise<MemberFindings> {
+  const byEase = members.toSorted((one, other) => one.problems.length - other.problems.length);
+  const asked = byEase.find(({ view }) => view !== undefined);
+  return eachMember(asked === undefined ? [] : [asked], async ({ member, view = [] }) =>
+    (await checkMaintenance(member, view)).map(asBlocker),
+  );
+}
+
+/** P6: no resource alarm anywhere. */
+export const alarms: Check = async ({ members }) => {
+  const [via] = answeringMembers(members);
+  if (via === undefined) return [];
+  const raised = await getAlarms(via.member.node.api, { allowUnknown: true });
+  // An alarm blocks the whole cluster, so the verdict belongs to no node.
+  const found = raised
+    .map(alarmFinding)
+    .map(({ node, ...alarm }) => transientBlocker({ ...alarm, message: `${node} ${alarm.message}` }));
+  return findings('alarms', found, 'no alarm');
+};
+
+/** P7: every virtual host is up on every node. */
+export const vhosts: Check = async ({ members }) => {
+  const { found, all } = await eachMember(members, async ({ member }) =>
+    (await checkVhosts(member)).map(transientBlocker),
+  );
+  return findings('vhosts', found, 'every virtual host is up', all);
+};
+
+/** P8: every queue and stream has a leader. */
+export const leaders: Check = async (survey) => {
+  const [via] = answeringMembers(survey.members);
+  const unelected = (via && (await withoutElectedLeader(via.member))) ?? [];
+  const leaderless = (survey.queues ?? []).filter(isLeaderless);
+  const without = new Set(queueNames([...leaderless, ...unelected]));
+  const found = without.size === 0 ? notHad(survey, 'queues') : [transientBlocker(leaderlessFinding([...without]))];
+  return findings('leaders', found, 'every queue has a leader');
+};
+
+/** P11 (3.13+): new replicas have finished their initial sync. */
+export const initialSync: Check = async (survey) => {
+  const members = membersSince('3.13.0', survey.members);
+  if (members.length === 0) return [];
+  const { found, all } = await eachMember(members, async ({ member, name }) =>
+    (await initialSyncPending(member))
+      ? [
+          {
+            level: 'blocker',
+            node: name,
+            message: 'new replicas of quorum queues are still being filled: wait',
+            lasting: 'transient',
+          },
+        ]
+      : [],
+  );
+  return findings('initial-sync', found, 'no replica is being filled', all);
+};
+
+/**
+ * P12: each node's metadata store is initialised and has data (4.0.6+). With Khepri, its Raft group has one leader and
+ * includes every member.
+ */
+export const metadataStore: Check = async (survey) => {
+  const members = membersSince('4.0.6', survey.members);
+  const group = await groupOf(survey);
+  if (members.length === 0 && group === undefined) return [];
+  const { found, all } = await eachMember(members, async ({ member }) =>
+    (await checkMetadataStore(member)).map(transientBlocker),
+  );
+  const allFound = [...found, ...(group?.found ?? [])];
+  return findings('metadata-store', allFound, 'every metadata store has its data', all && group?.all !== false);
+};
+
+/** Checks Khepri's Raft group through one node. Returns undefined without Khepri. */
+async function groupOf({ members, flags = [] }: Survey): Promise<MemberFindings | undefined> {
+  const isOn = flags.some(({ name, state }) => name === 'khepri_db' && state === 'enabled');
+  const [via] = answeringMembers(members);
+  if (via === undefined || !(isOn || membersSince('4.3.0', [via]).length > 0)) return undefined;
+  const names = members.map(({ name }) => name);
+  return eachMember([via], async ({ member }) => {
+    const problem = await metadataGroupProblem(member, names);
+    if (problem === undefined) return [];
+    const { node: _, ...clusterWide } = metadataStoreFinding(via.name, problem);
+    return [transientBlocker(clusterWide)];
+  });
+}
+
+const transientBlocker = (finding: HealthFinding): RunFinding => asBlocker({ ...finding, lasting: 'transient' });

@@ -1,0 +1,107 @@
+import { statfs } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { turnsOf } from '../node-standing.js';
+import type { RunOptions } from '../run-options.js';
+import type { MemberSurvey } from '../survey.js';
+import { seriesOf } from '../tables/upgrade-path.js';
+import { type Check, findings, type RunFinding } from './verdict.js';
+import { targetVersion } from './versions.js';
+
+/** P16: checks disk space for packages and the data copy on each node, and for backups locally. */
+export const disk: Check = async (survey, options) => {
+  const turns = turnsOf(survey, options);
+  const to = targetVersion(survey, options);
+  const small = turns.flatMap((of) => [
+    ...roomForPackages(of),
+    ...roomForCopy(of, to, options),
+    ...dataElsewhere(of, to, options),
+  ]);
+  const found = [...small, ...(await backupRoom(turns, options))];
+  return findings(
+    'disk',
+    found,
+    'there is room on every disk',
+    turns.every((of) => of.disk !== undefined),
+  );
+};
+
+/** Bytes needed to download and unpack the RabbitMQ and Erlang packages, plus a margin. */
+const packagesTake = 300 * 1024 ** 2;
+
+function roomForPackages({ name, disk, candidate }: MemberSurvey): readonly RunFinding[] {
+  if (disk === undefined || candidate === undefined || disk.freeForPackages >= packagesTake) return [];
+  const message = `${megabytes(disk.freeForPackages)} are free for packages, ${megabytes(packagesTake)} are wanted: make room in /usr and /var`;
+  return [{ level: 'blocker', node: name, message, override: 'small-disk' }];
+}
+
+/** A node that changes release series keeps a copy of its data for rollback (data-copy.ts). */
+function roomForCopy(
+  { name, disk, overview, installed }: MemberSurvey,
+  to: string | undefined,
+  { packages }: RunOptions,
+): readonly RunFinding[] {
+  const changes = isOtherSeries(overview?.rabbitmq_version ?? installed?.rabbitmq, to) && packages !== 'command';
+  if (disk?.data === undefined || !changes) return [];
+  const { data, free, freeLimit = 0 } = disk;
+  if (free - data > freeLimit) return [];
+  const blocks = `. With less than ${megabytes(freeLimit)} free (disk_free_limit) RabbitMQ blocks all who publish, on every node`;
+  const message = `its data take ${megabytes(data)}, of which a copy is kept beside them while it is upgraded, and ${megabytes(free)} are free: make room there${free > data ? blocks : ''}`;
+  return [{ level: 'blocker', node: name, message, override: 'small-disk' }];
+}
+
+/** Rollback copies and cold backups cover only /var/lib/rabbitmq in the packages' default layout. */
+function dataElsewhere(
+  { name, disk, overview, installed }: MemberSurvey,
+  to: string | undefined,
+  { packages, coldBackup }: RunOptions,
+): readonly RunFinding[] {
+  if (disk === undefined || disk.canBeKept) return [];
+  const where =
+    'its data are not in /var/lib/rabbitmq/mnesia itself, but behind a link, on a disk of their own, or elsewhere';
+  if (coldBackup) {
+    const message = `${where}: --cold-backup would not hold them. Back them up by other means, and leave it out`;
+    return [{ level: 'blocker', node: name, message }];
+  }
+  if (packages === 'command' || !isOtherSeries(overview?.rabbitmq_version ?? installed?.rabbitmq, to)) return [];
+  const message = `${where}: no copy can be kept while it is upgraded, and without one there is no way back from a start that fails. Have a backup of your own`;
+  return [{ level: 'blocker', node: name, message, override: 'no-way-back' }];
+}
+
+const isOtherSeries = (from: string | undefined, to: string | undefined): boolean =>
+  from !== undefined && to !== undefined && seriesOf(from) !== seriesOf(to);
+
+/** Requires the total size of all data directories, which is more than the compressed archives need. */
+async function backupRoom(
+  turns: readonly MemberSurvey[],
+  { backupDir, coldBackup }: RunOptions,
+): Promise<readonly RunFinding[]> {
+  if (backupDir === undefined || !coldBackup) return [];
+  const uncounted = turns
+    .filter(({ disk }) => disk !== undefined && disk.data === undefined)
+    .map(
+      ({ name }): RunFinding => ({
+        level: 'warning',
+        node: name,
+        message: 'how much data it has was not to be found out',
+      }),
+    );
+  const data = turns.reduce((sum, { disk }) => sum + (disk?.data ?? 0), 0);
+  const free = await freeAt(backupDir);
+  if (free >= data) return uncounted;
+  const message = `${backupDir} has ${megabytes(free)} free, and the data directories are ${megabytes(data)}: name another --backup-dir`;
+  return [...uncounted, { level: 'blocker', message, override: 'small-disk' }];
+}
+
+/** Returns the free bytes at a directory, which need not exist yet. */
+async function freeAt(directory: string): Promise<number> {
+  try {
+    const { bavail, bsize } = await statfs(directory);
+    return bavail * bsize;
+  } catch (error) {
+    const parent = dirname(directory);
+    if (parent === directory) throw error;
+    return freeAt(parent);
+  }
+}
+
+const megabytes = (bytes: number): string => `${Math.ceil(bytes / 1024 ** 2)} MB`;

@@ -1,0 +1,127 @@
+import { commandToType } from '../../advice.js';
+import { tagHint } from '../../api/errors.js';
+import { inWords } from '../../checks/message-parts.js';
+import type { BrokerProbe } from '../../ssh/broker-service.js';
+import { changesMembers } from '../run-kind.js';
+import type { RunOptions } from '../run-options.js';
+import type { MemberMatter, MemberSurvey, Problem, Survey } from '../survey.js';
+import { type Check, findings, type RunFinding } from './verdict.js';
+
+/** P1: checks HTTP and SSH access to every node, root on the correct machine, and the permissions that a run needs. */
+export const reach: Check = (survey, options) =>
+  findings(
+    'reach',
+    [
+      ...survey.members.flatMap((of) => [
+        ...of.problems
+          .filter(({ what }) => ofTheMachine.has(what) && !(what === 'http' && isKnownToBeOut(of, survey)))
+          .map((problem) => problemFinding(of, problem, options)),
+        ...serviceFindings(of, options),
+      ]),
+      ...rightsFindings(survey),
+    ],
+    'every node answers over HTTP and SSH, and lets us be root',
+  );
+
+const ofTheMachine: ReadonlySet<MemberMatter> = new Set(['http', 'ssh', 'sudo', 'files']);
+
+/** A node that is down or drained does not listen; the `membership` check reports that. */
+const isKnownToBeOut = ({ name }: MemberSurvey, { members }: Survey): boolean =>
+  members.some(({ view = [] }) => {
+    const seen = view.find((node) => node.name === name);
+    return seen?.running === false || seen?.being_drained === true;
+  });
+
+function problemFinding({ name }: MemberSurvey, problem: Problem<MemberMatter>, { packages }: RunOptions): RunFinding {
+  const message = inWords(problem.error);
+  // Custom commands obtain root themselves. Without root, rabbitctl only skips checking the settings.
+  const onlySettings = packages === 'command' && (problem.what === 'files' || problem.what === 'sudo');
+  if (!onlySettings) return { level: 'blocker', node: name, message };
+  return { level: 'warning', node: name, message: `its settings and disks are not checked: ${message}` };
+}
+
+/** For a node that the run stops, checks that its broker is on this machine and can be stopped. */
+function serviceFindings(
+  { name, member, overview, probe, disk }: MemberSurvey,
+  options: RunOptions,
+): readonly RunFinding[] {
+  if (overview === undefined || probe === undefined || !isStopped(name, options)) return [];
+  const { name: machine } = member.node.host;
+  const blocker = (message: string): RunFinding => ({ level: 'blocker', node: name, message });
+  const wrong = `Does ssh.host name another machine? Where it comes from: ${commandToType('settings')}`;
+  if (disk?.isHere === false) return [blocker(`${machine} has no data directory of this node. ${wrong}`)];
+  const { service, unit = 'its service' } = probe;
+  if (service === 'inactive' || service === 'failed') {
+    return [
+      blocker(`the node answers, but ${unit} of ${machine} is ${service}, and no process there is this node. ${wrong}`),
+    ];
+  }
+  if (service === 'activating' || service === 'deactivating') {
+    return [{ ...blocker(`${unit} is ${service}: wait until that is over`), lasting: 'transient' }];
+  }
+  return brokerFindings({ name, machine, probe }, options);
+}
+
+/** Only rolling operations stop members. Joining and leaving nodes have their own checks. */
+const isStopped = (name: string, { kind, nodes }: RunOptions): boolean =>
+  !changesMembers(kind) && kind !== 'drain-node' && (nodes?.includes(name) ?? true);
+
+/** The lock, definitions and feature flags require the administrator tag. */
+function rightsFindings({ user, problems }: Survey): readonly RunFinding[] {
+  if (user !== undefined && !user.tags.includes('administrator')) {
+    const message = `${user.name} may not take the lock, export definitions or enable feature flags\n${tagHint('administrator', user.name)}`;
+    return [{ level: 'blocker', message }];
+  }
+  return problems
+    .filter(({ what }) => what === 'user')
+    .map(({ error }) => ({ level: 'blocker', message: inWords(error) }));
+}
+
+/** A node that a run stops or starts, with the probe of its broker. */
+export interface ToBeStopped {
+  readonly name: string;
+  /** Display name of its machine. */
+  readonly machine: string;
+  readonly probe: BrokerProbe | undefined;
+}
+
+/**
+ * Checks whether and how a run can stop and restart exactly this broker. Shared by all operations. `way` is the advice
+ * if it cannot.
+ */
+export function brokerFindings(
+  { name, machine, probe }: ToBeStopped,
+  options: RunOptions,
+  way = 'Say how it is stopped and started: --stop-command, --start-command and --version-command',
+): readonly RunFinding[] {
+  if (probe === undefined || options.packages === 'command') return [];
+  const finding = (level: RunFinding['level'], message: string): readonly RunFinding[] => [
+    { level, node: name, message },
+  ];
+  const { others = [] } = probe;
+  if (probe.service === 'unknown') {
+    const there = others.length === 0 ? 'No other broker runs there' : `These run there: ${others.join(', ')}`;
+    return finding(
+      'blocker',
+      `${machine} has no broker ${name}: no process, no service, and no record of how it was started. ${there}. Is ssh.host right? Where it comes from: ${commandToType('settings')}${way === '' ? '' : `\n${way}`}`,
+    );
+  }
+  if (probe.runner === 'container') {
+    return finding('blocker', `it is the main program of a container, which must be stopped and started. ${way}`);
+  }
+  if (probe.runner !== 'itself') return [];
+  if (options.kind === 'upgrade') {
+    return finding('blocker', `it is not run by systemd: packages cannot be replaced under it. ${ownInstallation}`);
+  }
+  const untouched =
+    others.length === 0
+      ? ''
+      : `; ${others.join(', ')} on the same machine ${others.length === 1 ? 'is' : 'are'} not touched`;
+  return finding(
+    'warning',
+    `it is not run by systemd: its own rabbitmqctl stops it, and it is started again with the command and environment that it has now${untouched}`,
+  );
+}
+
+const ownInstallation =
+  'Say how it is done: --packages command with --install-command, --stop-command, --start-command and --version-command';

@@ -1,0 +1,112 @@
+import { commandToType } from '../../advice.js';
+import { compareVersions } from '../../cluster/capabilities.js';
+import { turnsOf } from '../node-standing.js';
+import type { MemberSurvey, Survey } from '../survey.js';
+import { configFindings } from '../tables/config-blockers.js';
+import { pluginFindings, pluginsOf } from '../tables/plugins.js';
+import { type Setting, settingsOf } from '../tables/settings-of-files.js';
+import { type Check, findings, type RunFinding, type Verdict } from './verdict.js';
+import { sourceVersion, targetVersion } from './versions.js';
+
+/** P17: finds settings and plugins that prevent the target version from starting or change its behaviour. */
+export const config: Check = (survey, options) => {
+  const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
+  if (from === undefined || to === undefined) return [];
+  const turns = turnsOf(survey, options);
+  const found = turns.flatMap(({ name, files }): readonly RunFinding[] => {
+    if (files === undefined) return [];
+    const all = [...configFindings(files, from, to), ...pluginFindings(pluginsOf(files.enabled_plugins), from, to)];
+    return all.map(({ level, message }) => ({
+      ...{ level, node: name, message },
+      ...(level === 'blocker' && { override: 'config-blockers' as const }),
+    }));
+  });
+  return findings('config', found, `nothing in the settings and plugins is known to trouble ${to}`, areKnown(turns));
+};
+
+/** P19: checks that peer discovery will not remove nodes that are down during the run. */
+export const nodeCleanup: Check = ({ members }) => {
+  const found = members.flatMap(({ name, files }): readonly RunFinding[] => {
+    if (files === undefined || !settingsOf(files).some(removesNodes)) return [];
+    const message =
+      'peer discovery removes nodes that are down: it may remove one that is just being worked on. Meanwhile set cluster_formation.node_cleanup.only_log_warning = true';
+    return [{ level: 'blocker', node: name, message, override: 'node-cleanup' }];
+  });
+  return findings('node-cleanup', found, 'peer discovery does not remove nodes', areKnown(members));
+};
+
+/** True if the settings of all members are known. */
+const areKnown = (members: readonly MemberSurvey[]): boolean => members.every(({ files }) => files !== undefined);
+
+/** Source: rabbitmq_peer_discovery_common.schema; without it peer discovery only warns. */
+const removesNodes = ({ name, value }: { readonly name: string; readonly value: string }): boolean =>
+  value === 'false' && /(^|\.)cluster_formation\.node_cleanup\.(cleanup_)?only_log_warning$/.test(name);
+
+/** P14: 4.3 drops RAM nodes, and Khepri turns them into disc nodes. */
+export const ramNodes: Check = (survey, options) => {
+  const to = targetVersion(survey, options);
+  const views = survey.members.find(({ view }) => view !== undefined)?.view ?? [];
+  const names = views.filter(({ type }) => type === 'ram').flatMap(({ name }) => name ?? []);
+  const gone = to !== undefined && compareVersions(to, '4.3.0') >= 0;
+  const level = gone ? 'blocker' : 'warning';
+  const found = names.map(
+    (node): RunFinding => ({
+      ...{
+        level,
+        node,
+        message: `is a RAM node. To make it a disc node, when its application is stopped: ${commandToType('change_cluster_node_type', ['disc'], { node })}`,
+      },
+      ...(gone && { override: 'ram-nodes' as const }),
+    }),
+  );
+  return findings('ram-nodes', found, 'no RAM nodes');
+};
+
+/**
+ * With Mnesia, a node stops RabbitMQ when it sees too few peers, and treats a deliberately stopped peer as a partition
+ * (rabbit_node_monitor). With two nodes and pause_minority, stopping one stops both. Khepri ignores the setting.
+ */
+export const partitionHandling: Check = (survey, options) => {
+  if (hasKhepri(survey)) return [];
+  const { members } = survey;
+  return turnsOf(survey, options).flatMap(({ name }): readonly Verdict[] => {
+    const others = members.filter((other) => other.name !== name);
+    const stopping = others.filter((other) => stopsWithout(name, other, members));
+    if (stopping.length === 0) return [];
+    const message = `${stopping.map((other) => other.name).join(', ')} ${wordsFor(stopping.length)}`;
+    return [{ check: 'partition-handling', level: 'blocker', node: name, message, override: 'unavailable-queues' }];
+  });
+};
+
+const wordsFor = (count: number): string =>
+  `${count === 1 ? 'stops' : 'stop'} RabbitMQ when this node is stopped (cluster_partition_handling): nobody serves until it is back. Until the run is over have it ignore in the settings of all nodes, and in those that run: ${commandToType('eval', ['application:set_env(rabbit, cluster_partition_handling, ignore).'], { 'all-nodes': true })}`;
+
+const hasKhepri = (survey: Survey): boolean =>
+  survey.flags?.some(({ name, state }) => name === 'khepri_db' && state === 'enabled') === true ||
+  compareVersions(sourceVersion(survey) ?? '0.0.0', '4.3.0') >= 0;
+
+/** True if the cluster serves only while a majority of its nodes runs: with Khepri or pause_minority. */
+export const needsMajority = (survey: Survey): boolean =>
+  hasKhepri(survey) ||
+  survey.members.some(({ files }) => files !== undefined && handlingOf(settingsOf(files)).mode === 'pause_minority');
+
+function handlingOf(settings: readonly Setting[]): { readonly mode: string; readonly term: string | undefined } {
+  const lastOf = (key: string) => settings.findLast((setting) => setting.name === key)?.value;
+  // advanced.config is read last.
+  const term = lastOf('rabbit.cluster_partition_handling');
+  return { term, mode: term ?? lastOf('cluster_partition_handling') ?? 'ignore' };
+}
+
+function stopsWithout(name: string, { files }: MemberSurvey, members: readonly MemberSurvey[]): boolean {
+  if (files === undefined) return false;
+  const settings = settingsOf(files);
+  const { mode, term } = handlingOf(settings);
+  if (mode === 'pause_minority') return members.length === 2;
+  if (!mode.includes('pause_if_all_down')) return false;
+  const listed =
+    term === undefined
+      ? settings.filter((setting) => /\.pause_if_all_down\.nodes\./.test(setting.name)).map(({ value }) => value)
+      : (term.match(/[\w-]+@[\w.:-]+/g) ?? []);
+  const preferred = members.filter((member) => listed.includes(member.name));
+  return preferred.length > 0 && preferred.every((member) => member.name === name);
+}

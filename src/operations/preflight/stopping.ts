@@ -1,0 +1,87 @@
+import { tagHint } from '../../api/errors.js';
+import { compareViews } from '../../checks/membership.js';
+import { inWords, listed, queueName } from '../../checks/message-parts.js';
+import type { RunOptions } from '../run-options.js';
+import { isDown } from '../stopping/is-down.js';
+import type { MemberSurvey, Survey } from '../survey.js';
+import { brokerFindings } from './reach.js';
+import { type Check, findings, notHad, type RunFinding } from './verdict.js';
+
+const downBefore = ({ probe }: MemberSurvey): boolean => probe !== undefined && isDown(probe);
+
+/** True if the node is down or stopping, and so no longer answers. */
+const isGoing = (of: MemberSurvey): boolean => downBefore(of) || of.probe?.service === 'deactivating';
+
+/** Checks root access to every machine and HTTP access to every running node. */
+const reach: Check = (survey, options) => {
+  const found = survey.members.flatMap((of) => [...machine(of, options), ...http(of)]);
+  const running = survey.members.some((of) => !isGoing(of));
+  const rights = running ? survey.problems.filter(({ what }) => what === 'user') : [];
+  return findings(
+    'reach',
+    [
+      ...found,
+      ...rights.map(({ error }): RunFinding => ({ level: 'blocker', message: inWords(error) })),
+      ...tags(survey),
+    ],
+    'every machine is reached over SSH, and lets us be root',
+  );
+};
+
+function machine({ name, member, problems, probe }: MemberSurvey, options: RunOptions): readonly RunFinding[] {
+  const found = problems
+    .filter(({ what }) => what === 'ssh' || what === 'sudo')
+    .map(({ error }): RunFinding => ({ level: 'blocker', node: name, message: inWords(error) }));
+  return found.length > 0 ? found : brokerFindings({ name, machine: member.node.host.name, probe }, options);
+}
+
+const http = (of: MemberSurvey): readonly RunFinding[] =>
+  isGoing(of)
+    ? []
+    : of.problems
+        .filter(({ what }) => what === 'http')
+        .map(({ error }) => ({ level: 'blocker', node: of.name, message: `it runs, but ${inWords(error)}` }));
+
+function tags({ user }: Survey): readonly RunFinding[] {
+  if (user === undefined || user.tags.includes('administrator')) return [];
+  return [{ level: 'blocker', message: `${user.name} may not take the lock\n${tagHint('administrator', user.name)}` }];
+}
+
+/** Checks that all running nodes see each other: in a partition, each side would have its own last stopped node. */
+const together: Check = ({ members }) => {
+  const running = members.filter((of) => !isGoing(of));
+  const found = compareViews(
+    running,
+    members.map(({ name }) => name),
+  ).flatMap((one): readonly RunFinding[] => {
+    if (one.kind === 'down') return [];
+    const message =
+      one.kind === 'apart'
+        ? `does not see ${one.from}: the cluster is partitioned. Mend that first: whoever starts first would win`
+        : `counts ${one.counts.join(', ')} as members`;
+    return [{ level: 'blocker', node: one.node, message }];
+  });
+  const down = members.filter(downBefore).map(
+    ({ name }): RunFinding => ({
+      ...{ level: 'warning', node: name },
+      message: 'is down already, and is started last',
+    }),
+  );
+  return findings('together', [...found, ...down], `${members.length} nodes run, none apart`);
+};
+
+/** Warns about queues that do not survive a cluster stop. */
+const lasting: Check = (survey) => {
+  const queues = survey.queues ?? [];
+  const lost = queues.filter(({ durable, exclusive }) => durable !== true && exclusive !== true);
+  const names = lost.map(({ vhost, name }) => queueName(vhost, name));
+  const message = `queues that do not outlive a stop of the cluster, with all that is in them: ${listed(names)}`;
+  const found: readonly RunFinding[] = lost.length === 0 ? [] : [{ level: 'warning', message }];
+  return findings(
+    'lasting',
+    [...found, ...notHad(survey, 'queues').map((of): RunFinding => ({ ...of, level: 'warning' }))],
+    'every queue outlives a stop',
+  );
+};
+
+export const stopChecks: Readonly<Record<string, Check>> = { reach, together, lasting };

@@ -1,0 +1,99 @@
+import { commandToType } from '../../advice.js';
+import { compareVersions } from '../../cluster/capabilities.js';
+import { comparePackageVersions } from '../../ssh/packages/compare-versions.js';
+import { rabbitVersion } from '../../ssh/packages/package-version.js';
+import { turnsOf } from '../node-standing.js';
+import type { RunOptions } from '../run-options.js';
+import type { MemberSurvey, Survey } from '../survey.js';
+import { judgePath, type PathFacts, pathWarnings } from '../tables/upgrade-path.js';
+import { type Check, findings, type RunFinding } from './verdict.js';
+
+/** P3: all members run one version or, in a half-done upgrade, the source and target versions. */
+export const versions: Check = (survey, options) => {
+  const running = runningVersions(survey);
+  const others = running.filter((version) => version !== targetVersion(survey, options));
+  const text = running.join(' and ');
+  if (options.kind !== 'upgrade') {
+    const message = `members run ${text}: an upgrade is half-way. Finish it soon: ${upgradeTo(running.at(-1))}`;
+    const mixed: RunFinding[] = others.length > 1 ? [{ level: 'warning', message }] : [];
+    const hidden = survey.members.flatMap((of) => hiddenUpgrade(of, factsOf(survey)));
+    return findings('versions', [...mixed, ...hidden], `all run ${text}`);
+  }
+  const message = `members run ${text}: finish that upgrade first: ${upgradeTo(running.at(-1))}`;
+  return findings('versions', others.length > 1 ? [{ level: 'blocker', message }] : [], `all run ${text}`);
+};
+
+const upgradeTo = (version: string | undefined): string => commandToType('rolling-upgrade', [], { to: version });
+
+/** A restart starts the installed version, which may differ from the running one. */
+function hiddenUpgrade({ name, overview, installed }: MemberSurvey, facts: PathFacts): readonly RunFinding[] {
+  const [from, to] = [overview?.rabbitmq_version, installed?.rabbitmq];
+  if (from === undefined || to === undefined || compareVersions(from, to) === 0) return [];
+  const message = `runs ${from}, but the package on disk is ${installed?.version}: a restart starts that one`;
+  if (judgePath(from, to, facts).kind === 'legal') {
+    return [
+      {
+        level: 'warning',
+        node: name,
+        message: `${message}. To check what that needs: ${commandToType('rolling-upgrade', ['plan'], { to })}`,
+      },
+    ];
+  }
+  const refused = `${message}, which is not supported. Put the package of ${from} back`;
+  return [{ level: 'blocker', node: name, message: refused, override: 'unsupported-path' }];
+}
+
+/** P4: RabbitMQ supports the upgrade path, and no node is downgraded. */
+export const path: Check = (survey, options) => {
+  const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
+  const highest = runningVersions(survey).at(-1);
+  if (from === undefined || highest === undefined || to === undefined) return [];
+  if (judgePath(highest, to, factsOf(survey)).kind === 'downgrade') {
+    const message = `${highest} → ${to} is a downgrade, which RabbitMQ does not support. The way back is a new cluster, or backups of all nodes from before`;
+    return findings('path', [{ level: 'blocker', message }], '');
+  }
+  const lower = turnsOf(survey, options).flatMap(lowerRevision);
+  if (lower.length > 0) return findings('path', lower, '');
+  const warnings = pathWarnings(from, to).map((message): RunFinding => ({ level: 'warning', message }));
+  const judged = judgePath(from, to, factsOf(survey));
+  if (judged.kind === 'illegal') {
+    const way = judged.chain.length > 0 ? `; the supported way: ${judged.chain.join(' → ')}` : '';
+    const message = `${from} → ${to} is not supported: ${judged.reason}${way}`;
+    return findings('path', [{ level: 'blocker', message, override: 'unsupported-path' }, ...warnings], '');
+  }
+  return findings('path', warnings, `${from} → ${to} is supported`);
+};
+
+/** Detects an older package revision of the same RabbitMQ version. */
+function lowerRevision({ name, installed, candidate }: MemberSurvey): readonly RunFinding[] {
+  const [has = ''] = installed?.version.split(' ') ?? [];
+  if (!/^\d/.test(has) || candidate === undefined || comparePackageVersions(candidate, has) >= 0) return [];
+  return [
+    {
+      level: 'blocker',
+      node: name,
+      message: `${has} → ${candidate} is a downgrade of the package. Name a higher one with --to`,
+    },
+  ];
+}
+
+const factsOf = ({ flags = [] }: { readonly flags: readonly { name?: string; state?: string }[] | undefined }) => ({
+  khepri: flags.some(({ name, state }) => name === 'khepri_db' && state === 'enabled'),
+});
+
+/** Returns the RabbitMQ version of the target; undefined for a restart or if unknown. */
+export function targetVersion({ members }: Survey, { kind, target }: RunOptions): string | undefined {
+  if (kind !== 'upgrade') return undefined;
+  const candidate = members.find((of) => of.candidate !== undefined)?.candidate ?? target ?? '';
+  const version = rabbitVersion(candidate);
+  return /^\d+\.\d+\.\d+/.test(version) ? version : undefined;
+}
+
+/** Returns the distinct running versions, lowest first. */
+export function runningVersions({ members }: Survey): readonly string[] {
+  const versions = members.flatMap(({ overview }) => overview?.rabbitmq_version ?? []);
+  return [...new Set(versions)].toSorted(compareVersions);
+}
+
+/** Returns the lowest running version; undefined if no node reports one. */
+export const sourceVersion = (survey: Survey): string | undefined => runningVersions(survey)[0];
