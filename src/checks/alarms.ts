@@ -8,8 +8,13 @@ import type { Snapshot } from './snapshot.js';
 
 /** Deduplicates the alarms, because each node reports those of the whole cluster. */
 export async function checkClusterAlarms(snapshot: Snapshot): Promise<Outcome> {
-  const told = await eachNode(snapshot, 'alarms', async ({ node }) => (await getAlarms(node.api)).map(alarmFinding));
-  return { ...told, found: [...new Map(told.found.map((one) => [`${one.node} ${one.message}`, one])).values()] };
+  const reported = await eachNode(snapshot, 'alarms', async ({ node }) =>
+    (await getAlarms(node.api)).map(alarmFinding),
+  );
+  return {
+    ...reported,
+    found: [...new Map(reported.found.map((finding) => [`${finding.node} ${finding.message}`, finding])).values()],
+  };
 }
 
 /** Returns the cluster's resource alarms as text: `memory alarm on rabbit@mq2`. Throws API errors. */
@@ -26,10 +31,10 @@ export const alarmFinding = ({ node, resource }: Alarm): HealthFinding => ({
     node,
     names: [resource === 'file_descriptors' ? 'file-descriptors' : resource],
   },
-  ...alarmWords[resource](node),
+  ...alarmTexts[resource](node),
 });
 
-const alarmWords: Readonly<Record<Alarm['resource'], (node: string) => Pick<HealthFinding, 'message' | 'advice'>>> = {
+const alarmTexts: Readonly<Record<Alarm['resource'], (node: string) => Pick<HealthFinding, 'message' | 'advice'>>> = {
   memory: (node) => ({
     message: 'has a memory alarm: publishers are blocked in the whole cluster',
     advice: [

@@ -15,16 +15,16 @@ import { levelOf, type Thresholds } from './thresholds.js';
 export async function checkCertificates(snapshot: Snapshot): Promise<Outcome> {
   const { warning } = snapshot.limits.certificates;
   if (warning === undefined) return outcome([]);
-  return eachNode(snapshot, 'certificates', async (of) => {
-    const expiring = await expiringOn(of, Math.ceil(warning));
-    const found = expiring.flatMap((listener) => findingsOf(of.name, listener, snapshot.limits));
-    return [...new Map(found.map((one) => [one.message, one])).values()];
+  return eachNode(snapshot, 'certificates', async (member) => {
+    const expiring = await expiringOn(member, Math.ceil(warning));
+    const found = expiring.flatMap((listener) => findingsOf(member.name, listener, snapshot.limits));
+    return [...new Map(found.map((finding) => [finding.message, finding])).values()];
   });
 }
 
 /** Returns the listeners with an expiring certificate. Falls back to the node tool. */
 async function expiringOn({ node, name }: AnsweringNode, days: number): Promise<readonly Record<string, unknown>[]> {
-  const answer = (await overHttp(node, days)) ?? (await byOwnTool({ node, name }, days));
+  const answer = (await overHttp(node, days)) ?? (await viaNodeTool({ node, name }, days));
   return Array.isArray(answer.expired) ? answer.expired.map(asRecord) : [];
 }
 
@@ -38,14 +38,16 @@ async function overHttp({ api }: Node, days: number): Promise<Readonly<Record<st
   }
 }
 
-async function byOwnTool(
-  of: Pick<AnsweringNode, 'node' | 'name'>,
+async function viaNodeTool(
+  member: Pick<AnsweringNode, 'node' | 'name'>,
   days: number,
 ): Promise<Readonly<Record<string, unknown>>> {
   const words = ['check_certificate_expiration', '--within', String(days), '--unit', 'days'];
-  const { code, json, stderr } = await askOwnTool(of, 'rabbitmq-diagnostics', ...words);
+  const { code, json, stderr } = await askOwnTool(member, 'rabbitmq-diagnostics', ...words);
   if (code === 0 || Array.isArray(json.expired)) return json;
-  throw new CheckFailed(`rabbitmq-diagnostics ${words[0]} failed on ${of.name} with code ${code}`, { hint: stderr });
+  throw new CheckFailed(`rabbitmq-diagnostics ${words[0]} failed on ${member.name} with code ${code}`, {
+    hint: stderr,
+  });
 }
 
 function findingsOf(
@@ -56,13 +58,13 @@ function findingsOf(
   return (['certfile', 'cacertfile'] as const).flatMap((kind) => {
     const times = listener[`${kind}_expires_on`];
     return (Array.isArray(times) ? times : []).map((time) =>
-      expiring(node, `${textOf(listener[kind])}`, String(time), limits),
+      expiryFinding(node, `${fileName(listener[kind])}`, String(time), limits),
     );
   });
 }
 
 /** `time` comes from the server, in UTC: `2026-12-02 9:20:30`. For an unreadable certificate it is an error text. */
-function expiring(node: string, file: string, time: string, limits: Thresholds): HealthFinding {
+function expiryFinding(node: string, file: string, time: string, limits: Thresholds): HealthFinding {
   const [, day = '', clock = ''] = /^(\d{4}-\d\d-\d\d) (\d{1,2}:\d\d:\d\d)$/.exec(time) ?? [];
   const advice = `Put a new one in its place. The listener reads it within a minute or so, or at once after this: ${commandToType('eval', ['ssl:clear_pem_cache().'], { node })}`;
   const end = Date.parse(`${day}T${clock.padStart(8, '0')}Z`);
@@ -84,4 +86,4 @@ function expiring(node: string, file: string, time: string, limits: Thresholds):
   return { check: 'certificates', level, node, message, advice, value: Math.floor(days) };
 }
 
-const textOf = (value: unknown): string => (typeof value === 'string' ? value : 'a listener');
+const fileName = (value: unknown): string => (typeof value === 'string' ? value : 'a listener');

@@ -15,16 +15,16 @@ export async function checkClocks({ nodes, limits, apiOnly }: Snapshot): Promise
   const notChecked = unchecked.map(
     ({ node, error }): NotChecked => ({ check: 'clock', node: node.name, reason: error.message }),
   );
-  const middle = middleOf(offsets.map(({ offset }) => offset));
+  const median = lowerMedian(offsets.map(({ offset }) => offset));
   const found = offsets.flatMap(({ node, offset, within }): readonly HealthFinding[] => {
-    const apart = skewOf(offset - middle, within);
-    const level = levelOf('clock', apart, limits);
+    const skew = skewOf(offset - median, within);
+    const level = levelOf('clock', skew, limits);
     if (level === 'ok') return [];
-    const way = offset > middle ? 'ahead of' : 'behind';
+    const direction = offset > median ? 'ahead of' : 'behind';
     return [
       {
-        ...{ check: 'clock', level, node, value: Math.round(apart * 10) / 10 },
-        message: `its clock is ${formatNumber(apart)} s ${way} that of the others (${thresholdText('clock', level, limits)})`,
+        ...{ check: 'clock', level, node, value: Math.round(skew * 10) / 10 },
+        message: `its clock is ${formatNumber(skew)} s ${direction} that of the others (${thresholdText('clock', level, limits)})`,
         advice: 'Let NTP set it (timedatectl, chronyc tracking): certificates, tokens and logs go by it.',
       },
     ];
@@ -33,7 +33,7 @@ export async function checkClocks({ nodes, limits, apiOnly }: Snapshot): Promise
 }
 
 /** Returns the lower median, so that with two nodes one is the reference for the other. */
-function middleOf(values: readonly number[]): number {
+function lowerMedian(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);
   return sorted[Math.floor((sorted.length - 1) / 2)] ?? 0;
 }
@@ -41,11 +41,11 @@ function middleOf(values: readonly number[]): number {
 /** Compares one machine's clock with the local clock. */
 export function checkMachineClock(offset: ClockOffset | undefined): readonly Diagnosis[] {
   if (offset === undefined) return [];
-  const apart = skewOf(offset.offset, offset.within);
+  const skew = skewOf(offset.offset, offset.within);
   const message =
-    apart < 1 ? 'as here' : `${apart.toFixed(1)} s ${offset.offset > 0 ? 'ahead of' : 'behind'} this machine`;
+    skew < 1 ? 'as here' : `${skew.toFixed(1)} s ${offset.offset > 0 ? 'ahead of' : 'behind'} this machine`;
   return [
-    apart < 5
+    skew < 5
       ? ok('clock', message)
       : warning('clock', message, 'One of the two is wrong (timedatectl): certificates and tokens go by it.'),
   ];

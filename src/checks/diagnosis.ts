@@ -12,7 +12,7 @@ export interface Branch {
   readonly items: readonly Diagnosis[];
 }
 
-export interface Examined {
+export interface NodeDiagnosis {
   readonly node: string;
   readonly branches: readonly Branch[];
 }
@@ -40,11 +40,11 @@ export interface Attempt<T> {
 export async function attempt<T>(
   name: string,
   work: () => Promise<T>,
-  fine: (value: T) => Diagnosis,
+  describe: (value: T) => Diagnosis,
 ): Promise<Attempt<T>> {
   try {
     const value = await work();
-    return { item: fine(value), value };
+    return { item: describe(value), value };
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
     return { item: failure(name, error.message, error.hint), error };
@@ -52,5 +52,5 @@ export async function attempt<T>(
 }
 
 /** Returns the first failed check; later failures may be its consequences. */
-export const firstFailure = ({ branches }: Examined): Diagnosis | undefined =>
+export const firstFailure = ({ branches }: NodeDiagnosis): Diagnosis | undefined =>
   branches.flatMap(({ items }) => items).find(({ level }) => level === 'failed');

@@ -39,7 +39,7 @@ export async function askEach<Target, Result>(
 export async function eachNode(
   { nodes }: Pick<Snapshot, 'nodes'>,
   check: CheckName,
-  ask: (of: AnsweringNode) => Promise<readonly HealthFinding[]>,
+  ask: (node: AnsweringNode) => Promise<readonly HealthFinding[]>,
 ): Promise<Outcome> {
   const { found, unchecked } = await askEach(answering(nodes), ask, ({ name }, error) =>
     error instanceof ApiUnavailable || error instanceof TimedOut ? unanswered(check, name, error) : undefined,
@@ -54,7 +54,7 @@ export async function eachNode(
 export async function firstNode(
   { nodes }: Pick<Snapshot, 'nodes'>,
   check: CheckName,
-  ask: (of: AnsweringNode) => Promise<readonly HealthFinding[]>,
+  ask: (node: AnsweringNode) => Promise<readonly HealthFinding[]>,
 ): Promise<Outcome> {
   return eachNode({ nodes: answering(nodes).slice(0, 1) }, check, ask);
 }

@@ -9,41 +9,42 @@ import { type CliError, NotPermitted, Unavailable } from '../errors.js';
 import { attempt, type Branch, type Diagnosis, failure, ok, skipped, warning } from './diagnosis.js';
 
 /** Checks the Management HTTP API from this machine: name, port, TLS, login, tags. Each check depends on the previous one. */
-export async function fromHere({ api }: Node, settings: NodeSettings): Promise<Branch> {
+export async function checkHttpAccess({ api }: Node, settings: NodeSettings): Promise<Branch> {
   const { hostname, port, protocol } = new URL(api.url);
-  const number = Number(port) || (protocol === 'https:' ? 443 : 80);
+  const portNumber = Number(port) || (protocol === 'https:' ? 443 : 80);
   const direct = !settings.api.tunnel.value && settings.api.proxy.value === undefined;
-  const line = direct
-    ? await reached(hostname.replace(/^\[|\]$/g, ''), number)
+  const connection = direct
+    ? await checkNameAndPort(hostname.replace(/^\[|\]$/g, ''), portNumber)
     : [skipped('port', 'through a tunnel or a proxy')];
   const title = `HTTP from here, ${api.url}`;
-  if (line.some(({ level }) => level === 'failed')) return { title, items: line };
+  if (connection.some(({ level }) => level === 'failed')) return { title, items: connection };
   const answered = await attempt(
     'HTTP',
     () => getOverview(api, identity),
     ({ node, rabbitmq_version: version }) => ok('HTTP', `${node} answers, RabbitMQ ${version}`),
   );
-  if (answered.error !== undefined) return { title, items: [...line, ...whyNot(answered.item, answered.error)] };
-  const user = await attempt('user', () => getOwnUser(api), tagsOf);
-  return { title, items: [...line, answered.item, user.item] };
+  if (answered.error !== undefined)
+    return { title, items: [...connection, ...classifyFailure(answered.item, answered.error)] };
+  const user = await attempt('user', () => getOwnUser(api), checkUserTags);
+  return { title, items: [...connection, answered.item, user.item] };
 }
 
-async function reached(hostname: string, port: number): Promise<readonly Diagnosis[]> {
+async function checkNameAndPort(hostname: string, port: number): Promise<readonly Diagnosis[]> {
   const name = await attempt(
     'name',
-    () => resolved(hostname),
+    () => resolveHost(hostname),
     (address) => ok('name', address === hostname ? `${hostname} is an address` : `${hostname} is ${address}`),
   );
   if (name.value === undefined) return [name.item];
-  const line = await attempt(
+  const connection = await attempt(
     'port',
-    () => opened(hostname, port),
+    () => probePort(hostname, port),
     () => ok('port', `${port} is open`),
   );
-  return [name.item, line.item];
+  return [name.item, connection.item];
 }
 
-async function resolved(hostname: string): Promise<string> {
+async function resolveHost(hostname: string): Promise<string> {
   try {
     return (await lookup(hostname)).address;
   } catch (cause) {
@@ -54,7 +55,7 @@ async function resolved(hostname: string): Promise<string> {
   }
 }
 
-function opened(host: string, port: number): Promise<true> {
+function probePort(host: string, port: number): Promise<true> {
   return new Promise((resolve, reject) => {
     const socket = connect({ host, port, timeout: 5000 });
     const end = (message: string, hint: string) => {
@@ -78,14 +79,14 @@ function opened(host: string, port: number): Promise<true> {
 }
 
 /** Attributes a failure to TLS, the login, or a server that is not RabbitMQ. */
-function whyNot(item: Diagnosis, error: CliError): readonly Diagnosis[] {
+function classifyFailure(item: Diagnosis, error: CliError): readonly Diagnosis[] {
   if (error instanceof NotPermitted) {
     return [ok('HTTP', 'something answers'), { ...item, name: 'login' }];
   }
   return [error instanceof ApiUnavailable && error.why === 'tls' ? { ...item, name: 'TLS' } : item];
 }
 
-function tagsOf({ name, tags }: { readonly name: string; readonly tags: readonly string[] }): Diagnosis {
+function checkUserTags({ name, tags }: { readonly name: string; readonly tags: readonly string[] }): Diagnosis {
   const message = `${name}, tagged ${tags.join(', ') || 'with nothing'}`;
   if (tags.includes('administrator')) return ok('user', message);
   const advice = `For operations on whole clusters ${tagHint('administrator', name)}`;

@@ -8,14 +8,14 @@ import type { AnsweringNode, Snapshot } from './snapshot.js';
 
 /** Finds configured ports on which a node does not listen. */
 export const checkListeners = (snapshot: Snapshot): Promise<Outcome> =>
-  eachNode(snapshot, 'listeners', async (of) => {
-    const open = (of.overview.listeners ?? []).filter(({ node }) => node === of.name).map(({ port }) => port);
+  eachNode(snapshot, 'listeners', async (member) => {
+    const open = (member.overview.listeners ?? []).filter(({ node }) => node === member.name).map(({ port }) => port);
     if (open.length === 0) throw new CheckFailed('its listeners are told to users with the tag monitoring alone');
-    const configured = configuredPorts(await environmentOf(of));
-    return configured.filter(({ port }) => !open.includes(port)).map((missing) => findingOf(of.name, missing));
+    const configured = configuredPorts(await environmentOf(member));
+    return configured.filter(({ port }) => !open.includes(port)).map((missing) => findingOf(member.name, missing));
   });
 
-const findingOf = (node: string, { protocol, port }: Configured): HealthFinding => ({
+const findingOf = (node: string, { protocol, port }: ConfiguredPort): HealthFinding => ({
   ...{ check: 'listeners', level: 'critical', node, value: port },
   message: `does not listen on port ${port} (${protocol}), which its configuration opens`,
   advice: `A restart of the node opens it again. What became of it: ${commandToType('log_tail', [], { node })}`,
@@ -37,12 +37,12 @@ async function environmentOf({ node, name }: AnsweringNode): Promise<string> {
   }
 }
 
-interface Configured {
+interface ConfiguredPort {
   readonly protocol: string;
   readonly port: number;
 }
 
-function configuredPorts(terms: string): readonly Configured[] {
+function configuredPorts(terms: string): readonly ConfiguredPort[] {
   return settingsOfTerms(terms).flatMap(({ name, value }) => {
     const protocol = protocols[name];
     return protocol === undefined ? [] : portsIn(value).map((port) => ({ protocol, port }));

@@ -12,13 +12,13 @@ export interface Machine {
   /** Results of the access checks: SSH login, then root. */
   readonly items: readonly Diagnosis[];
   readonly probe?: BrokerProbe;
-  readonly facts?: Facts;
+  readonly facts?: InspectedFacts;
   readonly clock?: ClockOffset;
   readonly log?: string;
 }
 
 /** Missing facts are undefined. */
-export interface Facts {
+export interface InspectedFacts {
   /** Owner and mode, such as `rabbitmq 400`. */
   readonly cookieOwner: string | undefined;
   /** SHA-256, used only for comparison. */
@@ -34,7 +34,7 @@ export interface Facts {
 }
 
 /** Inspects a node's machine over SSH without changing anything. */
-export async function lookAtMachine({ host, name }: Node, apiOnly: boolean): Promise<Machine> {
+export async function inspectMachine({ host, name }: Node, apiOnly: boolean): Promise<Machine> {
   if (apiOnly) return { items: [skipped('SSH', '--api-only: nothing is run on the machines')] };
   const login = await attempt(
     'SSH',
@@ -49,10 +49,12 @@ export async function lookAtMachine({ host, name }: Node, apiOnly: boolean): Pro
   );
   if (root.value === undefined) return { items: [login.item, root.item] };
   const [probe, facts, clock, log] = await Promise.all([
-    had(nodeBroker(host, name).probe()),
-    had(runAsRoot(host, ['sh', '-c', factsScript], { deadline: 30_000 }).then(({ stdout }) => factsIn(stdout))),
-    had(clockOffset(host)),
-    had(lastWords({ host, name })),
+    unlessFailed(nodeBroker(host, name).probe()),
+    unlessFailed(
+      runAsRoot(host, ['sh', '-c', factsScript], { deadline: 30_000 }).then(({ stdout }) => parseFacts(stdout)),
+    ),
+    unlessFailed(clockOffset(host)),
+    unlessFailed(lastWords({ host, name })),
   ]);
   return {
     items: [login.item, root.item],
@@ -64,9 +66,9 @@ export async function lookAtMachine({ host, name }: Node, apiOnly: boolean): Pro
 }
 
 /** Returns undefined if a probe is refused or times out, because the other probes may still succeed. */
-async function had<T>(asked: Promise<T>): Promise<T | undefined> {
+async function unlessFailed<T>(probe: Promise<T>): Promise<T | undefined> {
   try {
-    return await asked;
+    return await probe;
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
     return undefined;
@@ -89,7 +91,7 @@ df -Pk "$data" 2>/dev/null | awk 'NR==2 { print "DiskFree=" $4; sub("%", "", $5)
 exit 0
 `;
 
-function factsIn(text: string): Facts {
+function parseFacts(text: string): InspectedFacts {
   const lines = text.split('\n').map((line) => line.split(/=(.*)/s).slice(0, 2));
   const facts: Readonly<Record<string, string | undefined>> = Object.fromEntries(lines);
   const names = lines.filter(([key]) => key === 'Epmd').map(([, value = '']) => value.split(' '));
@@ -97,17 +99,17 @@ function factsIn(text: string): Facts {
   const free = number(facts.DiskFree);
   return {
     ...{ cookieOwner: facts.CookieOwner || undefined, cookieHash: facts.CookieHash || undefined },
-    ...packageIn(facts),
+    ...parsePackage(facts),
     epmd: new Map(names.map(([name = '', port]) => [name, Number(port)])),
     ...{ diskFree: free === undefined ? undefined : free * 1024, diskPercent: number(facts.DiskPercent) },
   };
 }
 
 /** dpkg still lists the version of a removed package. A package that awaits triggers counts as installed. */
-function packageIn({
+function parsePackage({
   Package: state = 'installed',
   Version: version = '',
-}: Readonly<Record<string, string | undefined>>): Pick<Facts, 'version' | 'halfInstalled'> {
+}: Readonly<Record<string, string | undefined>>): Pick<InspectedFacts, 'version' | 'halfInstalled'> {
   if (version === '' || ['config-files', 'not-installed'].includes(state))
     return { version: undefined, halfInstalled: undefined };
   return { version, halfInstalled: /^(half-|unpacked)/.test(state) ? state : undefined };

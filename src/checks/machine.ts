@@ -6,7 +6,7 @@ import { type Branch, type Diagnosis, failure, ok, skipped, warning } from './di
 import type { Machine } from './machine-inspection.js';
 
 /** Reports from the machine's facts whether the node can run, whether it runs, and its latest logged errors. */
-export function onMachine(node: string, machine: Machine): Branch {
+export function checkMachine(node: string, machine: Machine): Branch {
   const { probe, facts } = machine;
   return {
     title: 'its machine, over SSH',
@@ -114,9 +114,9 @@ function log(node: string, { log: text, probe }: Machine): readonly Diagnosis[] 
   const message = `errors at its end:\n${last.join('\n')}`;
   const runs = probe?.service === 'active';
   const reason = runs ? undefined : reasonInLog(text);
-  const whole = runs
+  const logCommand = runs
     ? commandToType('log_tail', [], { node })
     : commandOnMachine(node, ['tail', '-n', '100', `/var/log/rabbitmq/${node}.log`]);
-  const advice = reason === undefined ? `More of it: ${whole}` : `By these words ${reason}.`;
+  const advice = reason === undefined ? `More of it: ${logCommand}` : `By these words ${reason}.`;
   return [runs ? warning('log', message, advice) : failure('log', message, advice)];
 }

@@ -12,17 +12,20 @@ import { drainedNodes, type NodeView, viewsOf } from './views.js';
 export async function checkMembership(snapshot: Snapshot): Promise<Outcome> {
   const members = membersOf(snapshot.nodes);
   const compared = compareViews(snapshot.nodes, members);
-  const odd = new Set(compared.flatMap(({ kind, node }) => (kind === 'members' ? [node] : [])));
-  const found = compared.filter((one) => {
-    if (one.kind === 'down') return members.includes(one.node);
+  const dissenting = new Set(compared.flatMap(({ kind, node }) => (kind === 'members' ? [node] : [])));
+  const found = compared.filter((disagreement) => {
+    if (disagreement.kind === 'down') return members.includes(disagreement.node);
     // Nodes that still list a reset node cannot see it, but that is not a network partition.
-    return one.kind !== 'apart' || !(odd.has(one.node) || odd.has(one.from));
+    return disagreement.kind !== 'apart' || !(dissenting.has(disagreement.node) || dissenting.has(disagreement.from));
   });
   const drained = await firstNode(snapshot, 'maintenance', (via) => checkMaintenance(via, via.view));
   const isOut = new Set([...found, ...drained.found].flatMap(({ node }) => node ?? []));
   const hanging = new Set(snapshot.nodes.filter(hangs).map(({ name }) => name));
   return mergeOutcomes([
-    outcome([...found.map((one) => disagreementFinding(one, hanging)), ...strangers(snapshot, members)]),
+    outcome([
+      ...found.map((disagreement) => disagreementFinding(disagreement, hanging)),
+      ...configuredNonMembers(snapshot, members),
+    ]),
     drained,
     checkReach(snapshot, members, isOut),
   ]);
@@ -58,7 +61,7 @@ export function disagreementFinding(found: Disagreement, hanging: ReadonlySet<st
 }
 
 /** Finds nodes of the config file that are not members and do not answer. The comparison of views covers those that answer. */
-const strangers = ({ nodes }: Snapshot, members: readonly string[]): readonly HealthFinding[] =>
+const configuredNonMembers = ({ nodes }: Snapshot, members: readonly string[]): readonly HealthFinding[] =>
   nodes
     .filter(({ name, view }) => view === undefined && !members.includes(name) && members.length > 0)
     .map(({ name, problem }) => ({
@@ -98,23 +101,23 @@ export function compareViews(nodes: readonly Observer[], members: readonly strin
   const wanted = members.toSorted();
   const answering = new Set(nodes.filter(({ view, overview }) => view ?? overview).map(({ name }) => name));
   const found = nodes.flatMap(({ name, view }) =>
-    view === undefined ? [] : ofOne(name, viewsOf(view), wanted, answering),
+    view === undefined ? [] : compareOneView(name, viewsOf(view), wanted, answering),
   );
-  return [...new Map(found.map((one) => [JSON.stringify(one), one])).values()];
+  return [...new Map(found.map((disagreement) => [JSON.stringify(disagreement), disagreement])).values()];
 }
 
-function ofOne(
+function compareOneView(
   name: string,
   views: readonly NodeView[],
   wanted: readonly string[],
   answering: ReadonlySet<string>,
 ): readonly Disagreement[] {
-  const counts = views.map((one) => one.name).toSorted();
+  const counts = views.map((peer) => peer.name).toSorted();
   return [
     ...(counts.join() === wanted.join() ? [] : [{ kind: 'members', node: name, counts } as const]),
-    ...views.flatMap((one): readonly Disagreement[] => [
-      ...(one.running ? [] : [notSeen(name, one.name, answering)]),
-      ...one.partitions.map((other) => ({ kind: 'apart', node: one.name, from: other }) as const),
+    ...views.flatMap((peer): readonly Disagreement[] => [
+      ...(peer.running ? [] : [notSeen(name, peer.name, answering)]),
+      ...peer.partitions.map((other) => ({ kind: 'apart', node: peer.name, from: other }) as const),
     ]),
   ];
 }

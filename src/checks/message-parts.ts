@@ -10,7 +10,8 @@ export const queueName = (vhost: string | undefined, name: string | undefined): 
   vhost === undefined || vhost === '' || vhost === '/' ? `${name}` : `${name} in ${vhost}`;
 
 /** Returns an error's message and hint. */
-export const inWords = ({ message, hint }: CliError): string => (hint === undefined ? message : `${message}\n${hint}`);
+export const errorWithHint = ({ message, hint }: CliError): string =>
+  hint === undefined ? message : `${message}\n${hint}`;
 
 /** Returns the display names of queues. */
 export const queueNames = (queues: readonly Pick<Queue, 'name' | 'vhost'>[]): readonly string[] =>

@@ -16,31 +16,34 @@ export interface InspectedNode {
  * Checks the clustering requirements from this node's side: name resolution, ports 4369 and 25672, same cookie, same
  * version.
  */
-export async function betweenNodes(one: InspectedNode, others: readonly InspectedNode[]): Promise<Branch> {
+export async function checkPeerConnections(
+  inspected: InspectedNode,
+  others: readonly InspectedNode[],
+): Promise<Branch> {
   const title = 'to the other nodes';
   if (others.length === 0) return { title, items: [skipped('others', 'no other node is known: name two, or more')] };
-  const { found: lines } = await askEach(
-    one.machine.facts === undefined ? [] : others,
-    async (other) => [await lineTo(one.node, other)],
+  const { found: connections } = await askEach(
+    inspected.machine.facts === undefined ? [] : others,
+    async (other) => [await checkConnection(inspected.node, other)],
     ({ node }, error) => skipped(node.name, error.message),
   );
-  return { title, items: [...lines, ...cookies(one, others), ...versions(one, others)] };
+  return { title, items: [...connections, ...cookies(inspected, others), ...versions(inspected, others)] };
 }
 
-async function lineTo(from: Node, { node, machine }: InspectedNode): Promise<Diagnosis> {
+async function checkConnection(from: Node, { node, machine }: InspectedNode): Promise<Diagnosis> {
   const host = hostOf(node.name);
   // Where a node does not run, only its epmd can be tried.
   const port = machine.facts?.epmd.get(headOf(node.name));
   const ports = ['4369', ...(port === undefined ? [] : [String(port)])];
-  const { stdout, code } = await from.host.run(['bash', '-c', lineScript, 'rabbitctl', host, ...ports], {
+  const { stdout, code } = await from.host.run(['bash', '-c', connectionScript, 'rabbitctl', host, ...ports], {
     deadline: 20_000,
   });
   if (code === 127) return skipped(node.name, 'its machine has no bash to try with');
-  return lineItem(node.name, host, stdout, port === undefined);
+  return connectionDiagnosis(node.name, host, stdout, port === undefined);
 }
 
 // /dev/tcp is built into bash, so nothing needs to be installed.
-const lineScript = `
+const connectionScript = `
 host=$1; shift
 address=$(getent hosts "$host" | awk '{ print $1; exit }')
 [ -n "$address" ] || { echo unresolved; exit 0; }
@@ -48,16 +51,16 @@ echo "address $address"
 for port; do timeout 4 bash -c "exec 3<>/dev/tcp/$host/$port" 2>/dev/null || echo "closed $port"; done
 `;
 
-function lineItem(name: string, host: string, said: string, isDown: boolean): Diagnosis {
-  if (said.startsWith('unresolved')) {
+function connectionDiagnosis(name: string, host: string, output: string, isDown: boolean): Diagnosis {
+  if (output.startsWith('unresolved')) {
     return failure(
       name,
       `${host} does not resolve there`,
       `Put ${host} into DNS or /etc/hosts of that machine: nodes find each other by it.`,
     );
   }
-  const closed = [...said.matchAll(/^closed (\d+)$/gm)].map(([, port = '']) => port);
-  const address = /^address (.*)$/m.exec(said)?.[1];
+  const closed = [...output.matchAll(/^closed (\d+)$/gm)].map(([, port = '']) => port);
+  const address = /^address (.*)$/m.exec(output)?.[1];
   if (closed.length === 0)
     return ok(name, `${host} is ${address} there, and answers${isDown ? ' (only epmd: it does not run)' : ''}`);
   const advice = `Let it through, both ways: 4369 (epmd) and 25672 (Erlang distribution). Does epmd run there, and is ${address} the right address?`;

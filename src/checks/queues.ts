@@ -18,15 +18,15 @@ export async function checkQueues(snapshot: Snapshot): Promise<Outcome> {
     return names.length === 0 ? [] : [leaderlessFinding(names)];
   });
   const listing = firstNode(snapshot, 'leaders', async ({ node }) => {
-    const odd = await oddQueues(queueItems(node.api, undefined, columns), snapshot.limits);
+    const problems = await scanQueues(queueItems(node.api, undefined, columns), snapshot.limits);
     return [
-      ...(odd.leaderless.length === 0 ? [] : [leaderlessFinding(odd.leaderless)]),
-      ...(odd.mirrors.length === 0 ? [] : [staleMirrorsFinding(odd.mirrors)]),
-      ...measured('queue-length', odd.long, snapshot.limits),
-      ...measured('unacknowledged', odd.unacknowledged, snapshot.limits),
+      ...(problems.leaderless.length === 0 ? [] : [leaderlessFinding(problems.leaderless)]),
+      ...(problems.mirrors.length === 0 ? [] : [staleMirrorsFinding(problems.mirrors)]),
+      ...thresholdFindings('queue-length', problems.long, snapshot.limits),
+      ...thresholdFindings('unacknowledged', problems.unacknowledged, snapshot.limits),
     ];
   });
-  return onceLeaderless(mergeOutcomes(await Promise.all([listing, unelected])));
+  return mergeLeaderless(mergeOutcomes(await Promise.all([listing, unelected])));
 }
 
 const columns = [
@@ -47,23 +47,23 @@ interface Amount {
 }
 
 /** Streams the queues in one pass: a cluster may have 100,000 of them. */
-async function oddQueues(items: AsyncIterable<readonly Queue[]>, limits: Thresholds): Promise<QueueProblems> {
-  const odd: QueueProblems = { leaderless: [], mirrors: [], long: [], unacknowledged: [] };
-  for await (const some of items) {
-    for (const queue of some) {
+async function scanQueues(items: AsyncIterable<readonly Queue[]>, limits: Thresholds): Promise<QueueProblems> {
+  const problems: QueueProblems = { leaderless: [], mirrors: [], long: [], unacknowledged: [] };
+  for await (const batch of items) {
+    for (const queue of batch) {
       const { messages: count = 0, messages_unacknowledged: pending = 0 } = queue;
       const name = queueName(queue.vhost, queue.name);
-      if (isLeaderless(queue)) odd.leaderless.push(name);
-      if (hasStaleMirror(queue)) odd.mirrors.push(name);
-      if (levelOf('queue-length', count, limits) !== 'ok') odd.long.push({ name, count });
-      if (levelOf('unacknowledged', pending, limits) !== 'ok') odd.unacknowledged.push({ name, count: pending });
+      if (isLeaderless(queue)) problems.leaderless.push(name);
+      if (hasStaleMirror(queue)) problems.mirrors.push(name);
+      if (levelOf('queue-length', count, limits) !== 'ok') problems.long.push({ name, count });
+      if (levelOf('unacknowledged', pending, limits) !== 'ok') problems.unacknowledged.push({ name, count: pending });
     }
   }
-  return odd;
+  return problems;
 }
 
 /** Lists the longest queue first; it determines the level. */
-function measured(
+function thresholdFindings(
   check: 'queue-length' | 'unacknowledged',
   amounts: readonly Amount[],
   limits: Thresholds,
@@ -75,9 +75,16 @@ function measured(
   const names = sorted.map(({ name }) => name);
   const shown = listed(sorted.map(({ name, count }) => `${name} (${formatNumber(count)})`));
   const what = check === 'queue-length' ? 'messages' : 'unacknowledged messages';
-  const than = thresholdText(check, sorted.length > 1 ? 'warning' : level, limits);
+  const threshold = thresholdText(check, sorted.length > 1 ? 'warning' : level, limits);
   return [
-    { check, level, names, value: most, message: `queues have ${than} ${what}: ${shown}`, advice: advice[check]() },
+    {
+      check,
+      level,
+      names,
+      value: most,
+      message: `queues have ${threshold} ${what}: ${shown}`,
+      advice: advice[check](),
+    },
   ];
 }
 
@@ -89,9 +96,9 @@ const advice = {
 } as const;
 
 /** Merges the leaderless queues from both sources into one finding. */
-function onceLeaderless({ found, notChecked }: Outcome): Outcome {
+function mergeLeaderless({ found, notChecked }: Outcome): Outcome {
   const both = found.filter(({ check, names }) => check === 'leaders' && names !== undefined);
-  const names = new Set(both.flatMap((one) => one.names ?? []));
-  const rest = found.filter((one) => !both.includes(one));
+  const names = new Set(both.flatMap((finding) => finding.names ?? []));
+  const rest = found.filter((finding) => !both.includes(finding));
   return { found: [...(names.size === 0 ? [] : [leaderlessFinding([...names])]), ...rest], notChecked };
 }

@@ -20,7 +20,7 @@ export async function checkQuorum(
   const critical = await quorumCritical(member);
   if (critical.length === 0) return [];
   const queues = knownQueues ?? (await listQueues(member.node.api, undefined, ['type', 'members']));
-  const structural = structuralIn(critical, queues, members);
+  const structural = underReplicated(critical, queues, members);
   const tooFew = queueNames(structural);
   const degraded = queueNames(critical.filter((queue) => !structural.includes(queue)));
   const finding = { check: 'quorum', level: 'warning', node: member.name } as const;
@@ -58,7 +58,7 @@ export async function quorumCritical(member: NamedNode): Promise<readonly Critic
 
 /** Like `quorumCritical`, without HTTP, which an unclustered node may refuse. */
 export const quorumCriticalByTool = (member: NamedNode): Promise<readonly CriticalQueue[]> =>
-  byOwnTool(member, 'check_if_node_is_quorum_critical');
+  viaNodeTool(member, 'check_if_node_is_quorum_critical');
 
 /** Runs a server check that names queues, over HTTP or else with the node tool. */
 export async function criticalQueues(
@@ -70,13 +70,13 @@ export async function criticalQueues(
     await member.node.api.request('GET', path`health/checks/${check}`);
     return [];
   } catch (error) {
-    if (error instanceof NotFound) return byOwnTool(member, command);
+    if (error instanceof NotFound) return viaNodeTool(member, command);
     if (!(error instanceof ApiRefused) || error.answer.status !== 'failed') throw error;
     return queuesInAnswer(error.answer, String(error.answer.reason ?? error.message));
   }
 }
 
-async function byOwnTool(member: NamedNode, command: string): Promise<readonly CriticalQueue[]> {
+async function viaNodeTool(member: NamedNode, command: string): Promise<readonly CriticalQueue[]> {
   const { code, json, stderr } = await askOwnTool(member, 'rabbitmq-queues', command);
   if (code === 0) return [];
   if (code !== 69 || !Array.isArray(json.queues)) {
@@ -112,11 +112,11 @@ export async function structuralOf(
   nodes: readonly string[],
 ): Promise<readonly CriticalQueue[]> {
   if (critical.length === 0) return [];
-  return structuralIn(critical, await listQueues(via.node.api, undefined, ['type', 'members']), nodes);
+  return underReplicated(critical, await listQueues(via.node.api, undefined, ['type', 'members']), nodes);
 }
 
 /** Like `structuralOf`, with the queues and their members already fetched. */
-export function structuralIn(
+export function underReplicated(
   critical: readonly CriticalQueue[],
   queues: readonly Queue[],
   nodes: readonly string[],

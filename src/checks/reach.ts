@@ -14,10 +14,10 @@ export function checkReach({ nodes }: Snapshot, members: readonly string[], isOu
     ({ name, view }) => view === undefined && !isOut.has(name) && (members.length === 0 || members.includes(name)),
   );
   const hanging = nodes.filter(hangs).map(({ name }) => name);
-  const waiting = hanging.length === 0 ? [] : silent.filter(isHeldUp);
-  const found = silent.filter((of) => !waiting.includes(of));
+  const waiting = hanging.length === 0 ? [] : silent.filter(waitsForPeer);
+  const found = silent.filter((member) => !waiting.includes(member));
   return outcome(
-    found.map((of) => findingOf(of, nodes, waiting)),
+    found.map((member) => findingOf(member, nodes, waiting)),
     waiting.map(({ name: node }) => ({
       ...{ check: 'reach', node },
       reason: `it answers what concerns itself alone, and waits for ${listed(hanging)} with the rest`,
@@ -25,43 +25,51 @@ export function checkReach({ nodes }: Snapshot, members: readonly string[], isOu
   );
 }
 
-function findingOf(of: NodeAnswers, nodes: readonly NodeAnswers[], waiting: readonly NodeAnswers[]): HealthFinding {
-  const finding = { check: 'reach', level: 'critical', node: of.name } as const;
-  const why = of.problem?.message ?? 'no answer';
-  if (hangs(of)) {
+function findingOf(member: NodeAnswers, nodes: readonly NodeAnswers[], waiting: readonly NodeAnswers[]): HealthFinding {
+  const finding = { check: 'reach', level: 'critical', node: member.name } as const;
+  const reason = member.problem?.message ?? 'no answer';
+  if (hangs(member)) {
     const others = waiting.length === 0 ? '' : `, and ${listed(waiting.map(({ name }) => name))} wait for it`;
     return {
       ...finding,
       message: `hangs: its port takes connections and nothing answers${others}`,
-      advice: hangingAdvice(of.name),
+      advice: hangingAdvice(member.name),
     };
   }
-  if (isHeldUp(of)) {
+  if (waitsForPeer(member)) {
     return {
       ...finding,
-      message: `answers, but tells nothing of its cluster: ${why}`,
+      message: `answers, but tells nothing of its cluster: ${reason}`,
       advice: 'It waits for a peer that hangs, or has very much to tell: ask again, with a longer --timeout.',
     };
   }
-  if (of.problem instanceof NotPermitted) {
-    return { ...finding, message: `answers, and tells us nothing: ${why}`, advice: of.problem.hint ?? loginAdvice };
+  if (member.problem instanceof NotPermitted) {
+    return {
+      ...finding,
+      message: `answers, and tells us nothing: ${reason}`,
+      advice: member.problem.hint ?? loginAdvice,
+    };
   }
   if (answering(nodes).length === 0) {
     return {
       ...finding,
-      message: `does not answer: ${why}`,
+      message: `does not answer: ${reason}`,
       advice: [
-        `Does it run? ${commandToType('doctor', [of.name])}`,
-        ...(of.problem?.hint === undefined ? [] : [of.problem.hint]),
+        `Does it run? ${commandToType('doctor', [member.name])}`,
+        ...(member.problem?.hint === undefined ? [] : [member.problem.hint]),
       ].join('\n'),
     };
   }
-  return ofOneThatRuns(of, nodes, why);
+  return runningButUnreachable(member, nodes, reason);
 }
 
 const loginAdvice = 'Its users are not those of the other nodes, or it has others: is it in the same cluster?';
 
-function ofOneThatRuns({ name, problem }: NodeAnswers, nodes: readonly NodeAnswers[], why: string): HealthFinding {
+function runningButUnreachable(
+  { name, problem }: NodeAnswers,
+  nodes: readonly NodeAnswers[],
+  reason: string,
+): HealthFinding {
   const finding = { check: 'reach', level: 'critical', node: name } as const;
   const protocols = protocolsOf(name, nodes);
   const listens = protocols.some((protocol) => /^https?$/.test(protocol));
@@ -76,7 +84,7 @@ function ofOneThatRuns({ name, problem }: NodeAnswers, nodes: readonly NodeAnswe
     };
   }
   const isShut = problem instanceof ApiUnavailable && problem.why === 'refused' && listens;
-  const message = `runs, as the others see it, but does not answer: ${why}`;
+  const message = `runs, as the others see it, but does not answer: ${reason}`;
   const advice = isShut
     ? `Its peers know the listener. Either a firewall of its machine refuses the port, or its listeners are suspended: ${commandToType('resume_listeners', [], { node: name })}`
     : (problem?.hint ?? `Its log may say what hangs: ${commandToType('log_tail', [], { node: name })}`);
@@ -89,14 +97,14 @@ const protocolsOf = (name: string, nodes: readonly NodeAnswers[]): readonly stri
     (overview.listeners ?? []).flatMap(({ node, protocol }) => (node === name && protocol ? [protocol] : [])),
   );
 
-type Silence = Pick<NodeAnswers, 'problem' | 'speaks'>;
+type FailedAnswer = Pick<NodeAnswers, 'problem' | 'speaks'>;
 
 /** True if the port accepts connections but even `whoami` times out: the broker is frozen or starved of CPU. */
-export const hangs = ({ problem, speaks }: Silence): boolean =>
+export const hangs = ({ problem, speaks }: FailedAnswer): boolean =>
   !speaks && problem instanceof TimedOut && !(problem instanceof NoConnectionInTime);
 
 /** True if the node answers `whoami` but cluster-wide requests time out: a peer is blocking them. */
-export const isHeldUp = ({ problem, speaks }: Silence): boolean => speaks && problem instanceof TimedOut;
+export const waitsForPeer = ({ problem, speaks }: FailedAnswer): boolean => speaks && problem instanceof TimedOut;
 
 /** The pid file is named after the node, so other brokers on the machine are unaffected. `beam` guards against a reused pid. */
 const killArgv = (node: string) => [

@@ -10,41 +10,47 @@ import { formatNumber, levelOf, type Thresholds, thresholdText } from './thresho
 /** Alarms, and how far memory, disk and file descriptors of each node are from raising one. */
 export async function checkResources(snapshot: Snapshot): Promise<Outcome> {
   const raised = await checkClusterAlarms(snapshot);
-  const loud = new Set(raised.found.map(({ node, names }) => `${node} ${names?.[0]}`));
+  const alarmed = new Set(raised.found.map(({ node, names }) => `${node} ${names?.[0]}`));
   const rows = membersOf(snapshot.nodes).flatMap((name): readonly ClusterNode[] => {
     const row = rowOf(name, snapshot.nodes);
     return row === undefined ? [] : [row];
   });
-  const near = rows.flatMap((row) => measured(row, snapshot.limits));
+  const near = rows.flatMap((row) => usageFindings(row, snapshot.limits));
   // Omit threshold findings that an alarm already covers.
-  return mergeOutcomes([raised, outcome(near.filter(({ node, check }) => !loud.has(`${node} ${check}`)))]);
+  return mergeOutcomes([raised, outcome(near.filter(({ node, check }) => !alarmed.has(`${node} ${check}`)))]);
 }
 
-function measured(row: ClusterNode, limits: Thresholds): readonly HealthFinding[] {
-  const { mem_used: memory, mem_limit: most, fd_used: open, fd_total: may, disk_free: free } = row;
+function usageFindings(row: ClusterNode, limits: Thresholds): readonly HealthFinding[] {
+  const { mem_used: memory, mem_limit: memoryLimit, fd_used: open, fd_total: fileLimit, disk_free: free } = row;
   const headroom = row.disk_free_limit === undefined || free === undefined ? undefined : free - row.disk_free_limit;
   return [
-    ...over('memory', row, percent(memory, most), limits, ({ value, than }) => ({
+    ...thresholdFinding('memory', row, percent(memory, memoryLimit), limits, ({ value, than }) => ({
       message: `uses ${value} % of the memory that it may (${than})`,
       advice: `At 100 % publishers are blocked. What takes it: ${commandToType('memory_breakdown', [], { node: row.name ?? 'NODE' })}`,
     })),
-    ...over('disk', row, headroom === undefined ? undefined : headroom / 1e6, limits, ({ value, than }) => ({
-      message: `has ${value} MB of disk left until publishers are blocked (${than})`,
-      advice: 'Free space where its data are, or move them to a larger disk.',
-    })),
-    ...over('file-descriptors', row, percent(open, may), limits, ({ value, than }) => ({
+    ...thresholdFinding(
+      'disk',
+      row,
+      headroom === undefined ? undefined : headroom / 1e6,
+      limits,
+      ({ value, than }) => ({
+        message: `has ${value} MB of disk left until publishers are blocked (${than})`,
+        advice: 'Free space where its data are, or move them to a larger disk.',
+      }),
+    ),
+    ...thresholdFinding('file-descriptors', row, percent(open, fileLimit), limits, ({ value, than }) => ({
       message: `uses ${value} % of its file descriptors (${than})`,
       advice: 'Close unused connections, or raise LimitNOFILE of the service that runs this node.',
     })),
   ];
 }
 
-function over(
+function thresholdFinding(
   check: ThresholdName & CheckName,
   { name }: ClusterNode,
   measure: number | undefined,
   limits: Thresholds,
-  words: (of: { value: string; than: string }) => Pick<HealthFinding, 'message' | 'advice'>,
+  describe: (measurement: { value: string; than: string }) => Pick<HealthFinding, 'message' | 'advice'>,
 ): readonly HealthFinding[] {
   const level = levelOf(check, measure, limits);
   if (level === 'ok' || measure === undefined || name === undefined) return [];
@@ -55,40 +61,40 @@ function over(
       level,
       node: name,
       value,
-      ...words({ value: formatNumber(value), than: thresholdText(check, level, limits) }),
+      ...describe({ value: formatNumber(value), than: thresholdText(check, level, limits) }),
     },
   ];
 }
 
-const percent = (used: number | undefined, of: number | undefined): number | undefined =>
-  used === undefined || of === undefined || of <= 0 ? undefined : (used / of) * 100;
+const percent = (used: number | undefined, limit: number | undefined): number | undefined =>
+  used === undefined || limit === undefined || limit <= 0 ? undefined : (used / limit) * 100;
 
 /** Checks connection and channel churn, using each node's own rate over the last few seconds. */
 export const checkChurn = async ({ nodes, limits }: Snapshot): Promise<Outcome> =>
   outcome(
     answering(nodes).flatMap(({ name, view }) => {
-      const row = view.find((one) => one.name === name) ?? {};
+      const row = view.find((peer) => peer.name === name) ?? {};
       return [
-        ...often('connection', name, rateOf(row.connection_created_details), limits),
-        ...often('channel', name, rateOf(row.channel_created_details), limits),
+        ...churnFinding('connection', name, rateOf(row.connection_created_details), limits),
+        ...churnFinding('channel', name, rateOf(row.channel_created_details), limits),
       ];
     }),
   );
 
-function often(
-  what: 'connection' | 'channel',
+function churnFinding(
+  kind: 'connection' | 'channel',
   node: string,
   rate: number | undefined,
   limits: Thresholds,
 ): readonly HealthFinding[] {
-  const check = `${what}-churn` as const;
+  const check = `${kind}-churn` as const;
   const level = levelOf(check, rate, limits);
   if (level === 'ok' || rate === undefined) return [];
   return [
     {
       ...{ check, level, node, value: rate },
-      message: `has ${formatNumber(rate)} new ${what}s a second (${thresholdText(check, level, limits)})`,
-      advice: `Clients should keep their ${what}s open. Who has some now: ${list[what]()}`,
+      message: `has ${formatNumber(rate)} new ${kind}s a second (${thresholdText(check, level, limits)})`,
+      advice: `Clients should keep their ${kind}s open. Who has some now: ${listCommands[kind]()}`,
     },
   ];
 }
@@ -98,7 +104,7 @@ function rateOf(details: unknown): number | undefined {
   return typeof rate === 'number' ? rate : undefined;
 }
 
-const list = {
+const listCommands = {
   connection: () => commandToType('list_connections'),
   channel: () => commandToType('list_channels'),
 } as const;

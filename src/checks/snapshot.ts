@@ -34,11 +34,11 @@ export const askNodes = (nodes: readonly Node[]): Promise<readonly NodeAnswers[]
 
 /** Returns the nodes that answered. */
 export const answering = (nodes: readonly NodeAnswers[]): readonly AnsweringNode[] =>
-  nodes.filter((of): of is AnsweringNode => of.view !== undefined);
+  nodes.filter((node): node is AnsweringNode => node.view !== undefined);
 
 /** Returns a node's row from its own view, else from the first peer that sees it running. */
 export function rowOf(name: string, nodes: readonly NodeAnswers[]): ClusterNode | undefined {
-  const own = nodes.filter((of) => of.name === name);
+  const own = nodes.filter((node) => node.name === name);
   return [...own, ...nodes].flatMap(({ view = [] }) => view).find((row) => row.name === name && row.running === true);
 }
 

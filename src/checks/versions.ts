@@ -19,15 +19,15 @@ interface Versions {
   readonly erlang: string;
 }
 
-function skew(all: readonly Versions[], of: 'rabbitmq' | 'erlang'): readonly HealthFinding[] {
-  const different = [...new Set(all.map((node) => node[of]))]
+function skew(all: readonly Versions[], product: 'rabbitmq' | 'erlang'): readonly HealthFinding[] {
+  const different = [...new Set(all.map((node) => node[product]))]
     .filter((version) => version !== '')
     .toSorted(compareVersions);
   if (different.length < 2) return [];
   const text = different.map(
     (version) =>
       `${version} on ${all
-        .filter((node) => node[of] === version)
+        .filter((node) => node[product] === version)
         .map(({ name }) => name)
         .join(', ')}`,
   );
@@ -35,9 +35,9 @@ function skew(all: readonly Versions[], of: 'rabbitmq' | 'erlang'): readonly Hea
   return [
     {
       ...{ check: 'versions', level: 'warning', names: different },
-      message: `nodes run different versions of ${of === 'rabbitmq' ? 'RabbitMQ' : 'Erlang'}: ${text.join('; ')}`,
+      message: `nodes run different versions of ${product === 'rabbitmq' ? 'RabbitMQ' : 'Erlang'}: ${text.join('; ')}`,
       advice:
-        of === 'rabbitmq'
+        product === 'rabbitmq'
           ? `Finish that upgrade soon: ${commandToType('rolling-upgrade', [], { to: newest })}`
           : `Install the same Erlang on all of them. Then: ${commandToType('rolling-restart')}`,
     },

@@ -39,8 +39,8 @@ export const viewsOf = (nodes: readonly ClusterNode[]): readonly NodeView[] =>
  */
 export async function drainedNodes(via: NamedNode, views?: readonly NodeView[]): Promise<ReadonlySet<string>> {
   const known = views ?? (await viewFrom(via));
-  const told = known.filter((view) => view.drained !== undefined);
-  if (told.length > 0) return new Set(told.filter((view) => view.drained).map((view) => view.name));
+  const reported = known.filter((view) => view.drained !== undefined);
+  if (reported.length > 0) return new Set(reported.filter((view) => view.drained).map((view) => view.name));
   return drainedByTool(via);
 }
 

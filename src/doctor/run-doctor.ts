@@ -1,8 +1,8 @@
-import { type Diagnosis, type Examined, firstFailure } from '../checks/diagnosis.js';
-import { fromHere } from '../checks/http-access.js';
-import { onMachine } from '../checks/machine.js';
-import { lookAtMachine } from '../checks/machine-inspection.js';
-import { betweenNodes, type InspectedNode } from '../checks/peer-connections.js';
+import { type Diagnosis, firstFailure, type NodeDiagnosis } from '../checks/diagnosis.js';
+import { checkHttpAccess } from '../checks/http-access.js';
+import { checkMachine } from '../checks/machine.js';
+import { inspectMachine } from '../checks/machine-inspection.js';
+import { checkPeerConnections, type InspectedNode } from '../checks/peer-connections.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import type { Settings } from '../config/settings.js';
 import { CliError, Interrupted } from '../errors.js';
@@ -34,7 +34,7 @@ export function runDoctor({ cluster, settings, args, face, colour }: DoctorConte
   };
 }
 
-const nodeJson = (examined: Examined): object => {
+const nodeJson = (examined: NodeDiagnosis): object => {
   const first = firstFailure(examined);
   const { node, branches } = examined;
   return {
@@ -59,29 +59,33 @@ export async function examine(
   cluster: Cluster,
   settings: Settings,
   names: readonly string[],
-): Promise<readonly Examined[]> {
-  const asked = names.length > 0 ? await cluster.named(names) : await everyNode(cluster);
-  const looked = new Map<Node, InspectedNode>();
+): Promise<readonly NodeDiagnosis[]> {
+  const targets = names.length > 0 ? await cluster.named(names) : await everyNode(cluster);
+  const inspected = new Map<Node, InspectedNode>();
   // Without a cluster, the default node is the local one, which is unrelated to the named nodes.
-  const ours = names.length > 0 && settings.nodes[0].name.origin === 'built in';
-  const peers = ours ? [] : await everyNode(cluster);
+  const standalone = names.length > 0 && settings.nodes[0].name.origin === 'built in';
+  const peers = standalone ? [] : await everyNode(cluster);
   await Promise.all(
-    [...new Set([...asked, ...peers])].map(async (node) => {
-      looked.set(node, { node, machine: await lookAtMachine(node, settings.apiOnly.value) });
+    [...new Set([...targets, ...peers])].map(async (node) => {
+      inspected.set(node, { node, machine: await inspectMachine(node, settings.apiOnly.value) });
     }),
   );
-  return Promise.all(asked.map((node) => examineOne(node, looked, settings)));
+  return Promise.all(targets.map((node) => examineOne(node, inspected, settings)));
 }
 
-async function examineOne(node: Node, looked: ReadonlyMap<Node, InspectedNode>, settings: Settings): Promise<Examined> {
-  const one = looked.get(node);
-  const others = [...looked.values()].filter((other) => other.node !== node);
+async function examineOne(
+  node: Node,
+  inspected: ReadonlyMap<Node, InspectedNode>,
+  settings: Settings,
+): Promise<NodeDiagnosis> {
+  const target = inspected.get(node);
+  const others = [...inspected.values()].filter((other) => other.node !== node);
   const [between, here] = await Promise.all([
-    one === undefined ? undefined : betweenNodes(one, others),
-    fromHere(node, settings.forMember(node.name)),
+    target === undefined ? undefined : checkPeerConnections(target, others),
+    checkHttpAccess(node, settings.forMember(node.name)),
   ]);
   const branches = [
-    ...(one === undefined ? [] : [onMachine(node.name, one.machine)]),
+    ...(target === undefined ? [] : [checkMachine(node.name, target.machine)]),
     ...(between ? [between] : []),
     here,
   ];

@@ -1,14 +1,14 @@
-import { type Diagnosis, type Examined, firstFailure } from '../checks/diagnosis.js';
+import { type Diagnosis, firstFailure, type NodeDiagnosis } from '../checks/diagnosis.js';
 import { type Paint, painter } from '../format/colours.js';
 import { visible } from '../format/visible.js';
 
 /** Formats each node's tree of checks and its first failure as text. */
-export function treeText(nodes: readonly Examined[], colour: boolean): string {
+export function treeText(nodes: readonly NodeDiagnosis[], colour: boolean): string {
   const paint = painter(colour);
   return nodes.map((node) => treeOf(node, paint)).join('\n\n');
 }
 
-function treeOf(examined: Examined, paint: Paint): string {
+function treeOf(examined: NodeDiagnosis, paint: Paint): string {
   const lines = examined.branches.flatMap(({ title, items }) => [
     `  ${visible(title)}`,
     ...items.flatMap((item) => itemLines(item, paint)),
@@ -23,11 +23,11 @@ function treeOf(examined: Examined, paint: Paint): string {
 
 function itemLines({ name, level, message, advice }: Diagnosis, paint: Paint): readonly string[] {
   const [first = '', ...more] = message.split('\n');
-  const told = level === 'failed' || level === 'warning' ? (advice?.split('\n') ?? []) : [];
+  const adviceLines = level === 'failed' || level === 'warning' ? (advice?.split('\n') ?? []) : [];
   return [
     `    ${paint(marks[level], tones[level])} ${visible(`${name}: ${first}`)}`,
     ...more.map((line) => `        ${visible(line)}`),
-    ...told.map((line) => `        ${visible(line)}`),
+    ...adviceLines.map((line) => `        ${visible(line)}`),
   ];
 }
 

@@ -16,10 +16,10 @@ import {
 import { commandOf, type RunKind } from '../operations/run-kind.js';
 
 /** `hidden` means that the user is not permitted to see runs. */
-export type RunSeen = RunUnderWay | 'hidden' | undefined;
+export type CurrentRun = RunUnderWay | 'hidden' | undefined;
 
 /** Returns the run that currently holds the cluster. Ignores a failed request, because the other checks query the same node. */
-export async function seeRun(nodes: readonly NodeAnswers[]): Promise<RunSeen> {
+export async function findCurrentRun(nodes: readonly NodeAnswers[]): Promise<CurrentRun> {
   const [first] = answering(nodes);
   if (first === undefined) return undefined;
   try {
@@ -31,7 +31,7 @@ export async function seeRun(nodes: readonly NodeAnswers[]): Promise<RunSeen> {
 }
 
 /** Changes the advice to point at the current run: the user must not start or revive a node that a run stopped or drained. */
-export function aboutRun(finding: HealthFinding, run: RunSeen): HealthFinding {
+export function withRunAdvice(finding: HealthFinding, run: CurrentRun): HealthFinding {
   if (run === undefined || !(finding.check === 'running' || finding.check === 'maintenance')) return finding;
   if (run === 'hidden') {
     const advice = `First ask whether somebody works on it: only a user with the tag policymaker sees runs of rabbitctl.\n${finding.advice}`;
@@ -44,12 +44,12 @@ export function aboutRun(finding: HealthFinding, run: RunSeen): HealthFinding {
 /** `rolling-restart is at work on rabbit@mq2 (stop). It was started by ann on desk (process 4711).` */
 export function runText({ command, standing, owner, node, state }: RunUnderWay): string {
   const place = `${node ?? 'the cluster'}${state === undefined ? '' : ` (${state})`}`;
-  const does = {
+  const verbs = {
     'at-work': 'is at work on',
     paused: 'is paused at',
     silent: 'gives no sign of life since it worked on',
   };
-  return `${command} ${does[standing]} ${place}. It was started by ${owner.user} on ${owner.host} (process ${owner.pid}).`;
+  return `${command} ${verbs[standing]} ${place}. It was started by ${owner.user} on ${owner.host} (process ${owner.pid}).`;
 }
 
 function nextStep(run: RunUnderWay): string {
@@ -87,7 +87,7 @@ export async function runUnderWay(api: ManagementApi, members: readonly string[]
  * revive are then allowed.
  */
 export function waitsFor({ command, node, state }: RunUnderWay, name: string): boolean {
-  const kind = (Object.keys(commandOf) as RunKind[]).find((one) => commandOf[one] === command);
+  const kind = (Object.keys(commandOf) as RunKind[]).find((candidate) => commandOf[candidate] === command);
   return kind !== undefined && mayStartBeside({ kind, node, state }, name);
 }
 

@@ -10,23 +10,25 @@ import type { HealthReport } from './report.js';
 export function reportText(report: HealthReport, colour: boolean): string {
   const paint = painter(colour);
   const { findings, passed, notChecked } = report;
-  const of = (level: HealthFinding['level']) => {
+  const groupsAt = (level: HealthFinding['level']) => {
     const found = findings.filter((finding) => finding.level === level);
-    return grouped(found, words).map((one) => ({
-      ...one,
-      advice: found.filter((other) => words(other).join() === words(one.said).join()).map(({ advice }) => advice),
+    return grouped(found, groupKey).map((group) => ({
+      ...group,
+      advice: found
+        .filter((other) => groupKey(other).join() === groupKey(group.said).join())
+        .map(({ advice }) => advice),
     }));
   };
   const sections = [
     [heading(report, paint), ...(report.run === undefined ? [] : [visible(runText(report.run))])],
-    of('critical').flatMap((one) => lines(one, paint)),
-    of('warning').flatMap((one) => lines(one, paint)),
+    groupsAt('critical').flatMap((group) => lines(group, paint)),
+    groupsAt('warning').flatMap((group) => lines(group, paint)),
     passed.length === 0
       ? []
       : [paint(paragraph(`${counted(passed.length, 'check')} passed: ${passed.join(', ')}`), 'faint')],
     notChecked.length === 0
       ? []
-      : ['not checked', ...grouped(notChecked, ({ check, reason }) => [check, reason]).map(left)],
+      : ['not checked', ...grouped(notChecked, ({ check, reason }) => [check, reason]).map(notCheckedLine)],
   ];
   return sections
     .filter((section) => section.length > 0)
@@ -36,7 +38,7 @@ export function reportText(report: HealthReport, colour: boolean): string {
 
 function heading({ cluster, level, nodes, findings }: HealthReport, paint: Paint): string {
   const running = nodes.filter((node) => node.running).length;
-  const count = (of: HealthFinding['level']) => findings.filter((finding) => finding.level === of).length;
+  const count = (wanted: HealthFinding['level']) => findings.filter((finding) => finding.level === wanted).length;
   const found = [
     ...(count('critical') > 0 ? [`${count('critical')} critical`] : []),
     ...(count('warning') > 0 ? [counted(count('warning'), 'warning')] : []),
@@ -48,7 +50,7 @@ function heading({ cluster, level, nodes, findings }: HealthReport, paint: Paint
 const tones = { ok: 'good', warning: 'active', critical: 'bad' } as const;
 
 /** Grouping key: identical findings are printed once for all their nodes. */
-const words = ({ check, message }: HealthFinding): readonly string[] => [check, message];
+const groupKey = ({ check, message }: HealthFinding): readonly string[] => [check, message];
 
 interface FindingGroup extends Grouped<HealthFinding> {
   /** One entry per node, because the suggested commands name the node. */
@@ -59,12 +61,13 @@ function lines({ said: { check, level, message }, nodes, advice }: FindingGroup,
   const mark = paint(level === 'critical' ? '✗' : '!', tones[level]);
   const todo = new Set(advice.flatMap((text) => text.split('\n')));
   return [
-    `  ${mark} ${visible(about(check, nodes))}: ${visible(message)}`,
+    `  ${mark} ${visible(subject(check, nodes))}: ${visible(message)}`,
     ...[...todo].map((line) => `      ${visible(line)}`),
   ];
 }
 
-const left = ({ said: { check, reason }, nodes }: Grouped<NotChecked>): string =>
-  `  · ${visible(about(check, nodes))}: ${visible(reason)}`;
+const notCheckedLine = ({ said: { check, reason }, nodes }: Grouped<NotChecked>): string =>
+  `  · ${visible(subject(check, nodes))}: ${visible(reason)}`;
 
-const about = (check: string, nodes: readonly string[]): string => [check, nodes.join(', ')].filter(Boolean).join(' ');
+const subject = (check: string, nodes: readonly string[]): string =>
+  [check, nodes.join(', ')].filter(Boolean).join(' ');

@@ -8,7 +8,7 @@ import {
   worstOf,
 } from '../checks/finding.js';
 import type { AnsweringNode } from '../checks/snapshot.js';
-import type { RunSeen, RunUnderWay } from './current-run.js';
+import type { CurrentRun, RunUnderWay } from './current-run.js';
 
 /** The result of `health`. The JSON output has the same fields in snake_case. */
 export interface HealthReport {
@@ -62,7 +62,7 @@ export function healthReport({
   readonly first: AnsweringNode | undefined;
   readonly outcome: Outcome;
   readonly skipped: readonly string[];
-  readonly run: RunSeen;
+  readonly run: CurrentRun;
 }): HealthReport {
   const counts = ({ check }: { readonly check: string }) => !skipped.includes(check);
   const rank = { critical: 0, warning: 1 } as const;

@@ -16,7 +16,7 @@ import { checkVersions } from '../checks/versions.js';
 import { checkVhosts } from '../checks/vhosts.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { CheckFailed, NotPermitted, TimedOut, Unavailable } from '../errors.js';
-import { aboutRun, seeRun } from './current-run.js';
+import { findCurrentRun, withRunAdvice } from './current-run.js';
 import { type HealthReport, healthReport, type NodeHealth } from './report.js';
 
 /** The checks of each function. A function is not called if all its checks are skipped. */
@@ -52,12 +52,12 @@ export interface HealthOptions {
  */
 export async function takeHealth(cluster: Cluster, { limits, skip, apiOnly }: HealthOptions): Promise<HealthReport> {
   const nodes = await askNodes(await everyNode(cluster));
-  refuseStranger(nodes);
+  throwIfAllRefuseLogin(nodes);
   const snapshot: Snapshot = { cluster, limits, nodes, apiOnly };
   const wanted = groups.filter(([checks]) => checks.some((check) => !skip.includes(check)));
-  const [run, ...outcomes] = await Promise.all([seeRun(nodes), ...wanted.map(([, check]) => check(snapshot))]);
+  const [run, ...outcomes] = await Promise.all([findCurrentRun(nodes), ...wanted.map(([, check]) => check(snapshot))]);
   const { found, notChecked } = mergeOutcomes(outcomes);
-  const outcome = { found: found.map((finding) => aboutRun(finding, run)), notChecked };
+  const outcome = { found: found.map((finding) => withRunAdvice(finding, run)), notChecked };
   const [first] = answering(nodes);
   return healthReport({ cluster: cluster.name, nodes: healthOfNodes(nodes), first, outcome, skipped: skip, run });
 }
@@ -70,13 +70,13 @@ async function everyNode(cluster: Cluster): Promise<readonly Node[]> {
     return [...new Map([...members, ...named()].map((node) => [node.name, node])).values()];
   } catch (error) {
     // Refused logins, timeouts and nodes that the node tool finds down are reported per node later.
-    const ofNodes = [Unavailable, NotPermitted, TimedOut, CheckFailed];
-    if (!ofNodes.some((Kind) => error instanceof Kind)) throw error;
+    const nodeErrors = [Unavailable, NotPermitted, TimedOut, CheckFailed];
+    if (!nodeErrors.some((Kind) => error instanceof Kind)) throw error;
     return named().length > 0 ? named() : cluster.nodes;
   }
 }
 
-function refuseStranger(nodes: readonly NodeAnswers[]): void {
+function throwIfAllRefuseLogin(nodes: readonly NodeAnswers[]): void {
   const [first] = nodes;
   if (nodes.every(({ problem }) => problem instanceof NotPermitted) && first?.problem !== undefined)
     throw first.problem;
@@ -86,7 +86,7 @@ function healthOfNodes(nodes: readonly NodeAnswers[]): readonly NodeHealth[] {
   const members = membersOf(nodes);
   const names = [...new Set([...members, ...nodes.map(({ name }) => name)])].toSorted();
   return names.map((name) => {
-    const own = nodes.find((of) => of.name === name);
+    const own = nodes.find((node) => node.name === name);
     const row = rowOf(name, nodes);
     return {
       ...{ name, running: row !== undefined || own?.speaks === true, answers: own?.view !== undefined },

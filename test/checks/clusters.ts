@@ -113,7 +113,7 @@ export async function healthOf(
 }
 
 /** `critical running rabbit@mq3: is down`. */
-export const told = (report: HealthReport): readonly string[] => report.findings.map(line);
+export const findingLines = (report: HealthReport): readonly string[] => report.findings.map(line);
 
 const line = ({ level, check, node, message }: HealthFinding): string =>
   `${level} ${[check, node].filter(Boolean).join(' ')}: ${message}`;

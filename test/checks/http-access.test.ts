@@ -2,7 +2,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { openApi } from '../../src/api/client.js';
-import { fromHere } from '../../src/checks/http-access.js';
+import { checkHttpAccess } from '../../src/checks/http-access.js';
 import type { Node } from '../../src/cluster/cluster.js';
 
 const servers: Server[] = [];
@@ -20,10 +20,10 @@ function serve(status: number, answers: Readonly<Record<string, unknown>>): Prom
   return new Promise((resolve) => server.listen(0, '127.0.0.1', () => resolve((server.address() as AddressInfo).port)));
 }
 
-async function told(url: string, { tunnel = false } = {}) {
+async function findingLines(url: string, { tunnel = false } = {}) {
   const api = openApi({ url, username: 'ops', password: async () => 'x', credentialsGiven: true } as never);
   const settings = { api: { tunnel: { value: tunnel }, proxy: { value: undefined } } };
-  const { items } = await fromHere({ api } as unknown as Node, settings as never);
+  const { items } = await checkHttpAccess({ api } as unknown as Node, settings as never);
   await api.close();
   return items.map(({ level, name, message }) => `${level} ${name}: ${message}`);
 }
@@ -36,7 +36,7 @@ test.each([
   ['management', 'failed user: ops, tagged management: it sees no nodes'],
 ])('a user tagged %s', async (tag, line) => {
   const port = await serve(200, { overview, whoami: { name: 'ops', tags: [tag] } });
-  expect(await told(`http://127.0.0.1:${port}`)).toEqual([
+  expect(await findingLines(`http://127.0.0.1:${port}`)).toEqual([
     'ok name: 127.0.0.1 is an address',
     `ok port: ${port} is open`,
     'ok HTTP: rabbit@mq1 answers, RabbitMQ 4.0.5',
@@ -46,29 +46,29 @@ test.each([
 
 test('a login that is refused', async () => {
   const port = await serve(401, {});
-  const lines = await told(`http://127.0.0.1:${port}`);
+  const lines = await findingLines(`http://127.0.0.1:${port}`);
   expect(lines.slice(2)).toEqual(['ok HTTP: something answers', expect.stringMatching(/^failed login: /)]);
 });
 
 test('something that speaks no TLS', async () => {
   const port = await serve(200, {});
-  expect((await told(`https://127.0.0.1:${port}`)).at(-1)).toMatch(/^failed TLS: /);
+  expect((await findingLines(`https://127.0.0.1:${port}`)).at(-1)).toMatch(/^failed TLS: /);
 });
 
 test('a port on which nothing listens, and a name that does not resolve', async () => {
   const port = await serve(200, {});
   servers.pop()?.close();
-  expect((await told(`http://127.0.0.1:${port}`)).at(-1)).toBe(
+  expect((await findingLines(`http://127.0.0.1:${port}`)).at(-1)).toBe(
     `failed port: ${port} on 127.0.0.1: nothing listens there`,
   );
-  expect(await told('http://no-such-host.invalid:15672')).toEqual([
+  expect(await findingLines('http://no-such-host.invalid:15672')).toEqual([
     'failed name: no-such-host.invalid does not resolve here',
   ]);
 });
 
 test('through a tunnel only the far side can be asked', async () => {
   const port = await serve(200, { overview, whoami: { name: 'ops', tags: ['administrator'] } });
-  expect((await told(`http://127.0.0.1:${port}`, { tunnel: true }))[0]).toBe(
+  expect((await findingLines(`http://127.0.0.1:${port}`, { tunnel: true }))[0]).toBe(
     'skipped port: through a tunnel or a proxy',
   );
 });

@@ -1,27 +1,27 @@
 import { expect, test } from 'vitest';
-import { onMachine } from '../../src/checks/machine.js';
-import type { Facts, Machine } from '../../src/checks/machine-inspection.js';
+import { checkMachine } from '../../src/checks/machine.js';
+import type { InspectedFacts, Machine } from '../../src/checks/machine-inspection.js';
 import type { BrokerProbe } from '../../src/ssh/broker-service.js';
 
-const well: Facts = {
+const well: InspectedFacts = {
   ...{ cookieOwner: 'rabbitmq 400', cookieHash: 'c0', version: '4.0.5-5' },
   ...{ epmd: new Map([['rabbit', 25_672]]), diskFree: 80e9, diskPercent: 40 },
 };
 const active: BrokerProbe = { service: 'active', instance: 'b:1:2', startedAt: 1, processes: 1, registered: true };
 
-function told({
+function findingLines({
   facts,
   probe,
   ...more
-}: { facts?: Partial<Facts>; probe?: Partial<BrokerProbe> } & Partial<Omit<Machine, 'facts' | 'probe'>> = {}) {
+}: { facts?: Partial<InspectedFacts>; probe?: Partial<BrokerProbe> } & Partial<Omit<Machine, 'facts' | 'probe'>> = {}) {
   const machine = { items: [], facts: { ...well, ...facts }, probe: { ...active, ...probe }, ...more };
-  return onMachine('rabbit@mq3', machine)
+  return checkMachine('rabbit@mq3', machine)
     .items.filter(({ level }) => level !== 'ok')
     .map(({ level, name, message }) => `${level} ${name}: ${message}`);
 }
 
 test('all is well', () => {
-  expect(told({ log: '2026-11-29 [info] fine\n', clock: { offset: 0.2, within: 0.1 } })).toEqual([]);
+  expect(findingLines({ log: '2026-11-29 [info] fine\n', clock: { offset: 0.2, within: 0.1 } })).toEqual([]);
 });
 
 test.each([
@@ -44,15 +44,15 @@ test.each([
   [{ probe: { service: 'unknown', processes: 0 } }, 'failed service: no process and no service there is this node'],
   [{ clock: { offset: -30, within: 0.1 } }, 'warning clock: 29.9 s behind this machine'],
 ] as const)('%#: %j', (found, line) => {
-  expect(told(found)).toEqual([line]);
+  expect(findingLines(found)).toEqual([line]);
 });
 
 test('the last errors of the log, and what they mean when it does not run', () => {
   const log = '2026-11-29 [info] fine\n2026-11-29 [error] <0.9.0> {eaddrinuse, 5672}\nBOOT FAILED\n';
-  expect(told({ log })).toEqual([
+  expect(findingLines({ log })).toEqual([
     'warning log: errors at its end:\n2026-11-29 [error] <0.9.0> {eaddrinuse, 5672}\nBOOT FAILED',
   ]);
-  const [, item] = onMachine('rabbit@mq3', {
+  const [, item] = checkMachine('rabbit@mq3', {
     items: [],
     probe: { ...active, service: 'failed', processes: 0 },
     log,

@@ -1,12 +1,14 @@
 import { expect, test } from 'vitest';
 import { NotPermitted, Unavailable } from '../../src/errors.js';
-import { failed, healthOf, nodeOf, notFound, three, told } from './clusters.js';
+import { failed, findingLines, healthOf, nodeOf, notFound, three } from './clusters.js';
 
 test('virtual hosts that are down on a node', async () => {
   const answers = {
     'GET health/checks/virtual-hosts': failed({ reason: 'Some virtual hosts are down', 'virtual-hosts': ['shop'] }),
   };
-  expect(told(await healthOf([{}, { answers }]))).toEqual(['critical vhosts rabbit@mq2: virtual hosts are down: shop']);
+  expect(findingLines(await healthOf([{}, { answers }]))).toEqual([
+    'critical vhosts rabbit@mq2: virtual hosts are down: shop',
+  ]);
 });
 
 test('a metadata store that is not there', async () => {
@@ -15,7 +17,7 @@ test('a metadata store that is not there', async () => {
       reason: 'Metadata store has not yet been initialized',
     }),
   };
-  expect(told(await healthOf([{}, {}, { answers }]))).toEqual([
+  expect(findingLines(await healthOf([{}, {}, { answers }]))).toEqual([
     'critical metadata-store rabbit@mq3: its metadata store is not well: Metadata store has not yet been initialized',
   ]);
 });
@@ -23,7 +25,7 @@ test('a metadata store that is not there', async () => {
 test('a port that the configuration opens, and the node does not', async () => {
   const text =
     '[{rabbit,[{tcp_listeners,[{"127.0.0.1",5673},5672]},{ssl_listeners,[5671]},{default_pass,<<"5999">>}]}]';
-  expect(told(await healthOf([{ answers: { 'GET config/effective': text } }]))).toEqual([
+  expect(findingLines(await healthOf([{ answers: { 'GET config/effective': text } }]))).toEqual([
     'critical listeners rabbit@mq1: does not listen on port 5673 (amqp), which its configuration opens',
     'critical listeners rabbit@mq1: does not listen on port 5671 (amqp/ssl), which its configuration opens',
   ]);
@@ -32,7 +34,7 @@ test('a port that the configuration opens, and the node does not', async () => {
 test('ports that Erlang prints as text, and those of plugins', async () => {
   const text = '[{rabbit,[{tcp_listeners,"PQ"}]},{rabbitmq_prometheus,[{tcp_config,[{port,15692}]}]}]';
   expect(
-    told(await healthOf([{ answers: { 'GET config/effective': text } }])).map((line) => line.split(',')[0]),
+    findingLines(await healthOf([{ answers: { 'GET config/effective': text } }])).map((line) => line.split(',')[0]),
   ).toEqual([
     'critical listeners rabbit@mq1: does not listen on port 80 (amqp)',
     'critical listeners rabbit@mq1: does not listen on port 81 (amqp)',
@@ -43,7 +45,7 @@ test('ports that Erlang prints as text, and those of plugins', async () => {
 test('before 3.10.13 the tool of the node tells its configuration; who may not see it is told so', async () => {
   const old = { answers: { 'GET config/effective': notFound } };
   const tools = { environment: { code: 0, stdout: '[{rabbit,[{tcp_listeners,[5679]}]}]\n' } };
-  expect(told(await healthOf([{ ...old, tools }]))).toEqual([expect.stringContaining('port 5679 (amqp)')]);
+  expect(findingLines(await healthOf([{ ...old, tools }]))).toEqual([expect.stringContaining('port 5679 (amqp)')]);
   const hidden = { answers: { 'GET config/effective': new NotPermitted('that is for administrators') } };
   expect(await healthOf([hidden])).toMatchObject({
     notChecked: [{ check: 'listeners', node: three[0], reason: 'that is for administrators' }],
@@ -61,7 +63,7 @@ test('feature flags that are off, and deprecated features in use', async () => {
     ],
   };
   const report = await healthOf([{ answers }]);
-  expect(told(report)).toEqual([
+  expect(findingLines(report)).toEqual([
     'warning feature-flags: stable feature flags are off: rabbitmq_4.1.0',
     'warning deprecated-features: transient_nonexcl_queues is in use, and deprecated: a later version will not have it',
   ]);
@@ -71,7 +73,7 @@ test('feature flags that are off, and deprecated features in use', async () => {
 test('versions that differ; flags of the newer one are not missed meanwhile', async () => {
   const answers = { 'GET feature-flags': [{ name: 'rabbitmq_4.1.0', state: 'disabled', stability: 'stable' }] };
   const report = await healthOf([{ answers }, {}, { version: '4.1.8' }]);
-  expect(told(report)).toEqual([
+  expect(findingLines(report)).toEqual([
     'warning versions: nodes run different versions of RabbitMQ: 4.0.5 on rabbit@mq1, rabbit@mq2; 4.1.8 on rabbit@mq3',
   ]);
   expect(report.findings[0]?.advice).toContain('rolling-upgrade --to 4.1.8');
@@ -103,13 +105,13 @@ test('before 3.8.10 the tool of the node tells of certificates', async () => {
   const answers = { 'GET health/checks/certificate-expiration/30/days': notFound };
   const stdout = JSON.stringify({ result: 'error', expired: [listener('/old.pem', '2026-01-02 3:04:05')] });
   const report = await healthOf([{ answers, tools: { check_certificate_expiration: { code: 69, stdout } } }]);
-  expect(told(report)).toEqual([
+  expect(findingLines(report)).toEqual([
     'critical certificates rabbit@mq1: the certificate in /old.pem has expired on 2026-01-02',
   ]);
 });
 
 test('a clock that goes differently, over SSH; what SSH does not reach is not checked', async () => {
-  expect(told(await healthOf([{}, {}, { ahead: -30 }]))).toEqual([
+  expect(findingLines(await healthOf([{}, {}, { ahead: -30 }]))).toEqual([
     expect.stringMatching(
       /^warning clock rabbit@mq3: its clock is (30|29\.\d) s behind that of the others \(more than 2 s\)$/,
     ),
@@ -124,5 +126,5 @@ test('a clock that goes differently, over SSH; what SSH does not reach is not ch
   const nodes = unreached.map((node) => ({ name: node.name, node, speaks: false }));
   const asked = { cluster: undefined as never, limits, nodes };
   expect((await checkClocks({ ...asked, apiOnly: false })).notChecked.map(({ node }) => node)).toEqual(three);
-  expect((await clock({ ...asked, apiOnly: true })).notChecked).toMatchObject([{ check: 'clock' }]);
+  expect((await checkClocks({ ...asked, apiOnly: true })).notChecked).toMatchObject([{ check: 'clock' }]);
 });

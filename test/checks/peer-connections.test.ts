@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import type { Facts } from '../../src/checks/machine-inspection.js';
-import { betweenNodes } from '../../src/checks/peer-connections.js';
+import type { InspectedFacts } from '../../src/checks/machine-inspection.js';
+import { checkPeerConnections } from '../../src/checks/peer-connections.js';
 import type { Node } from '../../src/cluster/cluster.js';
 
 /** A node whose machine answers the line script with these words. */
-const looked = (name: string, stdout: string, facts: Partial<Facts> = {}, code = 0) => ({
+const looked = (name: string, stdout: string, facts: Partial<InspectedFacts> = {}, code = 0) => ({
   node: { name, host: { name, run: async () => ({ stdout, stderr: '', code, seconds: 0 }) } } as unknown as Node,
   machine: {
     items: [],
@@ -17,25 +17,29 @@ const looked = (name: string, stdout: string, facts: Partial<Facts> = {}, code =
 
 const other = looked('rabbit@mq2', '');
 const told = async (one: ReturnType<typeof looked>, others = [other]) =>
-  (await betweenNodes(one, others)).items.map(({ level, name, message }) => `${level} ${name}: ${message}`);
+  (await checkPeerConnections(one, others)).items.map(({ level, name, message }) => `${level} ${name}: ${message}`);
 
 test('names resolve, ports answer, cookies are the same', async () => {
-  expect(await told(looked('rabbit@mq1', 'address 10.0.0.2\n'))).toEqual([
+  expect(await findingLines(looked('rabbit@mq1', 'address 10.0.0.2\n'))).toEqual([
     'ok rabbit@mq2: mq2 is 10.0.0.2 there, and answers',
     'ok cookie: the same as that of rabbit@mq2',
   ]);
 });
 
 test('a name that does not resolve, a port that is shut, a machine that cannot try', async () => {
-  expect((await told(looked('rabbit@mq1', 'unresolved\n')))[0]).toBe('failed rabbit@mq2: mq2 does not resolve there');
-  expect((await told(looked('rabbit@mq1', 'address 10.0.0.2\nclosed 25672\n')))[0]).toBe(
+  expect((await findingLines(looked('rabbit@mq1', 'unresolved\n')))[0]).toBe(
+    'failed rabbit@mq2: mq2 does not resolve there',
+  );
+  expect((await findingLines(looked('rabbit@mq1', 'address 10.0.0.2\nclosed 25672\n')))[0]).toBe(
     'failed rabbit@mq2: mq2 (10.0.0.2) cannot be reached at port 25672',
   );
-  expect((await told(looked('rabbit@mq1', '', {}, 127)))[0]).toMatch(/^skipped rabbit@mq2/);
+  expect((await findingLines(looked('rabbit@mq1', '', {}, 127)))[0]).toMatch(/^skipped rabbit@mq2/);
 });
 
 test('another cookie, which is not shown, and another version', async () => {
-  const lines = await told(looked('rabbit@mq1', 'address 10.0.0.2\n', { cookieHash: 'c1', version: '4.1.8-1' }));
+  const lines = await findingLines(
+    looked('rabbit@mq1', 'address 10.0.0.2\n', { cookieHash: 'c1', version: '4.1.8-1' }),
+  );
   expect(lines.slice(1)).toEqual([
     'failed cookie: differs from that of rabbit@mq2: they cannot talk to each other',
     'warning version: it has 4.1.8-1, rabbit@mq2 has 4.0.5-5',
@@ -44,7 +48,7 @@ test('another cookie, which is not shown, and another version', async () => {
 });
 
 test('nobody else', async () => {
-  expect(await told(looked('rabbit@mq1', ''), [])).toEqual([
+  expect(await findingLines(looked('rabbit@mq1', ''), [])).toEqual([
     'skipped others: no other node is known: name two, or more',
   ]);
 });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ApiUnavailable } from '../../src/api/errors.js';
 import { NotPermitted } from '../../src/errors.js';
-import { failed, healthOf, told } from './clusters.js';
+import { failed, findingLines, healthOf } from './clusters.js';
 
 const queue = (name: string, more: object) => ({
   name,
@@ -20,7 +20,9 @@ test('queues that are down, or without a leader', async () => {
     queue('lost', { type: 'quorum', vhost: '/shop', state: 'minority', leader: 'rabbit@mq1' }),
     queue('new', { type: 'stream', state: 'running', node: undefined }),
   );
-  expect(told(report)).toEqual(['critical leaders: queues without a leader, or down: down, lost in /shop, new']);
+  expect(findingLines(report)).toEqual([
+    'critical leaders: queues without a leader, or down: down, lost in /shop, new',
+  ]);
 });
 
 test('what 4.1 says itself of leaders is added, and told once', async () => {
@@ -40,12 +42,14 @@ test('long queues: the longest first, the level that of the longest', async () =
     queue('b', { messages: 12_034 }),
     queue('c', { messages: 3 }),
   );
-  expect(told(report)).toEqual(['warning queue-length: queues have more than 1,000 messages: b (12,034), a (1,001)']);
+  expect(findingLines(report)).toEqual([
+    'warning queue-length: queues have more than 1,000 messages: b (12,034), a (1,001)',
+  ]);
   expect(report.findings[0]).toMatchObject({ value: 12_034, names: ['b', 'a'] });
 });
 
 test('unacknowledged messages', async () => {
-  expect(told(await of(queue('a', { messages: 2000, messages_unacknowledged: 1500 })))).toEqual([
+  expect(findingLines(await of(queue('a', { messages: 2000, messages_unacknowledged: 1500 })))).toEqual([
     'warning queue-length: queues have more than 1,000 messages: a (2,000)',
     'warning unacknowledged: queues have more than 1,000 unacknowledged messages: a (1,500)',
   ]);
@@ -58,12 +62,14 @@ test('mirrors that are not synchronised', async () => {
     queue('half', { slave_nodes: two, synchronised_slave_nodes: ['rabbit@mq2'] }),
     queue('none', { slave_nodes: ['rabbit@mq2'] }),
   );
-  expect(told(report)).toEqual(['warning mirrors: mirrored queues have mirrors that are not synchronised: half, none']);
+  expect(findingLines(report)).toEqual([
+    'warning mirrors: mirrored queues have mirrors that are not synchronised: half, none',
+  ]);
 });
 
 test('a list of queues that does not come is a finding; one that may not be seen is not checked', async () => {
   const late = new ApiUnavailable('timeout', 'no answer from mq1:15672 within 10 s', { reached: true });
-  expect(told(await healthOf([{ answers: { 'GET queues': late } }]))).toEqual([
+  expect(findingLines(await healthOf([{ answers: { 'GET queues': late } }]))).toEqual([
     'warning leaders rabbit@mq1: did not answer this question: no answer from mq1:15672 within 10 s',
   ]);
   const hidden = await healthOf([{ answers: { 'GET queues': new NotPermitted('mon may not see queues') } }]);
@@ -85,7 +91,7 @@ test('nodes that queues cannot lose: for now, and by how they are made', async (
       queue('orders', { type: 'quorum', leader: 'rabbit@mq1', members: ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'] }),
     ],
   };
-  expect(told(await healthOf([{ answers }]))).toEqual([
+  expect(findingLines(await healthOf([{ answers }]))).toEqual([
     'warning quorum rabbit@mq1: is one that these cannot lose, for they have too few replicas: single',
     'warning quorum rabbit@mq1: is one that these cannot lose now, or their majority is gone: orders',
   ]);

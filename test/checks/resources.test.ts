@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { thresholdOf } from '../../src/config/health-thresholds.js';
-import { failed, healthOf, notFound, three, told, usualLimits } from './clusters.js';
+import { failed, findingLines, healthOf, notFound, three, usualLimits } from './clusters.js';
 
 test('an alarm, told once though all nodes know it, and not measured as well', async () => {
   const reason = 'There are alarms in effect in the cluster';
   const answers = { 'GET health/checks/alarms': failed({ reason, alarms: [{ node: three[1], resource: 'memory' }] }) };
   const report = await healthOf([{ answers }, { answers, row: { mem_used: 300, mem_limit: 100, mem_alarm: true } }]);
-  expect(told(report)).toEqual([
+  expect(findingLines(report)).toEqual([
     'critical alarms rabbit@mq2: has a memory alarm: publishers are blocked in the whole cluster',
   ]);
   expect(report.findings[0]?.advice).toContain('memory_breakdown');
@@ -14,7 +14,7 @@ test('an alarm, told once though all nodes know it, and not measured as well', a
 
 test('a disk alarm, as nodes call it', async () => {
   const answers = { 'GET health/checks/alarms': failed({ alarms: [{ node: three[1], resource: 'disk space' }] }) };
-  expect(told(await healthOf([{ answers }, { row: { disk_free: 1, disk_free_limit: 2 } }]))).toEqual([
+  expect(findingLines(await healthOf([{ answers }, { row: { disk_free: 1, disk_free_limit: 2 } }]))).toEqual([
     'critical alarms rabbit@mq2: has a disk alarm: publishers are blocked in the whole cluster',
   ]);
 });
@@ -22,7 +22,7 @@ test('a disk alarm, as nodes call it', async () => {
 test('before 3.8.10 the rows of the nodes tell alarms', async () => {
   const row = { disk_free_alarm: true, disk_free: 0, disk_free_limit: 50e6 };
   const answers = { 'GET health/checks/alarms': notFound };
-  expect(told(await healthOf([{ row, answers }, { answers }, { answers }]))).toEqual([
+  expect(findingLines(await healthOf([{ row, answers }, { answers }, { answers }]))).toEqual([
     'critical alarms rabbit@mq1: has a disk alarm: publishers are blocked in the whole cluster',
   ]);
 });
@@ -52,21 +52,21 @@ test.each([
   ],
   [{ mem_used: undefined, disk_free: undefined, fd_used: undefined }, []],
 ] as const)('%j', async (row, lines) => {
-  expect(told(await healthOf([{ row }]))).toEqual(lines);
+  expect(findingLines(await healthOf([{ row }]))).toEqual(lines);
 });
 
 test('thresholds of the user', async () => {
   const limits = { ...usualLimits, memory: thresholdOf('memory', [10]) };
-  expect(told(await healthOf([{ row: { mem_used: 20, mem_limit: 100 } }], { limits }))).toEqual([
+  expect(findingLines(await healthOf([{ row: { mem_used: 20, mem_limit: 100 } }], { limits }))).toEqual([
     'warning memory rabbit@mq1: uses 20 % of the memory that it may (more than 10 %)',
   ]);
   const off = { ...usualLimits, memory: thresholdOf('memory', []) };
-  expect(told(await healthOf([{ row: { mem_used: 99, mem_limit: 100 } }], { limits: off }))).toEqual([]);
+  expect(findingLines(await healthOf([{ row: { mem_used: 99, mem_limit: 100 } }], { limits: off }))).toEqual([]);
 });
 
 test('churn, as each node counts its own', async () => {
   const row = { connection_created_details: { rate: 150.2 }, channel_created_details: { rate: 3 } };
-  expect(told(await healthOf([{ row }]))).toEqual([
+  expect(findingLines(await healthOf([{ row }]))).toEqual([
     'warning connection-churn rabbit@mq1: has 150.2 new connections a second (more than 100 a second)',
   ]);
 });

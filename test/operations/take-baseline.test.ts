@@ -3,7 +3,7 @@ import type { Cluster } from '../../src/cluster/cluster.js';
 import type { Baseline } from '../../src/operations/baseline.js';
 import type { Member } from '../../src/operations/member.js';
 import { compareBaseline, takeBaseline } from '../../src/operations/take-baseline.js';
-import { api, told } from './preflight/surveys.js';
+import { api, verdictLines } from './preflight/surveys.js';
 
 const durable = { durable: true, auto_delete: false, exclusive: false, type: 'classic', state: 'running' };
 
@@ -36,7 +36,7 @@ const versions = { 'rabbit@mq1': '4.0.9', 'rabbit@mq2': '4.0.9' };
 
 test('all there: totals are told, whatever they are', () => {
   const after = { ...before, versions, messages: 0, connections: 1, leaders: {}, queues: [...before.queues, '/\0new'] };
-  expect(told(compareBaseline(before, after))).toEqual([
+  expect(verdictLines(compareBaseline(before, after))).toEqual([
     'warning: the statistics count 0 messages, and 7 before. They lag behind after a restart, and consumers take messages: look again in a minute (rabbitctl list_queues name messages)',
     'ok: 3 durable queues (2 before), 1 connections (3), leaders none (rabbit@mq1: 2), 4.0.9. Messages by the statistics, which lag behind: 0 (7)',
   ]);
@@ -44,7 +44,7 @@ test('all there: totals are told, whatever they are', () => {
 
 test('a node that leads nothing any more is told', () => {
   const led = { ...before, leaders: { 'rabbit@mq1': 3, 'rabbit@mq2': 3 } };
-  expect(told(compareBaseline(led, { ...led, versions, leaders: { 'rabbit@mq1': 6 } }))[0]).toBe(
+  expect(verdictLines(compareBaseline(led, { ...led, versions, leaders: { 'rabbit@mq1': 6 } }))[0]).toBe(
     'warning: rabbit@mq2 leads no queue any more: rabbitctl rebalance-leaders',
   );
 });
@@ -52,7 +52,7 @@ test('a node that leads nothing any more is told', () => {
 test('what is missing, or has lost its leader, is a blocker; two versions are a warning', () => {
   const mixed = { 'rabbit@mq1': '4.0.9', 'rabbit@mq2': '4.0.5' };
   const after = { ...before, queues: ['/\0a'], leaderless: ['/\0a'], members: ['rabbit@mq1'], versions: mixed };
-  expect(told(compareBaseline(before, after)).slice(0, -1)).toEqual([
+  expect(verdictLines(compareBaseline(before, after)).slice(0, -1)).toEqual([
     'blocker: queues that were there before are missing: b in /shop',
     'blocker: queues that had a leader before have none: a',
     'blocker: members that were there before are missing: rabbit@mq2',
@@ -62,18 +62,18 @@ test('what is missing, or has lost its leader, is a blocker; two versions are a 
 
 test('what had no leader before is not held against the run', () => {
   const lame = { ...before, leaderless: ['/\0a'] };
-  expect(told(compareBaseline(lame, { ...lame, versions }))).toEqual([expect.stringMatching(/^ok/)]);
+  expect(verdictLines(compareBaseline(lame, { ...lame, versions }))).toEqual([expect.stringMatching(/^ok/)]);
 });
 
 test('many names are cut short', () => {
   const queues = Array.from({ length: 12 }, (_, at) => `/\0q${at}`);
-  const [verdict] = told(compareBaseline({ ...before, queues }, { ...before, queues: [] }));
+  const [verdict] = verdictLines(compareBaseline({ ...before, queues }, { ...before, queues: [] }));
   expect(verdict).toMatch(/q0, q1, q2, q3, q4 and 7 more$/);
 });
 
 test('mirrors that the restarts have left empty are told', () => {
   const after = { ...before, versions, unsynchronised: ['/\0a', '/shop\0b'] };
-  expect(told(compareBaseline({ ...before, unsynchronised: ['/\0a'] }, after))[0]).toMatch(
+  expect(verdictLines(compareBaseline({ ...before, unsynchronised: ['/\0a'] }, after))[0]).toMatch(
     /^warning: not all mirrors are synchronised any more of b in \/shop\. When nobody needs the queue for a while: rabbitctl sync_queue NAME/,
   );
 });

@@ -10,11 +10,11 @@ export const capacity: Check = ({ members }) => {
   );
   if (nodes.length < 2) return [];
   const found = [
-    ...share(
+    ...overloadFindings(
       nodes.map(({ mem_used: used, mem_limit: limit }) => ({ used, limit })),
       'memory',
     ),
-    ...share(
+    ...overloadFindings(
       nodes.map(({ fd_used: used, fd_total: limit }) => ({ used, limit })),
       'file descriptors',
     ),
@@ -22,19 +22,19 @@ export const capacity: Check = ({ members }) => {
   return findings('capacity', found, 'the other nodes can carry the load of each');
 };
 
-interface Use {
+interface Usage {
   readonly used: number | undefined;
   readonly limit: number | undefined;
 }
 
 /** Compares total usage with the capacity that remains without the largest node. */
-function share(nodes: readonly Use[], what: string): readonly RunFinding[] {
+function overloadFindings(nodes: readonly Usage[], resource: string): readonly RunFinding[] {
   const limits = nodes.map(({ limit = 0 }) => limit);
   const total = nodes.reduce((sum, { used = 0 }) => sum + used, 0);
   const left = limits.reduce((sum, limit) => sum + limit, 0) - Math.max(...limits);
   const percent = left > 0 ? Math.round((total / left) * 100) : 0;
   if (percent <= 80) return [];
-  const message = `with one node down the others would use ${percent} % of their ${what}. Take load away, or give them more`;
+  const message = `with one node down the others would use ${percent} % of their ${resource}. Take load away, or give them more`;
   return [percent > 100 ? { level: 'blocker', message, override: 'low-capacity' } : { level: 'warning', message }];
 }
 

@@ -32,9 +32,9 @@ export const membership: Check = async ({ members }) => {
 
 /** Asks only one node: all nodes share the maintenance status. */
 async function drainedOf(members: readonly MemberSurvey[]): Promise<MemberFindings> {
-  const byEase = members.toSorted((one, other) => one.problems.length - other.problems.length);
-  const asked = byEase.find(({ view }) => view !== undefined);
-  return eachMember(asked === undefined ? [] : [asked], async ({ member, view = [] }) =>
+  const healthiestFirst = members.toSorted((one, other) => one.problems.length - other.problems.length);
+  const via = healthiestFirst.find(({ view }) => view !== undefined);
+  return eachMember(via === undefined ? [] : [via], async ({ member, view = [] }) =>
     (await checkMaintenance(member, view)).map(asBlocker),
   );
 }
@@ -94,7 +94,7 @@ export const initialSync: Check = async (survey) => {
  */
 export const metadataStore: Check = async (survey) => {
   const members = membersSince('4.0.6', survey.members);
-  const group = await groupOf(survey);
+  const group = await checkKhepriGroup(survey);
   if (members.length === 0 && group === undefined) return [];
   const { found, all } = await eachMember(members, async ({ member }) =>
     (await checkMetadataStore(member)).map(transientBlocker),
@@ -104,7 +104,7 @@ export const metadataStore: Check = async (survey) => {
 };
 
 /** Checks Khepri's Raft group through one node. Returns undefined without Khepri. */
-async function groupOf({ members, flags = [] }: Survey): Promise<MemberFindings | undefined> {
+async function checkKhepriGroup({ members, flags = [] }: Survey): Promise<MemberFindings | undefined> {
   const isOn = flags.some(({ name, state }) => name === 'khepri_db' && state === 'enabled');
   const [via] = answeringMembers(members);
   if (via === undefined || !(isOn || membersSince('4.3.0', [via]).length > 0)) return undefined;

@@ -11,26 +11,26 @@ import { targetVersion } from './versions.js';
 export const disk: Check = async (survey, options) => {
   const turns = turnsOf(survey, options);
   const to = targetVersion(survey, options);
-  const small = turns.flatMap((of) => [
-    ...roomForPackages(of),
-    ...roomForCopy(of, to, options),
-    ...dataElsewhere(of, to, options),
+  const small = turns.flatMap((member) => [
+    ...roomForPackages(member),
+    ...roomForCopy(member, to, options),
+    ...dataElsewhere(member, to, options),
   ]);
   const found = [...small, ...(await backupRoom(turns, options))];
   return findings(
     'disk',
     found,
     'there is room on every disk',
-    turns.every((of) => of.disk !== undefined),
+    turns.every((member) => member.disk !== undefined),
   );
 };
 
 /** Bytes needed to download and unpack the RabbitMQ and Erlang packages, plus a margin. */
-const packagesTake = 300 * 1024 ** 2;
+const packageBytes = 300 * 1024 ** 2;
 
 function roomForPackages({ name, disk, candidate }: MemberSurvey): readonly RunFinding[] {
-  if (disk === undefined || candidate === undefined || disk.freeForPackages >= packagesTake) return [];
-  const message = `${megabytes(disk.freeForPackages)} are free for packages, ${megabytes(packagesTake)} are wanted: make room in /usr and /var`;
+  if (disk === undefined || candidate === undefined || disk.freeForPackages >= packageBytes) return [];
+  const message = `${megabytes(disk.freeForPackages)} are free for packages, ${megabytes(packageBytes)} are wanted: make room in /usr and /var`;
   return [{ level: 'blocker', node: name, message, override: 'small-disk' }];
 }
 

@@ -21,50 +21,52 @@ export const erlang: Check = (survey, options) => {
       '',
     );
   }
-  const versions = [...new Set(turns.flatMap((of) => comingTo(of) ?? runningOn(of) ?? []))].toSorted(compareVersions);
+  const versions = [...new Set(turns.flatMap((member) => nextErlang(member) ?? runningErlang(member) ?? []))].toSorted(
+    compareVersions,
+  );
   return findings(
     'erlang',
-    turns.flatMap((of) => erlangFinding(of, to)),
+    turns.flatMap((member) => erlangFinding(member, to)),
     `Erlang ${versions.join(' and ')} suits ${to}`,
   );
 };
 
-function erlangFinding(of: MemberSurvey, to: string): readonly RunFinding[] {
-  const coming = comingTo(of);
-  const version = coming ?? runningOn(of);
+function erlangFinding(member: MemberSurvey, to: string): readonly RunFinding[] {
+  const coming = nextErlang(member);
+  const version = coming ?? runningErlang(member);
   if (version === undefined || isErlangSupported(to, version) !== false) return [];
   const range = erlangRange(to);
   const supported = range?.from === range?.to ? range?.to : `${range?.from} to ${range?.to}`;
   const message = `RabbitMQ ${to} supports Erlang ${supported}, not ${version}`;
-  if (coming === undefined || isRunning(coming, of)) {
-    return [{ level: 'warning', node: of.name, message: `${message}, which runs already` }];
+  if (coming === undefined || isRunning(coming, member)) {
+    return [{ level: 'warning', node: member.name, message: `${message}, which runs already` }];
   }
   return [
     {
-      ...{ level: 'blocker', node: of.name, override: 'unsupported-erlang' },
-      message: `${message}, which ${broughtBy(of) === undefined ? 'is installed and comes with the next start. Put the one that runs back' : 'the package brings. Give its repository a supported one, or hold Erlang back'}`,
+      ...{ level: 'blocker', node: member.name, override: 'unsupported-erlang' },
+      message: `${message}, which ${packagedErlang(member) === undefined ? 'is installed and comes with the next start. Put the one that runs back' : 'the package brings. Give its repository a supported one, or hold Erlang back'}`,
     },
   ];
 }
 
-const runningOn = ({ overview }: MemberSurvey): string | undefined => overview?.erlang_version;
+const runningErlang = ({ overview }: MemberSurvey): string | undefined => overview?.erlang_version;
 
 /** Compares by prefix: 27 or 27.3.4 may be a truncated version. */
-function isRunning(version: string, of: MemberSurvey): boolean {
-  const running = runningOn(of) ?? '';
+function isRunning(version: string, member: MemberSurvey): boolean {
+  const running = runningErlang(member) ?? '';
   return running === version || running.startsWith(`${version}.`) || version.startsWith(`${running}.`);
 }
 
-function isChanged(of: MemberSurvey): boolean {
-  const coming = comingTo(of);
-  return coming !== undefined && runningOn(of) !== undefined && !isRunning(coming, of);
+function isChanged(member: MemberSurvey): boolean {
+  const coming = nextErlang(member);
+  return coming !== undefined && runningErlang(member) !== undefined && !isRunning(coming, member);
 }
 
-const comingTo = (of: MemberSurvey): string | undefined => broughtBy(of) ?? onDisk(of);
+const nextErlang = (member: MemberSurvey): string | undefined => packagedErlang(member) ?? installedErlang(member);
 
-const broughtBy = ({ changes = [] }: MemberSurvey): string | undefined => erlangOf(changes.find(isErlang)?.to);
+const packagedErlang = ({ changes = [] }: MemberSurvey): string | undefined => erlangOf(changes.find(isErlang)?.to);
 
-const onDisk = ({ installed }: MemberSurvey): string | undefined =>
+const installedErlang = ({ installed }: MemberSurvey): string | undefined =>
   erlangOf(installed?.packages.find(isErlang)?.version);
 
 const isErlang = ({ name }: { readonly name: string }): boolean => /^(erlang-base|erlang|esl-erlang)$/.test(name);

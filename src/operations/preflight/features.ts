@@ -57,11 +57,11 @@ export const deprecatedFeatures: Check = async (survey, options) => {
   if (to === undefined || via === undefined) return [];
   const used = await checkDeprecatedFeatures(via.member);
   if (used === undefined) return [];
-  const found = used.map((feature) => findingOf(feature, to, survey));
+  const found = used.map((feature) => deprecationFinding(feature, to, survey));
   return findings('deprecated-features', found, 'no deprecated feature is in use');
 };
 
-function findingOf({ names = [], message }: HealthFinding, to: string, survey: Survey): RunFinding {
+function deprecationFinding({ names = [], message }: HealthFinding, to: string, survey: Survey): RunFinding {
   const [name = ''] = names;
   const denial = deniedSince[name];
   if (denial === undefined || compareVersions(to, denial.since) < 0) {
@@ -71,10 +71,10 @@ function findingOf({ names = [], message }: HealthFinding, to: string, survey: S
   if (denial.gone === undefined && isPermitted(permission, survey)) {
     return { level: 'warning', message: `${name} is in use, and ${to} has it for as long as ${permission} is true` };
   }
-  const way = denial.gone === undefined ? `, or set ${permission} = true on every node first` : '';
+  const alternative = denial.gone === undefined ? `, or set ${permission} = true on every node first` : '';
   return {
     ...{ level: 'blocker', override: 'deprecated-features' },
-    message: `${name} is in use, and ${to} denies it (${denial.source}). Do without it${way}. What is in use: ${commandToType('list_deprecated_features', [], { used: true })}`,
+    message: `${name} is in use, and ${to} denies it (${denial.source}). Do without it${alternative}. What is in use: ${commandToType('list_deprecated_features', [], { used: true })}`,
   };
 }
 

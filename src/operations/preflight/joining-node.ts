@@ -1,5 +1,5 @@
 import { commandToType } from '../../advice.js';
-import { inWords, listed, queueName } from '../../checks/message-parts.js';
+import { errorWithHint, listed, queueName } from '../../checks/message-parts.js';
 import type { Newcomer } from '../membership/newcomer.js';
 import type { RunOptions } from '../run-options.js';
 import { isDown } from '../stopping/is-down.js';
@@ -15,7 +15,7 @@ export const newcomerChecks = (newcomers: readonly Newcomer[]): Checks => ({
   newcomer: (_, options) =>
     findings(
       'newcomer',
-      newcomers.flatMap((of) => standing(of, options)),
+      newcomers.flatMap((newcomer) => readinessFindings(newcomer, options)),
       'it runs, and is in no other cluster',
     ),
   'newcomer-data': () =>
@@ -23,11 +23,11 @@ export const newcomerChecks = (newcomers: readonly Newcomer[]): Checks => ({
   'newcomer-version': (survey) => {
     const versions = runningVersions(survey);
     const fine = `it runs ${versions.join(' and ')}, too`;
-    const found = newcomers.flatMap((of) => version(of, versions));
+    const found = newcomers.flatMap((newcomer) => version(newcomer, versions));
     return findings('newcomer-version', found, fine, allSeen(newcomers));
   },
   cookie: (_, { syncCookie }) => {
-    const found = newcomers.flatMap((of) => cookie(of, syncCookie === true));
+    const found = newcomers.flatMap((newcomer) => cookie(newcomer, syncCookie === true));
     return findings('cookie', found, 'the same Erlang cookie everywhere', allSeen(newcomers));
   },
   network: () => {
@@ -39,7 +39,7 @@ export const newcomerChecks = (newcomers: readonly Newcomer[]): Checks => ({
 
 const allSeen = (newcomers: readonly Newcomer[]): boolean => newcomers.every(({ machine }) => machine !== undefined);
 
-const about = ({ member }: Newcomer, level: RunFinding['level'], message: string): RunFinding => ({
+const findingFor = ({ member }: Newcomer, level: RunFinding['level'], message: string): RunFinding => ({
   ...{ level, message },
   node: member.name,
 });
@@ -47,42 +47,52 @@ const about = ({ member }: Newcomer, level: RunFinding['level'], message: string
 /** True if the whole broker is stopped, including the Erlang runtime. */
 const isStopped = ({ probe }: Newcomer): boolean => probe !== undefined && isDown(probe);
 
-function standing(of: Newcomer, options: RunOptions): readonly RunFinding[] {
-  const { member, problem, runs, view } = of;
-  if (problem !== undefined) return [about(of, 'blocker', inWords(problem))];
-  if (runs === false) return notRunning(of, options);
+function readinessFindings(newcomer: Newcomer, options: RunOptions): readonly RunFinding[] {
+  const { member, problem, runs, view } = newcomer;
+  if (problem !== undefined) return [findingFor(newcomer, 'blocker', errorWithHint(problem))];
+  if (runs === false) return notRunning(newcomer, options);
   const others = view?.members.filter((name) => name !== member.name) ?? [];
   const [other] = others;
   if (other === undefined) return [];
   const remove = commandToType('remove-node', [member.name], { node: other });
-  return [about(of, 'blocker', `is in a cluster already, with ${listed(others)}. First remove it there: ${remove}`)];
+  return [
+    findingFor(
+      newcomer,
+      'blocker',
+      `is in a cluster already, with ${listed(others)}. First remove it there: ${remove}`,
+    ),
+  ];
 }
 
 /** Only a running node can list its queues and users. */
-function notRunning(of: Newcomer, options: RunOptions): readonly RunFinding[] {
-  const { name, node } = of.member;
-  const { probe } = of;
+function notRunning(newcomer: Newcomer, options: RunOptions): readonly RunFinding[] {
+  const { name, node } = newcomer.member;
+  const { probe } = newcomer;
   if (probe?.service === 'unknown') return brokerFindings({ name, machine: node.host.name, probe }, options, '');
   if (probe?.service === 'activating' || probe?.service === 'deactivating') {
     const words = probe.service === 'activating' ? 'starting' : 'stopping';
-    return [{ ...about(of, 'blocker', `its broker is ${words}: wait until that is over`), lasting: 'transient' }];
+    return [
+      { ...findingFor(newcomer, 'blocker', `its broker is ${words}: wait until that is over`), lasting: 'transient' },
+    ];
   }
-  const [what, start] = isStopped(of)
+  const [what, start] = isStopped(newcomer)
     ? ['its broker is stopped', commandToType('start-node', [name])]
     : ['its broker runs without the application RabbitMQ', commandToType('start_app', [], { node: name })];
-  return [about(of, 'blocker', `${what}, so that its queues and users cannot be listed\nStart it: ${start}`)];
+  return [
+    findingFor(newcomer, 'blocker', `${what}, so that its queues and users cannot be listed\nStart it: ${start}`),
+  ];
 }
 
 /** Joining permanently deletes the node's queues and replaces its users and virtual hosts with the cluster's. */
-function data(of: Newcomer): readonly RunFinding[] {
-  const { queues = [], users = [], vhosts = [] } = of.data ?? {};
+function data(newcomer: Newcomer): readonly RunFinding[] {
+  const { queues = [], users = [], vhosts = [] } = newcomer.data ?? {};
   const names = listed(queues.map(({ vhost, name }) => queueName(vhost, name)));
   const lost: RunFinding[] =
     queues.length === 0
       ? []
       : [
           {
-            ...about(of, 'blocker', `joining deletes its queues with all that is in them: ${names}`),
+            ...findingFor(newcomer, 'blocker', `joining deletes its queues with all that is in them: ${names}`),
             override: 'data-loss',
           },
         ];
@@ -91,45 +101,54 @@ function data(of: Newcomer): readonly RunFinding[] {
     ...(vhosts.length === 0 ? [] : [`virtual hosts ${listed(vhosts)}`]),
   ];
   if (replaced.length === 0) return lost;
-  return [...lost, about(of, 'warning', `its own ${replaced.join(' and ')} give way to those of the cluster`)];
+  return [
+    ...lost,
+    findingFor(newcomer, 'warning', `its own ${replaced.join(' and ')} give way to those of the cluster`),
+  ];
 }
 
-function version(of: Newcomer, versions: readonly string[]): readonly RunFinding[] {
-  const own = of.view?.running[of.member.name];
+function version(newcomer: Newcomer, versions: readonly string[]): readonly RunFinding[] {
+  const own = newcomer.view?.running[newcomer.member.name];
   if (own === undefined || own === '' || versions.includes(own)) return [];
   const message = `runs RabbitMQ ${own}, the cluster ${versions.join(' and ')}`;
-  if (versions.some((other) => seriesOf(other) === seriesOf(own))) return [about(of, 'warning', message)];
-  return [{ ...about(of, 'blocker', `${message}: install the cluster's version there`), override: 'version-skew' }];
+  if (versions.some((other) => seriesOf(other) === seriesOf(own))) return [findingFor(newcomer, 'warning', message)];
+  return [
+    { ...findingFor(newcomer, 'blocker', `${message}: install the cluster's version there`), override: 'version-skew' },
+  ];
 }
 
 /** Compares cookie hashes; the cookies themselves are not read. */
-function cookie(of: Newcomer, copied: boolean): readonly RunFinding[] {
-  const { machine, around } = of;
+function cookie(newcomer: Newcomer, copied: boolean): readonly RunFinding[] {
+  const { machine, around } = newcomer;
   if (machine === undefined) return [];
-  const cookies = new Set(around.map((one) => one.cookie));
+  const cookies = new Set(around.map((peer) => peer.cookie));
   const [theirs] = cookies;
   if (cookies.size > 1 || theirs === undefined) {
     const names = listed(
-      around.filter((one) => one.cookie !== theirs || theirs === undefined).map(({ member }) => member.name),
+      around.filter((peer) => peer.cookie !== theirs || theirs === undefined).map(({ member }) => member.name),
     );
     return [
-      about(
-        of,
+      findingFor(
+        newcomer,
         'blocker',
         `which cookie is right is not clear: ${names} ${theirs === undefined ? 'show none' : 'have another one than the first member'}`,
       ),
     ];
   }
   if (machine.cookie === theirs) return [];
-  const others = of.probe?.others ?? [];
-  if (others.length > 0) return [about(of, 'blocker', sharedCookie(others))];
+  const others = newcomer.probe?.others ?? [];
+  if (others.length > 0) return [findingFor(newcomer, 'blocker', sharedCookie(others))];
   if (copied)
     return [
-      about(of, 'warning', "its Erlang cookie is another one: the cluster's is put there, and its broker restarted"),
+      findingFor(
+        newcomer,
+        'warning',
+        "its Erlang cookie is another one: the cluster's is put there, and its broker restarted",
+      ),
     ];
   return [
-    about(
-      of,
+    findingFor(
+      newcomer,
       'blocker',
       'its Erlang cookie is another one than that of the cluster: copy it there (/var/lib/rabbitmq/.erlang.cookie, owner rabbitmq, mode 400) and restart it, or say --sync-cookie',
     ),
@@ -138,20 +157,20 @@ function cookie(of: Newcomer, copied: boolean): readonly RunFinding[] {
 
 /** All brokers on a machine read the same cookie file at startup. */
 function sharedCookie(others: readonly string[]): string {
-  const one = others.length === 1;
+  const single = others.length === 1;
   return [
-    `its Erlang cookie is another one than that of the cluster. ${others.join(', ')} on the same machine ${one ? 'uses' : 'use'} the same cookie file: a new cookie would cut ${one ? 'it' : 'them'} off`,
-    `Stop ${one ? 'it' : 'them'} first. When started again, ${one ? 'it has' : 'they have'} the cookie of the cluster, too:`,
+    `its Erlang cookie is another one than that of the cluster. ${others.join(', ')} on the same machine ${single ? 'uses' : 'use'} the same cookie file: a new cookie would cut ${single ? 'it' : 'them'} off`,
+    `Stop ${single ? 'it' : 'them'} first. When started again, ${single ? 'it has' : 'they have'} the cookie of the cluster, too:`,
     // A broker without a known name is listed by its process id.
     ...others.filter((name) => name.includes('@')).map((name) => `  ${commandToType('stop-node', [name])}`),
   ].join('\n');
 }
 
-function network(of: Newcomer): readonly RunFinding[] {
-  const { machine, around, beside } = of;
+function network(newcomer: Newcomer): readonly RunFinding[] {
+  const { machine, around, beside } = newcomer;
   // A stopped broker's ports are closed. So may be epmd's, because the broker starts epmd.
-  const toIt = [...around, ...beside].map((view) => (isStopped(of) ? { ...view, closed: [] } : view));
-  const views = machine === undefined ? [] : [machine, ...toIt];
+  const inbound = [...around, ...beside].map((view) => (isStopped(newcomer) ? { ...view, closed: [] } : view));
+  const views = machine === undefined ? [] : [machine, ...inbound];
   return views.flatMap(({ member, unknown, closed }) => {
     const finding = (message: string): RunFinding => ({ level: 'blocker', node: member.name, message });
     return [
@@ -165,14 +184,14 @@ function network(of: Newcomer): readonly RunFinding[] {
   });
 }
 
-function plugins(of: Newcomer): readonly RunFinding[] {
-  const { machine, around } = of;
+function plugins(newcomer: Newcomer): readonly RunFinding[] {
+  const { machine, around } = newcomer;
   if (machine === undefined) return [];
-  const theirs = [...new Set(around.flatMap((one) => one.plugins))];
+  const theirs = [...new Set(around.flatMap((peer) => peer.plugins))];
   const missing = theirs.filter(
-    (name) => around.every((one) => one.plugins.includes(name)) && !machine.plugins.includes(name),
+    (name) => around.every((peer) => peer.plugins.includes(name)) && !machine.plugins.includes(name),
   );
   if (missing.length === 0) return [];
-  const enable = commandToType('plugins enable', [...missing], { node: of.member.name });
-  return [about(of, 'warning', `does not have the plugins of the others. To enable them: ${enable}`)];
+  const enable = commandToType('plugins enable', [...missing], { node: newcomer.member.name });
+  return [findingFor(newcomer, 'warning', `does not have the plugins of the others. To enable them: ${enable}`)];
 }

@@ -1,5 +1,5 @@
 import { commandToType } from '../../advice.js';
-import { inWords, listed, queueName } from '../../checks/message-parts.js';
+import { errorWithHint, listed, queueName } from '../../checks/message-parts.js';
 import { eachUpTo, replicaCommand } from '../../checks/replica-commands.js';
 import type { Leaver } from '../membership/leaver.js';
 import { type Copies, isReplicated, majorityOf } from '../membership/replicas.js';
@@ -8,7 +8,8 @@ import { type Check, findings, membersBefore, type RunFinding } from './verdict.
 
 /** Checks for a leaving node and its queues. */
 export const leaverChecks = (leaver: Leaver): Readonly<Record<string, Check>> => ({
-  leaver: () => findings('leaver', standing(leaver), leaver.runs ? 'it runs, and can be asked to leave' : 'it is down'),
+  leaver: () =>
+    findings('leaver', readinessFindings(leaver), leaver.runs ? 'it runs, and can be asked to leave' : 'it is down'),
   'only-copy': ({ members }) =>
     findings('only-copy', onlyCopies(leaver, members), 'nothing is on this node alone', leaver.copies !== undefined),
   majority: () =>
@@ -16,7 +17,9 @@ export const leaverChecks = (leaver: Leaver): Readonly<Record<string, Check>> =>
   discovery: ({ members }) => {
     const { name } = leaver.member;
     const host = name.slice(name.indexOf('@') + 1);
-    const naming = members.filter(({ files }) => mentions(files?.['rabbitmq.conf'] ?? '', host)).map((of) => of.name);
+    const naming = members
+      .filter(({ files }) => mentions(files?.['rabbitmq.conf'] ?? '', host))
+      .map((member) => member.name);
     const message = `the settings of ${listed(naming)} name it for peer discovery: take it out, or it joins again when it is started empty`;
     return findings('discovery', naming.length === 0 ? [] : [{ level: 'warning', message }], 'no settings name it');
   },
@@ -25,12 +28,12 @@ export const leaverChecks = (leaver: Leaver): Readonly<Record<string, Check>> =>
 const mentions = (conf: string, host: string): boolean =>
   conf.split('\n').some((line) => /^\s*cluster_formation\./.test(line) && line.includes(host));
 
-function standing({ member, runs, probe, problem, ownApplication }: Leaver): readonly RunFinding[] {
+function readinessFindings({ member, runs, probe, problem, ownApplication }: Leaver): readonly RunFinding[] {
   const blocker = (message: string): RunFinding => ({ level: 'blocker', node: member.name, message });
   if (runs && problem !== undefined) {
     return [
       blocker(
-        `${inWords(problem)}\nWithout its machine it cannot be asked to leave. Stop it by hand: then it is removed as one that is down`,
+        `${errorWithHint(problem)}\nWithout its machine it cannot be asked to leave. Stop it by hand: then it is removed as one that is down`,
       ),
     ];
   }
@@ -49,23 +52,23 @@ function standing({ member, runs, probe, problem, ownApplication }: Leaver): rea
 function onlyCopies({ member, copies = [] }: Leaver, others: readonly MemberSurvey[]): readonly RunFinding[] {
   const only = copies.filter(({ members }) => members.every((name) => name === member.name));
   if (only.length === 0) return [];
-  const text = only.map((one) => `${named(one)} (${one.type}, ${one.messages} messages)`);
+  const text = only.map((queue) => `${displayName(queue)} (${queue.type}, ${queue.messages} messages)`);
   const message = `these are on this node alone, and are lost with it: ${text.join(', ')}`;
-  const lines = [message, ...waysOut(only, others)];
+  const lines = [message, ...rescueAdvice(only, others)];
   return [
     { level: 'blocker', node: member.name, message: lines.join('\n'), lasting: 'structural', override: 'queue-loss' },
   ];
 }
 
 /** Advises how to save replicated queues, and what to do about classic queues, which cannot be moved. */
-function waysOut(only: readonly Copies[], others: readonly MemberSurvey[]): readonly string[] {
+function rescueAdvice(only: readonly Copies[], others: readonly MemberSurvey[]): readonly string[] {
   const [to] = others;
-  const [classic, replicated] = [only.filter((of) => !isReplicated(of)), only.filter(isReplicated)];
+  const [classic, replicated] = [only.filter((queue) => !isReplicated(queue)), only.filter(isReplicated)];
   if (to === undefined) return [];
   const [first] = classic;
   return [
     ...(replicated.length === 0 ? [] : ['Give a quorum queue or a stream a replica elsewhere:']),
-    ...replicated.slice(0, eachUpTo).map((of) => `  ${replicaCommand(of, to.name)}`),
+    ...replicated.slice(0, eachUpTo).map((queue) => `  ${replicaCommand(queue, to.name)}`),
     ...(first === undefined
       ? []
       : [
@@ -88,11 +91,11 @@ function majorities({ member, copies = [] }: Leaver): readonly RunFinding[] {
       online.length < majorityOf(members.length) || others(online).length < majorityOf(others(members).length),
   );
   if (without.length === 0) return [];
-  const message = `these would be without a majority: ${listed(without.map(named))}. Other replicas of theirs are down: wait until they are back`;
+  const message = `these would be without a majority: ${listed(without.map(displayName))}. Other replicas of theirs are down: wait until they are back`;
   return [{ level: 'blocker', node: member.name, message, lasting: 'transient' }];
 }
 
-const named = ({ vhost, name }: Copies): string => queueName(vhost, name);
+const displayName = ({ vhost, name }: Copies): string => queueName(vhost, name);
 
 /**
  * Checks for a node being replaced: the same as for a leaving node. However, replicated queues first get a replica on

@@ -1,4 +1,4 @@
-import { inWords, listed } from '../../checks/message-parts.js';
+import { errorWithHint, listed } from '../../checks/message-parts.js';
 import { turnsOf } from '../node-standing.js';
 import { type Check, findings, type RunFinding } from './verdict.js';
 
@@ -9,7 +9,7 @@ export const packages: Check = (survey, options) => {
   const found = turns.flatMap(({ name, problems, changes = [] }): readonly RunFinding[] => [
     ...problems
       .filter(({ what }) => what === 'candidate' || what === 'packages')
-      .map(({ error }) => ({ level: 'blocker' as const, node: name, message: inWords(error) })),
+      .map(({ error }) => ({ level: 'blocker' as const, node: name, message: errorWithHint(error) })),
     ...changes
       .filter(({ to }) => to === undefined)
       .map((change) => ({ level: 'warning' as const, node: name, message: `${change.name} is removed` })),

@@ -1,4 +1,4 @@
-import { inWords } from '../../checks/message-parts.js';
+import { errorWithHint } from '../../checks/message-parts.js';
 import { CliError } from '../../errors.js';
 import type { RunOptions } from '../run-options.js';
 import type { Survey } from '../survey.js';
@@ -35,7 +35,7 @@ export async function preflight(
         return await check(survey, options);
       } catch (error) {
         if (!(error instanceof CliError)) throw error;
-        return [notMade(name, error)];
+        return [uncheckedVerdict(name, error)];
       }
     }),
   );
@@ -52,8 +52,8 @@ export function applyOverrides(verdicts: readonly Verdict[], { overrides }: RunO
   });
 }
 
-function notMade(check: string, error: CliError): Verdict {
+function uncheckedVerdict(check: string, error: CliError): Verdict {
   const { node } = error;
-  const message = `could not be checked: ${inWords(error)}`;
+  const message = `could not be checked: ${errorWithHint(error)}`;
   return { check, level: 'blocker', message, ...(node !== undefined && { node }) };
 }

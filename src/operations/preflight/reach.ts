@@ -1,6 +1,6 @@
 import { commandToType } from '../../advice.js';
 import { tagHint } from '../../api/errors.js';
-import { inWords } from '../../checks/message-parts.js';
+import { errorWithHint } from '../../checks/message-parts.js';
 import type { BrokerProbe } from '../../ssh/broker-service.js';
 import { changesMembers } from '../run-kind.js';
 import type { RunOptions } from '../run-options.js';
@@ -12,18 +12,18 @@ export const reach: Check = (survey, options) =>
   findings(
     'reach',
     [
-      ...survey.members.flatMap((of) => [
-        ...of.problems
-          .filter(({ what }) => ofTheMachine.has(what) && !(what === 'http' && isKnownToBeOut(of, survey)))
-          .map((problem) => problemFinding(of, problem, options)),
-        ...serviceFindings(of, options),
+      ...survey.members.flatMap((member) => [
+        ...member.problems
+          .filter(({ what }) => accessProblems.has(what) && !(what === 'http' && isKnownToBeOut(member, survey)))
+          .map((problem) => problemFinding(member, problem, options)),
+        ...serviceFindings(member, options),
       ]),
       ...rightsFindings(survey),
     ],
     'every node answers over HTTP and SSH, and lets us be root',
   );
 
-const ofTheMachine: ReadonlySet<MemberMatter> = new Set(['http', 'ssh', 'sudo', 'files']);
+const accessProblems: ReadonlySet<MemberMatter> = new Set(['http', 'ssh', 'sudo', 'files']);
 
 /** A node that is down or drained does not listen; the `membership` check reports that. */
 const isKnownToBeOut = ({ name }: MemberSurvey, { members }: Survey): boolean =>
@@ -33,7 +33,7 @@ const isKnownToBeOut = ({ name }: MemberSurvey, { members }: Survey): boolean =>
   });
 
 function problemFinding({ name }: MemberSurvey, problem: Problem<MemberMatter>, { packages }: RunOptions): RunFinding {
-  const message = inWords(problem.error);
+  const message = errorWithHint(problem.error);
   // Custom commands obtain root themselves. Without root, rabbitctl only skips checking the settings.
   const onlySettings = packages === 'command' && (problem.what === 'files' || problem.what === 'sudo');
   if (!onlySettings) return { level: 'blocker', node: name, message };
@@ -74,11 +74,11 @@ function rightsFindings({ user, problems }: Survey): readonly RunFinding[] {
   }
   return problems
     .filter(({ what }) => what === 'user')
-    .map(({ error }) => ({ level: 'blocker', message: inWords(error) }));
+    .map(({ error }) => ({ level: 'blocker', message: errorWithHint(error) }));
 }
 
 /** A node that a run stops or starts, with the probe of its broker. */
-export interface ToBeStopped {
+export interface ManagedBroker {
   readonly name: string;
   /** Display name of its machine. */
   readonly machine: string;
@@ -86,13 +86,13 @@ export interface ToBeStopped {
 }
 
 /**
- * Checks whether and how a run can stop and restart exactly this broker. Shared by all operations. `way` is the advice
+ * Checks whether and how a run can stop and restart exactly this broker. Shared by all operations. `advice` is the advice
  * if it cannot.
  */
 export function brokerFindings(
-  { name, machine, probe }: ToBeStopped,
+  { name, machine, probe }: ManagedBroker,
   options: RunOptions,
-  way = 'Say how it is stopped and started: --stop-command, --start-command and --version-command',
+  advice = 'Say how it is stopped and started: --stop-command, --start-command and --version-command',
 ): readonly RunFinding[] {
   if (probe === undefined || options.packages === 'command') return [];
   const finding = (level: RunFinding['level'], message: string): readonly RunFinding[] => [
@@ -103,11 +103,11 @@ export function brokerFindings(
     const there = others.length === 0 ? 'No other broker runs there' : `These run there: ${others.join(', ')}`;
     return finding(
       'blocker',
-      `${machine} has no broker ${name}: no process, no service, and no record of how it was started. ${there}. Is ssh.host right? Where it comes from: ${commandToType('settings')}${way === '' ? '' : `\n${way}`}`,
+      `${machine} has no broker ${name}: no process, no service, and no record of how it was started. ${there}. Is ssh.host right? Where it comes from: ${commandToType('settings')}${advice === '' ? '' : `\n${advice}`}`,
     );
   }
   if (probe.runner === 'container') {
-    return finding('blocker', `it is the main program of a container, which must be stopped and started. ${way}`);
+    return finding('blocker', `it is the main program of a container, which must be stopped and started. ${advice}`);
   }
   if (probe.runner !== 'itself') return [];
   if (options.kind === 'upgrade') {

@@ -73,12 +73,12 @@ export const partitionHandling: Check = (survey, options) => {
     const others = members.filter((other) => other.name !== name);
     const stopping = others.filter((other) => stopsWithout(name, other, members));
     if (stopping.length === 0) return [];
-    const message = `${stopping.map((other) => other.name).join(', ')} ${wordsFor(stopping.length)}`;
+    const message = `${stopping.map((other) => other.name).join(', ')} ${pauseText(stopping.length)}`;
     return [{ check: 'partition-handling', level: 'blocker', node: name, message, override: 'unavailable-queues' }];
   });
 };
 
-const wordsFor = (count: number): string =>
+const pauseText = (count: number): string =>
   `${count === 1 ? 'stops' : 'stop'} RabbitMQ when this node is stopped (cluster_partition_handling): nobody serves until it is back. Until the run is over have it ignore in the settings of all nodes, and in those that run: ${commandToType('eval', ['application:set_env(rabbit, cluster_partition_handling, ignore).'], { 'all-nodes': true })}`;
 
 const hasKhepri = (survey: Survey): boolean =>
@@ -103,10 +103,10 @@ function stopsWithout(name: string, { files }: MemberSurvey, members: readonly M
   const { mode, term } = handlingOf(settings);
   if (mode === 'pause_minority') return members.length === 2;
   if (!mode.includes('pause_if_all_down')) return false;
-  const listed =
+  const configured =
     term === undefined
       ? settings.filter((setting) => /\.pause_if_all_down\.nodes\./.test(setting.name)).map(({ value }) => value)
       : (term.match(/[\w-]+@[\w.:-]+/g) ?? []);
-  const preferred = members.filter((member) => listed.includes(member.name));
+  const preferred = members.filter((member) => configured.includes(member.name));
   return preferred.length > 0 && preferred.every((member) => member.name === name);
 }

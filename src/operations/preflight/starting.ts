@@ -1,4 +1,4 @@
-import { inWords } from '../../checks/message-parts.js';
+import { errorWithHint } from '../../checks/message-parts.js';
 import type { RunOptions } from '../run-options.js';
 import type { StartOrder } from '../stopping/start-order.js';
 import { noForce } from '../stopping/start-steps.js';
@@ -11,18 +11,18 @@ export const startChecks = (nodes: readonly Starting[], order: StartOrder): Read
   reach: (_, options) =>
     findings(
       'reach',
-      nodes.flatMap((of) => reach(of, options)),
+      nodes.flatMap((node) => reach(node, options)),
       'every machine is reached over SSH, and lets us be root',
     ),
   'last-down': () => findings('last-down', lastDown(nodes, order), orderText(order)),
-  members: () => findings('members', untold(nodes), 'the members are known'),
+  members: () => findings('members', unknownMembers(nodes), 'the members are known'),
   'stop-cluster': () => findings('stop-cluster', unfinished(order), 'what stopped it came to its end'),
 });
 
 /** With the operator's override, unreachable nodes are skipped and the others are started. */
 function reach({ name, member, problem, probe }: Starting, options: RunOptions): readonly RunFinding[] {
   if (problem !== undefined) {
-    return [{ level: 'blocker', node: name, message: inWords(problem), override: 'unreached-node' }];
+    return [{ level: 'blocker', node: name, message: errorWithHint(problem), override: 'unreached-node' }];
   }
   return brokerFindings({ name, machine: member.node.host.name, probe }, options);
 }
@@ -62,11 +62,11 @@ function orderText({ khepri, together, last, by }: StartOrder): string {
 }
 
 /** With Khepri only, no file lists the members, so the nodes would wait in vain for a member that was not named. */
-function untold(nodes: readonly Starting[]): readonly RunFinding[] {
-  const isTold = nodes.some(
+function unknownMembers(nodes: readonly Starting[]): readonly RunFinding[] {
+  const areKnown = nodes.some(
     ({ runs, machine }) => runs || (machine?.members.length ?? 0) > 0 || machine?.record !== undefined,
   );
-  if (isTold) return [];
+  if (areKnown) return [];
   const message = `nobody tells who the members are: these are the nodes that were named. Where there are more, name all of them in the config file`;
   return [{ level: 'warning', message }];
 }

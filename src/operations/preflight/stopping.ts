@@ -1,6 +1,6 @@
 import { tagHint } from '../../api/errors.js';
 import { compareViews } from '../../checks/membership.js';
-import { inWords, listed, queueName } from '../../checks/message-parts.js';
+import { errorWithHint, listed, queueName } from '../../checks/message-parts.js';
 import type { RunOptions } from '../run-options.js';
 import { isDown } from '../stopping/is-down.js';
 import type { MemberSurvey, Survey } from '../survey.js';
@@ -10,18 +10,19 @@ import { type Check, findings, notHad, type RunFinding } from './verdict.js';
 const downBefore = ({ probe }: MemberSurvey): boolean => probe !== undefined && isDown(probe);
 
 /** True if the node is down or stopping, and so no longer answers. */
-const isGoing = (of: MemberSurvey): boolean => downBefore(of) || of.probe?.service === 'deactivating';
+const isDownOrStopping = (member: MemberSurvey): boolean =>
+  downBefore(member) || member.probe?.service === 'deactivating';
 
 /** Checks root access to every machine and HTTP access to every running node. */
 const reach: Check = (survey, options) => {
-  const found = survey.members.flatMap((of) => [...machine(of, options), ...http(of)]);
-  const running = survey.members.some((of) => !isGoing(of));
+  const found = survey.members.flatMap((member) => [...machine(member, options), ...http(member)]);
+  const running = survey.members.some((member) => !isDownOrStopping(member));
   const rights = running ? survey.problems.filter(({ what }) => what === 'user') : [];
   return findings(
     'reach',
     [
       ...found,
-      ...rights.map(({ error }): RunFinding => ({ level: 'blocker', message: inWords(error) })),
+      ...rights.map(({ error }): RunFinding => ({ level: 'blocker', message: errorWithHint(error) })),
       ...tags(survey),
     ],
     'every machine is reached over SSH, and lets us be root',
@@ -31,16 +32,16 @@ const reach: Check = (survey, options) => {
 function machine({ name, member, problems, probe }: MemberSurvey, options: RunOptions): readonly RunFinding[] {
   const found = problems
     .filter(({ what }) => what === 'ssh' || what === 'sudo')
-    .map(({ error }): RunFinding => ({ level: 'blocker', node: name, message: inWords(error) }));
+    .map(({ error }): RunFinding => ({ level: 'blocker', node: name, message: errorWithHint(error) }));
   return found.length > 0 ? found : brokerFindings({ name, machine: member.node.host.name, probe }, options);
 }
 
-const http = (of: MemberSurvey): readonly RunFinding[] =>
-  isGoing(of)
+const http = (member: MemberSurvey): readonly RunFinding[] =>
+  isDownOrStopping(member)
     ? []
-    : of.problems
+    : member.problems
         .filter(({ what }) => what === 'http')
-        .map(({ error }) => ({ level: 'blocker', node: of.name, message: `it runs, but ${inWords(error)}` }));
+        .map(({ error }) => ({ level: 'blocker', node: member.name, message: `it runs, but ${errorWithHint(error)}` }));
 
 function tags({ user }: Survey): readonly RunFinding[] {
   if (user === undefined || user.tags.includes('administrator')) return [];
@@ -49,17 +50,17 @@ function tags({ user }: Survey): readonly RunFinding[] {
 
 /** Checks that all running nodes see each other: in a partition, each side would have its own last stopped node. */
 const together: Check = ({ members }) => {
-  const running = members.filter((of) => !isGoing(of));
+  const running = members.filter((member) => !isDownOrStopping(member));
   const found = compareViews(
     running,
     members.map(({ name }) => name),
-  ).flatMap((one): readonly RunFinding[] => {
-    if (one.kind === 'down') return [];
+  ).flatMap((disagreement): readonly RunFinding[] => {
+    if (disagreement.kind === 'down') return [];
     const message =
-      one.kind === 'apart'
-        ? `does not see ${one.from}: the cluster is partitioned. Mend that first: whoever starts first would win`
-        : `counts ${one.counts.join(', ')} as members`;
-    return [{ level: 'blocker', node: one.node, message }];
+      disagreement.kind === 'apart'
+        ? `does not see ${disagreement.from}: the cluster is partitioned. Mend that first: whoever starts first would win`
+        : `counts ${disagreement.counts.join(', ')} as members`;
+    return [{ level: 'blocker', node: disagreement.node, message }];
   });
   const down = members.filter(downBefore).map(
     ({ name }): RunFinding => ({
@@ -79,7 +80,7 @@ const lasting: Check = (survey) => {
   const found: readonly RunFinding[] = lost.length === 0 ? [] : [{ level: 'warning', message }];
   return findings(
     'lasting',
-    [...found, ...notHad(survey, 'queues').map((of): RunFinding => ({ ...of, level: 'warning' }))],
+    [...found, ...notHad(survey, 'queues').map((finding): RunFinding => ({ ...finding, level: 'warning' }))],
     'every queue outlives a stop',
   );
 };

@@ -1,6 +1,6 @@
 import { askEach } from '../../checks/each-node.js';
 import type { Finding, HealthFinding } from '../../checks/finding.js';
-import { inWords } from '../../checks/message-parts.js';
+import { errorWithHint } from '../../checks/message-parts.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import type { Override, RunOptions } from '../run-options.js';
 import type { MemberSurvey, Survey } from '../survey.js';
@@ -24,18 +24,18 @@ export type Check = (survey: Survey, options: RunOptions) => readonly Verdict[] 
 export function findings(
   check: string,
   found: readonly RunFinding[],
-  fine: string,
+  okMessage: string,
   seenAll = true,
 ): readonly Verdict[] {
   if (found.length > 0) return found.map((verdict) => ({ check, ...verdict }));
-  return seenAll ? [{ check, level: 'ok', message: fine }] : [];
+  return seenAll ? [{ check, level: 'ok', message: okMessage }] : [];
 }
 
 /** Returns blockers for cluster-wide data that the survey could not fetch, which prevents its check. */
 export const notHad = ({ problems }: Survey, what: 'flags' | 'queues'): readonly RunFinding[] =>
   problems
     .filter((problem) => problem.what === what)
-    .map(({ error }) => ({ level: 'blocker', message: `could not be checked: ${inWords(error)}` }));
+    .map(({ error }) => ({ level: 'blocker', message: `could not be checked: ${errorWithHint(error)}` }));
 
 /** Converts a problem of the running cluster to a blocker. */
 export const asBlocker = ({ node, message, advice, lasting }: HealthFinding): RunFinding => ({
@@ -55,7 +55,7 @@ export const membersSince = (version: string, members: readonly MemberSurvey[]):
 
 /** Returns the members older than `version`. */
 export const membersBefore = (version: string, members: readonly MemberSurvey[]): readonly MemberSurvey[] =>
-  members.filter((of) => !membersSince(version, [of]).includes(of));
+  members.filter((member) => !membersSince(version, [member]).includes(member));
 
 export interface MemberFindings {
   readonly found: readonly RunFinding[];
@@ -66,14 +66,14 @@ export interface MemberFindings {
 /** Queries all members in parallel. A failed query is also a finding, unless the `reach` check reports its cause. */
 export async function eachMember(
   members: readonly MemberSurvey[],
-  ask: (of: MemberSurvey) => Promise<readonly RunFinding[]>,
+  ask: (member: MemberSurvey) => Promise<readonly RunFinding[]>,
 ): Promise<MemberFindings> {
   const reachable = answeringMembers(members);
   const { found, unchecked } = await askEach(reachable, ask, ({ name, problems }, error): RunFinding | undefined =>
     // The node tool needs SSH and root, as the survey did.
     problems.some(({ what }) => what === 'ssh' || what === 'sudo')
       ? undefined
-      : { level: 'blocker', node: name, message: `could not be checked: ${inWords(error)}` },
+      : { level: 'blocker', node: name, message: `could not be checked: ${errorWithHint(error)}` },
   );
   return { found, all: reachable.length === members.length && unchecked.length === 0 };
 }

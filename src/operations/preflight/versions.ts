@@ -16,7 +16,7 @@ export const versions: Check = (survey, options) => {
   if (options.kind !== 'upgrade') {
     const message = `members run ${text}: an upgrade is half-way. Finish it soon: ${upgradeTo(running.at(-1))}`;
     const mixed: RunFinding[] = others.length > 1 ? [{ level: 'warning', message }] : [];
-    const hidden = survey.members.flatMap((of) => hiddenUpgrade(of, factsOf(survey)));
+    const hidden = survey.members.flatMap((member) => hiddenUpgrade(member, factsOf(survey)));
     return findings('versions', [...mixed, ...hidden], `all run ${text}`);
   }
   const message = `members run ${text}: finish that upgrade first: ${upgradeTo(running.at(-1))}`;
@@ -84,7 +84,7 @@ const factsOf = ({ flags = [] }: { readonly flags: readonly { name?: string; sta
 /** Returns the RabbitMQ version of the target; undefined for a restart or if unknown. */
 export function targetVersion({ members }: Survey, { kind, target }: RunOptions): string | undefined {
   if (kind !== 'upgrade') return undefined;
-  const candidate = members.find((of) => of.candidate !== undefined)?.candidate ?? target ?? '';
+  const candidate = members.find((member) => member.candidate !== undefined)?.candidate ?? target ?? '';
   const version = rabbitVersion(candidate);
   return /^\d+\.\d+\.\d+/.test(version) ? version : undefined;
 }

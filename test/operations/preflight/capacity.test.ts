@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { capacity } from '../../../src/operations/preflight/capacity.js';
 import { disk } from '../../../src/operations/preflight/disk.js';
-import { member, restart, survey, three, told, upgradeTo } from './surveys.js';
+import { member, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
 
 const using = (...used: readonly number[]) => {
   const view = used.map((mem_used, at) => ({
@@ -21,17 +21,19 @@ test.each([
   [[60, 60, 60], /^warning: with one node down the others would use 90 % of their memory\. /],
   [[90, 90, 90], /^blocker: .*135 %.* \[low-capacity\]$/],
 ])('three nodes that use %j of 100 each', async (used, words) => {
-  expect(told(await capacity(using(...used), restart()))[0]).toMatch(words);
+  expect(verdictLines(await capacity(using(...used), restart()))[0]).toMatch(words);
 });
 
 test('a single node has no others, and statistics may not be in yet', async () => {
   expect(await capacity(using(90), restart())).toEqual([]);
-  expect(told(await capacity(three(), restart()))[0]).toMatch(/^ok/);
+  expect(verdictLines(await capacity(three(), restart()))[0]).toMatch(/^ok/);
 });
 
 const room = { data: 500e6, free: 1e12, freeForPackages: 1e12, isHere: true, canBeKept: true };
 const judge = async (facts: object, target: string, more = {}) =>
-  told(await disk(three({ candidate: `${target}-1`, disk: { ...room, ...facts } }), upgradeTo(target, more)))[0];
+  verdictLines(
+    await disk(three({ candidate: `${target}-1`, disk: { ...room, ...facts } }), upgradeTo(target, more)),
+  )[0];
 
 test('room for packages', async () => {
   expect(await judge({}, '4.0.9')).toBe('ok: there is room on every disk');

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { erlang } from '../../../src/operations/preflight/erlang.js';
-import { type Facts, restart, three, told, upgradeTo } from './surveys.js';
+import { type Facts, restart, three, upgradeTo, verdictLines } from './surveys.js';
 
 const runs = (version: string): Facts => ({ overview: { rabbitmq_version: '4.0.5', erlang_version: version } });
 const brings = (from: string, to: string): Facts => ({
@@ -27,13 +27,13 @@ test.each([
   [{ ...runs('28.1'), ...brings('1:28.1-1', '1:28.1-2') }, '4.3.6', /^warning .*which runs already$/],
   [runs('27.3'), '5.0.0', /^warning: which Erlang RabbitMQ 5\.0\.0 supports is not known here$/],
 ] as const)('%#', async (facts, target, words) => {
-  expect(told(await erlang(three(facts), upgradeTo(target)))[0]).toMatch(words);
+  expect(verdictLines(await erlang(three(facts), upgradeTo(target)))[0]).toMatch(words);
 });
 
 test('a restart changes no Erlang, unless another one was installed meanwhile', async () => {
   expect(await erlang(three(runs('28.1')), restart())).toEqual([]);
   const onDisk = { ...runs('27.3.4.1'), installed: installed('1:29.1.1+dfsg-1') };
-  expect(told(await erlang(three(onDisk), restart()))[0]).toMatch(
+  expect(verdictLines(await erlang(three(onDisk), restart()))[0]).toMatch(
     /^blocker rabbit@mq1: RabbitMQ 4\.0\.5 supports .*not 29\.1\.1, which is installed and comes with the next start.* \[unsupported-erlang\]$/,
   );
   expect(await erlang(three({ ...runs('28.1'), installed: installed('1:28.1-2') }), restart())).toEqual([]);
@@ -41,7 +41,9 @@ test('a restart changes no Erlang, unless another one was installed meanwhile', 
 
 test('an upgrade starts the Erlang that was installed meanwhile', async () => {
   const onDisk = { ...runs('27.3.4.1'), installed: installed('1:29.1.1+dfsg-1') };
-  expect(told(await erlang(three(onDisk), upgradeTo('4.0.9')))[0]).toMatch(/^blocker rabbit@mq1: .*not 29\.1\.1/);
+  expect(verdictLines(await erlang(three(onDisk), upgradeTo('4.0.9')))[0]).toMatch(
+    /^blocker rabbit@mq1: .*not 29\.1\.1/,
+  );
 });
 
 function installed(erlangBase: string): NonNullable<Facts['installed']> {

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { NotPermitted } from '../../../src/errors.js';
 import { flags } from '../../../src/operations/preflight/features.js';
-import { member, restart, survey, three, told, upgradeTo } from './surveys.js';
+import { member, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
 
 const flag = (name: string, state: string, stability = 'stable') => ({ name, state, stability });
 const judge = async (version: string, target: string | undefined, ...known: readonly ReturnType<typeof flag>[]) =>
-  told(await flags(three({ version }, { flags: known }), target === undefined ? restart() : upgradeTo(target)));
+  verdictLines(await flags(three({ version }, { flags: known }), target === undefined ? restart() : upgradeTo(target)));
 
 test('all stable ones on; experimental ones do not count', async () => {
   expect(await judge('4.0.5', '4.0.9', flag('a', 'enabled'), flag('khepri_db', 'disabled', 'experimental'))).toEqual([
@@ -40,13 +40,13 @@ test('metadata in Mnesia, which one node of the target takes from all: no option
 test('in the mix of a run that goes on, those of the newer version cannot be on', async () => {
   const members = [member('rabbit@mq1', { version: '4.0.5' }), member('rabbit@mq2', { version: '4.1.8' })];
   const mixed = survey(members, { flags: [flag('rabbitmq_4.1.0', 'disabled')] });
-  expect(told(await flags(mixed, upgradeTo('4.1.8')))).toEqual([expect.stringMatching(/^ok/)]);
+  expect(verdictLines(await flags(mixed, upgradeTo('4.1.8')))).toEqual([expect.stringMatching(/^ok/)]);
 });
 
 test('flags that cannot be asked for are no flags that are on', async () => {
   const error = new NotPermitted('mon may not', { hint: 'the tag administrator' });
   const unknown = three({}, { flags: undefined, problems: [{ what: 'flags', error }] });
-  expect(told(await flags(unknown, upgradeTo('4.0.9')))).toEqual([
+  expect(verdictLines(await flags(unknown, upgradeTo('4.0.9')))).toEqual([
     'blocker: could not be checked: mon may not\nthe tag administrator',
   ]);
 });

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { Unavailable } from '../../../src/errors.js';
 import { shape } from '../../../src/operations/preflight/capacity.js';
 import { membership } from '../../../src/operations/preflight/cluster-health.js';
-import { type Facts, member, problem, restart, survey, told } from './surveys.js';
+import { type Facts, member, problem, restart, survey, verdictLines } from './surveys.js';
 
 const names = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'] as const;
 const seen = (name: string, more: object = {}) => ({
@@ -14,7 +14,7 @@ const seen = (name: string, more: object = {}) => ({
 });
 const all = names.map((name) => seen(name));
 const found = async (...facts: readonly Facts[]) =>
-  told(await membership(survey(names.map((name, at) => member(name, facts[at]))), restart()));
+  verdictLines(await membership(survey(names.map((name, at) => member(name, facts[at]))), restart()));
 
 test('all agree', async () => {
   expect(await found()).toEqual(['ok: 3 members, all running, none apart, none drained']);
@@ -81,5 +81,5 @@ test.each([
   [5, 'ok: 5 nodes'],
 ])('%i nodes', async (count, words) => {
   const members = Array.from({ length: count }, (_, at) => member(`rabbit@mq${at}`));
-  expect(told(await shape(survey(members), restart()))[0]).toContain(words);
+  expect(verdictLines(await shape(survey(members), restart()))[0]).toContain(words);
 });

@@ -2,13 +2,13 @@ import { expect, test } from 'vitest';
 import type { Queue } from '../../../src/api/queues.js';
 import { mirrorSync } from '../../../src/operations/preflight/replicas.js';
 import type { RunOptions } from '../../../src/operations/run-options.js';
-import { restart, three, told } from './surveys.js';
+import { restart, three, verdictLines } from './surveys.js';
 
 const everywhere = {
   ...{ vhost: '/', type: 'classic', node: 'rabbit@mq1', slave_nodes: ['rabbit@mq2', 'rabbit@mq3'], messages: 9 },
 };
 const found = async (queues: readonly Queue[], more: Partial<RunOptions> = {}, version = '3.12.14') =>
-  told(await mirrorSync(three({ version }, { queues }), restart(more)));
+  verdictLines(await mirrorSync(three({ version }, { queues }), restart(more)));
 const fine = ['ok: no mirrors have to be synchronised by hand'];
 
 test('queues whose mirrors nobody fills are told with what is in them, the fullest first', async () => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { partitionHandling } from '../../../src/operations/preflight/settings.js';
-import { member, restart, survey, told } from './surveys.js';
+import { member, restart, survey, verdictLines } from './surveys.js';
 
 const files = (conf: string, terms = '') => ({
   files: { 'rabbitmq.conf': conf, 'advanced.config': terms, enabled_plugins: '[rabbitmq_management].' },
@@ -36,7 +36,7 @@ test.each([
     ['rabbit@mq3'],
   ],
 ])('%s', async (_, size, facts, wanted) => {
-  const found = told(await partitionHandling(cluster(size, facts), restart()));
+  const found = verdictLines(await partitionHandling(cluster(size, facts), restart()));
   const blocked = found.filter((line) => line.startsWith('blocker'));
   expect(blocked.map((line) => /^blocker (\S+):/.exec(line)?.[1])).toEqual(wanted);
   for (const line of blocked) expect(line).toMatch(/\[unavailable-queues\]$/);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Unavailable } from '../../../src/errors.js';
 import { applyOverrides, preflight } from '../../../src/operations/preflight/preflight.js';
-import { failedCheck, member, restart, survey, three, told, upgradeTo } from './surveys.js';
+import { failedCheck, member, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
 
 const checksOf = async (...of: Parameters<typeof preflight>) => [
   ...new Set((await preflight(...of)).map(({ check }) => check)),
@@ -28,7 +28,7 @@ test('a blocker that is taken upon oneself is a warning that says so; no other o
   const answers = { 'health/checks/alarms': failedCheck({ alarms: [{ node: 'rabbit@mq1', resource: 'disk' }] }) };
   const options = upgradeTo('4.3.5', { overrides: ['unsupported-path'] });
   const verdicts = await preflight(three({ candidate: '4.3.5-1', answers }), options);
-  const of = (check: string) => told(verdicts.filter((verdict) => verdict.check === check));
+  const of = (check: string) => verdictLines(verdicts.filter((verdict) => verdict.check === check));
   expect(of('path')[0]).toMatch(/^warning: .*\(overridden by --allow-unsupported-path\)/);
   expect(of('alarms')[0]).toMatch(/^blocker/);
 });
@@ -58,7 +58,7 @@ test('packages are not replaced under another broker of the machine', async () =
     member('rabbit@mq2', { candidate: '4.0.9-1' }),
   ]);
   const of = async (options: Parameters<typeof preflight>[1]) =>
-    told(await preflight(all, options)).filter((line) => line.includes('second@mq1'));
+    verdictLines(await preflight(all, options)).filter((line) => line.includes('second@mq1'));
   expect(await of(upgradeTo('4.0.9'))).toEqual([
     expect.stringMatching(/^blocker rabbit@mq1: second@mq1 runs on the same machine, with the same packages/),
   ]);

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { CheckFailed, DataError, NotPermitted, Unavailable } from '../../../src/errors.js';
 import { reach } from '../../../src/operations/preflight/reach.js';
-import { member, problem, restart, survey, three, told, upgradeTo } from './surveys.js';
+import { member, problem, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
 
 const options = upgradeTo('4.0.9');
-const found = async (facts: ReturnType<typeof survey>, asked = options) => told(await reach(facts, asked));
+const found = async (facts: ReturnType<typeof survey>, asked = options) => verdictLines(await reach(facts, asked));
 
 test('nothing to tell', async () => {
   expect(await found(three())).toEqual(['ok: every node answers over HTTP and SSH, and lets us be root']);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Unavailable } from '../../../src/errors.js';
 import { mirrors, quorum } from '../../../src/operations/preflight/replicas.js';
-import { failedCheck, member, problem, restart, survey, three, told, upgradeTo } from './surveys.js';
+import { failedCheck, member, problem, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
 
 const critical = 'health/checks/node-is-quorum-critical';
 const unsynchronised = 'health/checks/node-is-mirror-sync-critical';
@@ -9,7 +9,7 @@ const queue = (name: string, virtual_host = '/', type = 'quorum') => ({ name, vi
 const members = (count: number) => Array.from({ length: count }, (_, at) => `rabbit@mq${at + 1}`);
 
 test('nothing is critical', async () => {
-  expect(told(await quorum(three(), restart()))).toEqual([
+  expect(verdictLines(await quorum(three(), restart()))).toEqual([
     'ok: no queue, stream or Raft part depends on a single node',
   ]);
 });
@@ -28,8 +28,8 @@ test('too few replicas are told apart from replicas that are away', async () => 
     ['rabbit@mq1', 'structural', 'unavailable-queues'],
     ['rabbit@mq1', 'transient', undefined],
   ]);
-  expect(told(found)[0]).toContain('lonely in /shop');
-  expect(told(found)[1]).toContain('behind');
+  expect(verdictLines(found)[0]).toContain('lonely in /shop');
+  expect(verdictLines(found)[1]).toContain('behind');
 });
 
 test('the commands that give more replicas: one for each node, for quorum queues, a stream, or both', async () => {
@@ -95,17 +95,17 @@ test('before 3.8.10 the own tool tells: what is critical it says on stderr', asy
   const tools = { check_if_node_is_quorum_critical: { code: 69, stderr: JSON.stringify(said) } };
   const queues = [{ name: 'lonely', vhost: '/', type: 'quorum', members: members(1) }];
   const old = survey([member('rabbit@mq1', { version: '3.8.9', answers, tools })], { queues });
-  expect(told(await quorum(old, restart()))[0]).toMatch(
+  expect(verdictLines(await quorum(old, restart()))[0]).toMatch(
     /^blocker rabbit@mq1: .*lonely\n(.*\n)*.*\[unavailable-queues\]$/,
   );
   const fine = { check_if_node_is_quorum_critical: { code: 0, stdout: '{"result":"ok"}' } };
   const healthy = survey([member('rabbit@mq1', { version: '3.8.9', answers, tools: fine })]);
-  expect(told(await quorum(healthy, restart()))[0]).toMatch(/^ok/);
+  expect(verdictLines(await quorum(healthy, restart()))[0]).toMatch(/^ok/);
 });
 
 test('a node that cannot be asked is a finding, unless reach tells why', async () => {
   const cut = { answers: { [critical]: new Unavailable('cut short', { hint: 'again' }) } };
-  expect(told(await quorum(survey([member('rabbit@mq1', cut), member('rabbit@mq2')]), restart()))).toEqual([
+  expect(verdictLines(await quorum(survey([member('rabbit@mq1', cut), member('rabbit@mq2')]), restart()))).toEqual([
     'blocker rabbit@mq1: could not be checked: cut short\nagain',
   ]);
   const unreached = { ...cut, ...problem('ssh', new Unavailable('no way')) };
@@ -115,7 +115,7 @@ test('a node that cannot be asked is a finding, unless reach tells why', async (
 test('a node without a turn may be critical', async () => {
   const answers = { [critical]: failedCheck({ queues: [queue('lonely')] }) };
   const one = survey([member('rabbit@mq1', { answers }), member('rabbit@mq2')]);
-  expect(told(await quorum(one, upgradeTo('4.0.9', { nodes: ['rabbit@mq2'] })))).toEqual([
+  expect(verdictLines(await quorum(one, upgradeTo('4.0.9', { nodes: ['rabbit@mq2'] })))).toEqual([
     expect.stringMatching(/^ok/),
   ]);
 });
@@ -125,13 +125,13 @@ test('mirrors: up to 3.13', async () => {
   const old = [member('rabbit@mq1', { version: '3.10.8', answers })];
   const found = 'blocker rabbit@mq1: mirrored queues have no synchronised mirror elsewhere: ha.q\n';
   const queues = [{ name: 'ha.q', vhost: '/', type: 'classic', slave_nodes: ['rabbit@mq2'] }];
-  expect(told(await mirrors(survey(old, { queues }), restart()))).toEqual([
+  expect(verdictLines(await mirrors(survey(old, { queues }), restart()))).toEqual([
     `${found}To synchronise their mirrors:\n  rabbitctl sync_queue ha.q`,
   ]);
-  expect(told(await mirrors(survey(old), restart()))).toEqual([
+  expect(verdictLines(await mirrors(survey(old), restart()))).toEqual([
     `${found}A queue without a mirror gets one by a policy with ha-mode.`,
   ]);
-  expect(told(await mirrors(three({ version: '3.10.8' }), restart()))).toEqual([
+  expect(verdictLines(await mirrors(three({ version: '3.10.8' }), restart()))).toEqual([
     'ok: every mirrored queue has a synchronised mirror',
   ]);
   expect(await mirrors(three({ version: '4.0.5', answers }), restart())).toEqual([]);
@@ -147,6 +147,8 @@ test('what the run synchronises itself is no blocker, but for a queue that has n
       ),
       restart({ nodes: ['rabbit@mq1'], syncMirrors: true }),
     );
-  expect(told(await asked(['rabbit@mq2']))).toEqual([expect.stringMatching(/^warning rabbit@mq1: .*ha\.q\. The run/)]);
-  expect(told(await asked([]))).toEqual([expect.stringMatching(/^blocker rabbit@mq1/)]);
+  expect(verdictLines(await asked(['rabbit@mq2']))).toEqual([
+    expect.stringMatching(/^warning rabbit@mq1: .*ha\.q\. The run/),
+  ]);
+  expect(verdictLines(await asked([]))).toEqual([expect.stringMatching(/^blocker rabbit@mq1/)]);
 });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { NotPermitted } from '../../../src/errors.js';
 import { config, nodeCleanup, ramNodes } from '../../../src/operations/preflight/settings.js';
-import { member, problem, restart, survey, three, told, upgradeTo } from './surveys.js';
+import { member, problem, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
 
 const files = (conf: string, terms = '', plugins = '[rabbitmq_management].') => ({
   files: { 'rabbitmq.conf': conf, 'advanced.config': terms, enabled_plugins: plugins },
@@ -14,18 +14,20 @@ test('a setting that stops the target, on the node that has it, without its valu
     member('rabbit@mq1', { version: '3.13.7' }),
     member('rabbit@mq2', { version: '3.13.7', ...files(conf) }),
   ]);
-  const found = told(await config(one, upgradeTo('4.0.9'))).filter((line) => line.startsWith('blocker'));
+  const found = verdictLines(await config(one, upgradeTo('4.0.9'))).filter((line) => line.startsWith('blocker'));
   expect(found).toEqual([expect.stringMatching(/^blocker rabbit@mq2: cluster_formation\..*\[config-blockers\]$/)]);
   expect(found[0]).not.toContain('7');
 });
 
 test('a plugin that the target does not bring', async () => {
   const plugins = three({ version: '4.2.9', ...files('', '', '[rabbitmq_delayed_message_exchange].') });
-  expect(told(await config(plugins, upgradeTo('4.3.5')))[0]).toMatch(/^blocker rabbit@mq1: plugin rabbitmq_delayed/);
+  expect(verdictLines(await config(plugins, upgradeTo('4.3.5')))[0]).toMatch(
+    /^blocker rabbit@mq1: plugin rabbitmq_delayed/,
+  );
 });
 
 test('nothing to tell; a restart reads no settings; what was not read is not called well', async () => {
-  expect(told(await config(three(), upgradeTo('4.0.9')))[0]).toMatch(/^ok/);
+  expect(verdictLines(await config(three(), upgradeTo('4.0.9')))[0]).toMatch(/^ok/);
   expect(await config(three(files('frame_max = 1')), restart())).toEqual([]);
   expect(await config(survey([member('rabbit@mq1'), member('rabbit@mq2', unread)]), upgradeTo('4.0.9'))).toEqual([]);
 });
@@ -37,7 +39,7 @@ test.each([
   ['', '[{rabbit, [{cluster_formation, [{node_cleanup, [{cleanup_only_log_warning, false}]}]}]}].', true],
   ['', '', false],
 ])('node cleanup: %j %j', async (conf, terms, removes) => {
-  const [verdict] = told(await nodeCleanup(three(files(conf, terms)), restart()));
+  const [verdict] = verdictLines(await nodeCleanup(three(files(conf, terms)), restart()));
   expect(verdict).toMatch(removes ? /^blocker rabbit@mq1: .*\[node-cleanup\]$/ : /^ok/);
 });
 
@@ -46,8 +48,9 @@ test('a RAM node stands against 4.3 only', async () => {
     { name: 'rabbit@mq1', type: 'disc' },
     { name: 'rabbit@mq2', type: 'ram' },
   ];
-  const judge = async (target: string) => told(await ramNodes(three({ version: '4.2.9', view }), upgradeTo(target)))[0];
+  const judge = async (target: string) =>
+    verdictLines(await ramNodes(three({ version: '4.2.9', view }), upgradeTo(target)))[0];
   expect(await judge('4.3.5')).toMatch(/^blocker rabbit@mq2: .*change_cluster_node_type disc \[ram-nodes\]$/);
   expect(await judge('4.2.10')).toMatch(/^warning rabbit@mq2/);
-  expect(told(await ramNodes(three(), restart()))).toEqual(['ok: no RAM nodes']);
+  expect(verdictLines(await ramNodes(three(), restart()))).toEqual(['ok: no RAM nodes']);
 });

@@ -109,7 +109,7 @@ export const three = (facts: Facts = {}, more: Partial<Survey> = {}): Survey =>
 export const problem = (what: MemberMatter, error: CliError) => ({ problems: [{ what, error }] });
 
 /** `blocker rabbit@mq1: words` or `warning: words`; with the override where there is one. */
-export const told = (verdicts: readonly Verdict[]): readonly string[] =>
+export const verdictLines = (verdicts: readonly Verdict[]): readonly string[] =>
   verdicts.map(({ level, node, message, override }) => {
     const way = override === undefined ? '' : ` [${override}]`;
     return `${level}${node === undefined ? '' : ` ${node}`}: ${message}${way}`;
