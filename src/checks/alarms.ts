@@ -38,16 +38,16 @@ const alarmTexts: Readonly<Record<Alarm['resource'], (node: string) => Pick<Heal
   memory: (node) => ({
     message: 'has a memory alarm: publishers are blocked in the whole cluster',
     advice: [
-      `What takes it: ${commandToType('memory_breakdown', [], { node })}`,
+      `See what uses it: ${commandToType('memory_breakdown', [], { node })}`,
       `Let consumers catch up, purge queues, or raise the limit: ${commandToType('set_vm_memory_high_watermark', ['FRACTION'], { node })}`,
     ].join('\n'),
   }),
   disk: (node) => ({
     message: 'has a disk alarm: publishers are blocked in the whole cluster',
-    advice: `Free space where its data are, or lower the limit: ${commandToType('set_disk_free_limit', ['BYTES'], { node })}`,
+    advice: `Free up space on its data disk, or lower the limit: ${commandToType('set_disk_free_limit', ['BYTES'], { node })}`,
   }),
   file_descriptors: () => ({
-    message: 'has no file descriptors left: it takes no new connections',
+    message: 'has no file descriptors left: it accepts no new connections',
     advice: 'Close connections, or raise LimitNOFILE of the service that runs this node and restart the node.',
   }),
 };

@@ -66,7 +66,7 @@ function findingsOf(
 /** `time` comes from the server, in UTC: `2026-12-02 9:20:30`. For an unreadable certificate it is an error text. */
 function expiryFinding(node: string, file: string, time: string, limits: Thresholds): HealthFinding {
   const [, day = '', clock = ''] = /^(\d{4}-\d\d-\d\d) (\d{1,2}:\d\d:\d\d)$/.exec(time) ?? [];
-  const advice = `Put a new one in its place. The listener reads it within a minute or so, or at once after this: ${commandToType('eval', ['ssl:clear_pem_cache().'], { node })}`;
+  const advice = `Replace the certificate. The listener reloads it within about a minute, or immediately after: ${commandToType('eval', ['ssl:clear_pem_cache().'], { node })}`;
   const end = Date.parse(`${day}T${clock.padStart(8, '0')}Z`);
   if (Number.isNaN(end)) {
     return {
@@ -81,7 +81,7 @@ function expiryFinding(node: string, file: string, time: string, limits: Thresho
   const level = days <= 0 || levelOf('certificates', days, limits) === 'critical' ? 'critical' : 'warning';
   const message =
     days <= 0
-      ? `the certificate in ${file} has expired on ${day}`
+      ? `the certificate in ${file} expired on ${day}`
       : `the certificate in ${file} expires on ${day}, in ${Math.floor(days)} days`;
   return { check: 'certificates', level, node, message, advice, value: Math.floor(days) };
 }

@@ -8,7 +8,7 @@ import { formatNumber, levelOf, thresholdText } from './thresholds.js';
 /** Checks clock skew over SSH, because the HTTP API does not report the time. */
 export async function checkClocks({ nodes, limits, apiOnly }: Snapshot): Promise<Outcome> {
   if (limits.clock.warning === undefined) return outcome([]);
-  if (apiOnly) return outcome([], [{ check: 'clock', reason: 'it is read over SSH, which --api-only forbids' }]);
+  if (apiOnly) return outcome([], [{ check: 'clock', reason: 'this check needs SSH, which --api-only forbids' }]);
   const { found: offsets, unchecked } = await askEach(nodes, async ({ name, node }) => [
     { node: name, ...(await clockOffset(node.host)) },
   ]);
@@ -24,8 +24,8 @@ export async function checkClocks({ nodes, limits, apiOnly }: Snapshot): Promise
     return [
       {
         ...{ check: 'clock', level, node, value: Math.round(skew * 10) / 10 },
-        message: `its clock is ${formatNumber(skew)} s ${direction} that of the others (${thresholdText('clock', level, limits)})`,
-        advice: 'Let NTP set it (timedatectl, chronyc tracking): certificates, tokens and logs go by it.',
+        message: `its clock is ${formatNumber(skew)} s ${direction} the other nodes (${thresholdText('clock', level, limits)})`,
+        advice: 'Synchronise it with NTP (timedatectl, chronyc tracking): certificates, tokens and logs depend on it.',
       },
     ];
   });
@@ -43,11 +43,13 @@ export function checkMachineClock(offset: ClockOffset | undefined): readonly Dia
   if (offset === undefined) return [];
   const skew = skewOf(offset.offset, offset.within);
   const message =
-    skew < 1 ? 'as here' : `${skew.toFixed(1)} s ${offset.offset > 0 ? 'ahead of' : 'behind'} this machine`;
+    skew < 1
+      ? 'matches this machine'
+      : `${skew.toFixed(1)} s ${offset.offset > 0 ? 'ahead of' : 'behind'} this machine`;
   return [
     skew < 5
       ? ok('clock', message)
-      : warning('clock', message, 'One of the two is wrong (timedatectl): certificates and tokens go by it.'),
+      : warning('clock', message, 'Check both clocks (timedatectl): certificates and tokens depend on them.'),
   ];
 }
 

@@ -8,7 +8,7 @@ export async function checkDeprecatedFeatures({ node }: NamedNode): Promise<read
   const used = await listUsedDeprecatedFeatures(node.api);
   return used?.flatMap(({ name, desc, doc_url: page }): readonly HealthFinding[] => {
     if (name === undefined) return [];
-    const message = `${name} is in use, and deprecated: a later version will not have it`;
+    const message = `${name} is in use but deprecated: a later version will remove it`;
     const advice =
       [desc, page].filter(Boolean).join('\n') || commandToType('list_deprecated_features', [], { used: true });
     return [{ check: 'deprecated-features', level: 'warning', names: [name], message, advice }];

@@ -62,6 +62,6 @@ export async function firstNode(
 /** The node answered a moment ago, so a request that hangs now indicates a problem. */
 const unanswered = (check: CheckName, node: string, { message }: CliError): HealthFinding => ({
   ...{ check, node, level: 'warning' },
-  message: `did not answer this question: ${message}`,
-  advice: `Ask again, with a longer --timeout if it is busy. Its log may say what hangs: ${commandToType('log_tail', [], { node })}`,
+  message: `did not answer this check: ${message}`,
+  advice: `Try again, with a longer --timeout if the node is busy. Check its log: ${commandToType('log_tail', [], { node })}`,
 });

@@ -66,7 +66,7 @@ function probePort(host: string, port: number): Promise<true> {
       socket.destroy();
       resolve(true);
     });
-    socket.once('timeout', () => end('no answer in 5 s', 'A firewall drops it, or the machine is off.'));
+    socket.once('timeout', () => end('no answer in 5 s', 'A firewall drops the connection, or the machine is off.'));
     socket.once('error', ({ message }) =>
       /ECONNREFUSED/.test(message)
         ? end(
@@ -81,7 +81,7 @@ function probePort(host: string, port: number): Promise<true> {
 /** Attributes a failure to TLS, the login, or a server that is not RabbitMQ. */
 function classifyFailure(item: Diagnosis, error: CliError): readonly Diagnosis[] {
   if (error instanceof NotPermitted) {
-    return [ok('HTTP', 'something answers'), { ...item, name: 'login' }];
+    return [ok('HTTP', 'a server answers'), { ...item, name: 'login' }];
   }
   return [error instanceof ApiUnavailable && error.why === 'tls' ? { ...item, name: 'TLS' } : item];
 }
@@ -92,5 +92,5 @@ function checkUserTags({ name, tags }: { readonly name: string; readonly tags: r
   const advice = `For operations on whole clusters ${tagHint('administrator', name)}`;
   return tags.includes('monitoring')
     ? warning('user', message, advice)
-    : failure('user', `${message}: it sees no nodes`, advice);
+    : failure('user', `${message}: this user cannot list nodes`, advice);
 }

@@ -12,7 +12,7 @@ import { type CriticalQueue, queuesInAnswer } from './quorum.js';
 export const leaderlessFinding = (names: readonly string[]): HealthFinding => ({
   ...{ check: 'leaders', level: 'critical', names },
   message: `queues without a leader, or down: ${listed(names)}`,
-  advice: `Start the nodes that have their replicas. Which nodes these are: ${commandToType('list_queues', ['name', 'type', 'state', 'members'])}`,
+  advice: `Start the nodes that have their replicas. List those nodes: ${commandToType('list_queues', ['name', 'type', 'state', 'members'])}`,
 });
 
 /** Returns the queues and streams that have no leader or are not running, as `VHOST NAME`. Throws API errors. */

@@ -10,15 +10,15 @@ import type { AnsweringNode, Snapshot } from './snapshot.js';
 export const checkListeners = (snapshot: Snapshot): Promise<Outcome> =>
   eachNode(snapshot, 'listeners', async (member) => {
     const open = (member.overview.listeners ?? []).filter(({ node }) => node === member.name).map(({ port }) => port);
-    if (open.length === 0) throw new CheckFailed('its listeners are told to users with the tag monitoring alone');
+    if (open.length === 0) throw new CheckFailed('only users with the monitoring tag can see its listeners');
     const configured = configuredPorts(await environmentOf(member));
     return configured.filter(({ port }) => !open.includes(port)).map((missing) => findingOf(member.name, missing));
   });
 
 const findingOf = (node: string, { protocol, port }: ConfiguredPort): HealthFinding => ({
   ...{ check: 'listeners', level: 'critical', node, value: port },
-  message: `does not listen on port ${port} (${protocol}), which its configuration opens`,
-  advice: `A restart of the node opens it again. What became of it: ${commandToType('log_tail', [], { node })}`,
+  message: `does not listen on port ${port} (${protocol}), although it is configured to`,
+  advice: `Restart the node to reopen the port. To find the cause: ${commandToType('log_tail', [], { node })}`,
 });
 
 /**

@@ -24,15 +24,15 @@ function installed(node: string, { facts }: Machine): Diagnosis {
   if (facts?.version !== undefined && facts.halfInstalled !== undefined) {
     return failure(
       'package',
-      `rabbitmq-server ${facts.version} is ${facts.halfInstalled}: its installation was cut short`,
-      `To finish it, ${commandOnMachine(node, ['dpkg', '--configure', '-a'])}\nWhere that does not do, ${commandOnMachine(node, ['apt-get', '-f', 'install'])}`,
+      `rabbitmq-server ${facts.version} is ${facts.halfInstalled}: its installation was interrupted`,
+      `To finish it, ${commandOnMachine(node, ['dpkg', '--configure', '-a'])}\nIf that fails, ${commandOnMachine(node, ['apt-get', '-f', 'install'])}`,
     );
   }
   if (facts?.version !== undefined) return ok('package', `rabbitmq-server ${facts.version}`);
   return warning(
     'package',
-    'no package rabbitmq-server is installed',
-    'Fine for a broker that came another way; its service and files are not looked for elsewhere.',
+    'the rabbitmq-server package is not installed',
+    'Ignore this if RabbitMQ was installed another way. Only the default service and paths are checked.',
   );
 }
 
@@ -42,7 +42,7 @@ function cookie({ facts }: Machine): Diagnosis {
     return failure(
       'cookie',
       'the user rabbitmq has no .erlang.cookie',
-      'Start the node once, which makes one, or copy that of the cluster: owner rabbitmq, mode 400.',
+      'Start the node once to create it, or copy the cluster cookie: owner rabbitmq, mode 400.',
     );
   }
   const [user, mode = ''] = owner.split(' ');
@@ -51,36 +51,40 @@ function cookie({ facts }: Machine): Diagnosis {
     return failure('cookie', `.erlang.cookie belongs to ${user}: the node cannot read it`, advice);
   // Erlang refuses a cookie file that other users can read.
   if (!/^[4-7]00$/.test(mode))
-    return failure('cookie', `.erlang.cookie has mode ${mode}: Erlang wants nobody else to read it`, advice);
-  return ok('cookie', `there, of rabbitmq, mode ${mode}`);
+    return failure(
+      'cookie',
+      `.erlang.cookie has mode ${mode}: Erlang requires that only its owner can read it`,
+      advice,
+    );
+  return ok('cookie', `present, owner rabbitmq, mode ${mode}`);
 }
 
 function disk({ facts }: Machine): Diagnosis {
   const { diskFree: free, diskPercent: percent } = facts ?? {};
-  if (free === undefined || percent === undefined) return skipped('disk', 'df tells nothing of it');
-  const message = `${Math.floor(free / 1e6)} MB free where its data are, ${percent} % in use`;
+  if (free === undefined || percent === undefined) return skipped('disk', 'df reports nothing for the data directory');
+  const message = `${Math.floor(free / 1e6)} MB free on the data disk, ${percent} % in use`;
   if (free < 50e6)
-    return failure('disk', message, 'Free space there: RabbitMQ neither boots nor takes messages without.');
-  return percent >= 95 ? warning('disk', message, 'Free space there.') : ok('disk', message);
+    return failure('disk', message, 'Free up disk space: RabbitMQ needs it to boot and to accept messages.');
+  return percent >= 95 ? warning('disk', message, 'Free up disk space.') : ok('disk', message);
 }
 
 function service(node: string, { probe }: Machine): Diagnosis {
   const unit = (probe?.unit ?? 'rabbitmq-server').replace(/\.service$/, '');
   const advice = `Start it: ${commandToType('start-node', [node])}\nWhy it did not start: ${commandOnMachine(node, ['journalctl', '-u', unit])}`;
-  const others = probe?.others?.length ? `; these run there: ${probe.others.join(', ')}` : '';
+  const others = probe?.others?.length ? `; other brokers there: ${probe.others.join(', ')}` : '';
   switch (probe?.service) {
     case 'active':
-      return ok('service', probe.runner === 'systemd' ? `${unit} is active` : 'it runs, and is not run by systemd');
+      return ok('service', probe.runner === 'systemd' ? `${unit} is active` : 'running, but not managed by systemd');
     case 'unknown':
     case undefined:
       return probe?.processes === 0
-        ? failure('service', `no process and no service there is this node${others}`, advice)
-        : skipped('service', 'not run by systemd');
+        ? failure('service', `no process or service belongs to this node${others}`, advice)
+        : skipped('service', 'not managed by systemd');
     case 'activating':
       return failure(
         'service',
-        `${unit} is still starting: it waits, or fails again and again`,
-        'See the log below. A node that waits for others goes on when these are started.',
+        `${unit} is still starting: it is waiting or keeps failing`,
+        'See the log below. A node that waits for its peers continues once they are started.',
       );
     default:
       return failure(
@@ -101,7 +105,7 @@ function registration(node: string, { probe, facts }: Machine): readonly Diagnos
     failure(
       'epmd',
       message,
-      `Is the node called ${node}? NODENAME in /etc/rabbitmq/rabbitmq-env.conf. If epmd was restarted meanwhile, restart the node.`,
+      `Is the node called ${node}? Check NODENAME in /etc/rabbitmq/rabbitmq-env.conf. If epmd was restarted meanwhile, restart the node.`,
     ),
   ];
 }
@@ -110,13 +114,13 @@ function log(node: string, { log: text, probe }: Machine): readonly Diagnosis[] 
   if (text === undefined) return [];
   const lines = text.split('\n').filter((line) => /\[(error|critical)\]|BOOT FAILED|CRASH REPORT/i.test(line));
   const last = [...new Set(lines.map((line) => line.trim().slice(0, 200)))].slice(-3);
-  if (last.length === 0) return [ok('log', 'no errors at its end')];
-  const message = `errors at its end:\n${last.join('\n')}`;
+  if (last.length === 0) return [ok('log', 'no recent errors')];
+  const message = `recent errors:\n${last.join('\n')}`;
   const runs = probe?.service === 'active';
   const reason = runs ? undefined : reasonInLog(text);
   const logCommand = runs
     ? commandToType('log_tail', [], { node })
     : commandOnMachine(node, ['tail', '-n', '100', `/var/log/rabbitmq/${node}.log`]);
-  const advice = reason === undefined ? `More of it: ${logCommand}` : `By these words ${reason}.`;
+  const advice = reason === undefined ? `See more: ${logCommand}` : `According to the log, ${reason}.`;
   return [runs ? warning('log', message, advice) : failure('log', message, advice)];
 }

@@ -39,11 +39,11 @@ export function disagreementFinding(found: Disagreement, hanging: ReadonlySet<st
       return {
         ...{ check: 'members', level: 'critical', node, names: found.counts },
         message: `counts ${found.counts.join(', ')} as members, unlike the others`,
-        advice: `To make it a member again: ${commandToType('add-node', [node])}\nTo have the others forget it: ${commandToType('remove-node', [node])}`,
+        advice: `To make it a member again: ${commandToType('add-node', [node])}\nTo remove it from the cluster: ${commandToType('remove-node', [node])}`,
       };
     case 'down':
       if (hanging.has(node)) {
-        const message = 'is down, as the others see it, and hangs: its port takes connections and nothing answers';
+        const message = 'is reported down by its peers, and hangs: its port accepts connections but does not answer';
         return { check: 'running', level: 'critical', node, message, advice: hangingAdvice(node) };
       }
       return {
@@ -55,7 +55,7 @@ export function disagreementFinding(found: Disagreement, hanging: ReadonlySet<st
       return {
         ...{ check: 'partitions', level: 'critical', node, names: [found.from] },
         message: `does not see ${found.from}: the cluster is partitioned`,
-        advice: `Mend the network (port 25672, both ways) or the Erlang cookie. Which of the two it is: ${commandToType('doctor')}\nIf the nodes do not find each other then, restart one side: what it took in meanwhile is lost.`,
+        advice: `Fix the network (port 25672, both directions) or the Erlang cookie. To find the cause: ${commandToType('doctor')}\nIf the nodes still do not reconnect, restart one side: it loses all changes made during the partition.`,
       };
   }
 }
@@ -66,8 +66,8 @@ const configuredNonMembers = ({ nodes }: Snapshot, members: readonly string[]): 
     .filter(({ name, view }) => view === undefined && !members.includes(name) && members.length > 0)
     .map(({ name, problem }) => ({
       ...{ check: 'members', level: 'warning', node: name },
-      message: `is named in the config file, but is no member, and does not answer: ${problem?.message ?? ''}`,
-      advice: `Start it and make it a member: ${commandToType('add-node', [name])}\nOr take it out of the config file.`,
+      message: `is named in the config file, but is not a member and does not answer: ${problem?.message ?? ''}`,
+      advice: `Start it and make it a member: ${commandToType('add-node', [name])}\nOr remove it from the config file.`,
     }));
 
 /** Finds drained nodes. One node's view is enough: all nodes share the maintenance status. */
@@ -77,8 +77,8 @@ export const checkMaintenance = async (
 ): Promise<readonly HealthFinding[]> =>
   [...(await drainedNodes(via, viewsOf(view)))].map((drained) => ({
     ...{ check: 'maintenance', level: 'warning', node: drained },
-    message: 'is under maintenance: it takes no clients and leads no queue',
-    advice: `When the work is done: ${commandToType('revive', [], { node: drained })}`,
+    message: 'is under maintenance: it accepts no clients and leads no queues',
+    advice: `Continue the run that drained it, or end the maintenance: ${commandToType('revive', [], { node: drained })}`,
   }));
 
 /** A node and its responses. Either response proves that it runs. */

@@ -14,8 +14,8 @@ export async function checkMetadataStore({ node, name }: NamedNode): Promise<rea
 export function metadataStoreFinding(name: string, problem: string): HealthFinding {
   return {
     ...{ check: 'metadata-store', level: 'critical', node: name },
-    message: `its metadata store is not well: ${problem}`,
-    advice: `A majority of its members must run. Which nodes these are: ${commandToType('metadata_store_status', [], { node: name })}`,
+    message: `the metadata store is unhealthy: ${problem}`,
+    advice: `A majority of its members must be running. List them: ${commandToType('metadata_store_status', [], { node: name })}`,
   };
 }
 

@@ -10,7 +10,7 @@ import { type CriticalQueue, criticalQueues } from './quorum.js';
 export const staleMirrorsFinding = (names: readonly string[]): HealthFinding => ({
   ...{ check: 'mirrors', level: 'warning', names },
   message: `mirrored queues have mirrors that are not synchronised: ${listed(names)}`,
-  advice: `Wait until consumers have emptied them, or copy each one, which blocks it meanwhile: ${commandToType('sync_queue', ['NAME'])}`,
+  advice: `Wait until consumers have emptied them, or synchronise each queue, which blocks it meanwhile: ${commandToType('sync_queue', ['NAME'])}`,
 });
 
 /** Classic queues whose mirrors are not synchronised; none from 4.0 on, which has no mirrors. */

@@ -21,7 +21,7 @@ export async function checkPeerConnections(
   others: readonly InspectedNode[],
 ): Promise<Branch> {
   const title = 'to the other nodes';
-  if (others.length === 0) return { title, items: [skipped('others', 'no other node is known: name two, or more')] };
+  if (others.length === 0) return { title, items: [skipped('others', 'no other node is known: name at least two')] };
   const { found: connections } = await askEach(
     inspected.machine.facts === undefined ? [] : others,
     async (other) => [await checkConnection(inspected.node, other)],
@@ -38,7 +38,7 @@ async function checkConnection(from: Node, { node, machine }: InspectedNode): Pr
   const { stdout, code } = await from.host.run(['bash', '-c', connectionScript, 'rabbitctl', host, ...ports], {
     deadline: 20_000,
   });
-  if (code === 127) return skipped(node.name, 'its machine has no bash to try with');
+  if (code === 127) return skipped(node.name, 'not tested: the machine has no bash');
   return connectionDiagnosis(node.name, host, stdout, port === undefined);
 }
 
@@ -56,14 +56,14 @@ function connectionDiagnosis(name: string, host: string, output: string, isDown:
     return failure(
       name,
       `${host} does not resolve there`,
-      `Put ${host} into DNS or /etc/hosts of that machine: nodes find each other by it.`,
+      `Put ${host} into DNS or /etc/hosts on that machine: nodes find each other by host name.`,
     );
   }
   const closed = [...output.matchAll(/^closed (\d+)$/gm)].map(([, port = '']) => port);
   const address = /^address (.*)$/m.exec(output)?.[1];
   if (closed.length === 0)
-    return ok(name, `${host} is ${address} there, and answers${isDown ? ' (only epmd: it does not run)' : ''}`);
-  const advice = `Let it through, both ways: 4369 (epmd) and 25672 (Erlang distribution). Does epmd run there, and is ${address} the right address?`;
+    return ok(name, `${host} is ${address} there, and answers${isDown ? ' (epmd only: the node is not running)' : ''}`);
+  const advice = `Open these ports in both directions: 4369 (epmd) and 25672 (Erlang distribution). Does epmd run there, and is ${address} the right address?`;
   return failure(name, `${host} (${address}) cannot be reached at port ${closed.join(', ')}`, advice);
 }
 
@@ -74,12 +74,10 @@ function cookies({ machine }: InspectedNode, others: readonly InspectedNode[]): 
   const different = known.filter((other) => other.machine.facts?.cookieHash !== own).map(({ node }) => node.name);
   if (different.length > 0) {
     const advice =
-      'Copy that of the cluster to the machine that differs (owner rabbitmq, mode 400), and restart its node.';
-    return [failure('cookie', `differs from that of ${different.join(', ')}: they cannot talk to each other`, advice)];
+      'Copy the cluster cookie to the machine that differs (owner rabbitmq, mode 400), and restart its node.';
+    return [failure('cookie', `differs from the cookie of ${different.join(', ')}: the nodes cannot connect`, advice)];
   }
-  return known.length === 0
-    ? []
-    : [ok('cookie', `the same as that of ${known.map(({ node }) => node.name).join(', ')}`)];
+  return known.length === 0 ? [] : [ok('cookie', `same as on ${known.map(({ node }) => node.name).join(', ')}`)];
 }
 
 /** Compares the installed package versions; the running version may be older. */
@@ -92,6 +90,6 @@ function versions({ machine }: InspectedNode, others: readonly InspectedNode[]):
       : [`${node.name} has ${facts.version}`],
   );
   if (different.length === 0) return [];
-  const advice = `Install the same version before one joins the other. In a cluster, finish the upgrade: ${commandToType('rolling-upgrade', ['status'])}`;
+  const advice = `Install the same version before clustering the nodes. In a cluster, finish the upgrade: ${commandToType('rolling-upgrade', ['status'])}`;
   return [warning('version', `it has ${own}, ${different.join(', ')}`, advice)];
 }

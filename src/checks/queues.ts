@@ -90,7 +90,7 @@ function thresholdFindings(
 
 const advice = {
   'queue-length': () =>
-    `They need more or faster consumers, or a limit by policy if old messages may be lost. Who consumes: ${commandToType('list_consumers')}`,
+    `They need more or faster consumers, or a limit by policy if old messages may be lost. List the consumers: ${commandToType('list_consumers')}`,
   unacknowledged: () =>
     `Consumers take messages and do not acknowledge them: ${commandToType('list_channels', ['name', 'prefetch_count', 'messages_unacknowledged'])}`,
 } as const;

@@ -26,12 +26,12 @@ export async function checkQuorum(
   const finding = { check: 'quorum', level: 'warning', node: member.name } as const;
   const found: HealthFinding[] = [];
   if (tooFew.length > 0) {
-    const message = `these have too few replicas to do without this node: ${listed(tooFew)}`;
+    const message = `queues have too few replicas to stay available without this node: ${listed(tooFew)}`;
     const advice = replicaAdvice(withMembers(structural, queues, members), members).join('\n');
     found.push({ ...finding, lasting: 'structural', names: tooFew, message, advice });
   }
   if (degraded.length > 0) {
-    const message = `these would lose their majority without this node: ${listed(degraded)}`;
+    const message = `queues would lose their majority without this node: ${listed(degraded)}`;
     const advice = 'Their other replicas are down or behind: bring those back, and stop no other node until then.';
     found.push({ ...finding, lasting: 'transient', names: degraded, message, advice });
   }

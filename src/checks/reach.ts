@@ -20,7 +20,7 @@ export function checkReach({ nodes }: Snapshot, members: readonly string[], isOu
     found.map((member) => findingOf(member, nodes, waiting)),
     waiting.map(({ name: node }) => ({
       ...{ check: 'reach', node },
-      reason: `it answers what concerns itself alone, and waits for ${listed(hanging)} with the rest`,
+      reason: `it answers local requests, but cluster-wide requests wait for ${listed(hanging)}`,
     })),
   );
 }
@@ -32,21 +32,21 @@ function findingOf(member: NodeAnswers, nodes: readonly NodeAnswers[], waiting: 
     const others = waiting.length === 0 ? '' : `, and ${listed(waiting.map(({ name }) => name))} wait for it`;
     return {
       ...finding,
-      message: `hangs: its port takes connections and nothing answers${others}`,
+      message: `hangs: its port accepts connections but does not answer${others}`,
       advice: hangingAdvice(member.name),
     };
   }
   if (waitsForPeer(member)) {
     return {
       ...finding,
-      message: `answers, but tells nothing of its cluster: ${reason}`,
-      advice: 'It waits for a peer that hangs, or has very much to tell: ask again, with a longer --timeout.',
+      message: `answers, but does not report its view of the cluster: ${reason}`,
+      advice: 'It is waiting for a hanging peer, or its response is very large: try again with a longer --timeout.',
     };
   }
   if (member.problem instanceof NotPermitted) {
     return {
       ...finding,
-      message: `answers, and tells us nothing: ${reason}`,
+      message: `answers, but refuses access: ${reason}`,
       advice: member.problem.hint ?? loginAdvice,
     };
   }
@@ -55,7 +55,7 @@ function findingOf(member: NodeAnswers, nodes: readonly NodeAnswers[], waiting: 
       ...finding,
       message: `does not answer: ${reason}`,
       advice: [
-        `Does it run? ${commandToType('doctor', [member.name])}`,
+        `Check whether it is running: ${commandToType('doctor', [member.name])}`,
         ...(member.problem?.hint === undefined ? [] : [member.problem.hint]),
       ].join('\n'),
     };
@@ -63,7 +63,7 @@ function findingOf(member: NodeAnswers, nodes: readonly NodeAnswers[], waiting: 
   return runningButUnreachable(member, nodes, reason);
 }
 
-const loginAdvice = 'Its users are not those of the other nodes, or it has others: is it in the same cluster?';
+const loginAdvice = 'Its users differ from those of the other nodes: check that it is in the same cluster.';
 
 function runningButUnreachable(
   { name, problem }: NodeAnswers,
@@ -79,15 +79,15 @@ function runningButUnreachable(
   if (isOff) {
     return {
       ...{ ...finding, level: 'warning' },
-      message: 'cannot be asked for its own view: the management plugin is not enabled there',
+      message: 'cannot be queried directly: the management plugin is not enabled there',
       advice: commandToType('plugins enable', ['rabbitmq_management'], { node: name }),
     };
   }
   const isShut = problem instanceof ApiUnavailable && problem.why === 'refused' && listens;
-  const message = `runs, as the others see it, but does not answer: ${reason}`;
+  const message = `is running according to its peers, but does not answer: ${reason}`;
   const advice = isShut
-    ? `Its peers know the listener. Either a firewall of its machine refuses the port, or its listeners are suspended: ${commandToType('resume_listeners', [], { node: name })}`
-    : (problem?.hint ?? `Its log may say what hangs: ${commandToType('log_tail', [], { node: name })}`);
+    ? `Its peers report the listener. Either a firewall on its machine blocks the port, or its listeners are suspended: ${commandToType('resume_listeners', [], { node: name })}`
+    : (problem?.hint ?? `Check its log: ${commandToType('log_tail', [], { node: name })}`);
   return { ...finding, message, advice };
 }
 
@@ -118,8 +118,8 @@ const killArgv = (node: string) => [
 /** Advice for a hanging broker. The other nodes answer again once they consider it down. */
 export const hangingAdvice = (node: string): string =>
   [
-    `Look whether the machine is busy: ${commandOnMachine(node, ['top'])}`,
-    `If the broker itself hangs, end it: ${commandOnMachine(node, killArgv(node))}`,
+    `Check whether the machine is busy: ${commandOnMachine(node, ['top'])}`,
+    `If the broker itself hangs, kill it: ${commandOnMachine(node, killArgv(node))}`,
     `Then start it: ${commandToType('start-node', [node])}`,
-    'The other nodes answer again at the latest when they have given it up (net_ticktime, a minute).',
+    'The other nodes answer again once they consider it down (net_ticktime, about a minute).',
   ].join('\n');

@@ -25,8 +25,8 @@ function usageFindings(row: ClusterNode, limits: Thresholds): readonly HealthFin
   const headroom = row.disk_free_limit === undefined || free === undefined ? undefined : free - row.disk_free_limit;
   return [
     ...thresholdFinding('memory', row, percent(memory, memoryLimit), limits, ({ value, than }) => ({
-      message: `uses ${value} % of the memory that it may (${than})`,
-      advice: `At 100 % publishers are blocked. What takes it: ${commandToType('memory_breakdown', [], { node: row.name ?? 'NODE' })}`,
+      message: `uses ${value} % of its memory limit (${than})`,
+      advice: `At 100 % publishers are blocked. See what uses it: ${commandToType('memory_breakdown', [], { node: row.name ?? 'NODE' })}`,
     })),
     ...thresholdFinding(
       'disk',
@@ -35,7 +35,7 @@ function usageFindings(row: ClusterNode, limits: Thresholds): readonly HealthFin
       limits,
       ({ value, than }) => ({
         message: `has ${value} MB of disk left until publishers are blocked (${than})`,
-        advice: 'Free space where its data are, or move them to a larger disk.',
+        advice: 'Free up space on its data disk, or move the data to a larger disk.',
       }),
     ),
     ...thresholdFinding('file-descriptors', row, percent(open, fileLimit), limits, ({ value, than }) => ({
@@ -94,7 +94,7 @@ function churnFinding(
     {
       ...{ check, level, node, value: rate },
       message: `has ${formatNumber(rate)} new ${kind}s a second (${thresholdText(check, level, limits)})`,
-      advice: `Clients should keep their ${kind}s open. Who has some now: ${listCommands[kind]()}`,
+      advice: `Clients should keep their ${kind}s open. List them: ${listCommands[kind]()}`,
     },
   ];
 }

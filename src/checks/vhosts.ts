@@ -14,7 +14,7 @@ export async function checkVhosts({ node, name }: NamedNode): Promise<readonly H
       ...{ check: 'vhosts', level: 'critical', node: name, names: down },
       message: `virtual hosts are down: ${listed(down)}`,
       advice: [
-        `Why: ${commandToType('log_tail', [], { node: name })}`,
+        `To find the cause: ${commandToType('log_tail', [], { node: name })}`,
         ...down
           .slice(0, 5)
           .map((vhost) => `Start it again: ${commandToType('restart_vhost', [], { node: name, vhost })}`),

@@ -16,8 +16,8 @@ function treeOf(examined: NodeDiagnosis, paint: Paint): string {
   const first = firstFailure(examined);
   const verdict =
     first === undefined
-      ? [paint('  Nothing stands in the way.', 'good')]
-      : [paint(`  First to mend: ${visible(`${first.name}: ${first.message.split('\n')[0]}`)}`, 'bad')];
+      ? [paint('  No check failed.', 'good')]
+      : [paint(`  Fix first: ${visible(`${first.name}: ${first.message.split('\n')[0]}`)}`, 'bad')];
   return [visible(examined.node), ...lines, ...verdict].join('\n');
 }
 

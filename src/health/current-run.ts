@@ -34,29 +34,29 @@ export async function findCurrentRun(nodes: readonly NodeAnswers[]): Promise<Cur
 export function withRunAdvice(finding: HealthFinding, run: CurrentRun): HealthFinding {
   if (run === undefined || !(finding.check === 'running' || finding.check === 'maintenance')) return finding;
   if (run === 'hidden') {
-    const advice = `First ask whether somebody works on it: only a user with the tag policymaker sees runs of rabbitctl.\n${finding.advice}`;
+    const advice = `First check that no run is working on this node: only users with the policymaker tag can see runs.\n${finding.advice}`;
     return { ...finding, advice };
   }
   if (finding.node !== undefined && waitsFor(run, finding.node)) return finding;
   return { ...finding, advice: `${runText(run)}\n${nextStep(run)}` };
 }
 
-/** `rolling-restart is at work on rabbit@mq2 (stop). It was started by ann on desk (process 4711).` */
+/** `rolling-restart is working on rabbit@mq2 (stop). It was started by ann on desk (process 4711).` */
 export function runText({ command, standing, owner, node, state }: RunUnderWay): string {
   const place = `${node ?? 'the cluster'}${state === undefined ? '' : ` (${state})`}`;
   const verbs = {
-    'at-work': 'is at work on',
+    'at-work': 'is working on',
     paused: 'is paused at',
-    silent: 'gives no sign of life since it worked on',
+    silent: 'has sent no heartbeat since it worked on',
   };
   return `${command} ${verbs[standing]} ${place}. It was started by ${owner.user} on ${owner.host} (process ${owner.pid}).`;
 }
 
 function nextStep(run: RunUnderWay): string {
   const { command, standing } = run;
-  const status = `How far it is: ${commandToType(command, ['status'])}`;
-  if (standing === 'at-work') return `Leave the node to it. ${status}`;
-  return `${status}\nTo go on with it: ${commandToType(command, ['resume'], { 'take-over': !isOwnRun(run) })}`;
+  const status = `Show its progress: ${commandToType(command, ['status'])}`;
+  if (standing === 'at-work') return `Let the run handle this node. ${status}`;
+  return `${status}\nTo continue it: ${commandToType(command, ['resume'], { 'take-over': !isOwnRun(run) })}`;
 }
 
 /** A whole-cluster operation that has the lock of this cluster. */

@@ -54,7 +54,7 @@ function skippedBy({ settings, flags }: HealthContext): readonly string[] {
   const skip = typed ?? settings.health.skip?.value ?? [];
   const wrong = skip.find((name) => !checkNames.some((known) => known === name));
   if (wrong === undefined) return skip;
-  const hint = `${suggestion(wrong)}There are ${checkNames.join(', ')}.`;
+  const hint = `${suggestion(wrong)}Available checks: ${checkNames.join(', ')}.`;
   if (typed !== undefined) throw new UsageError(`--skip: there is no check ${wrong}`, { hint });
   throw new ConfigError(`${settings.health.skip?.origin}: there is no check ${wrong}`, { hint });
 }

@@ -33,7 +33,7 @@ const overview = { node: 'rabbit@mq1', rabbitmq_version: '4.0.5' };
 test.each([
   ['administrator', 'ok user: ops, tagged administrator'],
   ['monitoring', 'warning user: ops, tagged monitoring'],
-  ['management', 'failed user: ops, tagged management: it sees no nodes'],
+  ['management', 'failed user: ops, tagged management: this user cannot list nodes'],
 ])('a user tagged %s', async (tag, line) => {
   const port = await serve(200, { overview, whoami: { name: 'ops', tags: [tag] } });
   expect(await findingLines(`http://127.0.0.1:${port}`)).toEqual([
@@ -47,7 +47,7 @@ test.each([
 test('a login that is refused', async () => {
   const port = await serve(401, {});
   const lines = await findingLines(`http://127.0.0.1:${port}`);
-  expect(lines.slice(2)).toEqual(['ok HTTP: something answers', expect.stringMatching(/^failed login: /)]);
+  expect(lines.slice(2)).toEqual(['ok HTTP: a server answers', expect.stringMatching(/^failed login: /)]);
 });
 
 test('something that speaks no TLS', async () => {

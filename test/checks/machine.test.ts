@@ -28,20 +28,20 @@ test.each([
   [{ facts: { cookieOwner: 'root 400' } }, 'failed cookie: .erlang.cookie belongs to root: the node cannot read it'],
   [
     { facts: { cookieOwner: 'rabbitmq 644' } },
-    'failed cookie: .erlang.cookie has mode 644: Erlang wants nobody else to read it',
+    'failed cookie: .erlang.cookie has mode 644: Erlang requires that only its owner can read it',
   ],
   [{ facts: { cookieOwner: undefined } }, 'failed cookie: the user rabbitmq has no .erlang.cookie'],
-  [{ facts: { diskFree: 1e6, diskPercent: 100 } }, 'failed disk: 1 MB free where its data are, 100 % in use'],
-  [{ facts: { diskFree: 900e6, diskPercent: 97 } }, 'warning disk: 900 MB free where its data are, 97 % in use'],
-  [{ facts: { version: undefined } }, 'warning package: no package rabbitmq-server is installed'],
+  [{ facts: { diskFree: 1e6, diskPercent: 100 } }, 'failed disk: 1 MB free on the data disk, 100 % in use'],
+  [{ facts: { diskFree: 900e6, diskPercent: 97 } }, 'warning disk: 900 MB free on the data disk, 97 % in use'],
+  [{ facts: { version: undefined } }, 'warning package: the rabbitmq-server package is not installed'],
   [{ facts: { epmd: new Map([['hare', 25_672]]) } }, 'failed epmd: knows hare and not rabbit'],
   [
     { probe: { service: 'failed', result: 'exit-code', processes: 0 } },
     'failed service: rabbitmq-server is failed (exit-code)',
   ],
   [{ probe: { service: 'inactive', processes: 0 } }, 'failed service: rabbitmq-server is inactive'],
-  [{ probe: { service: 'unknown', processes: 1 } }, 'skipped service: not run by systemd'],
-  [{ probe: { service: 'unknown', processes: 0 } }, 'failed service: no process and no service there is this node'],
+  [{ probe: { service: 'unknown', processes: 1 } }, 'skipped service: not managed by systemd'],
+  [{ probe: { service: 'unknown', processes: 0 } }, 'failed service: no process or service belongs to this node'],
   [{ clock: { offset: -30, within: 0.1 } }, 'warning clock: 29.9 s behind this machine'],
 ] as const)('%#: %j', (found, line) => {
   expect(findingLines(found)).toEqual([line]);
@@ -50,12 +50,12 @@ test.each([
 test('the last errors of the log, and what they mean when it does not run', () => {
   const log = '2026-11-29 [info] fine\n2026-11-29 [error] <0.9.0> {eaddrinuse, 5672}\nBOOT FAILED\n';
   expect(findingLines({ log })).toEqual([
-    'warning log: errors at its end:\n2026-11-29 [error] <0.9.0> {eaddrinuse, 5672}\nBOOT FAILED',
+    'warning log: recent errors:\n2026-11-29 [error] <0.9.0> {eaddrinuse, 5672}\nBOOT FAILED',
   ]);
   const [, item] = checkMachine('rabbit@mq3', {
     items: [],
     probe: { ...active, service: 'failed', processes: 0 },
     log,
   }).items;
-  expect(item).toMatchObject({ level: 'failed', name: 'log', advice: 'By these words a port is taken.' });
+  expect(item).toMatchObject({ level: 'failed', name: 'log', advice: 'According to the log, a port is taken.' });
 });

@@ -59,17 +59,17 @@ test('a node of the config file that is no member and does not answer', async ()
   const nodes = [...members.map((name) => nodeOf(name, members)), nodeOf(mq3, [], { silent: refused })];
   const report = await takeHealth(clusterOf(nodes, members), { limits: usualLimits, skip: [], apiOnly: false });
   expect(findingLines(report)).toEqual([
-    'warning members rabbit@mq3: is named in the config file, but is no member, and does not answer: nothing listens on mq3:15672',
+    'warning members rabbit@mq3: is named in the config file, but is not a member and does not answer: nothing listens on mq3:15672',
   ]);
 });
 
 test('a node that runs and does not answer; without the plugin it cannot', async () => {
   expect(findingLines(await healthOf([{}, {}, { silent: refused }]))).toEqual([
-    'critical reach rabbit@mq3: runs, as the others see it, but does not answer: nothing listens on mq3:15672',
+    'critical reach rabbit@mq3: is running according to its peers, but does not answer: nothing listens on mq3:15672',
   ]);
   const view = [row(mq1), row(mq2), row(mq3, { enabled_plugins: ['rabbitmq_management_agent'] })];
   expect(findingLines(await healthOf([{ view }, { view }, { silent: refused }]))).toEqual([
-    'warning reach rabbit@mq3: cannot be asked for its own view: the management plugin is not enabled there',
+    'warning reach rabbit@mq3: cannot be queried directly: the management plugin is not enabled there',
   ]);
 });
 
@@ -79,7 +79,7 @@ test('without the plugin its peers know no plugins of it, but its listeners', as
   const overview = { node: mq1, rabbitmq_version: '4.0.5', listeners };
   const report = await healthOf([{ view, answers: { 'GET overview': overview } }, { view }, { silent: refused }]);
   expect(findingLines(report)).toContain(
-    'warning reach rabbit@mq3: cannot be asked for its own view: the management plugin is not enabled there',
+    'warning reach rabbit@mq3: cannot be queried directly: the management plugin is not enabled there',
   );
 });
 
@@ -87,7 +87,7 @@ test('a drained node, which may not even answer', async () => {
   const view = [row(mq1), row(mq2), row(mq3, { being_drained: true })];
   const report = await healthOf([{ view }, { view }, { silent: refused }]);
   expect(findingLines(report)).toEqual([
-    'warning maintenance rabbit@mq3: is under maintenance: it takes no clients and leads no queue',
+    'warning maintenance rabbit@mq3: is under maintenance: it accepts no clients and leads no queues',
   ]);
   expect(report.findings[0]?.advice).toContain('rabbitctl -n rabbit@mq3 revive');
 });
@@ -106,9 +106,9 @@ const late = new TimedOut('no answer to GET /api/overview at mq1:15672 within 10
 test('a broker that hangs holds up its peers: it is told, and they are not', async () => {
   const report = await healthOf([{ heldUp: late }, { silent: late }, { heldUp: late }], { skip: ['clock'] });
   expect(findingLines(report)).toEqual([
-    'critical reach rabbit@mq2: hangs: its port takes connections and nothing answers, and rabbit@mq1, rabbit@mq3 wait for it',
+    'critical reach rabbit@mq2: hangs: its port accepts connections but does not answer, and rabbit@mq1, rabbit@mq3 wait for it',
   ]);
-  const reason = 'it answers what concerns itself alone, and waits for rabbit@mq2 with the rest';
+  const reason = 'it answers local requests, but cluster-wide requests wait for rabbit@mq2';
   expect(report.notChecked).toEqual([
     { check: 'reach', node: mq1, reason },
     { check: 'reach', node: mq3, reason },
@@ -120,7 +120,7 @@ test('a broker that hangs when its peers have given it up', async () => {
   const view = [row(mq1), row(mq2), downRow(mq3)];
   const report = await healthOf([{ view }, { view }, { silent: late }]);
   expect(findingLines(report)).toEqual([
-    'critical running rabbit@mq3: is down, as the others see it, and hangs: its port takes connections and nothing answers',
+    'critical running rabbit@mq3: is reported down by its peers, and hangs: its port accepts connections but does not answer',
   ]);
   expect(report.findings[0]?.advice).toContain('--signal=KILL --pidfile /var/lib/rabbitmq/mnesia/rabbit@mq3.pid');
 });
@@ -130,8 +130,8 @@ test('one that is held up by nobody who is known; one whose packets are dropped 
     skip: ['clock'],
   });
   expect(findingLines(report)).toEqual([
-    `critical reach rabbit@mq1: answers, but tells nothing of its cluster: ${late.message}`,
-    'critical reach rabbit@mq2: runs, as the others see it, but does not answer: no connection',
+    `critical reach rabbit@mq1: answers, but does not report its view of the cluster: ${late.message}`,
+    'critical reach rabbit@mq2: is running according to its peers, but does not answer: no connection',
   ]);
 });
 
@@ -151,7 +151,7 @@ test('a login that no node takes is an error, not a finding', async () => {
 test('a login that one node refuses is a finding of that node', async () => {
   const silent = new LoginRefused('the user ops is refused', { credentialsGiven: true });
   expect(findingLines(await healthOf([{}, { silent }]))).toEqual([
-    'critical reach rabbit@mq2: answers, and tells us nothing: the user ops is refused',
+    'critical reach rabbit@mq2: answers, but refuses access: the user ops is refused',
   ]);
 });
 
@@ -172,7 +172,7 @@ test('a node that a run has stopped is left to the run; another one that is down
   expect(report.run).toMatchObject({ command: 'rolling-restart', standing: 'at-work', node: mq2, state: 'stop' });
   const advice = new Map(report.findings.map((finding) => [finding.node, finding.advice]));
   expect(advice.get(mq2)).toBe(
-    'rolling-restart is at work on rabbit@mq2 (stop). It was started by ann on bastion (process 4711).\nLeave the node to it. How far it is: rabbitctl rolling-restart status',
+    'rolling-restart is working on rabbit@mq2 (stop). It was started by ann on bastion (process 4711).\nLet the run handle this node. Show its progress: rabbitctl rolling-restart status',
   );
   // The run waits for it: start-node is allowed.
   expect(advice.get(mq3)).toMatch(/^Start it: rabbitctl start-node rabbit@mq3\n/);

@@ -18,7 +18,7 @@ test('a metadata store that is not there', async () => {
     }),
   };
   expect(findingLines(await healthOf([{}, {}, { answers }]))).toEqual([
-    'critical metadata-store rabbit@mq3: its metadata store is not well: Metadata store has not yet been initialized',
+    'critical metadata-store rabbit@mq3: the metadata store is unhealthy: Metadata store has not yet been initialized',
   ]);
 });
 
@@ -26,8 +26,8 @@ test('a port that the configuration opens, and the node does not', async () => {
   const text =
     '[{rabbit,[{tcp_listeners,[{"127.0.0.1",5673},5672]},{ssl_listeners,[5671]},{default_pass,<<"5999">>}]}]';
   expect(findingLines(await healthOf([{ answers: { 'GET config/effective': text } }]))).toEqual([
-    'critical listeners rabbit@mq1: does not listen on port 5673 (amqp), which its configuration opens',
-    'critical listeners rabbit@mq1: does not listen on port 5671 (amqp/ssl), which its configuration opens',
+    'critical listeners rabbit@mq1: does not listen on port 5673 (amqp), although it is configured to',
+    'critical listeners rabbit@mq1: does not listen on port 5671 (amqp/ssl), although it is configured to',
   ]);
 });
 
@@ -65,7 +65,7 @@ test('feature flags that are off, and deprecated features in use', async () => {
   const report = await healthOf([{ answers }]);
   expect(findingLines(report)).toEqual([
     'warning feature-flags: stable feature flags are off: rabbitmq_4.1.0',
-    'warning deprecated-features: transient_nonexcl_queues is in use, and deprecated: a later version will not have it',
+    'warning deprecated-features: transient_nonexcl_queues is in use but deprecated: a later version will remove it',
   ]);
   expect(report.findings[0]?.advice).toContain('rabbitctl enable_feature_flag rabbitmq_4.1.0');
 });
@@ -89,7 +89,7 @@ const inDays = (days: number) =>
 test.each([
   [20, 'warning', /expires on \d{4}-\d\d-\d\d, in 20 days$/],
   [3, 'critical', /expires on .*, in 3 days$/],
-  [-2, 'critical', /has expired on /],
+  [-2, 'critical', /expired on /],
 ])('a certificate with %i days to go', async (days, level, words) => {
   const expired = [listener('/node.pem', inDays(days)), listener('/node.pem', inDays(days))];
   const answers = {
@@ -106,14 +106,14 @@ test('before 3.8.10 the tool of the node tells of certificates', async () => {
   const stdout = JSON.stringify({ result: 'error', expired: [listener('/old.pem', '2026-01-02 3:04:05')] });
   const report = await healthOf([{ answers, tools: { check_certificate_expiration: { code: 69, stdout } } }]);
   expect(findingLines(report)).toEqual([
-    'critical certificates rabbit@mq1: the certificate in /old.pem has expired on 2026-01-02',
+    'critical certificates rabbit@mq1: the certificate in /old.pem expired on 2026-01-02',
   ]);
 });
 
 test('a clock that goes differently, over SSH; what SSH does not reach is not checked', async () => {
   expect(findingLines(await healthOf([{}, {}, { ahead: -30 }]))).toEqual([
     expect.stringMatching(
-      /^warning clock rabbit@mq3: its clock is (30|29\.\d) s behind that of the others \(more than 2 s\)$/,
+      /^warning clock rabbit@mq3: its clock is (30|29\.\d) s behind the other nodes \(more than 2 s\)$/,
     ),
   ]);
   const unreached = three.map((name) => {

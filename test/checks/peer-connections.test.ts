@@ -16,13 +16,13 @@ const looked = (name: string, stdout: string, facts: Partial<InspectedFacts> = {
 });
 
 const other = looked('rabbit@mq2', '');
-const told = async (one: ReturnType<typeof looked>, others = [other]) =>
+const findingLines = async (one: ReturnType<typeof looked>, others = [other]) =>
   (await checkPeerConnections(one, others)).items.map(({ level, name, message }) => `${level} ${name}: ${message}`);
 
 test('names resolve, ports answer, cookies are the same', async () => {
   expect(await findingLines(looked('rabbit@mq1', 'address 10.0.0.2\n'))).toEqual([
     'ok rabbit@mq2: mq2 is 10.0.0.2 there, and answers',
-    'ok cookie: the same as that of rabbit@mq2',
+    'ok cookie: same as on rabbit@mq2',
   ]);
 });
 
@@ -41,7 +41,7 @@ test('another cookie, which is not shown, and another version', async () => {
     looked('rabbit@mq1', 'address 10.0.0.2\n', { cookieHash: 'c1', version: '4.1.8-1' }),
   );
   expect(lines.slice(1)).toEqual([
-    'failed cookie: differs from that of rabbit@mq2: they cannot talk to each other',
+    'failed cookie: differs from the cookie of rabbit@mq2: the nodes cannot connect',
     'warning version: it has 4.1.8-1, rabbit@mq2 has 4.0.5-5',
   ]);
   expect(lines.join()).not.toMatch(/c[01]/);
@@ -49,6 +49,6 @@ test('another cookie, which is not shown, and another version', async () => {
 
 test('nobody else', async () => {
   expect(await findingLines(looked('rabbit@mq1', ''), [])).toEqual([
-    'skipped others: no other node is known: name two, or more',
+    'skipped others: no other node is known: name at least two',
   ]);
 });

@@ -70,7 +70,7 @@ test('mirrors that are not synchronised', async () => {
 test('a list of queues that does not come is a finding; one that may not be seen is not checked', async () => {
   const late = new ApiUnavailable('timeout', 'no answer from mq1:15672 within 10 s', { reached: true });
   expect(findingLines(await healthOf([{ answers: { 'GET queues': late } }]))).toEqual([
-    'warning leaders rabbit@mq1: did not answer this question: no answer from mq1:15672 within 10 s',
+    'warning leaders rabbit@mq1: did not answer this check: no answer from mq1:15672 within 10 s',
   ]);
   const hidden = await healthOf([{ answers: { 'GET queues': new NotPermitted('mon may not see queues') } }]);
   expect(hidden).toMatchObject({ level: 'ok', notChecked: [{ check: 'leaders', node: 'rabbit@mq1' }] });
@@ -92,7 +92,7 @@ test('nodes that queues cannot lose: for now, and by how they are made', async (
     ],
   };
   expect(findingLines(await healthOf([{ answers }]))).toEqual([
-    'warning quorum rabbit@mq1: is one that these cannot lose, for they have too few replicas: single',
-    'warning quorum rabbit@mq1: is one that these cannot lose now, or their majority is gone: orders',
+    'warning quorum rabbit@mq1: queues have too few replicas to stay available without this node: single',
+    'warning quorum rabbit@mq1: queues would lose their majority without this node: orders',
   ]);
 });

@@ -29,14 +29,8 @@ test('before 3.8.10 the rows of the nodes tell alarms', async () => {
 
 test.each([
   [{ mem_used: 80, mem_limit: 100 }, []],
-  [
-    { mem_used: 81, mem_limit: 100 },
-    ['warning memory rabbit@mq1: uses 81 % of the memory that it may (more than 80 %)'],
-  ],
-  [
-    { mem_used: 96, mem_limit: 100 },
-    ['critical memory rabbit@mq1: uses 96 % of the memory that it may (more than 95 %)'],
-  ],
+  [{ mem_used: 81, mem_limit: 100 }, ['warning memory rabbit@mq1: uses 81 % of its memory limit (more than 80 %)']],
+  [{ mem_used: 96, mem_limit: 100 }, ['critical memory rabbit@mq1: uses 96 % of its memory limit (more than 95 %)']],
   [
     { fd_used: 850, fd_total: 1000 },
     ['warning file-descriptors rabbit@mq1: uses 85 % of its file descriptors (more than 80 %)'],
@@ -58,7 +52,7 @@ test.each([
 test('thresholds of the user', async () => {
   const limits = { ...usualLimits, memory: thresholdOf('memory', [10]) };
   expect(findingLines(await healthOf([{ row: { mem_used: 20, mem_limit: 100 } }], { limits }))).toEqual([
-    'warning memory rabbit@mq1: uses 20 % of the memory that it may (more than 10 %)',
+    'warning memory rabbit@mq1: uses 20 % of its memory limit (more than 10 %)',
   ]);
   const off = { ...usualLimits, memory: thresholdOf('memory', []) };
   expect(findingLines(await healthOf([{ row: { mem_used: 99, mem_limit: 100 } }], { limits: off }))).toEqual([]);

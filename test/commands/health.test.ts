@@ -33,7 +33,7 @@ test('all is well: 0, and how many checks say so', async () => {
   expect(code).toBe(0);
   expect(stdout.split('\n')[0]).toBe('lab: ok, 1 of 1 node run');
   expect(stdout).toContain('23 checks passed: reach, members,');
-  expect(stdout).toContain('not checked\n  · clock: it is read over SSH, which --api-only forbids\n');
+  expect(stdout).toContain('not checked\n  · clock: this check needs SSH, which --api-only forbids\n');
 });
 
 test('a warning: 1; names that others chose cannot paint', async () => {
@@ -136,7 +136,7 @@ test('the same on several nodes is one line of text', async () => {
     row('rabbit@mq3', { mem_used: 99, mem_limit: 100 }),
   ];
   const { stdout } = await health({ 'GET nodes': view });
-  expect(stdout).toContain('✗ memory rabbit@mq2, rabbit@mq3: uses 99 % of the memory');
+  expect(stdout).toContain('✗ memory rabbit@mq2, rabbit@mq3: uses 99 % of its memory limit');
 });
 
 test.each([

@@ -20,7 +20,7 @@ test('what works, what does not, and the first thing to mend', () => {
         Start it.
   HTTP from here
     ✗ port: nothing listens
-  First to mend: service: is \\e[31mfailed`);
+  Fix first: service: is \\e[31mfailed`);
   const well = { node: 'rabbit@mq1', branches: [{ title: 'HTTP', items: [ok('port', 'open')] }] };
-  expect(treeText([well], false)).toContain('  Nothing stands in the way.');
+  expect(treeText([well], false)).toContain('  No check failed.');
 });

@@ -14,7 +14,7 @@ import { parsed, sourceFiles } from './source-imports.js';
 const sample = '3';
 
 interface Advised {
-  /** `src/health/reach.ts:66`. */
+  /** `src/checks/reach.ts:66`. */
   readonly place: string;
   /** More than one where the source chooses: `isStream ? 'add_replica' : 'add_member'`. */
   readonly command: readonly string[];

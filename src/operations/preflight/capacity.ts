@@ -19,7 +19,7 @@ export const capacity: Check = ({ members }) => {
       'file descriptors',
     ),
   ];
-  return findings('capacity', found, 'the other nodes can carry the load of each');
+  return findings('capacity', found, 'the cluster can carry its load with one node down');
 };
 
 interface Usage {
@@ -34,7 +34,7 @@ function overloadFindings(nodes: readonly Usage[], resource: string): readonly R
   const left = limits.reduce((sum, limit) => sum + limit, 0) - Math.max(...limits);
   const percent = left > 0 ? Math.round((total / left) * 100) : 0;
   if (percent <= 80) return [];
-  const message = `with one node down the others would use ${percent} % of their ${resource}. Take load away, or give them more`;
+  const message = `with one node down the others would use ${percent} % of their ${resource}. Reduce the load, or raise their limits`;
   return [percent > 100 ? { level: 'blocker', message, override: 'low-capacity' } : { level: 'warning', message }];
 }
 
@@ -62,15 +62,14 @@ export const maintenance: Check = ({ members, flags = [] }, { nodes = [] }) => {
         message,
         lasting: 'structural',
       });
-      if (members.length === 1) return [blocker('is the only node: nobody could take its clients and leaders')];
+      if (members.length === 1)
+        return [blocker('is the only node: no other node can take over its clients and leaders')];
       const version = overview?.rabbitmq_version;
       if (version === undefined || compareVersions(version, '3.11.0') >= 0) return [];
       if (compareVersions(version, '3.8.8') < 0) return [blocker(`RabbitMQ ${version} has no maintenance mode`)];
       if (flags.some((flag) => flag.name === 'maintenance_mode_status' && flag.state === 'enabled')) return [];
       const turnOn = commandToType('enable_feature_flag', ['maintenance_mode_status']);
-      return [
-        blocker(`the feature flag maintenance_mode_status is off, without which it cannot be drained: ${turnOn}`),
-      ];
+      return [blocker(`the feature flag maintenance_mode_status is off, but draining needs it: ${turnOn}`)];
     });
   return findings('maintenance', found, 'the node can be drained');
 };

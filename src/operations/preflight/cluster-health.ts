@@ -27,7 +27,7 @@ export const membership: Check = async ({ members }) => {
   const disagreements = compareViews(members, names).map((found) => asBlocker(disagreementFinding(found)));
   const found = [...disagreements, ...drained.found];
   const seenAll = drained.all && members.every(({ view }) => view !== undefined);
-  return findings('membership', found, `${names.length} members, all running, none apart, none drained`, seenAll);
+  return findings('membership', found, `${names.length} members, all running, none partitioned, none drained`, seenAll);
 };
 
 /** Asks only one node: all nodes share the maintenance status. */
@@ -79,13 +79,13 @@ export const initialSync: Check = async (survey) => {
           {
             level: 'blocker',
             node: name,
-            message: 'new replicas of quorum queues are still being filled: wait',
+            message: 'new replicas of quorum queues are still synchronising: wait until they finish',
             lasting: 'transient',
           },
         ]
       : [],
   );
-  return findings('initial-sync', found, 'no replica is being filled', all);
+  return findings('initial-sync', found, 'no replica is in its initial sync', all);
 };
 
 /**

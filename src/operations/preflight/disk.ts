@@ -20,7 +20,7 @@ export const disk: Check = async (survey, options) => {
   return findings(
     'disk',
     found,
-    'there is room on every disk',
+    'every disk has enough free space',
     turns.every((member) => member.disk !== undefined),
   );
 };
@@ -30,7 +30,7 @@ const packageBytes = 300 * 1024 ** 2;
 
 function roomForPackages({ name, disk, candidate }: MemberSurvey): readonly RunFinding[] {
   if (disk === undefined || candidate === undefined || disk.freeForPackages >= packageBytes) return [];
-  const message = `${megabytes(disk.freeForPackages)} are free for packages, ${megabytes(packageBytes)} are wanted: make room in /usr and /var`;
+  const message = `${megabytes(disk.freeForPackages)} are free for packages, ${megabytes(packageBytes)} are needed: free up space in /usr and /var`;
   return [{ level: 'blocker', node: name, message, override: 'small-disk' }];
 }
 
@@ -44,8 +44,8 @@ function roomForCopy(
   if (disk?.data === undefined || !changes) return [];
   const { data, free, freeLimit = 0 } = disk;
   if (free - data > freeLimit) return [];
-  const blocks = `. With less than ${megabytes(freeLimit)} free (disk_free_limit) RabbitMQ blocks all who publish, on every node`;
-  const message = `its data take ${megabytes(data)}, of which a copy is kept beside them while it is upgraded, and ${megabytes(free)} are free: make room there${free > data ? blocks : ''}`;
+  const blocks = `. With less than ${megabytes(freeLimit)} free (disk_free_limit) RabbitMQ blocks publishers on every node`;
+  const message = `its data takes ${megabytes(data)}, the upgrade keeps a copy on the same disk, and only ${megabytes(free)} are free: free up space${free > data ? blocks : ''}`;
   return [{ level: 'blocker', node: name, message, override: 'small-disk' }];
 }
 
@@ -57,13 +57,13 @@ function dataElsewhere(
 ): readonly RunFinding[] {
   if (disk === undefined || disk.canBeKept) return [];
   const where =
-    'its data are not in /var/lib/rabbitmq/mnesia itself, but behind a link, on a disk of their own, or elsewhere';
+    'its data is not directly in /var/lib/rabbitmq/mnesia, but behind a symlink, on a separate disk, or elsewhere';
   if (coldBackup) {
-    const message = `${where}: --cold-backup would not hold them. Back them up by other means, and leave it out`;
+    const message = `${where}: --cold-backup would not include it. Back it up another way and omit that option`;
     return [{ level: 'blocker', node: name, message }];
   }
   if (packages === 'command' || !isOtherSeries(overview?.rabbitmq_version ?? installed?.rabbitmq, to)) return [];
-  const message = `${where}: no copy can be kept while it is upgraded, and without one there is no way back from a start that fails. Have a backup of your own`;
+  const message = `${where}: the upgrade cannot keep a copy, so a failed start cannot be rolled back. Make your own backup first`;
   return [{ level: 'blocker', node: name, message, override: 'no-way-back' }];
 }
 
@@ -82,13 +82,13 @@ async function backupRoom(
       ({ name }): RunFinding => ({
         level: 'warning',
         node: name,
-        message: 'how much data it has was not to be found out',
+        message: 'the size of its data could not be determined',
       }),
     );
   const data = turns.reduce((sum, { disk }) => sum + (disk?.data ?? 0), 0);
   const free = await freeAt(backupDir);
   if (free >= data) return uncounted;
-  const message = `${backupDir} has ${megabytes(free)} free, and the data directories are ${megabytes(data)}: name another --backup-dir`;
+  const message = `${backupDir} has ${megabytes(free)} free, and the data directories are ${megabytes(data)}: choose another --backup-dir`;
   return [...uncounted, { level: 'blocker', message, override: 'small-disk' }];
 }
 

@@ -17,7 +17,7 @@ export const erlang: Check = (survey, options) => {
   if (erlangRange(to) === undefined) {
     return findings(
       'erlang',
-      [{ level: 'warning', message: `which Erlang RabbitMQ ${to} supports is not known here` }],
+      [{ level: 'warning', message: `rabbitctl does not know which Erlang versions RabbitMQ ${to} supports` }],
       '',
     );
   }
@@ -27,7 +27,7 @@ export const erlang: Check = (survey, options) => {
   return findings(
     'erlang',
     turns.flatMap((member) => erlangFinding(member, to)),
-    `Erlang ${versions.join(' and ')} suits ${to}`,
+    `Erlang ${versions.join(' and ')} is supported by ${to}`,
   );
 };
 
@@ -39,12 +39,12 @@ function erlangFinding(member: MemberSurvey, to: string): readonly RunFinding[] 
   const supported = range?.from === range?.to ? range?.to : `${range?.from} to ${range?.to}`;
   const message = `RabbitMQ ${to} supports Erlang ${supported}, not ${version}`;
   if (coming === undefined || isRunning(coming, member)) {
-    return [{ level: 'warning', node: member.name, message: `${message}, which runs already` }];
+    return [{ level: 'warning', node: member.name, message: `${message}, which is already running` }];
   }
   return [
     {
       ...{ level: 'blocker', node: member.name, override: 'unsupported-erlang' },
-      message: `${message}, which ${packagedErlang(member) === undefined ? 'is installed and comes with the next start. Put the one that runs back' : 'the package brings. Give its repository a supported one, or hold Erlang back'}`,
+      message: `${message}, which ${packagedErlang(member) === undefined ? 'is installed and takes effect at the next start. Reinstall the running version' : 'the upgrade would install. Add a supported version to the repository, or hold the Erlang packages'}`,
     },
   ];
 }

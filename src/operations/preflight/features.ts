@@ -40,7 +40,7 @@ export const flags: Check = (survey, options) => {
  */
 const khepriOff = (to: string, turnOnText: string): RunFinding => ({
   level: 'blocker',
-  message: `${to} keeps metadata in Khepri alone, and khepri_db is off: the first node that has it would move the metadata of all nodes, and the way back may lose them. ${turnOnText}`,
+  message: `${to} keeps metadata only in Khepri, and khepri_db is off: the first upgraded node would migrate the metadata of all nodes, and a rollback may lose it. ${turnOnText}`,
 });
 
 const blocker = (message: string): RunFinding => ({ level: 'blocker', override: 'flags-off', message });
@@ -69,12 +69,12 @@ function deprecationFinding({ names = [], message }: HealthFinding, to: string, 
   }
   const permission = `deprecated_features.permit.${name}`;
   if (denial.gone === undefined && isPermitted(permission, survey)) {
-    return { level: 'warning', message: `${name} is in use, and ${to} has it for as long as ${permission} is true` };
+    return { level: 'warning', message: `${name} is in use, and ${to} allows it only while ${permission} is true` };
   }
   const alternative = denial.gone === undefined ? `, or set ${permission} = true on every node first` : '';
   return {
     ...{ level: 'blocker', override: 'deprecated-features' },
-    message: `${name} is in use, and ${to} denies it (${denial.source}). Do without it${alternative}. What is in use: ${commandToType('list_deprecated_features', [], { used: true })}`,
+    message: `${name} is in use, and ${to} denies it (${denial.source}). Stop using it${alternative}. List the features in use: ${commandToType('list_deprecated_features', [], { used: true })}`,
   };
 }
 

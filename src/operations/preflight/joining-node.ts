@@ -16,10 +16,10 @@ export const newcomerChecks = (newcomers: readonly Newcomer[]): Checks => ({
     findings(
       'newcomer',
       newcomers.flatMap((newcomer) => readinessFindings(newcomer, options)),
-      'it runs, and is in no other cluster',
+      'the node is running and belongs to no other cluster',
     ),
   'newcomer-data': () =>
-    findings('newcomer-data', newcomers.flatMap(data), 'it has nothing to lose', allSeen(newcomers)),
+    findings('newcomer-data', newcomers.flatMap(data), 'the node has no data to lose', allSeen(newcomers)),
   'newcomer-version': (survey) => {
     const versions = runningVersions(survey);
     const fine = `it runs ${versions.join(' and ')}, too`;
@@ -32,7 +32,7 @@ export const newcomerChecks = (newcomers: readonly Newcomer[]): Checks => ({
   },
   network: () => {
     const allTried = allSeen(newcomers) && !newcomers.some(isStopped);
-    return findings('network', newcomers.flatMap(network), 'every host knows and reaches the others', allTried);
+    return findings('network', newcomers.flatMap(network), 'every host resolves and reaches the others', allTried);
   },
   plugins: () => findings('plugins', newcomers.flatMap(plugins), 'the same plugins everywhere', allSeen(newcomers)),
 });
@@ -72,15 +72,16 @@ function notRunning(newcomer: Newcomer, options: RunOptions): readonly RunFindin
   if (probe?.service === 'activating' || probe?.service === 'deactivating') {
     const words = probe.service === 'activating' ? 'starting' : 'stopping';
     return [
-      { ...findingFor(newcomer, 'blocker', `its broker is ${words}: wait until that is over`), lasting: 'transient' },
+      {
+        ...findingFor(newcomer, 'blocker', `its broker is ${words}: wait until it has finished`),
+        lasting: 'transient',
+      },
     ];
   }
   const [what, start] = isStopped(newcomer)
     ? ['its broker is stopped', commandToType('start-node', [name])]
-    : ['its broker runs without the application RabbitMQ', commandToType('start_app', [], { node: name })];
-  return [
-    findingFor(newcomer, 'blocker', `${what}, so that its queues and users cannot be listed\nStart it: ${start}`),
-  ];
+    : ['its RabbitMQ application is stopped', commandToType('start_app', [], { node: name })];
+  return [findingFor(newcomer, 'blocker', `${what}, so its queues and users cannot be listed\nStart it: ${start}`)];
 }
 
 /** Joining permanently deletes the node's queues and replaces its users and virtual hosts with the cluster's. */
@@ -92,7 +93,7 @@ function data(newcomer: Newcomer): readonly RunFinding[] {
       ? []
       : [
           {
-            ...findingFor(newcomer, 'blocker', `joining deletes its queues with all that is in them: ${names}`),
+            ...findingFor(newcomer, 'blocker', `joining deletes its queues and their messages: ${names}`),
             override: 'data-loss',
           },
         ];
@@ -103,7 +104,7 @@ function data(newcomer: Newcomer): readonly RunFinding[] {
   if (replaced.length === 0) return lost;
   return [
     ...lost,
-    findingFor(newcomer, 'warning', `its own ${replaced.join(' and ')} give way to those of the cluster`),
+    findingFor(newcomer, 'warning', `its own ${replaced.join(' and ')} will be replaced by those of the cluster`),
   ];
 }
 
@@ -131,7 +132,7 @@ function cookie(newcomer: Newcomer, copied: boolean): readonly RunFinding[] {
       findingFor(
         newcomer,
         'blocker',
-        `which cookie is right is not clear: ${names} ${theirs === undefined ? 'show none' : 'have another one than the first member'}`,
+        `the cluster cookie could not be determined: ${names} ${theirs === undefined ? 'have no readable cookie' : 'have a different cookie from the first member'}`,
       ),
     ];
   }
@@ -143,14 +144,14 @@ function cookie(newcomer: Newcomer, copied: boolean): readonly RunFinding[] {
       findingFor(
         newcomer,
         'warning',
-        "its Erlang cookie is another one: the cluster's is put there, and its broker restarted",
+        'its Erlang cookie differs: the run copies the cluster cookie there and restarts its broker',
       ),
     ];
   return [
     findingFor(
       newcomer,
       'blocker',
-      'its Erlang cookie is another one than that of the cluster: copy it there (/var/lib/rabbitmq/.erlang.cookie, owner rabbitmq, mode 400) and restart it, or say --sync-cookie',
+      'its Erlang cookie differs from the cluster cookie: copy it there (/var/lib/rabbitmq/.erlang.cookie, owner rabbitmq, mode 400) and restart the node, or use --sync-cookie',
     ),
   ];
 }
@@ -159,7 +160,7 @@ function cookie(newcomer: Newcomer, copied: boolean): readonly RunFinding[] {
 function sharedCookie(others: readonly string[]): string {
   const single = others.length === 1;
   return [
-    `its Erlang cookie is another one than that of the cluster. ${others.join(', ')} on the same machine ${single ? 'uses' : 'use'} the same cookie file: a new cookie would cut ${single ? 'it' : 'them'} off`,
+    `its Erlang cookie differs from the cluster cookie. ${others.join(', ')} on the same machine ${single ? 'uses' : 'use'} the same cookie file: a new cookie would cut ${single ? 'it' : 'them'} off`,
     `Stop ${single ? 'it' : 'them'} first. When started again, ${single ? 'it has' : 'they have'} the cookie of the cluster, too:`,
     // A broker without a known name is listed by its process id.
     ...others.filter((name) => name.includes('@')).map((name) => `  ${commandToType('stop-node', [name])}`),
@@ -176,10 +177,10 @@ function network(newcomer: Newcomer): readonly RunFinding[] {
     return [
       ...(unknown.length === 0
         ? []
-        : [finding(`its machine does not know the host ${unknown.join(', ')}: add it to DNS, or to /etc/hosts there`)]),
+        : [finding(`its machine cannot resolve ${unknown.join(', ')}: add it to DNS, or to /etc/hosts there`)]),
       ...(closed.length === 0
         ? []
-        : [finding(`its machine does not reach ${closed.join(', ')}: nodes need 4369 (epmd) and 25672 both ways`)]),
+        : [finding(`its machine cannot reach ${closed.join(', ')}: nodes need 4369 (epmd) and 25672 both ways`)]),
     ];
   });
 }
@@ -193,5 +194,5 @@ function plugins(newcomer: Newcomer): readonly RunFinding[] {
   );
   if (missing.length === 0) return [];
   const enable = commandToType('plugins enable', [...missing], { node: newcomer.member.name });
-  return [findingFor(newcomer, 'warning', `does not have the plugins of the others. To enable them: ${enable}`)];
+  return [findingFor(newcomer, 'warning', `lacks plugins that all members have. To enable them: ${enable}`)];
 }

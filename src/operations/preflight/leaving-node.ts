@@ -9,19 +9,33 @@ import { type Check, findings, membersBefore, type RunFinding } from './verdict.
 /** Checks for a leaving node and its queues. */
 export const leaverChecks = (leaver: Leaver): Readonly<Record<string, Check>> => ({
   leaver: () =>
-    findings('leaver', readinessFindings(leaver), leaver.runs ? 'it runs, and can be asked to leave' : 'it is down'),
+    findings('leaver', readinessFindings(leaver), leaver.runs ? 'the node is running and can leave' : 'it is down'),
   'only-copy': ({ members }) =>
-    findings('only-copy', onlyCopies(leaver, members), 'nothing is on this node alone', leaver.copies !== undefined),
+    findings(
+      'only-copy',
+      onlyCopies(leaver, members),
+      'no queue exists only on this node',
+      leaver.copies !== undefined,
+    ),
   majority: () =>
-    findings('majority', majorities(leaver), 'every queue has its majority without it', leaver.copies !== undefined),
+    findings(
+      'majority',
+      majorities(leaver),
+      'every queue keeps its majority without this node',
+      leaver.copies !== undefined,
+    ),
   discovery: ({ members }) => {
     const { name } = leaver.member;
     const host = name.slice(name.indexOf('@') + 1);
     const naming = members
       .filter(({ files }) => mentions(files?.['rabbitmq.conf'] ?? '', host))
       .map((member) => member.name);
-    const message = `the settings of ${listed(naming)} name it for peer discovery: take it out, or it joins again when it is started empty`;
-    return findings('discovery', naming.length === 0 ? [] : [{ level: 'warning', message }], 'no settings name it');
+    const message = `the settings of ${listed(naming)} name it for peer discovery: remove it there, or it rejoins when it starts without data`;
+    return findings(
+      'discovery',
+      naming.length === 0 ? [] : [{ level: 'warning', message }],
+      'no peer discovery setting names this node',
+    );
   },
 });
 
@@ -33,17 +47,21 @@ function readinessFindings({ member, runs, probe, problem, ownApplication }: Lea
   if (runs && problem !== undefined) {
     return [
       blocker(
-        `${errorWithHint(problem)}\nWithout its machine it cannot be asked to leave. Stop it by hand: then it is removed as one that is down`,
+        `${errorWithHint(problem)}\nA running node can leave only if its machine is reachable. Stop it manually, then remove it as a stopped node`,
       ),
     ];
   }
   if (runs) return [];
   if (problem !== undefined) {
-    const message = `the others see it down, and its machine is not reached (${problem.message}): nobody can tell whether it runs on its own`;
+    const message = `its peers report it down, and its machine is unreachable (${problem.message}): it may still be running in isolation`;
     return [{ ...blocker(message), override: 'unreached-node' }];
   }
   if (probe?.service === 'active' && ownApplication === true) {
-    return [blocker('it runs, and the others see it down: the cluster is partitioned. Mend that, or stop it there')];
+    return [
+      blocker(
+        'it is running, but its peers report it down: the cluster is partitioned. Fix the partition, or stop the node',
+      ),
+    ];
   }
   return [];
 }
@@ -53,7 +71,7 @@ function onlyCopies({ member, copies = [] }: Leaver, others: readonly MemberSurv
   const only = copies.filter(({ members }) => members.every((name) => name === member.name));
   if (only.length === 0) return [];
   const text = only.map((queue) => `${displayName(queue)} (${queue.type}, ${queue.messages} messages)`);
-  const message = `these are on this node alone, and are lost with it: ${text.join(', ')}`;
+  const message = `queues exist only on this node and would be lost: ${text.join(', ')}`;
   const lines = [message, ...rescueAdvice(only, others)];
   return [
     { level: 'blocker', node: member.name, message: lines.join('\n'), lasting: 'structural', override: 'queue-loss' },
@@ -72,12 +90,12 @@ function rescueAdvice(only: readonly Copies[], others: readonly MemberSurvey[]):
     ...(first === undefined
       ? []
       : [
-          `A classic queue stays on its node. Delete it, with what is in it, and declare it on another one, with the arguments that it had:`,
+          `A classic queue cannot be moved. Delete it, which loses its messages, and declare it on another node with the same arguments:`,
           `  ${commandToType('delete_queue', [first.name], { vhost: first.vhost })}`,
           `  ${commandToType('declare_queue', [first.name], { vhost: first.vhost, node: to.name, 'queue-type': 'classic' })}`,
         ]),
     ...(first !== undefined && membersBefore('4.0.0', others).length > 0
-      ? ['Or give it a mirror elsewhere by a policy (ha-mode): that keeps what is in it.']
+      ? ['Or give it a mirror elsewhere by a policy (ha-mode): that keeps its messages.']
       : []),
   ];
 }
@@ -91,7 +109,7 @@ function majorities({ member, copies = [] }: Leaver): readonly RunFinding[] {
       online.length < majorityOf(members.length) || others(online).length < majorityOf(others(members).length),
   );
   if (without.length === 0) return [];
-  const message = `these would be without a majority: ${listed(without.map(displayName))}. Other replicas of theirs are down: wait until they are back`;
+  const message = `queues would lose their majority: ${listed(without.map(displayName))}. Their other replicas are down: wait until they are back`;
   return [{ level: 'blocker', node: member.name, message, lasting: 'transient' }];
 }
 

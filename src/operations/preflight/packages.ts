@@ -12,15 +12,15 @@ export const packages: Check = (survey, options) => {
       .map(({ error }) => ({ level: 'blocker' as const, node: name, message: errorWithHint(error) })),
     ...changes
       .filter(({ to }) => to === undefined)
-      .map((change) => ({ level: 'warning' as const, node: name, message: `${change.name} is removed` })),
+      .map((change) => ({ level: 'warning' as const, node: name, message: `${change.name} will be removed` })),
   ]);
   const candidates = [...new Set(turns.flatMap(({ candidate }) => candidate ?? []))];
   if (candidates.length > 1) {
-    const message = `hosts would get different packages: ${candidates.join(', ')}. Name the exact one with --to`;
+    const message = `hosts would get different packages: ${candidates.join(', ')}. Specify the exact version with --to`;
     found.push({ level: 'blocker', message });
   }
   const held = turns.filter(({ installed }) => installed?.held === true).map(({ name }) => name);
-  const note = held.length === 0 ? '' : `; it is held on ${held.join(', ')}, and will be again`;
+  const note = held.length === 0 ? '' : `; it is held on ${held.join(', ')}, and the hold will be restored`;
   return findings('packages', found, `every host can install ${candidates.join('') || 'it'}${note}`);
 };
 
@@ -30,7 +30,7 @@ export const sharedPackages: Check = (survey, options) => {
   const found = turnsOf(survey, options).flatMap(({ name, probe }): readonly RunFinding[] => {
     const { others = [] } = probe ?? {};
     if (others.length === 0) return [];
-    const message = `${listed(others)} ${others.length === 1 ? 'runs' : 'run'} on the same machine, with the same packages: an upgrade of this node would break or stop ${others.length === 1 ? 'that broker' : 'those brokers'}. Say how it is done: --packages command with --install-command, --stop-command, --start-command and --version-command`;
+    const message = `${listed(others)} ${others.length === 1 ? 'runs' : 'run'} on the same machine, with the same packages: an upgrade of this node would break or stop ${others.length === 1 ? 'that broker' : 'those brokers'}. Specify your own commands: --packages command with --install-command, --stop-command, --start-command and --version-command`;
     return [{ level: 'blocker', node: name, message }];
   });
   return findings('packages', found, '', false);

@@ -20,7 +20,7 @@ export const reach: Check = (survey, options) =>
       ]),
       ...rightsFindings(survey),
     ],
-    'every node answers over HTTP and SSH, and lets us be root',
+    'every node answers over HTTP and SSH, with root access',
   );
 
 const accessProblems: ReadonlySet<MemberMatter> = new Set(['http', 'ssh', 'sudo', 'files']);
@@ -48,16 +48,18 @@ function serviceFindings(
   if (overview === undefined || probe === undefined || !isStopped(name, options)) return [];
   const { name: machine } = member.node.host;
   const blocker = (message: string): RunFinding => ({ level: 'blocker', node: name, message });
-  const wrong = `Does ssh.host name another machine? Where it comes from: ${commandToType('settings')}`;
-  if (disk?.isHere === false) return [blocker(`${machine} has no data directory of this node. ${wrong}`)];
+  const wrong = `Does ssh.host name another machine? See where it is set: ${commandToType('settings')}`;
+  if (disk?.isHere === false) return [blocker(`${machine} has no data directory for this node. ${wrong}`)];
   const { service, unit = 'its service' } = probe;
   if (service === 'inactive' || service === 'failed') {
     return [
-      blocker(`the node answers, but ${unit} of ${machine} is ${service}, and no process there is this node. ${wrong}`),
+      blocker(
+        `the node answers, but ${unit} of ${machine} is ${service}, and no process there belongs to this node. ${wrong}`,
+      ),
     ];
   }
   if (service === 'activating' || service === 'deactivating') {
-    return [{ ...blocker(`${unit} is ${service}: wait until that is over`), lasting: 'transient' }];
+    return [{ ...blocker(`${unit} is ${service}: wait until it has finished`), lasting: 'transient' }];
   }
   return brokerFindings({ name, machine, probe }, options);
 }
@@ -92,7 +94,7 @@ export interface ManagedBroker {
 export function brokerFindings(
   { name, machine, probe }: ManagedBroker,
   options: RunOptions,
-  advice = 'Say how it is stopped and started: --stop-command, --start-command and --version-command',
+  advice = 'Specify how to stop and start it: --stop-command, --start-command and --version-command',
 ): readonly RunFinding[] {
   if (probe === undefined || options.packages === 'command') return [];
   const finding = (level: RunFinding['level'], message: string): readonly RunFinding[] => [
@@ -100,18 +102,24 @@ export function brokerFindings(
   ];
   const { others = [] } = probe;
   if (probe.service === 'unknown') {
-    const there = others.length === 0 ? 'No other broker runs there' : `These run there: ${others.join(', ')}`;
+    const there = others.length === 0 ? 'No other broker runs there' : `Other brokers there: ${others.join(', ')}`;
     return finding(
       'blocker',
-      `${machine} has no broker ${name}: no process, no service, and no record of how it was started. ${there}. Is ssh.host right? Where it comes from: ${commandToType('settings')}${advice === '' ? '' : `\n${advice}`}`,
+      `${machine} has no broker ${name}: no process, no service, and no record of how it was started. ${there}. Is ssh.host right? See where it is set: ${commandToType('settings')}${advice === '' ? '' : `\n${advice}`}`,
     );
   }
   if (probe.runner === 'container') {
-    return finding('blocker', `it is the main program of a container, which must be stopped and started. ${advice}`);
+    return finding(
+      'blocker',
+      `it is the main program of a container, so the container itself must be stopped and started. ${advice}`,
+    );
   }
   if (probe.runner !== 'itself') return [];
   if (options.kind === 'upgrade') {
-    return finding('blocker', `it is not run by systemd: packages cannot be replaced under it. ${ownInstallation}`);
+    return finding(
+      'blocker',
+      `it is not managed by systemd: rabbitctl cannot replace its packages. ${ownInstallation}`,
+    );
   }
   const untouched =
     others.length === 0
@@ -119,9 +127,9 @@ export function brokerFindings(
       : `; ${others.join(', ')} on the same machine ${others.length === 1 ? 'is' : 'are'} not touched`;
   return finding(
     'warning',
-    `it is not run by systemd: its own rabbitmqctl stops it, and it is started again with the command and environment that it has now${untouched}`,
+    `it is not managed by systemd: the run stops it with the node tool and restarts it with its current command and environment${untouched}`,
   );
 }
 
 const ownInstallation =
-  'Say how it is done: --packages command with --install-command, --stop-command, --start-command and --version-command';
+  'Specify your own commands: --packages command with --install-command, --stop-command, --start-command and --version-command';

@@ -23,7 +23,7 @@ export const quorum: Check = async (survey, options) => {
       }),
     ),
   );
-  return findings('quorum', found, 'no queue, stream or Raft part depends on a single node', all);
+  return findings('quorum', found, 'no queue, stream or Raft component depends on a single node', all);
 };
 
 /** P10: every mirrored queue has a synchronised mirror (up to 3.13). */
@@ -52,7 +52,7 @@ function mirrorAdvice(queues: readonly CriticalQueue[], survey: Survey): readonl
     ...(mirrored.length === 0 ? [] : ['To synchronise their mirrors:']),
     ...mirrored.slice(0, eachUpTo).map(({ name, vhost }) => `  ${commandToType('sync_queue', [name], { vhost })}`),
     ...(mirrored.length > eachUpTo ? ['  and likewise for the others'] : []),
-    ...(mirrored.length === queues.length ? [] : ['A queue without a mirror gets one by a policy with ha-mode.']),
+    ...(mirrored.length === queues.length ? [] : ['To give a queue a mirror, set a policy with ha-mode.']),
   ];
 }
 
@@ -77,8 +77,8 @@ export const mirrorSync: Check = (survey, options) => {
   const limit = options.timeouts['await-catchup'] ?? defaultTimeouts['await-catchup'];
   const message =
     options.syncMirrors === true
-      ? `the run synchronises the mirrors of these queues, and nobody can use a queue meanwhile, which for a large one takes minutes or hours: ${names}`
-      : `mirrors come back empty from a restart, and of these queues nobody fills them (ha-sync-mode is manual): ${names}. The run waits until consumers have taken these messages, and pauses after ${limit} s. With --sync-mirrors it has them synchronised; nobody can use a queue meanwhile, which for a large one takes minutes or hours`;
+      ? `the run synchronises the mirrors of these queues, and each queue is blocked meanwhile, a large one for minutes or hours: ${names}`
+      : `mirrors are empty after a restart, and these queues do not synchronise them automatically (ha-sync-mode is manual): ${names}. The run waits until consumers have taken these messages, and pauses after ${limit} s. With --sync-mirrors the run synchronises them; each queue is blocked meanwhile, a large one for minutes or hours`;
   const found: readonly RunFinding[] = emptied.length === 0 ? [] : [{ level: 'warning', message }];
   return findings('mirror-sync', found, 'no mirrors have to be synchronised by hand', survey.queues !== undefined);
 };
@@ -99,7 +99,7 @@ export const redundancy =
     const without = withoutSpare(copiesIn(queues ?? []), change);
     const fine = 'every quorum queue and stream can lose a replica afterwards';
     if (without.length === 0) return findings('redundancy', [], fine, queues !== undefined);
-    const message = `these have no majority to spare afterwards: ${listed(without.map(titleOf))}`;
+    const message = `queues cannot lose another replica afterwards: ${listed(without.map(titleOf))}`;
     const found: RunFinding = {
       level: 'warning',
       node,

@@ -21,7 +21,7 @@ export const config: Check = (survey, options) => {
       ...(level === 'blocker' && { override: 'config-blockers' as const }),
     }));
   });
-  return findings('config', found, `nothing in the settings and plugins is known to trouble ${to}`, areKnown(turns));
+  return findings('config', found, `no setting or plugin has a known problem with ${to}`, areKnown(turns));
 };
 
 /** P19: checks that peer discovery will not remove nodes that are down during the run. */
@@ -29,7 +29,7 @@ export const nodeCleanup: Check = ({ members }) => {
   const found = members.flatMap(({ name, files }): readonly RunFinding[] => {
     if (files === undefined || !settingsOf(files).some(removesNodes)) return [];
     const message =
-      'peer discovery removes nodes that are down: it may remove one that is just being worked on. Meanwhile set cluster_formation.node_cleanup.only_log_warning = true';
+      'peer discovery removes nodes that are down: it may remove a node that the run has stopped. For this run, set cluster_formation.node_cleanup.only_log_warning = true';
     return [{ level: 'blocker', node: name, message, override: 'node-cleanup' }];
   });
   return findings('node-cleanup', found, 'peer discovery does not remove nodes', areKnown(members));
@@ -54,7 +54,7 @@ export const ramNodes: Check = (survey, options) => {
       ...{
         level,
         node,
-        message: `is a RAM node. To make it a disc node, when its application is stopped: ${commandToType('change_cluster_node_type', ['disc'], { node })}`,
+        message: `is a RAM node. To make it a disc node, stop its application and run: ${commandToType('change_cluster_node_type', ['disc'], { node })}`,
       },
       ...(gone && { override: 'ram-nodes' as const }),
     }),
@@ -79,7 +79,7 @@ export const partitionHandling: Check = (survey, options) => {
 };
 
 const pauseText = (count: number): string =>
-  `${count === 1 ? 'stops' : 'stop'} RabbitMQ when this node is stopped (cluster_partition_handling): nobody serves until it is back. Until the run is over have it ignore in the settings of all nodes, and in those that run: ${commandToType('eval', ['application:set_env(rabbit, cluster_partition_handling, ignore).'], { 'all-nodes': true })}`;
+  `${count === 1 ? 'stops' : 'stop'} RabbitMQ when this node is stopped (cluster_partition_handling): the cluster is unavailable until the node is back. For this run, set it to ignore in the configuration of all nodes, and at runtime: ${commandToType('eval', ['application:set_env(rabbit, cluster_partition_handling, ignore).'], { 'all-nodes': true })}`;
 
 const hasKhepri = (survey: Survey): boolean =>
   survey.flags?.some(({ name, state }) => name === 'khepri_db' && state === 'enabled') === true ||

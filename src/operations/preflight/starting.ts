@@ -12,11 +12,11 @@ export const startChecks = (nodes: readonly Starting[], order: StartOrder): Read
     findings(
       'reach',
       nodes.flatMap((node) => reach(node, options)),
-      'every machine is reached over SSH, and lets us be root',
+      'every machine is reachable over SSH, with root access',
     ),
   'last-down': () => findings('last-down', lastDown(nodes, order), orderText(order)),
   members: () => findings('members', unknownMembers(nodes), 'the members are known'),
-  'stop-cluster': () => findings('stop-cluster', unfinished(order), 'what stopped it came to its end'),
+  'stop-cluster': () => findings('stop-cluster', unfinished(order), 'no stop-cluster run is unfinished'),
 });
 
 /** With the operator's override, unreachable nodes are skipped and the others are started. */
@@ -33,31 +33,30 @@ function lastDown(nodes: readonly Starting[], { khepri, last }: StartOrder): rea
   const others = nodes.map(({ name }) => name);
   if (khepri) {
     if (silent.length * 2 < nodes.length) return [];
-    const message = `${silent.join(', ')} ${silent.length === 1 ? 'is' : 'are'} not reached, and the others are no majority: with Khepri none of them comes up`;
+    const message = `${silent.join(', ')} ${silent.length === 1 ? 'is' : 'are'} unreachable, and the other nodes are not a majority: with Khepri, none of them can boot`;
     return [{ level: 'blocker', message }];
   }
   if (nodes.some(({ runs }) => runs)) return [];
   if (silent.length > 0 && !last.some((name) => !silent.includes(name))) {
-    const message = `the node that stopped last may be ${silent.join(' or ')}, which is not reached: the others would wait for it in vain. Bring its machine back. ${noForce(silent)}`;
+    const message = `the node that stopped last may be ${silent.join(' or ')}, which is unreachable: the other nodes cannot boot without it. Bring its machine back. ${noForce(silent)}`;
     return [{ level: 'blocker', message }];
   }
   if (last.length < 2) return [];
-  const message = `${last.join(' and ')} each stopped as the last one: the cluster was apart. What was written on one side alone is lost when both come up again`;
+  const message = `${last.join(' and ')} each stopped last: the cluster was partitioned. Data written on only one side is lost when both start again`;
   return [{ level: 'warning', message: `${message}. ${noForce(others)}` }];
 }
 
 function orderText({ khepri, together, last, by }: StartOrder): string {
-  if (khepri)
-    return 'metadata are in Khepri: the nodes are started side by side, for each waits for most of the others';
+  if (khepri) return 'metadata is in Khepri: the nodes start in parallel, because each waits for a majority';
   if (together)
-    return 'none stopped after all others, as with a power cut: they are started side by side, for each waits for the others';
+    return 'no node stopped last, as after a power cut: the nodes start in parallel, because each waits for the others';
   const source = {
-    data: 'by what each wrote when it stopped',
-    record: 'by what stop-cluster wrote',
-    nobody: 'as nobody tells',
+    data: 'according to the data directories',
+    record: 'according to the record of stop-cluster',
+    nobody: 'presumably: the order was not recorded',
   }[by];
   return last.length === 0
-    ? 'some run: the others find what they need'
+    ? 'some nodes are running: the others can rejoin them'
     : `${last.join(', ')} stopped last and is started first, ${source}`;
 }
 
@@ -67,12 +66,12 @@ function unknownMembers(nodes: readonly Starting[]): readonly RunFinding[] {
     ({ runs, machine }) => runs || (machine?.members.length ?? 0) > 0 || machine?.record !== undefined,
   );
   if (areKnown) return [];
-  const message = `nobody tells who the members are: these are the nodes that were named. Where there are more, name all of them in the config file`;
+  const message = `the member list is unknown, so only the named nodes are started. If there are more, list them all in the config file`;
   return [{ level: 'warning', message }];
 }
 
 function unfinished({ record }: StartOrder): readonly RunFinding[] {
   if (record === undefined || record.done) return [];
-  const message = `run ${record.run} of stop-cluster, by ${record.by}, begun ${record.begun}, has not come to its end: make sure that it is not at work`;
+  const message = `run ${record.run} of stop-cluster, by ${record.by}, begun ${record.begun}, has not finished: make sure that it is no longer running`;
   return [{ level: 'warning', message }];
 }

@@ -25,7 +25,7 @@ const reach: Check = (survey, options) => {
       ...rights.map(({ error }): RunFinding => ({ level: 'blocker', message: errorWithHint(error) })),
       ...tags(survey),
     ],
-    'every machine is reached over SSH, and lets us be root',
+    'every machine is reachable over SSH, with root access',
   );
 };
 
@@ -58,7 +58,7 @@ const together: Check = ({ members }) => {
     if (disagreement.kind === 'down') return [];
     const message =
       disagreement.kind === 'apart'
-        ? `does not see ${disagreement.from}: the cluster is partitioned. Mend that first: whoever starts first would win`
+        ? `does not see ${disagreement.from}: the cluster is partitioned. Fix that first: the side that starts first would overwrite the other`
         : `counts ${disagreement.counts.join(', ')} as members`;
     return [{ level: 'blocker', node: disagreement.node, message }];
   });
@@ -68,7 +68,7 @@ const together: Check = ({ members }) => {
       message: 'is down already, and is started last',
     }),
   );
-  return findings('together', [...found, ...down], `${members.length} nodes run, none apart`);
+  return findings('together', [...found, ...down], `${members.length} nodes run, none partitioned`);
 };
 
 /** Warns about queues that do not survive a cluster stop. */
@@ -76,12 +76,12 @@ const lasting: Check = (survey) => {
   const queues = survey.queues ?? [];
   const lost = queues.filter(({ durable, exclusive }) => durable !== true && exclusive !== true);
   const names = lost.map(({ vhost, name }) => queueName(vhost, name));
-  const message = `queues that do not outlive a stop of the cluster, with all that is in them: ${listed(names)}`;
+  const message = `non-durable queues and their messages are lost when the cluster stops: ${listed(names)}`;
   const found: readonly RunFinding[] = lost.length === 0 ? [] : [{ level: 'warning', message }];
   return findings(
     'lasting',
     [...found, ...notHad(survey, 'queues').map((finding): RunFinding => ({ ...finding, level: 'warning' }))],
-    'every queue outlives a stop',
+    'every queue survives a stop',
   );
 };
 

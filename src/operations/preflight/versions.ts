@@ -14,7 +14,7 @@ export const versions: Check = (survey, options) => {
   const others = running.filter((version) => version !== targetVersion(survey, options));
   const text = running.join(' and ');
   if (options.kind !== 'upgrade') {
-    const message = `members run ${text}: an upgrade is half-way. Finish it soon: ${upgradeTo(running.at(-1))}`;
+    const message = `members run ${text}: an upgrade is unfinished. Finish it soon: ${upgradeTo(running.at(-1))}`;
     const mixed: RunFinding[] = others.length > 1 ? [{ level: 'warning', message }] : [];
     const hidden = survey.members.flatMap((member) => hiddenUpgrade(member, factsOf(survey)));
     return findings('versions', [...mixed, ...hidden], `all run ${text}`);
@@ -29,17 +29,17 @@ const upgradeTo = (version: string | undefined): string => commandToType('rollin
 function hiddenUpgrade({ name, overview, installed }: MemberSurvey, facts: PathFacts): readonly RunFinding[] {
   const [from, to] = [overview?.rabbitmq_version, installed?.rabbitmq];
   if (from === undefined || to === undefined || compareVersions(from, to) === 0) return [];
-  const message = `runs ${from}, but the package on disk is ${installed?.version}: a restart starts that one`;
+  const message = `runs ${from}, but the package on disk is ${installed?.version}: a restart starts that version`;
   if (judgePath(from, to, facts).kind === 'legal') {
     return [
       {
         level: 'warning',
         node: name,
-        message: `${message}. To check what that needs: ${commandToType('rolling-upgrade', ['plan'], { to })}`,
+        message: `${message}. To check that upgrade: ${commandToType('rolling-upgrade', ['plan'], { to })}`,
       },
     ];
   }
-  const refused = `${message}, which is not supported. Put the package of ${from} back`;
+  const refused = `${message}, which is not supported. Reinstall the package of ${from}`;
   return [{ level: 'blocker', node: name, message: refused, override: 'unsupported-path' }];
 }
 
@@ -49,7 +49,7 @@ export const path: Check = (survey, options) => {
   const highest = runningVersions(survey).at(-1);
   if (from === undefined || highest === undefined || to === undefined) return [];
   if (judgePath(highest, to, factsOf(survey)).kind === 'downgrade') {
-    const message = `${highest} → ${to} is a downgrade, which RabbitMQ does not support. The way back is a new cluster, or backups of all nodes from before`;
+    const message = `${highest} → ${to} is a downgrade, which RabbitMQ does not support. To roll back, create a new cluster or restore earlier backups of all nodes`;
     return findings('path', [{ level: 'blocker', message }], '');
   }
   const lower = turnsOf(survey, options).flatMap(lowerRevision);
@@ -57,7 +57,7 @@ export const path: Check = (survey, options) => {
   const warnings = pathWarnings(from, to).map((message): RunFinding => ({ level: 'warning', message }));
   const judged = judgePath(from, to, factsOf(survey));
   if (judged.kind === 'illegal') {
-    const way = judged.chain.length > 0 ? `; the supported way: ${judged.chain.join(' → ')}` : '';
+    const way = judged.chain.length > 0 ? `; the supported path: ${judged.chain.join(' → ')}` : '';
     const message = `${from} → ${to} is not supported: ${judged.reason}${way}`;
     return findings('path', [{ level: 'blocker', message, override: 'unsupported-path' }, ...warnings], '');
   }
@@ -72,7 +72,7 @@ function lowerRevision({ name, installed, candidate }: MemberSurvey): readonly R
     {
       level: 'blocker',
       node: name,
-      message: `${has} → ${candidate} is a downgrade of the package. Name a higher one with --to`,
+      message: `${has} → ${candidate} is a downgrade of the package. Specify a higher version with --to`,
     },
   ];
 }

@@ -14,7 +14,7 @@ const unelected = 'health/checks/quorum-queues-without-elected-leaders/all-vhost
 test('an alarm anywhere, told once', async () => {
   const answers = { 'health/checks/alarms': failedCheck({ alarms: [{ node: 'rabbit@mq2', resource: 'memory' }] }) };
   expect(verdictLines(await alarms(three({ answers }), restart()))).toEqual([
-    expect.stringMatching(/^blocker: memory alarm on rabbit@mq2: publishers are blocked\. Free some/),
+    expect.stringMatching(/^blocker: rabbit@mq2 has a memory alarm: publishers are blocked/),
   ]);
   expect(verdictLines(await alarms(three(), restart()))).toEqual(['ok: no alarm']);
 });
@@ -22,7 +22,7 @@ test('an alarm anywhere, told once', async () => {
 test('a virtual host that is down on one node', async () => {
   const answers = { 'health/checks/virtual-hosts': failedCheck({ 'virtual-hosts': ['/shop'] }) };
   const found = await vhosts(survey([member('rabbit@mq1'), member('rabbit@mq2', { answers })]), restart());
-  expect(verdictLines(found)).toEqual([expect.stringMatching(/^blocker rabbit@mq2: virtual hosts are down: \/shop\./)]);
+  expect(verdictLines(found)).toEqual([expect.stringMatching(/^blocker rabbit@mq2: virtual hosts are down: \/shop\n/)]);
   expect(verdictLines(await vhosts(three(), restart()))).toEqual(['ok: every virtual host is up']);
 });
 
@@ -38,7 +38,7 @@ test.each([
   ['a node that is down', { type: 'classic', state: 'down', node: 'rabbit@mq1' }, false],
 ] as const)('a queue with %s', async (_what, more, fine) => {
   const [verdict] = verdictLines(await leaders(three({}, { queues: [queue('q', more)] }), restart()));
-  expect(verdict).toMatch(fine ? /^ok/ : /^blocker: queues without a leader, or down: q\. /);
+  expect(verdict).toMatch(fine ? /^ok/ : /^blocker: queues without a leader, or down: q\n/);
 });
 
 test('what 4.1 says of leaders counts, too, each queue once', async () => {
@@ -46,7 +46,7 @@ test('what 4.1 says of leaders counts, too, each queue once', async () => {
   const answers = { [unelected]: failedCheck({ queues }) };
   const known = [{ name: 'a', vhost: '/shop', type: 'quorum', state: 'minority' }];
   expect(verdictLines(await leaders(three({ version: '4.1.8', answers }, { queues: known }), restart()))[0]).toContain(
-    'down: a in /shop, b in /shop. Start',
+    'down: a in /shop, b in /shop\nStart',
   );
 });
 
@@ -62,10 +62,10 @@ const sync = 'check_if_new_quorum_queue_replicas_have_finished_initial_sync';
 test('new replicas that are being filled: from 3.13 on', async () => {
   const busy = { version: '3.13.7', tools: { [sync]: { code: 69 } } };
   expect(verdictLines(await initialSync(survey([member('rabbit@mq1', busy)]), restart()))).toEqual([
-    'blocker rabbit@mq1: new replicas of quorum queues are still being filled: wait',
+    'blocker rabbit@mq1: new replicas of quorum queues are still synchronising: wait until they finish',
   ]);
   const done = { version: '3.13.7', tools: { [sync]: { code: 0, stdout: '{"result":"ok"}' } } };
-  expect(verdictLines(await initialSync(three(done), restart()))).toEqual(['ok: no replica is being filled']);
+  expect(verdictLines(await initialSync(three(done), restart()))).toEqual(['ok: no replica is in its initial sync']);
   expect(await initialSync(three({ version: '3.12.14' }), restart())).toEqual([]);
 });
 
@@ -74,7 +74,7 @@ test('a metadata store without its data: from 4.0.6 on', async () => {
   expect(
     verdictLines(await metadataStore(survey([member('rabbit@mq1', { version: '4.0.9', answers })]), restart())),
   ).toEqual([
-    'blocker rabbit@mq1: the metadata store: not initialized. More of it: rabbitctl -n rabbit@mq1 metadata_store_status',
+    'blocker rabbit@mq1: the metadata store is unhealthy: not initialized\nA majority of its members must be running. List them: rabbitctl -n rabbit@mq1 metadata_store_status',
   ]);
   expect(verdictLines(await metadataStore(three({ version: '4.0.9' }), restart()))).toEqual([
     'ok: every metadata store has its data',
@@ -84,9 +84,9 @@ test('a metadata store without its data: from 4.0.6 on', async () => {
 
 test.each([
   [['leader', 'follower', 'follower'], /^ok: every metadata store has its data$/],
-  [['follower', 'follower', 'follower'], /^blocker: the metadata store: it has no leader\./],
-  [['leader', 'follower'], /^blocker: the metadata store: rabbit@mq3 is not in its group\./],
-  [['leader', 'follower', 'timeout'], /^blocker: the metadata store: rabbit@mq3 is timeout\./],
+  [['follower', 'follower', 'follower'], /^blocker: the metadata store is unhealthy: it has no leader\n/],
+  [['leader', 'follower'], /^blocker: the metadata store is unhealthy: rabbit@mq3 is not in its group\n/],
+  [['leader', 'follower', 'timeout'], /^blocker: the metadata store is unhealthy: rabbit@mq3 is timeout\n/],
 ])('Khepri with %j', async (states, words) => {
   const rows = states.map((state, index) => ({ 'Node Name': `rabbit@mq${index + 1}`, 'Raft State': state }));
   const tools = { metadata_store_status: { code: 0, stdout: JSON.stringify(rows) } };

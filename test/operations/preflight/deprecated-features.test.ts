@@ -16,7 +16,7 @@ test.each(Object.entries(deniedSince))('%s: denied from its version on, deprecat
   const judge = async (target: string) =>
     verdictLines(await deprecatedFeatures(three(uses(name)), upgradeTo(target)))[0];
   expect(await judge(since)).toMatch(/^blocker: .*\[deprecated-features\]$/);
-  expect(await judge('3.13.7')).toBe(`warning: ${name} is in use, and deprecated`);
+  expect(await judge('3.13.7')).toBe(`warning: ${name} is in use but deprecated: a later version will remove it`);
 });
 
 test('one that every node permits is a warning; what is gone cannot be permitted', async () => {

@@ -12,20 +12,24 @@ const brings = (from: string, to: string): Facts => ({
 });
 
 test.each([
-  [runs('27.3.4.1'), '4.0.9', /^ok: Erlang 27\.3\.4\.1 suits 4\.0\.9$/],
+  [runs('27.3.4.1'), '4.0.9', /^ok: Erlang 27\.3\.4\.1 is supported by 4\.0\.9$/],
   [
     runs('28.1'),
     '4.0.9',
-    /^warning rabbit@mq1: RabbitMQ 4\.0\.9 supports Erlang 26\.2 to 27, not 28\.1, which runs already$/,
+    /^warning rabbit@mq1: RabbitMQ 4\.0\.9 supports Erlang 26\.2 to 27, not 28\.1, which is already running$/,
   ],
   [
     { ...runs('27.3'), ...brings('1:27.3-1', '1:29.1.1+dfsg-1') },
     '4.3.6',
-    /^blocker rabbit@mq1: .*Erlang 27, not 29\.1\.1, which the package brings.* \[unsupported-erlang\]$/,
+    /^blocker rabbit@mq1: .*Erlang 27, not 29\.1\.1, which the upgrade would install.* \[unsupported-erlang\]$/,
   ],
-  [{ ...runs('26.2.5'), ...brings('1:26.2.5-1', '1:27.3.4-1') }, '4.3.6', /^ok: Erlang 27\.3\.4 suits 4\.3\.6$/],
-  [{ ...runs('28.1'), ...brings('1:28.1-1', '1:28.1-2') }, '4.3.6', /^warning .*which runs already$/],
-  [runs('27.3'), '5.0.0', /^warning: which Erlang RabbitMQ 5\.0\.0 supports is not known here$/],
+  [
+    { ...runs('26.2.5'), ...brings('1:26.2.5-1', '1:27.3.4-1') },
+    '4.3.6',
+    /^ok: Erlang 27\.3\.4 is supported by 4\.3\.6$/,
+  ],
+  [{ ...runs('28.1'), ...brings('1:28.1-1', '1:28.1-2') }, '4.3.6', /^warning .*which is already running$/],
+  [runs('27.3'), '5.0.0', /^warning: rabbitctl does not know which Erlang versions RabbitMQ 5\.0\.0 supports$/],
 ] as const)('%#', async (facts, target, words) => {
   expect(verdictLines(await erlang(three(facts), upgradeTo(target)))[0]).toMatch(words);
 });
@@ -34,7 +38,7 @@ test('a restart changes no Erlang, unless another one was installed meanwhile', 
   expect(await erlang(three(runs('28.1')), restart())).toEqual([]);
   const onDisk = { ...runs('27.3.4.1'), installed: installed('1:29.1.1+dfsg-1') };
   expect(verdictLines(await erlang(three(onDisk), restart()))[0]).toMatch(
-    /^blocker rabbit@mq1: RabbitMQ 4\.0\.5 supports .*not 29\.1\.1, which is installed and comes with the next start.* \[unsupported-erlang\]$/,
+    /^blocker rabbit@mq1: RabbitMQ 4\.0\.5 supports .*not 29\.1\.1, which is installed and takes effect at the next start.* \[unsupported-erlang\]$/,
   );
   expect(await erlang(three({ ...runs('28.1'), installed: installed('1:28.1-2') }), restart())).toEqual([]);
 });

@@ -15,7 +15,7 @@ test('all stable ones on; experimental ones do not count', async () => {
 
 test('a stable one is off: named, with the command', async () => {
   expect(await judge('4.0.5', '4.0.9', flag('a', 'disabled'), flag('b', 'disabled'))).toEqual([
-    'blocker: stable feature flags are off: a, b. Turn them on when all nodes are up:\nrabbitctl enable_feature_flag a\nrabbitctl enable_feature_flag b [flags-off]',
+    'blocker: stable feature flags are off: a, b\nTurn them on when all nodes are up:\nrabbitctl enable_feature_flag a\nrabbitctl enable_feature_flag b [flags-off]',
   ]);
   expect(await judge('4.0.5', undefined, flag('a', 'disabled'))).toEqual([expect.stringMatching(/^warning: stable/)]);
 });
@@ -25,14 +25,14 @@ test('those that the target requires', async () => {
     expect.stringMatching(
       /^blocker: 4\.3\.5 requires feature flags that are off: rabbitmq_4\.2\.0\. .*\[flags-off\]$/s,
     ),
-    expect.stringMatching(/^blocker: stable feature flags are off: a\./),
+    expect.stringMatching(/^blocker: stable feature flags are off: a\n/),
   ]);
 });
 
 test('metadata in Mnesia, which one node of the target takes from all: no option allows that', async () => {
   expect(await judge('4.1.8', '4.3.5', flag('khepri_db', 'disabled', 'experimental'))).toEqual([
     expect.stringMatching(
-      /^blocker: 4\.3\.5 keeps metadata in Khepri alone.*enable_feature_flag --experimental khepri_db$/s,
+      /^blocker: 4\.3\.5 keeps metadata only in Khepri.*enable_feature_flag --experimental khepri_db$/s,
     ),
   ]);
 });

@@ -99,8 +99,8 @@ test('a cookie that other brokers of its machine use is not replaced', async () 
 test.each([
   ['its broker is stopped', { service: 'inactive', processes: 0 }, 'rabbitctl start-node rabbit@mq4'],
   ['its broker is stopped', { service: 'failed', processes: 0 }, 'rabbitctl start-node rabbit@mq4'],
-  ['without the application', { service: 'active' }, 'rabbitctl -n rabbit@mq4 start_app'],
-  ['its broker is starting', { service: 'activating' }, 'wait until that is over'],
+  ['application is stopped', { service: 'active' }, 'rabbitctl -n rabbit@mq4 start_app'],
+  ['its broker is starting', { service: 'activating' }, 'wait until it has finished'],
   ['mq4 has no broker rabbit@mq4', { service: 'unknown', processes: 0 }, 'rabbitctl settings'],
 ] as const)('%s (%o): %s', async (words, more, advice) => {
   const found = await check('newcomer', newcomer({ runs: false, probe: { ...probe, ...more } }));
@@ -129,7 +129,7 @@ test('each machine that lacks a way is named, with the way', async () => {
   const around = [machine('rabbit@mq1', { closed: ['mq4:4369'] }), machine('rabbit@mq2', { unknown: ['mq4'] })];
   expect(await check('network', newcomer({ around }))).toMatchObject([
     { level: 'blocker', node: 'rabbit@mq1', message: expect.stringContaining('mq4:4369') },
-    { level: 'blocker', node: 'rabbit@mq2', message: expect.stringContaining('the host mq4') },
+    { level: 'blocker', node: 'rabbit@mq2', message: expect.stringContaining('cannot resolve mq4') },
   ]);
 });
 

@@ -17,7 +17,7 @@ const found = async (...facts: readonly Facts[]) =>
   verdictLines(await membership(survey(names.map((name, at) => member(name, facts[at]))), restart()));
 
 test('all agree', async () => {
-  expect(await found()).toEqual(['ok: 3 members, all running, none apart, none drained']);
+  expect(await found()).toEqual(['ok: 3 members, all running, none partitioned, none drained']);
 });
 
 test('one is down, told once though two see it', async () => {
@@ -39,7 +39,7 @@ test('one that answers and is not seen by another is apart, not down', async () 
 test('a partition, whoever reports it', async () => {
   const view = [seen(names[0], { partitions: [names[2]] }), seen(names[1]), seen(names[2])];
   expect(await found({ view }, {}, {})).toEqual([
-    expect.stringMatching(/^blocker rabbit@mq1: does not see rabbit@mq3: the cluster is partitioned\. Mend/),
+    expect.stringMatching(/^blocker rabbit@mq1: does not see rabbit@mq3: the cluster is partitioned\nFix/),
   ]);
 });
 
@@ -53,7 +53,7 @@ test('one that counts others as members', async () => {
 
 test('one that is drained, by HTTP or by the own tool of a version whose HTTP does not tell', async () => {
   const drained = [
-    'blocker rabbit@mq2: is drained\nGo on with the run that drained it, or: rabbitctl -n rabbit@mq2 revive',
+    'blocker rabbit@mq2: is under maintenance: it accepts no clients and leads no queues\nContinue the run that drained it, or end the maintenance: rabbitctl -n rabbit@mq2 revive',
   ];
   expect(await found({ view: [seen(names[0]), seen(names[1], { being_drained: true }), seen(names[2])] })).toEqual(
     drained,

@@ -20,7 +20,7 @@ test('queues whose mirrors nobody fills are told with what is in them, the fulle
   expect(waits).toMatch(/^warning: .*many in \/shop \(120000 messages\), few \(9 messages\)/);
   expect(waits).toMatch(/pauses after 1800 s.*--sync-mirrors/);
   const [blocks = ''] = await found(queues, { syncMirrors: true });
-  expect(blocks).toMatch(/^warning: the run synchronises .*nobody can use a queue meanwhile.*many in \/shop/);
+  expect(blocks).toMatch(/^warning: the run synchronises .*each queue is blocked meanwhile.*many in \/shop/);
 });
 
 test.each<[string, Queue]>([

@@ -12,7 +12,7 @@ test('every host has it; that it is held is only noted', async () => {
   ]);
   const held = survey([member('rabbit@mq1', { candidate: '4.0.9-1', installed })]);
   expect(verdictLines(await packages(held, options))).toEqual([
-    'ok: every host can install 4.0.9-1; it is held on rabbit@mq1, and will be again',
+    'ok: every host can install 4.0.9-1; it is held on rabbit@mq1, and the hold will be restored',
   ]);
 });
 
@@ -28,14 +28,14 @@ test('one does not know it, another cannot install it, a third loses a package',
   expect(verdictLines(await packages(survey(members), options))).toEqual([
     'blocker rabbit@mq1: mq1 knows no 4.0.9\napt-get update',
     'blocker rabbit@mq2: apt on mq2 cannot install',
-    'warning rabbit@mq3: rabbitmq-plugin-x is removed',
+    'warning rabbit@mq3: rabbitmq-plugin-x will be removed',
   ]);
 });
 
 test('different packages on different hosts', async () => {
   const members = [member('rabbit@mq1', { candidate: '4.0.9-1' }), member('rabbit@mq2', { candidate: '4.0.9-2' })];
   expect(verdictLines(await packages(survey(members), options))).toEqual([
-    'blocker: hosts would get different packages: 4.0.9-1, 4.0.9-2. Name the exact one with --to',
+    'blocker: hosts would get different packages: 4.0.9-1, 4.0.9-2. Specify the exact version with --to',
   ]);
 });
 

@@ -7,7 +7,7 @@ const options = upgradeTo('4.0.9');
 const found = async (facts: ReturnType<typeof survey>, asked = options) => verdictLines(await reach(facts, asked));
 
 test('nothing to tell', async () => {
-  expect(await found(three())).toEqual(['ok: every node answers over HTTP and SSH, and lets us be root']);
+  expect(await found(three())).toEqual(['ok: every node answers over HTTP and SSH, with root access']);
 });
 
 test('what cannot be had of a node, with what can be done about it', async () => {
@@ -53,19 +53,19 @@ const nothing = {
 test("another node's machine, and one machine for two nodes", async () => {
   const disk = { data: 1, free: 1, freeForPackages: 1, isHere: false, canBeKept: true };
   expect(await found(survey([member('rabbit@mq1', { disk })]))).toEqual([
-    expect.stringMatching(/^blocker rabbit@mq1: mq1 has no data directory of this node\. .*ssh\.host/),
+    expect.stringMatching(/^blocker rabbit@mq1: mq1 has no data directory for this node\. .*ssh\.host/),
   ]);
   const probe = { ...nothing, others: ['rabbit@mq1'] };
   expect(await found(survey([member('rabbit@mq1'), member('rabbit@mq2', { probe })]))).toEqual([
     expect.stringMatching(
-      /^blocker rabbit@mq2: mq2 has no broker rabbit@mq2: .*These run there: rabbit@mq1\..*ssh\.host/,
+      /^blocker rabbit@mq2: mq2 has no broker rabbit@mq2: .*Other brokers there: rabbit@mq1\..*ssh\.host/,
     ),
   ]);
 });
 
 test.each([
-  ['inactive', 'no process there is this node'],
-  ['failed', 'no process there is this node'],
+  ['inactive', 'no process there belongs to this node'],
+  ['failed', 'no process there belongs to this node'],
   ['activating', 'wait'],
   ['deactivating', 'wait'],
 ] as const)('a node that answers while its service is %s', async (service, words) => {
@@ -79,9 +79,13 @@ test.each([
   [
     'itself',
     restart(),
-    /^warning rabbit@mq1: it is not run by systemd.*; rabbit_2@mq1 on the same machine is not touched$/,
+    /^warning rabbit@mq1: it is not managed by systemd.*; rabbit_2@mq1 on the same machine is not touched$/,
   ],
-  ['itself', upgradeTo('4.0.9'), /^blocker rabbit@mq1: it is not run by systemd: packages.*--packages command/],
+  [
+    'itself',
+    upgradeTo('4.0.9'),
+    /^blocker rabbit@mq1: it is not managed by systemd: rabbitctl cannot replace.*--packages command/,
+  ],
   ['container', restart(), /^blocker rabbit@mq1: it is the main program of a container.*--stop-command/],
   ['container', restart({ packages: 'command' }), /^ok/],
   ['itself', restart({ nodes: ['rabbit@mq2'] }), /^ok/],

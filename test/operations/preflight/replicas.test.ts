@@ -10,7 +10,7 @@ const members = (count: number) => Array.from({ length: count }, (_, at) => `rab
 
 test('nothing is critical', async () => {
   expect(verdictLines(await quorum(three(), restart()))).toEqual([
-    'ok: no queue, stream or Raft part depends on a single node',
+    'ok: no queue, stream or Raft component depends on a single node',
   ]);
 });
 
@@ -129,7 +129,7 @@ test('mirrors: up to 3.13', async () => {
     `${found}To synchronise their mirrors:\n  rabbitctl sync_queue ha.q`,
   ]);
   expect(verdictLines(await mirrors(survey(old), restart()))).toEqual([
-    `${found}A queue without a mirror gets one by a policy with ha-mode.`,
+    `${found}To give a queue a mirror, set a policy with ha-mode.`,
   ]);
   expect(verdictLines(await mirrors(three({ version: '3.10.8' }), restart()))).toEqual([
     'ok: every mirrored queue has a synchronised mirror',

@@ -21,7 +21,7 @@ test.each([
 
 test('a restart goes on in a mix, and says so', async () => {
   expect(verdictLines(await versions(running('4.0.5', '4.0.9'), restart()))).toEqual([
-    'warning: members run 4.0.5 and 4.0.9: an upgrade is half-way. Finish it soon: rabbitctl rolling-upgrade --to 4.0.9',
+    'warning: members run 4.0.5 and 4.0.9: an upgrade is unfinished. Finish it soon: rabbitctl rolling-upgrade --to 4.0.9',
   ]);
 });
 
@@ -30,17 +30,17 @@ test('a restart that would start another version than the one that runs', async 
     installed: { version: `${rabbitmq}-1`, rabbitmq, installedAt: 1, held: false, packages: [] },
   });
   expect(verdictLines(await versions(three(onDisk('4.0.9')), restart()))[0]).toBe(
-    'warning rabbit@mq1: runs 4.0.5, but the package on disk is 4.0.9-1: a restart starts that one. To check what that needs: rabbitctl rolling-upgrade --to 4.0.9 plan',
+    'warning rabbit@mq1: runs 4.0.5, but the package on disk is 4.0.9-1: a restart starts that version. To check that upgrade: rabbitctl rolling-upgrade --to 4.0.9 plan',
   );
   expect(verdictLines(await versions(three(onDisk('4.3.6')), restart()))[0]).toMatch(
-    /^blocker rabbit@mq1: .*not supported\. Put the package of 4\.0\.5 back \[unsupported-path\]$/,
+    /^blocker rabbit@mq1: .*not supported\. Reinstall the package of 4\.0\.5 \[unsupported-path\]$/,
   );
 });
 
 test.each([
   [['4.0.5'], '4.0.9', /^ok: 4\.0\.5 → 4\.0\.9 is supported$/],
   [['4.0.5'], '4.0.5', /^ok/],
-  [['3.8.9'], '3.10.8', /^blocker: .*the supported way: 3\.8 → 3\.9 → 3\.10 \[unsupported-path\]$/],
+  [['3.8.9'], '3.10.8', /^blocker: .*the supported path: 3\.8 → 3\.9 → 3\.10 \[unsupported-path\]$/],
   [['4.0.5'], '4.3.6', /^blocker: .*: 4\.0 → 4\.2 → 4\.3 \[unsupported-path\]$/],
   [['4.1.8'], '4.3.5', /^blocker: .*: 4\.1 → 4\.2 → 4\.3 \[unsupported-path\]$/],
   [['4.0.9'], '4.0.5', /^blocker: 4\.0\.9 → 4\.0\.5 is a downgrade.*[^\]]$/],
