@@ -113,8 +113,7 @@ export class Interrupted extends CliError {
 
 /**
  * HTTP cannot provide something that was requested (a pid, an option, a formatter). The pipeline does not show this as
- * a failure, but passes the same argv to the node tool. The message completes the sentence "asking the node's own tool:
- * …".
+ * a failure, but passes the same argv to the node tool. The message is printed as the reason for the fallback.
  */
 export class NotOverHttp extends CliError {
   readonly defaultExitCode = 69;

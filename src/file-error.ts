@@ -54,36 +54,33 @@ const usesOf: Readonly<Record<string, FileUse>> = {
   ...{ rm: 'write', rmdir: 'write', unlink: 'write', symlink: 'write', fsync: 'write' },
 };
 
-const another = { read: 'Name another one.', write: 'Name another one.' };
-const room = 'Make room there, or name a place on another disk; then the same command again.';
+const another = { read: 'Use another path.', write: 'Use another path.' };
+const room = 'Free up space or use a path on another disk, then run the command again.';
 const full = { read: room, write: room };
 
 const reasons: Readonly<Record<string, readonly [string, Readonly<Record<FileUse, string>>]>> = {
-  ENOENT: [
-    'there is no such file or directory',
-    { read: 'Look whether the path is right.', write: 'Make the directory that it is to be in.' },
-  ],
+  ENOENT: ['no such file or directory', { read: 'Check the path.', write: 'Create the parent directory.' }],
   EACCES: [
     'permission denied',
     {
-      read: 'Run it as a user who may read it, or let this one.',
-      write: 'Run it as a user who may write there, or name another place.',
+      read: 'Run as a user with read access, or change the permissions.',
+      write: 'Run as a user with write access, or use another path.',
     },
   ],
   EPERM: [
     'not permitted',
     {
-      read: 'Run it as a user who may read it, or let this one.',
-      write: 'Run it as a user who may write there, or name another place.',
+      read: 'Run as a user with read access, or change the permissions.',
+      write: 'Run as a user with write access, or use another path.',
     },
   ],
-  EISDIR: ['it is a directory', { read: 'Name a file.', write: 'Name a file.' }],
+  EISDIR: ['it is a directory', { read: 'Specify a file.', write: 'Specify a file.' }],
   ENOTDIR: ['a part of its path is a file, not a directory', another],
-  EEXIST: ['something of that name is there', another],
+  EEXIST: ['it already exists', another],
   ENAMETOOLONG: ['its name is too long', another],
-  ELOOP: ['its links lead in a circle', another],
+  ELOOP: ['too many levels of symbolic links', another],
   EROFS: ['the file system is read-only', another],
   ENOSPC: ['no space is left on the disk', full],
-  EDQUOT: ['the disk quota is used up', full],
-  EFBIG: ['it would be larger than a file may be there', full],
+  EDQUOT: ['the disk quota is exceeded', full],
+  EFBIG: ['it would exceed the maximum file size', full],
 };

@@ -2,9 +2,9 @@ import { mkdirSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 
 /**
- * Creates an owner-only folder and its missing parents. Returns false if it already existed. Works level by level,
- * because Node's recursive mkdir never returns under a folder such as /proc. Throws file system errors, including
- * EEXIST if the path is not a folder.
+ * Creates an owner-only directory and its missing parents. Returns false if it already existed. Works level by level,
+ * because Node's recursive mkdir never returns under a directory such as /proc. Throws file system errors, including
+ * EEXIST if the path is not a directory.
  */
 export function makeFolder(folder: string, withAbove = true): boolean {
   try {
@@ -12,7 +12,7 @@ export function makeFolder(folder: string, withAbove = true): boolean {
     return true;
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    // The folder already existed, or another process just created it.
+    // The directory already existed, or another process just created it.
     if (code === 'EEXIST' && statSync(folder).isDirectory()) return false;
     if (code !== 'ENOENT' || !withAbove) throw error;
     makeFolder(dirname(folder));

@@ -32,8 +32,8 @@ export function explainRefusal(refusal: Refusal): Error {
     const target = withoutSecrets(refusal.location);
     return unavailable(
       'not-management',
-      `${where} sends ${request} elsewhere${target && `, to ${target}`}`,
-      'redirects are not followed, a password might go with them: set url to the right address',
+      `${where} redirects ${request}${target && ` to ${target}`}`,
+      'redirects are not followed because they could leak the password: set url to the correct address',
     );
   }
   if (status === 401) return loginOrRights(refusal, reason, answer);
@@ -43,12 +43,12 @@ export function explainRefusal(refusal: Refusal): Error {
     return unavailable(
       'not-management',
       `${where} has no Management HTTP API at this address`,
-      `is the URL’s path prefix right, and rabbitmq_management enabled? To enable it, ${commandOnMachine(where.replace(/:\d+$/, ''), ['rabbitmq-plugins', 'enable', 'rabbitmq_management'])}`,
+      `check the URL’s path prefix and that rabbitmq_management is enabled. To enable it, ${commandOnMachine(where.replace(/:\d+$/, ''), ['rabbitmq-plugins', 'enable', 'rabbitmq_management'])}`,
     );
   }
   if (status === 407) return proxyWantsLogin(`in front of ${where}`);
   if (status === 408) return unavailable('timeout', `${where} did not receive the request in time`);
-  if (status === 429) return unavailable('busy', `${where} has too many requests`, 'try again later');
+  if (status === 429) return unavailable('busy', `${where} is receiving too many requests`, 'try again later');
   if (status === 503 && answer?.status !== 'failed' && !(refusesWith503.test(refusal.path) && reason !== undefined)) {
     return unavailable('server', `${where} is not available: ${reason ?? (beginning(refusal.text) || 'HTTP 503')}`);
   }
@@ -60,7 +60,7 @@ export function explainRefusal(refusal: Refusal): Error {
     return unavailable(
       'server',
       `${where} failed to answer ${request}: HTTP ${status}${said && `, ${said}`}`,
-      'the node’s log says more',
+      'see the node’s log for details',
     );
   }
   if ([405, 409, 412, 503].includes(status)) {
@@ -70,15 +70,15 @@ export function explainRefusal(refusal: Refusal): Error {
     return unavailable(
       'not-management',
       `${where} does not look like RabbitMQ's management API: HTTP ${status}, ${beginning(refusal.text)}`,
-      /https port/i.test(refusal.text) ? `url = "https://${where}"` : 'is the URL right?',
+      /https port/i.test(refusal.text) ? `url = "https://${where}"` : 'check the URL',
     );
   }
   if (/^Stats in management UI are disabled/.test(reason ?? '')) {
-    return new NotOverHttp(`${where} keeps no statistics, and HTTP has nothing else to answer with`);
+    return new NotOverHttp(`${where} has statistics disabled, and this request needs them`);
   }
   // Publishing reports denied access with 400; all other endpoints use 401.
   if (/^403 ACCESS_REFUSED .* refused for user /s.test(reason ?? '')) {
-    return accessRefused(`${where} refuses ${request}: ${reason}`, refusal.username);
+    return accessRefused(`${where} refused ${request}: ${reason}`, refusal.username);
   }
   return new DataError(reason ?? `${where} refused ${request}: HTTP ${status}`, {
     ...(status === 413 || /size limit/i.test(reason ?? '')
@@ -136,7 +136,7 @@ function loginOrRights(refusal: Refusal, reason: string | undefined, answer: Ans
   const { where, username, credentialsGiven, request, path } = refusal;
   const user = username === undefined ? 'the user of the token' : `user "${username}"`;
   if (answer?.error !== 'not_authorized' && reason !== undefined && !/login failed|localhost/i.test(reason)) {
-    const message = `${user} may not do ${request} on ${where}: ${reason}`;
+    const message = `${user} is not allowed to ${request} on ${where}: ${reason}`;
     const tag = tagNeeded(request, path, reason);
     if (tag === undefined) return accessRefused(message, username);
     const what = tag === 'policymaker' ? `${tag} and permissions in the virtual host, or the tag administrator` : tag;
@@ -145,29 +145,29 @@ function loginOrRights(refusal: Refusal, reason: string | undefined, answer: Ans
   if (!credentialsGiven) {
     return new LoginRefused(`${where} does not accept guest with the default password`, {
       credentialsGiven,
-      hint: 'guest may log in only from the node’s own machine; name a user: --username and --password-file, or username and password_file in the configuration',
+      hint: 'guest may log in only from the node’s own machine; specify a user: --username and --password-file, or username and password_file in the config file',
     });
   }
   if (/localhost/i.test(reason ?? '')) {
     return new LoginRefused(`${user} may log in to ${where} only from the node’s own machine`, {
       credentialsGiven,
-      hint: 'use another user, or go through SSH with --tunnel',
+      hint: 'use another user, or connect through SSH with --tunnel',
     });
   }
   if (username === undefined) {
-    return new LoginRefused(`${where} refuses the token`, {
+    return new LoginRefused(`${where} refused the token`, {
       credentialsGiven,
-      hint: 'it has ended, or the broker does not know who signed it or takes it for another one’s (auth_oauth2.resource_server_id); the node’s log says which',
+      hint: 'the token has expired, has an unknown signing key or is for another audience (auth_oauth2.resource_server_id); see the node’s log',
     });
   }
-  return new LoginRefused(`${where} refuses the login of ${user}`, {
+  return new LoginRefused(`${where} refused the login of ${user}`, {
     credentialsGiven,
     hint: 'the user name or the password is wrong',
   });
 }
 
 const accessRefused = (message: string, username: string | undefined): AccessRefused =>
-  new AccessRefused(message, { username, hint: 'over HTTP the user’s own permissions in the virtual host count' });
+  new AccessRefused(message, { username, hint: 'over HTTP, the user’s permissions in the virtual host apply' });
 
 function parsed(text: string): Answer | undefined {
   try {

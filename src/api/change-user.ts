@@ -17,16 +17,14 @@ export async function changeUser(
     const { tags, ...changed } = change(user);
     const list = typeof tags === 'string' ? tags.split(',') : tags;
     if (list.some((tag) => /,|^\s|\s$|[^\x00-\x7f]/.test(tag))) {
-      throw new NotOverHttp(
-        'HTTP changes tags with commas, with blanks around them or with letters other than ASCII’s',
-      );
+      throw new NotOverHttp('HTTP would alter tags that have commas, surrounding spaces or non-ASCII characters');
     }
     // A server that returns tags as a string does not accept a list.
     await putUser(api, name, { ...changed, tags: typeof user.tags === 'string' ? list.join(',') : list });
   } catch (error) {
     if (error instanceof NotFound) throw missing(error);
     if (!isProtectedUser(error)) throw error;
-    throw new NotOverHttp('HTTP does not change users with the tag protected', { cause: error });
+    throw new NotOverHttp('HTTP cannot change users with the tag protected', { cause: error });
   }
 }
 

@@ -32,7 +32,7 @@ export async function listConnectionsOf(api: ManagementApi, user: string): Promi
  */
 export function checkReason(explanation: string): void {
   if (/[^ -~]|^\s|\s$/.test(explanation))
-    throw new NotOverHttp('HTTP cannot carry this explanation to the clients as it is');
+    throw new NotOverHttp('HTTP cannot send this explanation to the clients unchanged');
 }
 
 /** Closes a connection; returns false if it does not exist. `reason` is sent to the client and must pass `checkReason`. */

@@ -45,7 +45,7 @@ class Client implements ManagementApi {
     this.#endpoint = parseEndpoint(settings.url);
     this.url = this.#endpoint.origin + this.#endpoint.prefix;
     if (settings.token === undefined && settings.username.includes(':')) {
-      throw new ConfigError(`user "${settings.username}" cannot log in over HTTP: the name has a colon`);
+      throw new ConfigError(`user "${settings.username}" cannot log in over HTTP: the name contains a colon`);
     }
   }
 
@@ -106,7 +106,7 @@ class Client implements ManagementApi {
     const limit = limitTo(options.deadline ?? this.#settings.deadline, options.signal, what);
     const stopWaiting = this.#waitFor(method, options, limit);
     let answer: HttpAnswer | undefined;
-    let outcome = 'given up';
+    let outcome = 'aborted';
     try {
       answer = await this.#send(transport, { ...request, signal: limit.signal });
       this.#hasAnswered = true;
@@ -196,7 +196,7 @@ class Client implements ManagementApi {
 
   #explain(error: unknown, limit: Limit, answer: HttpAnswer | undefined): Error {
     if (limit.signal.aborted) return this.#connected ? limit.signal.reason : notEvenConnected(limit.signal.reason);
-    if (this.#closed) return new Interrupted(`${this.url} was closed while a request was under way`);
+    if (this.#closed) return new Interrupted(`${this.url} was closed while a request was in progress`);
     return answer === undefined
       ? explainExchange(error, this.#endpoint, this.#settings)
       : explainBody(error, this.#endpoint);

@@ -16,7 +16,7 @@ export function explainConnection(error: unknown, endpoint: Endpoint, settings: 
     return unavailable(
       'refused',
       `nothing listens on ${where}`,
-      `does the node run, with rabbitmq_management? To enable it, ${commandOnMachine(endpoint.host, ['rabbitmq-plugins', 'enable', 'rabbitmq_management'])}`,
+      `is the node running with rabbitmq_management? To enable it, ${commandOnMachine(endpoint.host, ['rabbitmq-plugins', 'enable', 'rabbitmq_management'])}`,
     );
   }
   if (nameFailures.has(code)) {
@@ -24,14 +24,14 @@ export function explainConnection(error: unknown, endpoint: Endpoint, settings: 
     return unavailable(
       'name',
       `the name ${endpoint.host} does not resolve${later}`,
-      'check the spelling, DNS or /etc/hosts; url = "https://ADDRESS:PORT" in the configuration names another address',
+      'check the spelling, DNS or /etc/hosts, or set url = "https://ADDRESS:PORT" in the config file',
     );
   }
   if (code === 'ETIMEDOUT') {
-    return unavailable('timeout', `no answer from ${where}`, 'the machine is down, or a firewall swallows the packets');
+    return unavailable('timeout', `no answer from ${where}`, 'the machine is down, or a firewall drops the packets');
   }
   if (unreachable.has(code)) {
-    return unavailable('unreachable', `no way to ${where} (${code})`, 'check the network, the VPN and the firewall');
+    return unavailable('unreachable', `no route to ${where} (${code})`, 'check the network, the VPN and the firewall');
   }
   if (!endpoint.secure) {
     return unavailable('unreachable', `no connection to ${where}: ${message}`, 'check the network and the firewall');
@@ -46,8 +46,8 @@ export function tlsProblem(error: unknown, endpoint: Endpoint, settings: LineSet
   const where = address(endpoint);
   if (code === 'CERT_HAS_EXPIRED') {
     return {
-      text: `the certificate of ${where} has expired${certificate ? ` (valid to ${certificate.valid_to})` : ''}`,
-      hint: 'it must be renewed on the node; check this machine’s clock too',
+      text: `the certificate of ${where} has expired${certificate ? ` (valid until ${certificate.valid_to})` : ''}`,
+      hint: 'renew it on the node, and check this machine’s clock',
     };
   }
   if (code === 'CERT_NOT_YET_VALID') {
@@ -66,12 +66,12 @@ export function tlsProblem(error: unknown, endpoint: Endpoint, settings: LineSet
   if (unknownAuthority.has(code)) {
     return settings.ca === undefined
       ? {
-          text: `the certificate of ${where} is signed by an authority that is not known here (${message})`,
-          hint: 'name the authority’s PEM file: ca = "ca.pem" in the configuration, or --ca ca.pem',
+          text: `the certificate of ${where} is signed by an unknown CA (${message})`,
+          hint: 'specify the CA’s PEM file: ca = "ca.pem" in the config file, or --ca ca.pem',
         }
       : {
-          text: `the certificate of ${where} is not signed by the authority in ${settings.ca} (${message})`,
-          hint: 'the file must hold the authority that signed it, with any that stand between',
+          text: `the certificate of ${where} is not signed by the CA in ${settings.ca} (${message})`,
+          hint: 'the file must contain the signing CA and any intermediate certificates',
         };
   }
   if (/wrong.version.number|packet.length.too.long|http.request/i.test(`${code} ${message}`)) {
@@ -79,10 +79,10 @@ export function tlsProblem(error: unknown, endpoint: Endpoint, settings: LineSet
   }
   if (/protocol.version|unsupported.protocol/i.test(`${code} ${message}`)) {
     return {
-      text: `${where} speaks no TLS as new as ${settings.tlsMinVersion ?? 'TLSv1.2'}`,
+      text: `${where} does not support ${settings.tlsMinVersion ?? 'TLSv1.2'} or later`,
       hint:
         settings.tlsMinVersion === 'TLSv1.3'
-          ? 'tls_min_version = "TLSv1.2" allows the older one'
+          ? 'tls_min_version = "TLSv1.2" allows the older version'
           : 'the node’s ssl_options.versions must allow TLS 1.2 or 1.3',
     };
   }

@@ -133,6 +133,6 @@ function closed(): Error {
 function tooSlow(endpoint: Endpoint, deadline: number): ApiUnavailable {
   return new ApiUnavailable('timeout', `no connection to ${address(endpoint)} within ${deadline / 1000} s`, {
     reached: false,
-    hint: 'the machine is down, or a firewall swallows the packets; --tunnel goes through SSH instead',
+    hint: 'the machine is down, or a firewall drops the packets; --tunnel connects through SSH instead',
   });
 }

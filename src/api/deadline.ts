@@ -41,7 +41,7 @@ export function limitTo(deadline: number | undefined, outer: AbortSignal | undef
  */
 export function notEvenConnected(reason: Error): Error {
   if (!(reason instanceof TimedOut)) return reason;
-  const hint = 'the machine is off, or a firewall drops the packets';
+  const hint = 'the machine is down, or a firewall drops the packets';
   return new NoConnectionInTime(reason.message.replace(/^no answer/, 'no connection, so no answer'), { hint });
 }
 
@@ -50,5 +50,5 @@ function ours(reason: unknown, what: string): CliError {
   const timedOut = reason instanceof Error && reason.name === 'TimeoutError';
   return timedOut
     ? new TimedOut(`no answer to ${what} in time`, { cause: reason })
-    : new Interrupted(`given up: ${what}`, { cause: reason });
+    : new Interrupted(`aborted: ${what}`, { cause: reason });
 }

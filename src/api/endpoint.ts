@@ -22,8 +22,8 @@ export function parseEndpoint(text: string): Endpoint {
     throw notAnAddress(text);
   }
   if (url.username !== '' || url.password !== '') {
-    throw new ConfigError(`the URL of ${url.host} must not hold a user name or password`, {
-      hint: 'give them as username and password_file, password_env or password_command',
+    throw new ConfigError(`the URL of ${url.host} must not contain a user name or password`, {
+      hint: 'set them with username and password_file, password_env or password_command',
     });
   }
   if (url.protocol !== 'http:' && url.protocol !== 'https:') throw notAnAddress(text);
@@ -50,6 +50,6 @@ export function address(endpoint: Endpoint): string {
 
 function notAnAddress(text: string): ConfigError {
   return new ConfigError(`"${withoutLogin(text)}" is not the URL of a Management HTTP API`, {
-    hint: 'it looks like https://mq1:15671 or http://mq1:15672',
+    hint: 'use a URL such as https://mq1:15671 or http://mq1:15672',
   });
 }

@@ -93,8 +93,8 @@ export function tagHint(tag: string, username: string | undefined): string {
   const give = commandToType('set_user_tags', [username, word], { username: 'ADMINISTRATOR' });
   return [
     `the user needs the tag ${tag}`,
-    `log in as one that has it, by --username${place === undefined ? '' : ` or where "${username}" comes from: ${place}`}`,
-    `or have an administrator give "${username}" that tag, in the place of those that it has: ${give}`,
+    `log in as a user with that tag: use --username${place === undefined ? '' : ` or replace "${username}" where it is set: ${place}`}`,
+    `or have an administrator give "${username}" that tag (this replaces its current tags): ${give}`,
   ].join('\n');
 }
 

@@ -7,7 +7,9 @@ import { DataError } from '../errors.js';
 export function checkExact(what: string, name: string): void {
   if (!hasLineBreak(name)) return;
   const other = JSON.stringify(name.replace(/[\r\n]/g, ''));
-  throw new DataError(`HTTP cannot delete the ${what} ${JSON.stringify(name)}: the server would take it for ${other}`);
+  throw new DataError(
+    `HTTP cannot delete the ${what} ${JSON.stringify(name)}: the server would read the name as ${other}`,
+  );
 }
 
 export const hasLineBreak = (name: string): boolean => /[\r\n]/.test(name);

@@ -16,7 +16,7 @@ export function explainExchange(error: unknown, endpoint: Endpoint, settings: Li
     return notHttp(typeof data === 'string' ? data : '', endpoint);
   }
   if (codeText === 'UND_ERR_SOCKET' && message === 'bad response') {
-    return new ApiUnavailable('cut', `${where} sent an answer that no request asked for, such as 100 Continue`, {
+    return new ApiUnavailable('cut', `${where} sent an unsolicited response, such as 100 Continue`, {
       reached: true,
       hint: 'check the proxy or load balancer in front of the node',
       cause: error,
@@ -46,9 +46,9 @@ export function explainBody(error: unknown, endpoint: Endpoint): Error {
 }
 
 export function cutShort(endpoint: Endpoint, cause?: unknown): ApiUnavailable {
-  return new ApiUnavailable('cut', `the answer of ${address(endpoint)} ended too early`, {
+  return new ApiUnavailable('cut', `the response from ${address(endpoint)} was truncated`, {
     reached: true,
-    hint: 'the node stopped, or something between cut the line: try again',
+    hint: 'the node stopped, or the connection was dropped: try again',
     cause,
   });
 }
@@ -74,16 +74,16 @@ export function notHttp(text: string, endpoint: Endpoint): ApiUnavailable {
     });
   }
   const shown = beginning(text);
-  return new ApiUnavailable('not-management', `${where} does not speak HTTP${shown && `; it says: ${shown}`}`, {
+  return new ApiUnavailable('not-management', `${where} does not speak HTTP${shown && `; it sent: ${shown}`}`, {
     ...facts,
     hint: 'the management port is 15672, or 15671 with TLS, unless the node is configured otherwise',
   });
 }
 
 function tooManyHeaders(cause: unknown, endpoint: Endpoint): ApiUnavailable {
-  return new ApiUnavailable('not-management', `${address(endpoint)} answers with more than 16 KiB of headers`, {
+  return new ApiUnavailable('not-management', `${address(endpoint)} sent more than 16 KiB of headers`, {
     reached: true,
-    hint: 'RabbitMQ sends few: is the URL right, or does something that stands between add them?',
+    hint: 'RabbitMQ sends only a few: check the URL, and whether a proxy adds headers',
     cause,
   });
 }
@@ -98,6 +98,6 @@ export function notJson(endpoint: Endpoint, text: string, request: string): ApiU
   return new ApiUnavailable(
     'not-json',
     `${endpoint.origin}${endpoint.prefix} does not look like RabbitMQ's management API: it answers ${request} with ${beginning(text) || 'nothing'}`,
-    { reached: true, hint: 'is the URL right, its path prefix too?' },
+    { reached: true, hint: 'check the URL, including its path prefix' },
   );
 }

@@ -23,7 +23,7 @@ export async function listFeatureFlags(api: ManagementApi): Promise<readonly Fea
 }
 
 /**
- * Enables a flag permanently. The server has no guard against experimental flags (facts: hard fact 12). It responds
+ * Enables a flag permanently. The server has no guard against experimental flags. It responds
  * once the flag is enabled, which may take minutes. Needs the tag administrator. Throws DataError with the server's
  * reason.
  */

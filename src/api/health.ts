@@ -27,9 +27,9 @@ export async function healthCheck(api: ManagementApi, check: Path): Promise<Verd
     if (!(error instanceof ApiRefused) || error.answer.status !== 'failed') throw error;
     return { ok: false, answer: error.answer };
   }
-  throw new ApiUnavailable('not-management', `${api.url} did not answer as RabbitMQ's health checks do`, {
+  throw new ApiUnavailable('not-management', `${api.url} did not return a RabbitMQ health check result`, {
     reached: true,
-    hint: 'is the URL right?',
+    hint: 'check the URL',
   });
 }
 
@@ -42,7 +42,7 @@ export async function checkAlarms(api: ManagementApi): Promise<readonly RaisedAl
   if (ok) return [];
   const { alarms, reason } = answer;
   if (Array.isArray(alarms) && alarms.length > 0) return alarms.map(asRecord);
-  throw new CheckFailed(String(reason ?? `${api.url} reports alarms and names none`));
+  throw new CheckFailed(String(reason ?? `${api.url} reports alarms but does not list them`));
 }
 
 /**

@@ -52,7 +52,7 @@ export async function publish(api: ManagementApi, vhost: string, message: Outgoi
   const request = api.request('POST', target, { body });
   const post = orNamesRights(request, vhost, [{ right: 'write', of: 'exchange', name }]);
   const answer = await orUnspoken(post, [vhost, name], async () => {
-    return `exchange "${name}" refuses the message: the permission write may be missing, or a property is not taken`;
+    return `exchange "${name}" refused the message: the write permission may be missing, or a property is invalid`;
   });
   return objectOf<{ readonly routed?: boolean }>(api, answer).routed === true;
 }
@@ -69,7 +69,7 @@ export async function getMessages(
   const post = orNamesRights(request, vhost, [{ right: 'read', of: 'queue', name: queue }]);
   const answer = orUnspoken(post, [vhost, queue], async () => {
     const { type } = asRecord(await api.request('GET', path`queues/${vhost}/${queue}`, { query: { columns: 'type' } }));
-    return type === 'stream' ? `queue "${queue}" is a stream, which cannot be read so` : undefined;
+    return type === 'stream' ? `queue "${queue}" is a stream, which cannot be read this way` : undefined;
   });
   return listOf(api, await answer);
 }

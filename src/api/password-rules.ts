@@ -7,9 +7,9 @@ export async function orAgainstRules(put: Promise<void>): Promise<void> {
   } catch (error) {
     if (!(error instanceof DataError) || error.message !== 'credential_validation_failed') throw error;
     // The HTTP response does not name the violated rule.
-    throw new DataError('the password is against the rules of this broker', {
+    throw new DataError('the password does not meet the broker’s password rules', {
       exitCode: 69,
-      hint: 'They are credential_validator.* in its configuration.',
+      hint: 'See credential_validator.* in the broker’s configuration.',
       cause: error,
     });
   }

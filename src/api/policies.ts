@@ -70,7 +70,7 @@ async function change(api: ManagementApi, vhost: string, request: Promise<unknow
     if (kind === 'policies') throw cause;
     if (cause instanceof ApiRefused && cause.status === 405) {
       throw new CheckFailed(cause.message, {
-        hint: "Perhaps management.restrictions.operator_policy_changes.disabled is set on the server: then only the node's own rabbitmqctl changes them.",
+        hint: 'If management.restrictions.operator_policy_changes.disabled is set on the server, only rabbitmqctl on the node can change operator policies.',
         cause,
       });
     }

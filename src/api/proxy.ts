@@ -19,8 +19,8 @@ export function parseProxy(text: string): HttpProxy {
   if (url === undefined || isCut || (url.protocol !== 'http:' && url.protocol !== 'https:')) {
     throw new ConfigError(`"${withoutLogin(text)}" is not the URL of an HTTP proxy`, {
       hint: isCut
-        ? 'in its user and password / is written %2F, ? %3F and # %23'
-        : 'it looks like http://proxy:3128; SOCKS is not spoken here, --tunnel goes through SSH instead',
+        ? 'in the user name and password, write / as %2F, ? as %3F and # as %23'
+        : 'use a URL such as http://proxy:3128; SOCKS is not supported, but --tunnel connects through SSH',
     });
   }
   return {
@@ -41,9 +41,9 @@ const decoded = (text: string): string =>
 
 /** The error for a proxy that requires authentication (407). */
 export function proxyWantsLogin(proxy: string): ApiUnavailable {
-  return new ApiUnavailable('unreachable', `the proxy ${proxy} wants to know who we are, or does not accept it`, {
+  return new ApiUnavailable('unreachable', `the proxy ${proxy} requires credentials, or refused the ones given`, {
     reached: false,
-    hint: 'its user and password stand in its URL: http://USER:PASSWORD@PROXY:PORT',
+    hint: 'put the user name and password in the proxy URL: http://USER:PASSWORD@PROXY:PORT',
   });
 }
 
@@ -62,10 +62,10 @@ export function noProxy(proxy: Endpoint, target: Endpoint, cause: unknown): ApiU
 export function proxyRefused(proxy: Endpoint, where: string, status: number | undefined): ApiUnavailable {
   if (status === 407) return proxyWantsLogin(address(proxy));
   const how = status === undefined ? 'it does not speak HTTP' : `HTTP ${status}`;
-  return new ApiUnavailable('unreachable', `the proxy ${address(proxy)} does not connect to ${where}: ${how}`, {
+  return new ApiUnavailable('unreachable', `the proxy ${address(proxy)} did not connect to ${where}: ${how}`, {
     reached: false,
     hint: aroundIt(where.replace(/:\d+$/, '')),
   });
 }
 
-const aroundIt = (host: string): string => `NO_PROXY=${host} goes around it, and so does --tunnel`;
+const aroundIt = (host: string): string => `to bypass the proxy, set NO_PROXY=${host} or use --tunnel`;

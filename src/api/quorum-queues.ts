@@ -72,4 +72,4 @@ export async function rebalanceLeaders(api: ManagementApi): Promise<void> {
 export const noSuchMember =
   (node: string) =>
   (cause: Error): DataError =>
-    new DataError(`${node} is no running member of the cluster`, { exitCode: 69, cause });
+    new DataError(`${node} is not a running member of the cluster`, { exitCode: 69, cause });

@@ -21,16 +21,16 @@ export async function orNamesRights<T>(request: Promise<T>, vhost: string, right
 
 function hintOf(username: string | undefined, vhost: string, rights: readonly Right[]): string {
   const own = rights.find(({ right, name }) => right === 'configure' && isServers(name));
-  if (own !== undefined) return `${own.of} "${own.name}" is the server's own: nobody may change it`;
+  if (own !== undefined) return `${own.of} "${own.name}" is reserved for the server and cannot be changed`;
   if (username === undefined) {
     const scopes = rights.map(({ right, name }) => `rabbitmq.${right}:${vhost}/${name === '' ? 'amq.default' : name}`);
     return `the token needs a scope such as ${scopes.join(' and ')}`;
   }
   const needed = rights.map(({ right, of, name }) => `${right} for ${of} ${name === '' ? 'amq.default' : `"${name}"`}`);
   return [
-    `user "${username}" needs in virtual host "${vhost}" the permission ${needed.join(' and ')}`,
-    `what it has: ${commandToType('list_user_permissions', [username])}`,
-    `to set it: ${commandToType('set_permissions', [username, 'CONFIGURE', 'WRITE', 'READ'], { vhost })}`,
+    `user "${username}" needs the permission ${needed.join(' and ')} in virtual host "${vhost}"`,
+    `to list permissions: ${commandToType('list_user_permissions', [username])}`,
+    `to set them: ${commandToType('set_permissions', [username, 'CONFIGURE', 'WRITE', 'READ'], { vhost })}`,
   ].join('\n');
 }
 

@@ -40,8 +40,8 @@ export function columnList(columns: readonly string[] | undefined): string | und
 }
 
 function unexpected(api: ManagementApi, what: string): ApiUnavailable {
-  return new ApiUnavailable('not-management', `${api.url} did not answer with ${what} where RabbitMQ does`, {
+  return new ApiUnavailable('not-management', `${api.url} sent an unexpected response: expected ${what}`, {
     reached: true,
-    hint: 'is the URL right?',
+    hint: 'check the URL',
   });
 }

@@ -66,7 +66,7 @@ async function secureContext(settings: LineSettings): Promise<SecureContext> {
   } catch (error) {
     const files = [settings.ca, settings.cert, settings.key].filter((file) => file !== undefined).join(', ');
     throw new ConfigError(`TLS cannot use ${files}: ${error instanceof Error ? error.message : error}`, {
-      hint: 'certificates and key are PEM files that belong together; the key must not be encrypted',
+      hint: 'the certificates and the key must be matching PEM files; the key must not be encrypted',
       cause: error,
     });
   }

@@ -75,7 +75,7 @@ async function declare(
   const put = orNamesRights(orNotFound(api.request('PUT', place, { body }), noSuchVhost(vhost)), vhost, rights);
   await orUnspoken(put, [vhost, name], async () => {
     const there = await isFound(api.request('GET', place));
-    return `${what} "${name}" ${there ? 'is there already, and not the same' : 'is refused'}`;
+    return `${what} "${name}" ${there ? 'already exists with different properties' : 'was refused'}`;
   });
 }
 

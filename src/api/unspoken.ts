@@ -17,6 +17,9 @@ export async function orUnspoken<T>(
     if (!crashed || names.every((name) => /^[\x00-\x7f]*$/.test(name))) throw cause;
     const reason = await explain();
     if (reason === undefined) throw cause;
-    throw new DataError(reason, { hint: 'With such letters in a name the server cannot say why it refuses.', cause });
+    throw new DataError(reason, {
+      hint: 'The server cannot report its reason if a name has non-ASCII characters.',
+      cause,
+    });
   }
 }

@@ -42,8 +42,8 @@ export async function webExchange(request: WebRequest): Promise<WebAnswer> {
     const reason = cause instanceof Error ? cause.message : String(cause);
     debug?.(`${shown} -> ${reason}`);
     const isAway = cause instanceof Unavailable || cause instanceof TimedOut;
-    throw new (isAway ? NoTokenNow : NotPermitted)(`there is no token to log in with: ${reason}`, {
-      hint: `it was asked for with ${shown}`,
+    throw new (isAway ? NoTokenNow : NotPermitted)(`could not get a login token: ${reason}`, {
+      hint: `the request was ${shown}`,
       cause,
     });
   }

@@ -9,7 +9,7 @@ type Ports = Readonly<Record<string, number>>;
 export const balancerFlags = {
   protocols: ours(
     parsedOption(
-      `protocols, separated by commas: ${protocolNames.join(', ')}; default all that are spoken but management and prometheus`,
+      `comma-separated protocols: ${protocolNames.join(', ')}; default all enabled ones except management and prometheus`,
       (word, name) => word.split(',').map((typed) => protocolOf(typed.trim(), name)),
     ),
   ),
@@ -25,29 +25,27 @@ export const balancerFlags = {
   port: ours(
     withDefault(
       parsedOption(
-        'ports of the balancer where they are not those of the nodes: amqp=5673,mqtt=1884',
+        'balancer ports, if different from the node ports: amqp=5673,mqtt=1884',
         (word, name): Ports => Object.fromEntries(word.split(',').map((pair) => portOf(pair.trim(), name))),
       ),
       {},
     ),
   ),
-  'max-connections': ours(
-    parsedOption('connections that are let through for each protocol (haproxy), or to each node (nginx)', wholeNumber),
-  ),
+  'max-connections': ours(parsedOption('maximum connections per protocol (haproxy) or per node (nginx)', wholeNumber)),
 };
 
 /** Parses a positive integer. Throws UsageError. */
 export function wholeNumber(word: string, name: string): number {
   if (/^[1-9]\d{0,14}$/.test(word)) return Number(word);
-  throw new UsageError(`--${name} takes a whole number from 1 on, not "${word}"`);
+  throw new UsageError(`--${name} takes a positive integer, not "${word}"`);
 }
 
 function protocolOf(typed: string, name: string): ProtocolWord {
   const found = protocolNames.find((known) => known === typed.toLowerCase());
   if (found !== undefined) return found;
   const meant = nearest(typed, protocolNames);
-  const hint = `${meant === undefined ? '' : `Did you mean ${meant}? `}There are ${protocolNames.join(', ')}.`;
-  throw new UsageError(`--${name}: there is no protocol ${typed}`, { hint });
+  const hint = `${meant === undefined ? '' : `Did you mean ${meant}? `}Available protocols: ${protocolNames.join(', ')}.`;
+  throw new UsageError(`--${name}: unknown protocol ${typed}`, { hint });
 }
 
 function portOf(pair: string, name: string): readonly [string, number] {

@@ -85,14 +85,14 @@ export abstract class BaseCommand<T extends Declared = Declared> extends Command
 
   readonly #class = this.constructor as CommandClass;
   readonly #name = (this.id ?? '').replace(':', ' ');
-  #outside: Outside;
+  #proc: Outside;
   #input: Input | undefined;
   /** Undefined when the user asked for help. */
   #run: Run | undefined;
 
   constructor(argv: string[], config: Config, outside: Outside) {
     super(argv, config);
-    this.#outside = outside;
+    this.#proc = outside;
   }
 
   abstract override run(): Promise<Result>;
@@ -116,7 +116,7 @@ export abstract class BaseCommand<T extends Declared = Declared> extends Command
   /** Reports a failure on stdout, for a monitoring program. Undefined leaves it to stderr. */
   failureOnStdout?(error: unknown): Promise<{ readonly line: string; readonly exitCode: number } | undefined>;
 
-  /** Only for commands with `about = 'node'`. */
+  /** Only for commands with `target = 'node'`. */
   get node(): Node {
     return this.context.node;
   }
@@ -129,9 +129,9 @@ export abstract class BaseCommand<T extends Declared = Declared> extends Command
 
   /** oclif's life cycle, which here also prints the Result. Resolves to the exit code, and never exits the process. */
   override async _run<Code = number>(): Promise<Code> {
-    const { outlivesTerminal, stopsInOrder } = this.#class;
-    const hangUp = outlivesTerminal || stopsInOrder ? untilHungUp(this.#outside) : undefined;
-    this.#outside = hangUp?.outside ?? this.#outside;
+    const { outlivesTerminal, stopsGracefully } = this.#class;
+    const hangUp = outlivesTerminal || stopsGracefully ? untilHungUp(this.#proc) : undefined;
+    this.#proc = hangUp?.outside ?? this.#proc;
     try {
       await this.init();
       return (await (this.#run?.execute() ?? this.#showHelp())) as Code;
@@ -145,7 +145,7 @@ export abstract class BaseCommand<T extends Declared = Declared> extends Command
 
   /** Parses the command line and reads the settings. Opens no connection yet. */
   protected override async init(): Promise<void> {
-    const [command, name, outside] = [this.#class, this.#name, this.#outside];
+    const [command, name, outside] = [this.#class, this.#name, this.#proc];
     const input = await parseInput(command, name, this.argv);
     this.#input = input;
     Object.assign(this, { args: input.args, flags: input.flags });
@@ -171,7 +171,7 @@ export abstract class BaseCommand<T extends Declared = Declared> extends Command
 
   /** Prints the error and returns its exit code. */
   protected override async catch(thrown: unknown): Promise<number> {
-    const outside = this.#outside;
+    const outside = this.#proc;
     // After Ctrl-C, report any failure as an interruption. Keep a command's own Interrupted, which has more detail.
     const isInterruption = outside.signal.aborted && !(thrown instanceof Interrupted);
     const cause = isInterruption ? new Interrupted('interrupted', { cause: thrown }) : thrown;
@@ -191,7 +191,7 @@ export abstract class BaseCommand<T extends Declared = Declared> extends Command
 
   async #showHelp(): Promise<number> {
     const { RabbitHelp } = await import('./help.js');
-    const { stdout } = this.#outside;
+    const { stdout } = this.#proc;
     stdout.write(new RabbitHelp(this.config, stdout).ofCommand(this.#name, this.#class));
     return 0;
   }

@@ -5,11 +5,11 @@ import { jsonOption } from './topology-input.js';
 /** Options that identify a binding. */
 export const bindingFlags = {
   vhost,
-  source: ours(option('exchange that it leads from')),
-  destination: ours(option('queue or exchange that it leads to')),
-  'destination-type': ours(oneOf('what the destination is', ['queue', 'exchange'], 'queue')),
-  'routing-key': ours({ ...option('its routing key; empty by default') }),
-  arguments: ours(jsonOption('its arguments, as JSON')),
+  source: ours(option('source exchange')),
+  destination: ours(option('destination queue or exchange')),
+  'destination-type': ours(oneOf('destination type', ['queue', 'exchange'], 'queue')),
+  'routing-key': ours({ ...option('routing key; empty by default') }),
+  arguments: ours(jsonOption('binding arguments, as JSON')),
 } as const;
 
 interface Given {

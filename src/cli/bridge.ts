@@ -123,5 +123,5 @@ const nameOf = (option: string, flags: Flags): string | undefined =>
 function switchWord(name: string, option: string, value = 'true'): string {
   if (option === `--no-${name}` || value === 'false') return `--no-${name}`;
   if (value === 'true') return `--${name}`;
-  throw new UsageError(`--${name} is either given or not: it takes no "${value}"`);
+  throw new UsageError(`--${name} is a switch and does not take the value "${value}"`);
 }

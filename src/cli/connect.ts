@@ -73,8 +73,8 @@ function later(signal: AbortSignal, ms: number): AbortSignal {
 }
 
 /** True if the user must name a node. Read-only commands default to the first one. */
-export const wantsNode = ({ about, allNodes, tool, changes }: CommandClass): boolean =>
-  about === 'node' && !(allNodes === true && tool !== undefined && changes !== true);
+export const wantsNode = ({ target, allNodes, tool, modifiesNode }: CommandClass): boolean =>
+  target === 'node' && !(allNodes === true && tool !== undefined && modifiesNode !== true);
 
 /**
  * Requires a node name for commands that modify a node, unless it is local or selected with --ssh. A cluster may have
@@ -87,7 +87,7 @@ function requireNode(command: CommandClass, name: string, { flags }: Input, sett
   const { host } = settings.nodes[0].ssh;
   const machineNamed = ['flag --ssh', 'environment RABBITCTL_SSH'].includes(host.origin);
   if (names.length < 2 && (host.value === undefined || machineNamed)) return;
-  throw new UsageError(`${name} is about one node, and none is named`, {
-    hint: names.length === 0 ? 'Say which with -n.' : `Say which with -n: ${names.join(', ')}.`,
+  throw new UsageError(`${name} acts on one node, but no node was specified`, {
+    hint: names.length === 0 ? 'Select one with -n.' : `Select one with -n: ${names.join(', ')}.`,
   });
 }

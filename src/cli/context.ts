@@ -20,7 +20,7 @@ export interface Context<Args, Flags> {
   readonly flags: Flags & GlobalFlags;
   readonly settings: Settings;
   readonly cluster: Cluster;
-  /** The target node; only for commands with `about = 'node'`. */
+  /** The target node; only for commands with `target = 'node'`. */
   readonly node: Node;
   readonly signal: AbortSignal;
   /** The names of all commands. */
@@ -109,37 +109,37 @@ export function createContext(
   node: Node | undefined,
   asked = node,
 ): Context<object, object> {
-  const { cluster, settings, terminal, outside, input, command, name, plan } = invocation;
+  const { cluster, settings, terminal, proc, input, command, name, plan } = invocation;
   return {
     args: input.args,
     flags: input.flags,
     settings,
     cluster,
     get node(): Node {
-      if (node === undefined) throw new Error(`${name} is not declared to be about a node`);
+      if (node === undefined) throw new Error(`${name} does not declare target = 'node'`);
       return node;
     },
-    signal: outside.signal,
-    commands: outside.commands ?? [],
+    signal: proc.signal,
+    commands: proc.commands ?? [],
     face: plan.face,
     interactive: terminal.interactive,
     // With several nodes, no single node owns the terminal.
-    onTerminal: terminal.interactive && outside.stdout.isTTY === true && !onManyNodes(command, input.flags),
-    screen: screenOf(outside),
+    onTerminal: terminal.interactive && proc.stdout.isTTY === true && !onManyNodes(command, input.flags),
+    screen: screenOf(proc),
     fullScreen: (events) => terminal.fullScreen(events),
-    env: outside.env,
+    env: proc.env,
     colour: {
-      stdout: wantsColour(outside.stdout, outside.env, input.flags.color),
-      stderr: wantsColour(outside.stderr, outside.env, input.flags.color),
+      stdout: wantsColour(proc.stdout, proc.env, input.flags.color),
+      stderr: wantsColour(proc.stderr, proc.env, input.flags.color),
     },
     version: () => (node ?? cluster).version(),
-    otherCluster: (asked) => connectElsewhere(command, name, input, outside, terminal, asked),
+    otherCluster: (asked) => connectElsewhere(command, name, input, proc, terminal, asked),
     ownTool: (options = {}): Passed => ({
       kind: 'passed',
       start: async (sink) => {
         const target = options.node ?? asked ?? (await cluster.target());
         const tool = ownToolOf(command, name, input, settings, target, {
-          signal: outside.signal,
+          signal: proc.signal,
           secret: shared.secret,
           quiet: shared.bannerSeen,
           ...options,

@@ -26,7 +26,7 @@ export async function openDefinitions(
   let taken = false;
   return async function* () {
     // A retry is safe only if nothing was sent; otherwise the remainder would be taken for the whole input.
-    if (taken) throw new Unavailable('the definitions were half sent', { reached: true });
+    if (taken) throw new Unavailable('the definitions were only partly sent', { reached: true });
     taken = true;
     yield* all(first, pieces);
   };
@@ -67,7 +67,7 @@ async function* unpacked(packed: AsyncIterable<Uint8Array>, name: string): Async
   try {
     yield* pipeline(Readable.from(packed), createGunzip(), () => {}) as AsyncIterable<Uint8Array>;
   } catch (cause) {
-    throw new DataError(`${name} is no sound gzip file: ${(cause as Error).message}`, { cause });
+    throw new DataError(`${name} is not a valid gzip file: ${(cause as Error).message}`, { cause });
   }
 }
 
@@ -103,7 +103,7 @@ async function noObject(first: Uint8Array, pieces: Pieces): Promise<DataError> {
   } catch (cause) {
     return notDeserialised(cause);
   }
-  return new DataError('definitions are a JSON object, not other JSON', { exitCode: 70 });
+  return new DataError('definitions must be a JSON object', { exitCode: 70 });
 }
 
 /** rabbitmqctl's error for unparsable input. */

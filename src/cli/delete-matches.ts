@@ -47,7 +47,7 @@ export async function deleteMatches(
       gone.push(doomed);
     } catch (error) {
       if (error instanceof NotFound) continue;
-      throw halfDone(error, `${gone.length} of ${found.length} were deleted before it.`, {
+      throw halfDone(error, `${gone.length} of ${found.length} were deleted before the error.`, {
         message: `${doomed.shown} could not be deleted: ${error instanceof Error ? error.message : error}`,
         details: { deleted: gone.map(({ shown }) => shown) },
       });

@@ -9,7 +9,7 @@ export function duration<T extends number | undefined>(description: string, byDe
         const [, number, unit = 's'] = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)?$/.exec(word) ?? [];
         const ms = Number(number) * (units[unit] ?? 0);
         if (number !== undefined && ms > 0) return ms;
-        throw new UsageError(`--${name} takes a span of time such as 90, 90s, 15m or 1h, not "${word}"`);
+        throw new UsageError(`--${name} takes a duration such as 90, 90s, 15m or 1h, not "${word}"`);
       }),
       byDefault,
     ),

@@ -7,12 +7,12 @@ import { integer, option, optional, secret, text } from './input.js';
 
 /** Options of encode, decode, encrypt_conf_value and decrypt_conf_value. */
 export const encryptionFlags = {
-  cipher: option('cipher; what the version of the node takes by itself when left out'),
-  hash: option('hash; what the version of the node takes by itself when left out'),
-  iterations: integer('rounds of the hash; what the version of the node takes by itself when left out', undefined),
+  cipher: option('cipher; the default depends on the node version'),
+  hash: option('hash; the default depends on the node version'),
+  iterations: integer('hash iterations; the default depends on the node version', undefined),
 };
 
-export const passphrase = secret(optional(text('passphrase; without it, read from stdin or asked for')));
+export const passphrase = secret(optional(text('passphrase; if omitted, read from stdin or a prompt')));
 
 interface Given {
   readonly cipher: string | undefined;

@@ -8,7 +8,7 @@ export function erlangTerm(text: string): Term {
   try {
     return parseErlang(text);
   } catch (error) {
-    throw new DataError(`${text} is no Erlang term`, { cause: error });
+    throw new DataError(`${text} is not a valid Erlang term`, { cause: error });
   }
 }
 
@@ -20,7 +20,7 @@ export function encryptedText(text: string): string {
   const bytes = Array.isArray(encrypted) ? String.fromCharCode(...(encrypted as number[])) : encrypted;
   if (tag instanceof Atom && tag.name === 'encrypted' && typeof bytes === 'string')
     return bytes.replace(/^encrypted:/, '');
-  throw new DataError(`${text} is nothing encrypted`, { hint: 'It looks like {encrypted,<<"…">>}, or encrypted:….' });
+  throw new DataError(`${text} is not an encrypted value`, { hint: 'Expected {encrypted,<<"…">>} or encrypted:….' });
 }
 
 /** Returns a binary unchanged and other terms in Erlang syntax. Character lists are quoted, as seen on 4.0.5 and 4.3.6. */

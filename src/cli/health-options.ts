@@ -19,11 +19,11 @@ export const thresholdFlags = Object.fromEntries(
 function threshold(name: ThresholdName): OptionFlag<Given | undefined> {
   const { says, usual, worse } = thresholds[name];
   return parsedOption(
-    `${says}: a warning ${worse === 'more' ? 'above' : 'below'} so many, and critical with a second value; off; default ${usual.join(',')}`,
+    `${says}: warning ${worse === 'more' ? 'above' : 'below'} this value, critical at an optional second; or off; default ${usual.join(',')}`,
     (word) => {
       const given = readThreshold(word);
       if (given === undefined) {
-        throw new UsageError(`--${name} takes a number, two with a comma between them, or off, not "${word}"`);
+        throw new UsageError(`--${name} takes a number, two comma-separated numbers, or off, not "${word}"`);
       }
       const wrong = wrongThreshold(name, given);
       if (wrong !== undefined) throw new UsageError(wrong);

@@ -26,7 +26,7 @@ export class RabbitHelp extends Help {
     const cached = this.config.findCommand(command.id, { must: true });
     // In a pipe an example is one line.
     const examples = page.examples.map((line) => (this.#onTerminal ? folded(line, this.opts.maxWidth - 2) : line));
-    const more = `${programName()} help options shows the options of every command.`;
+    const more = `${programName()} help options lists the global options.`;
     return paragraphs(
       this.wrap(page.summary, 0),
       this.formatCommand({ ...cached, page: { ...page, examples } }),
@@ -45,7 +45,7 @@ export class RabbitHelp extends Help {
           commands.filter(({ section }) => section === key),
         ),
       ),
-      this.wrap(`${program} help COMMAND shows what it takes, ${program} help options what every command takes.`, 0),
+      this.wrap(`${program} help COMMAND describes a command; ${program} help options lists the global options.`, 0),
     );
   }
 
@@ -58,13 +58,13 @@ export class RabbitHelp extends Help {
         'COMMANDS',
         names.flatMap((name) => table.describe(name) ?? []),
       ),
-      this.wrap(`${programName()} help ${topic} COMMAND shows what it takes.`, 0),
+      this.wrap(`${programName()} help ${topic} COMMAND describes a command.`, 0),
     );
   }
 
   ofGlobalOptions(): string {
     const shown = Object.entries<Flag>(globalFlags).filter(([, flag]) => !flag.hidden);
-    return paragraphs(this.section('OPTIONS OF EVERY COMMAND', list(this, this.opts.maxWidth, shown.map(optionLine))));
+    return paragraphs(this.section('GLOBAL OPTIONS', list(this, this.opts.maxWidth, shown.map(optionLine))));
   }
 
   /** In a pipe a command is one line, for grep. */

@@ -10,7 +10,7 @@ export function httpLacks(
   { settings, note }: { readonly settings: Settings; readonly note: (line: string) => void },
 ): void {
   if (columns.length === 0) return;
-  const reason = `HTTP does not give ${columns.join(', ')} as the real tool prints it`;
+  const reason = `HTTP does not provide ${columns.join(', ')} as the node tool prints it`;
   if (!settings.apiOnly.value) throw new NotOverHttp(reason);
-  note(`${reason}: empty or incomplete here.`);
+  note(`${reason}: values are empty or incomplete.`);
 }

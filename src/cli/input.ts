@@ -125,7 +125,7 @@ export function oneOf<const T extends string>(
 }
 
 /** Marks an option that only rabbitctl has. */
-export const ours = <F extends Flag>(own: F): F => ({ ...own, ours: true });
+export const ours = <F extends Flag>(own: F): F => ({ ...own, rabbitctlOnly: true });
 
 export const vhost = Flags.string({ description: 'virtual host', char: 'p', default: '/' });
 

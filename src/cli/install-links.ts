@@ -15,10 +15,10 @@ export async function installLinks(folder: string, program: string, force: boole
   const taken = found.filter(([, what]) => what === 'directory' || (what === 'other' && !force));
   if (taken.length > 0) {
     const files = taken.map(([tool]) => join(folder, tool));
-    const all = `${files.join(', ')} ${files.length === 1 ? 'is there already and is not known as a link' : 'are there already and are not known as links'} of ours`;
+    const all = `${files.join(', ')} ${files.length === 1 ? 'already exists and is not a known rabbitctl link' : 'already exist and are not known rabbitctl links'}`;
     const hint = taken.some(([, what]) => what === 'directory')
-      ? 'Nothing was made. A folder is never replaced.'
-      : 'Nothing was made. --force replaces files and links.';
+      ? 'No links were created. A directory is never replaced.'
+      : 'No links were created. --force replaces files and links.';
     throw new DataError(all, { hint });
   }
   for (const [tool, what] of found) {
@@ -41,9 +41,9 @@ export async function removeLinks(
     if (what === 'current' || what === 'earlier') {
       await orConfigError(rm(file));
       removed.push(`removed ${file}`);
-    } else if (what !== 'nothing') note(`${file} stays: it is not known as a link of ours`);
+    } else if (what !== 'nothing') note(`${file} was kept: it is not a known rabbitctl link`);
   }
-  return removed.length > 0 ? removed : [`nothing removed: ${folder} has no links of ours`];
+  return removed.length > 0 ? removed : [`nothing removed: ${folder} has no rabbitctl links`];
 }
 
 /** `current` links to this program; `earlier` to a rabbitctl that has moved or belongs to another Node installation. */
@@ -97,7 +97,7 @@ async function link(program: string, file: string): Promise<void> {
 
 async function refuseNoFolder(folder: string): Promise<void> {
   const found = await stat(folder).catch(() => undefined);
-  if (found?.isDirectory() !== true) throw new DataError(`there is no folder ${folder}`);
+  if (found?.isDirectory() !== true) throw new DataError(`no such directory: ${folder}`);
 }
 
 /** The usual cause is a folder owned by root. */

@@ -40,7 +40,7 @@ function faultPosition(text: string, cause: unknown): number {
 
 function describe(text: string, at: number): string {
   const character = text.codePointAt(at);
-  if (character === undefined) return 'it ends too early';
+  if (character === undefined) return 'unexpected end of input';
   const place = [...text.slice(0, at)].length + 1;
   return `unexpected ${JSON.stringify(String.fromCodePoint(character))} at character ${place}`;
 }

@@ -8,7 +8,7 @@ export async function lackingCommand(name: string, node: Node): Promise<string |
   if (life === undefined) return undefined;
   const version = await versionOf(node);
   if (version === undefined) return `RabbitMQ has ${name} ${life}.`;
-  return hasCommand(version, name) ? undefined : `${node.name} runs RabbitMQ ${version}; there is ${name} ${life}.`;
+  return hasCommand(version, name) ? undefined : `${node.name} runs RabbitMQ ${version}; ${name} is available ${life}.`;
 }
 
 /** Returns undefined on failure: only HTTP gives the version cheaply, and the node tool ran without HTTP. */

@@ -19,14 +19,14 @@ export interface ListOptions {
 
 /** Options of every command that returns rows. */
 export const listFlags: Readonly<Record<keyof ListOptions, Flag>> = {
-  sort: ours({ ...option('column to sort by; -COLUMN for the greatest first'), dashed: true }),
+  sort: ours({ ...option('column to sort by; -COLUMN for descending order'), dashed: true }),
   filter: ours(
     parsedOption(
-      "only rows for which this holds, such as 'messages>1000': = != > >= < <=, and ~ for a regular expression",
+      "only rows that match a condition such as 'messages>1000': = != > >= < <=, and ~ for a regular expression",
       parseFilter,
     ),
   ),
-  limit: ours(parsedOption('at most so many rows', parseLimit)),
+  limit: ours(parsedOption('maximum number of rows', parseLimit)),
 };
 
 /**
@@ -38,7 +38,7 @@ export async function listed(result: Result, options: ListOptions): Promise<Resu
   if (given.length === 0) return result;
   if (result.kind === 'passed') throw notAppliedToOwnTool(given, undefined);
   if (result.kind !== 'rows')
-    throw new UsageError(`${given.join(', ')}: this answer is no list of rows`, { hint: 'Leave that out.' });
+    throw new UsageError(`${given.join(', ')}: this result is not a list of rows`, { hint: 'Omit the option.' });
   const rows = Symbol.asyncIterator in result.rows ? await collected(result.rows) : [...result.rows];
   return { ...result, rows: cut(sorted(filtered(rows, result, options), result, options), options) };
 }
@@ -53,8 +53,8 @@ const givenOf = (options: ListOptions): readonly string[] =>
   (['sort', 'filter', 'limit'] as const).filter((name) => options[name] !== undefined).map((name) => `--${name}`);
 
 const notAppliedToOwnTool = (given: readonly string[], reason: string | undefined): UsageError =>
-  new UsageError(`${given.join(', ')} cannot be applied to what the node's own tool prints`, {
-    hint: `${reason === undefined ? '' : `It alone can answer this: ${reason}.\n`}Leave that out, or ask for columns that HTTP gives.`,
+  new UsageError(`${given.join(', ')} cannot be applied to the node tool's output`, {
+    hint: `${reason === undefined ? '' : `Only the node tool can answer this: ${reason}.\n`}Omit the option, or select columns that HTTP provides.`,
   });
 
 function filtered(rows: readonly Row[], { columns }: Rows, { filter }: ListOptions): readonly Row[] {
@@ -76,8 +76,8 @@ function placeOf(column: string, columns: readonly string[], option: string): nu
   const at = columns.indexOf(column);
   if (at !== -1) return at;
   const likely = nearest(column, columns);
-  throw new UsageError(`${option}: no column "${column}" is listed`, {
-    hint: `${likely === undefined ? '' : `Did you mean ${likely}? `}Listed are ${columns.join(', ')}.`,
+  throw new UsageError(`${option}: column "${column}" is not in the output`, {
+    hint: `${likely === undefined ? '' : `Did you mean ${likely}? `}Output columns: ${columns.join(', ')}.`,
   });
 }
 
@@ -109,7 +109,7 @@ export function parseFilter(text: string): Condition {
   const [, column = '', operator = '', typed = ''] = /^\s*([\w-]+)\s*(==?|!=|>=?|<=?|~)\s*(.*?)\s*$/s.exec(text) ?? [];
   if (column === '')
     throw new UsageError(`--filter takes a column, one of = != > >= < <= ~ and a value, not "${text}"`, {
-      hint: "For example --filter 'messages>1000', in quotes: > is a redirection of the shell.",
+      hint: "Example: --filter 'messages>1000'. Use quotes, or the shell treats > as a redirection.",
     });
   if (operator === '~') {
     const pattern = regularExpression(typed);
@@ -124,7 +124,7 @@ function difference(cell: Term, typed: string, column: string, operator: string)
   if (isNumber(cell)) {
     const wanted = Number(typed);
     if (typed === '' || Number.isNaN(wanted))
-      throw new UsageError(`--filter: ${column} holds numbers, and "${typed}" is none`);
+      throw new UsageError(`--filter: ${column} is numeric, but "${typed}" is not a number`);
     return numberOf(cell) - wanted;
   }
   const text = tableCell(cell);
@@ -135,7 +135,7 @@ function regularExpression(text: string): RegExp {
   try {
     return new RegExp(text, 'u');
   } catch (cause) {
-    throw new UsageError(`--filter: "${text}" is no regular expression`, { cause });
+    throw new UsageError(`--filter: "${text}" is not a valid regular expression`, { cause });
   }
 }
 

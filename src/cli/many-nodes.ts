@@ -7,9 +7,9 @@ import type { Terminal } from './terminal.js';
 
 /** Options of commands that can run on several nodes at once. */
 export const manyNodesFlags = {
-  'all-nodes': ours(flag('on every member of the cluster, one result each')),
-  nodes: ours(option('on these members, names separated by commas, one result each')),
-  parallel: ours(integer('with --all-nodes or --nodes: at most so many at a time', undefined)),
+  'all-nodes': ours(flag('run on every cluster member, one result each')),
+  nodes: ours(option('run on these members (comma-separated), one result each')),
+  parallel: ours(integer('with --all-nodes or --nodes: maximum nodes at a time', undefined)),
 };
 
 export type ManyNodes = Pick<GlobalFlags, 'all-nodes' | 'nodes'>;
@@ -26,12 +26,13 @@ export function checkManyNodes(command: CommandClass, flags: GlobalFlags): void 
   if (command.allNodes !== true) return;
   const { nodes, parallel } = flags;
   if (nodes !== undefined && flags['all-nodes'] === true)
-    throw new UsageError('--nodes and --all-nodes exclude each other');
-  if (nodes !== undefined && flags.node !== undefined) throw new UsageError('--nodes and --node exclude each other');
-  if (nodes !== undefined && namesIn(nodes).length === 0) throw new UsageError('--nodes names no node');
+    throw new UsageError('--nodes and --all-nodes cannot be used together');
+  if (nodes !== undefined && flags.node !== undefined)
+    throw new UsageError('--nodes and --node cannot be used together');
+  if (nodes !== undefined && namesIn(nodes).length === 0) throw new UsageError('--nodes needs at least one node name');
   if (parallel === undefined) return;
-  if (!onManyNodes(command, flags)) throw new UsageError('--parallel goes with --all-nodes or --nodes');
-  if (parallel < 1) throw new UsageError(`--parallel takes a number from 1 on, not ${parallel}`);
+  if (!onManyNodes(command, flags)) throw new UsageError('--parallel requires --all-nodes or --nodes');
+  if (parallel < 1) throw new UsageError(`--parallel takes a positive integer, not ${parallel}`);
 }
 
 /** Returns the names in --nodes, if the command runs once per node. */
@@ -52,8 +53,8 @@ export async function chosenNodes(
   const others = cluster.nodes.filter(({ name }) => name.includes('@') && !members.some((node) => node.name === name));
   if (others.length > 0) {
     const all = [...members, ...others].map(({ name }) => name);
-    terminal.note(`Not asked, for they are no members of this cluster: ${others.map(({ name }) => name).join(', ')}`);
-    terminal.note(`To ask them too, in the place of --all-nodes: --nodes ${all.join(',')}`);
+    terminal.note(`Skipped nodes that are not members of this cluster: ${others.map(({ name }) => name).join(', ')}`);
+    terminal.note(`To include them, replace --all-nodes with --nodes ${all.join(',')}`);
   }
   return members;
 }

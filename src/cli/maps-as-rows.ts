@@ -19,7 +19,7 @@ export async function mapsAsRows(
     if (face !== 'json' && !alike) throw new NotOverHttp(otherKeys);
     if (face !== 'json' && maps.length > 0) {
       if (!['table', undefined].includes(flags.formatter) || !mapsAreSorted((await version()).erlang))
-        throw new NotOverHttp('HTTP does not tell the order of its columns');
+        throw new NotOverHttp('HTTP does not report the column order');
     }
   }
   if (face === 'json' && !alike && flags.formatter !== 'json_stream') return value(maps);
@@ -30,4 +30,4 @@ export async function mapsAsRows(
 /** True if this Erlang version keeps map keys in term order. */
 export const mapsAreSorted = (erlang: string): boolean => Number.parseInt(erlang, 10) < 26;
 
-const otherKeys = 'HTTP does not tell how the real tool prints shovels or links of several kinds together';
+const otherKeys = 'HTTP cannot reproduce how the node tool prints shovels or links of mixed kinds';

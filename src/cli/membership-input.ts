@@ -5,7 +5,7 @@ import { option } from './input.js';
 const memberships = ['promotable', 'voter', 'non_voter'];
 
 /** The role of a new quorum queue member. Needs 4.0, so it matters whether the user gave the option. */
-export const membership = option(`what the new member is: ${memberships.join(', ')}; default promotable`);
+export const membership = option(`role of the new member: ${memberships.join(', ')}; default promotable`);
 
 /** Validates the strategy that selects the queues to grow. Throws UsageError. */
 export function checkStrategy(word: string): void {

@@ -26,15 +26,15 @@ export async function payloadOf(
 export function checkProperties(properties: Readonly<Record<string, unknown>>): void {
   for (const [name, given] of Object.entries(properties)) {
     if (integers.has(name)) {
-      if (!Number.isInteger(given)) throw new DataError(`the property ${name} is a whole number`);
+      if (!Number.isInteger(given)) throw new DataError(`the property ${name} must be a whole number`);
     } else if (name === 'headers') {
       if (typeof given !== 'object' || given === null || Array.isArray(given)) {
-        throw new DataError('the property headers is a JSON object');
+        throw new DataError('the property headers must be a JSON object');
       }
     } else if (!texts.has(name)) {
       const known = [...integers, ...texts, 'headers'].toSorted().join(', ');
-      throw new DataError(`messages have no property "${name}"`, { hint: `They have ${known}.` });
-    } else if (typeof given !== 'string') throw new DataError(`the property ${name} is a text`);
+      throw new DataError(`unknown message property "${name}"`, { hint: `Valid properties: ${known}.` });
+    } else if (typeof given !== 'string') throw new DataError(`the property ${name} must be a string`);
   }
 }
 

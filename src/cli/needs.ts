@@ -13,13 +13,13 @@ export function needsOf(name: string, command: CommandClass): readonly string[] 
   ];
 }
 
-function reached(name: string, { tool, section, byOwnTool, about }: CommandClass): readonly string[] {
-  if (here.includes(name)) return ['nothing: it is done on this machine'];
+function reached(name: string, { tool, section, nodeToolOnly, target }: CommandClass): readonly string[] {
+  if (here.includes(name)) return ['nothing: it runs locally'];
   if (section === 'whole_cluster') return wholeClusterNeeds(name);
-  const ssh = `SSH to ${about === 'node' ? 'the node' : 'a node'}, and sudo there`;
-  if (byOwnTool === true) return [`${ssh}, for its own ${tool}`];
+  const ssh = `SSH to ${target === 'node' ? 'the node' : 'a node'}, with sudo`;
+  if (nodeToolOnly === true) return [`${ssh}, to run ${tool}`];
   const http = overHttp(tagOf(name));
-  return tool === undefined ? [http] : [http, `where HTTP cannot answer: ${ssh}`];
+  return tool === undefined ? [http] : [http, `if HTTP cannot answer: ${ssh}`];
 }
 
 const overHttp = (tag: string): string => `HTTP: rabbitmq_management, and a user with the tag ${tag}`;
@@ -36,7 +36,7 @@ const here = words(`
 export function tagOf(name: string): string {
   if (administrator.includes(name)) return 'administrator';
   if (policymaker.includes(name)) return 'policymaker';
-  return monitoring.includes(name) ? 'monitoring' : 'management or more';
+  return monitoring.includes(name) ? 'monitoring' : 'management or higher';
 }
 
 const administrator = words(`

@@ -3,7 +3,7 @@ import { rollingFlags } from './rolling-options.js';
 
 /** `drain-node NODE`, `drain-node plan NODE`, `drain-node status`. */
 export const nodeArguments = {
-  node: words('the node; or plan and the node; or status, resume, abort, history [RUN]'),
+  node: words('the node; or plan NODE; or status, resume, abort, history [RUN]'),
 } as const;
 
 const { nodes: _, canary: __, ...ofOneNode } = rollingFlags;
@@ -28,11 +28,11 @@ export const ownCommandFlags = {
   'commands-on': rollingFlags['commands-on'],
 } as const;
 
-const syncCookie = ours(flag("give it the cluster's Erlang cookie; its broker restarts"));
+const syncCookie = ours(flag("copy the cluster's Erlang cookie to the joining node and restart it"));
 
 const joining = {
-  'allow-data-loss': ours(flag('go on although queues of the node are deleted')),
-  'allow-version-skew': ours(flag('go on although the node runs another series of RabbitMQ')),
+  'allow-data-loss': ours(flag('continue even if queues on the node will be deleted')),
+  'allow-version-skew': ours(flag('continue even if the node runs a different RabbitMQ series')),
   ...nodeFlags,
   ...ownCommandFlags,
 } as const;
@@ -40,41 +40,39 @@ const joining = {
 /** Options of `add-node`. */
 export const addNodeFlags = {
   'sync-cookie': syncCookie,
-  'with-replicas': ours(flag('give it a replica of each quorum queue and stream; on a terminal that is asked')),
+  'with-replicas': ours(flag('give the node a replica of each quorum queue and stream; a terminal prompts for this')),
   ...joining,
 } as const;
 
 /** Options of `create-cluster`. */
 export const createClusterFlags = {
   'sync-cookie': syncCookie,
-  name: ours(option('what the cluster is to be called')),
-  definitions: ours(option('a file of this machine with definitions that it gets')),
-  admin: ours(option('a user that it gets, an administrator; its password is asked for, or the first line of stdin')),
-  'admin-password-file': ours(option('a file of this machine with that password')),
-  guest: ours(oneOf('what becomes of the user guest', ['keep', 'delete', 'change-password'], 'keep')),
-  'guest-password-file': ours(option("a file of this machine with guest's new password; else asked for")),
+  name: ours(option('name of the new cluster')),
+  definitions: ours(option('local definitions file to import')),
+  admin: ours(option('administrator to create; the password is read from a prompt or the first line of stdin')),
+  'admin-password-file': ours(option('local file with the administrator password')),
+  guest: ours(oneOf('what to do with the user guest', ['keep', 'delete', 'change-password'], 'keep')),
+  'guest-password-file': ours(option("local file with guest's new password; prompts if omitted")),
   ...joining,
 } as const;
 
 /** `create-cluster NODE NODE`, `create-cluster status`. */
 export const clusterArguments = {
-  node: words(
-    'the nodes, first the one that the others join; or plan and the nodes; or status, resume, abort, history [RUN]',
-  ),
+  node: words('the nodes (the others join the first); or plan NODE…; or status, resume, abort, history [RUN]'),
 } as const;
 
 /** Options of `remove-node`. */
 export const removeNodeFlags = {
   ...nodeFlags,
-  'allow-queue-loss': ours(flag('go on although queues are lost that are on this node alone')),
-  'allow-unreached-node': ours(flag('go on although nobody can tell whether the node still runs')),
+  'allow-queue-loss': ours(flag('continue even if queues hosted only on this node will be lost')),
+  'allow-unreached-node': ours(flag('continue even if the node is unreachable and may still be running')),
   'allow-missing-queues': rollingFlags['allow-missing-queues'],
   ...ownCommandFlags,
 } as const;
 
 /** `replace-node OLD NEW`, `replace-node plan OLD NEW`, `replace-node status`. */
 export const replaceArguments = {
-  node: words('the old node and the new one; or plan and both; or status, resume, abort, history [RUN]'),
+  node: words('the old node and the new one; or plan OLD NEW; or status, resume, abort, history [RUN]'),
 } as const;
 
 /** Options of `replace-node`. */

@@ -7,5 +7,5 @@ const showingGroups: ReadonlySet<string> = new Set(['erlang', 'string', 'string_
 /** Throws NotOverHttp for a formatter that exposes rabbitmqctl's row grouping. With --api-only, all rows form one group. */
 export function notInGroups(rows: string, formatter: string | undefined, settings: Settings): void {
   if (!settings.apiOnly.value && showingGroups.has(formatter ?? ''))
-    throw new NotOverHttp(`HTTP does not say which ${rows} the real tool lists together`);
+    throw new NotOverHttp(`HTTP does not report which ${rows} the node tool groups together`);
 }

@@ -13,6 +13,6 @@ export async function outcomeUntold(
 ): Promise<Result> {
   if (!settings.apiOnly.value) throw new NotOverHttp(reason);
   await perform();
-  note(`The server has begun; ${reason}.`);
+  note(`The server has started the operation; ${reason}.`);
   return nothing;
 }

@@ -28,7 +28,7 @@ export function withoutOwnTool(error: unknown): unknown {
   if (!(error instanceof NotOverHttp) || error.hint !== undefined) return error;
   // Another user could do this over HTTP, so the permission error is more useful.
   if (error.cause instanceof NotPermitted) return error.cause;
-  return new NotOverHttp(error.message, { hint: "Without --api-only the node's own tool answers.", cause: error });
+  return new NotOverHttp(error.message, { hint: 'Omit --api-only to use the node tool.', cause: error });
 }
 
 interface Start extends OwnToolOptions {
@@ -58,8 +58,8 @@ export function ownToolOf(
 ): Passed {
   const typed = input.secret ?? secret;
   if (given === undefined && typed !== undefined && (typed !== typed.trim() || /[\r\n]/.test(typed)))
-    throw new DataError("the node's own tool takes one line as a password, without the blanks at its ends", {
-      hint: 'Over HTTP they stay.',
+    throw new DataError('the node tool cannot take a password with line breaks or surrounding whitespace', {
+      hint: 'Such a password works over HTTP.',
     });
   const stdin = given ?? (typed === undefined ? undefined : `${typed}\n`);
   const seconds = endless && !forward.includes('--timeout') ? undefined : settings.timeout.value;
@@ -94,13 +94,13 @@ export function neitherWay(httpError: unknown, notAsked: readonly NotAsked[]): u
   if (!(failure instanceof CliError) || !(httpError instanceof CliError)) return failure;
   const several = notAsked.length > 1;
   const alone = several
-    ? "the nodes' own tools, which alone can answer this, cannot be asked"
-    : `${node}'s own tool, which alone can answer this, cannot be asked`;
-  const neither = `${several ? 'no node' : node} answers${several ? ', neither' : ' neither'} over HTTP nor through its own tool`;
+    ? 'this command needs the node tool, which could not be run on any node'
+    : `this command needs the node tool, which could not be run on ${node}`;
+  const neither = `${several ? 'no node answers' : `${node} does not answer`} over HTTP or through the node tool`;
   const hint = [
     `HTTP: ${httpError.message}`,
     ...notAsked.flatMap(([name, error]) => [
-      `Own tool${several ? ` of ${name}` : ''}: ${error instanceof Error ? error.message : error}`,
+      `Node tool${several ? ` on ${name}` : ''}: ${error instanceof Error ? error.message : error}`,
       ...(error instanceof CliError && error.hint !== undefined ? [error.hint] : []),
     ]),
   ];

@@ -22,7 +22,7 @@ export async function parseInput(command: CommandClass, name: string, argv: read
   const beforeDashes = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv;
   // Every command accepts `--help --all`.
   const takesAll = beforeDashes.includes('--help') || beforeDashes.includes('-?');
-  const flags = { ...(takesAll && { all: ours(flag('the whole help')) }), ...allFlags(command) };
+  const flags = { ...(takesAll && { all: ours(flag('show the full help')) }), ...allFlags(command) };
   const verbatim = Object.values(command.args).some((arg) => arg.verbatim);
   const line = fileAsArgument(command.args, forOclif(argv, flags, verbatim));
   if (line.unknown.length > 0) {

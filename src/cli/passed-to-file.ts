@@ -17,9 +17,9 @@ export function passedToFile(passed: Passed, file: string, banner: string | unde
         .start((stream, chunk) => (stream === 'stdout' ? take(content, chunk) : sink(stream, chunk)))
         .then((code) => {
           if (code === 0) return content.end();
-          throw new CheckFailed(`the node's own tool failed; ${file} was not touched`, { exitCode: code });
+          throw new CheckFailed(`the node tool failed; ${file} was not changed`, { exitCode: code });
         })
-        // The writer breaks off with this very error, and leaves no file behind.
+        // The writer fails with the same error and leaves no file behind.
         .catch((error: Error) => content.destroy(error));
       await Promise.all([written, fed]);
       return 0;

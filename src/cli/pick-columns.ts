@@ -10,7 +10,7 @@ export function pickColumns<Column>(
   const likely = unknown[0] === undefined ? undefined : nearest(unknown[0], Object.keys(all));
   refuseColumns(
     unknown,
-    `${likely === undefined ? '' : `Did you mean ${likely}? `}There are ${Object.keys(all).join(', ')}.`,
+    `${likely === undefined ? '' : `Did you mean ${likely}? `}Available columns: ${Object.keys(all).join(', ')}.`,
   );
   return names.flatMap((name) => all[name] ?? []);
 }

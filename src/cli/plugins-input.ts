@@ -2,10 +2,10 @@ import { DataError, UsageError } from '../errors.js';
 import { flag } from './input.js';
 
 /** Options that select the running node or its files, for reading and for changing. */
-export const askedWhere = { online: flag('ask the running node'), offline: flag('read the files alone') };
+export const askedWhere = { online: flag('query the running node'), offline: flag('only read the files') };
 export const changedWhere = {
   online: flag('fail when the node does not answer'),
-  offline: flag('only change the file of enabled plugins'),
+  offline: flag('only change the enabled plugins file'),
 };
 
 /** Throws DataError if both options are given. */
@@ -15,6 +15,6 @@ export function checkWhere({ online, offline }: { readonly online: boolean; read
 
 /** Requires either plugin names or --all. Throws UsageError for neither, DataError for both. */
 export function checkWhich(plugins: readonly string[], all: boolean): void {
-  if (plugins.length === 0 && !all) throw new UsageError('not enough arguments: names of plugins are missing');
+  if (plugins.length === 0 && !all) throw new UsageError('not enough arguments: plugin names are missing');
   if (plugins.length > 0 && all) throw new DataError('Bad argument: Cannot set both --all and a list of plugins');
 }

@@ -4,13 +4,13 @@ import type { JsonText } from './json-text.js';
 /** Arguments of set_policy and set_operator_policy. */
 export const policyArguments = {
   name: text('name of the policy'),
-  pattern: text('regular expression over the names of queues and exchanges'),
-  definition: json('what it sets, as JSON'),
+  pattern: text('regular expression that matches queue and exchange names'),
+  definition: json('policy definition, as JSON'),
 };
 
 export const policyOptions = {
   vhost,
-  priority: integer('the highest one wins', 0),
+  priority: integer('policy priority; the highest wins', 0),
   'apply-to': withDefault(
     option('queues, exchanges or all; newer versions also classic_queues, quorum_queues, streams'),
     'all',

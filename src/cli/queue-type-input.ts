@@ -2,9 +2,7 @@ import { DataError } from '../errors.js';
 import { option } from './input.js';
 
 /** A virtual host option shared by two commands. */
-export const defaultQueueType = option(
-  'queue type that clients get unless they ask for another: quorum, classic, stream',
-);
+export const defaultQueueType = option('queue type to use if a client specifies none: quorum, classic, stream');
 
 /** Throws DataError for an unknown queue type, like rabbitmqctl 4.3.6 (`core/virtual_hosts.ex`). */
 export function checkQueueType(word: string | undefined): void {

@@ -18,24 +18,24 @@ interface Surroundings extends Invocation {
 
 /** The state of one invocation: when to print the banner, and whether HTTP or a node tool answers. */
 export class Run {
-  readonly #of: Surroundings;
+  readonly #invocation: Surroundings;
   readonly #listOptions: ListOptions;
-  #bannerOut = false;
+  #bannerHandled = false;
   readonly #shared: SharedState = { bannerSeen: false };
   /** True once rows have been printed, which rules out a fallback. */
-  #rowsOut = false;
+  #rowsPrinted = false;
 
   constructor(surroundings: Surroundings) {
-    this.#of = surroundings;
+    this.#invocation = surroundings;
     // On non-list commands, --limit has its own meaning.
     this.#listOptions = surroundings.command.lists === true ? (surroundings.input.flags as ListOptions) : {};
   }
 
   /** Runs the command, prints its Result and closes the connections. Resolves to the exit code. */
   async execute(): Promise<number> {
-    const { command, input, cluster } = this.#of;
+    const { command, input, cluster } = this.#invocation;
     try {
-      if (input.flags['dry-run'] && !command.showsDryRun) return await this.#dry();
+      if (input.flags['dry-run'] && !command.showsDryRun) return await this.#dryRun();
       if (onManyNodes(command, input.flags)) return await this.#onManyNodes();
       return await (command.mayEndLogin ? this.#watchingLogin() : this.#onTarget());
     } finally {
@@ -44,7 +44,7 @@ export class Run {
   }
 
   async #watchingLogin(): Promise<number> {
-    const { input, cluster, settings, terminal } = this.#of;
+    const { input, cluster, settings, terminal } = this.#invocation;
     const { watchLogin } = await import('../cluster/lost-login.js');
     const lostLogin = await watchLogin(cluster, settings, { username: input.args.username, vhost: input.flags.vhost });
     const code = await this.#onTarget();
@@ -53,7 +53,7 @@ export class Run {
   }
 
   async #onTarget(): Promise<number> {
-    const { command, input, cluster, name } = this.#of;
+    const { command, input, cluster, name } = this.#invocation;
     const node = command.about === 'node' ? await cluster.target() : undefined;
     const instance = this.#instance(node);
     // With timeout 0, rabbitmqctl fails on its first request, before the banner.
@@ -61,16 +61,16 @@ export class Run {
     try {
       return await this.#print(await this.#result(instance), instance);
     } catch (error) {
-      const reason = this.#reasonForOwnTool(error);
-      if (reason !== undefined) return this.#askOwnTool(node, reason, error);
+      const reason = this.#fallbackReason(error);
+      if (reason !== undefined) return this.#fallBackToNodeTool(node, reason, error);
       if (ranOnTheBroker(error)) await this.#banner(instance);
       throw command.tool === undefined ? error : withoutOwnTool(error);
     }
   }
 
   /** --dry-run: prints only the banner. If the command defines none, the node tool prints its own. */
-  async #dry(): Promise<number> {
-    const { command, input, cluster, plan, terminal } = this.#of;
+  async #dryRun(): Promise<number> {
+    const { command, input, cluster, plan, terminal } = this.#invocation;
     if (onManyNodes(command, input.flags) || command.tool === undefined) {
       terminal.note('--dry-run: nothing was run.');
       return 0;
@@ -83,20 +83,20 @@ export class Run {
 
   /** Runs on several nodes in parallel, with one result each. */
   async #onManyNodes(): Promise<number> {
-    const { cluster, plan, input, terminal } = this.#of;
+    const { cluster, plan, input, terminal } = this.#invocation;
     const reasons = new Set<string>();
     const nodes = await chosenNodes(cluster, input.flags, terminal);
-    const results = new Map(nodes.map((node) => [node.name, () => this.#ofOne(node, reasons)]));
+    const results = new Map(nodes.map((node) => [node.name, () => this.#runOnNode(node, reasons)]));
     return plan.print({ kind: 'perNode', results, parallel: input.flags.parallel }, {});
   }
 
-  async #ofOne(node: Node, reasons: Set<string>): Promise<Result> {
-    const { command, terminal } = this.#of;
+  async #runOnNode(node: Node, reasons: Set<string>): Promise<Result> {
+    const { command, terminal } = this.#invocation;
     const instance = this.#instance(node);
     try {
       return await listed(await instance.run(), this.#listOptions);
     } catch (error) {
-      const reason = this.#reasonForOwnTool(error);
+      const reason = this.#fallbackReason(error);
       if (reason === undefined) throw error;
       refuseForOwnTool(this.#listOptions, reason);
       if (!reasons.has(reason)) terminal.note(asking(command, reason));
@@ -106,11 +106,11 @@ export class Run {
   }
 
   async #result(instance: BaseCommand): Promise<Result> {
-    const { command, outside, terminal } = this.#of;
+    const { command, proc, terminal } = this.#invocation;
     // On a terminal, show the banner early if the command is slow. In a pipe, only the line order matters.
     const show = () => terminal.asking || void this.#banner(instance).catch(() => undefined);
     // The node tool's banner cannot be suppressed when it reads a password from stdin.
-    const mayComeEarly = outside.stdout.isTTY === true && !takesSecret(command);
+    const mayComeEarly = proc.stdout.isTTY === true && !takesSecret(command);
     const late = mayComeEarly ? setTimeout(show, 400) : undefined;
     try {
       return await listed(await instance.run(), this.#listOptions);
@@ -120,7 +120,7 @@ export class Run {
   }
 
   async #print(result: Result, instance: BaseCommand): Promise<number> {
-    const { plan, cluster } = this.#of;
+    const { plan, cluster } = this.#invocation;
     if (result.kind !== 'passed') await this.#banner(instance);
     // The command has succeeded; a failed lookup of the node name or OTP release must not make it fail.
     if (result.kind === 'nothing') {
@@ -129,7 +129,7 @@ export class Run {
     }
     const printsTerms = result.kind === 'rows' || result.kind === 'value';
     const seen = rowsBegun(result, () => {
-      this.#rowsOut = true;
+      this.#rowsPrinted = true;
     });
     if (plan.isCsv) return plan.print((await import('./csv-controls.js')).controlsForCsv(seen, instance), {});
     if (!plan.needsOtp || !printsTerms) return plan.print(seen, {});
@@ -138,9 +138,9 @@ export class Run {
   }
 
   async #banner(instance: BaseCommand): Promise<void> {
-    const { plan } = this.#of;
-    if (this.#bannerOut) return;
-    this.#bannerOut = true;
+    const { plan } = this.#invocation;
+    if (this.#bannerHandled) return;
+    this.#bannerHandled = true;
     if (!plan.showsBanner) return;
     const lines = await instance.banner?.();
     if (lines === undefined) return;
@@ -148,17 +148,17 @@ export class Run {
     await plan.printBanner(typeof lines === 'string' ? [lines] : lines);
   }
 
-  #reasonForOwnTool(error: unknown): string | undefined {
-    if (this.#rowsOut) return undefined;
-    return reasonForOwnTool(error, this.#of.command, this.#of.settings.apiOnly.value);
+  #fallbackReason(error: unknown): string | undefined {
+    if (this.#rowsPrinted) return undefined;
+    return reasonForOwnTool(error, this.#invocation.command, this.#invocation.settings.apiOnly.value);
   }
 
   /**
    * Falls back to the target's node tool. For cluster-wide commands, uses any reachable machine, starting with the node
    * that answered over HTTP.
    */
-  async #askOwnTool(node: Node | undefined, reason: string, httpError: unknown): Promise<number> {
-    const { command, cluster, settings, plan, terminal } = this.#of;
+  async #fallBackToNodeTool(node: Node | undefined, reason: string, httpError: unknown): Promise<number> {
+    const { command, cluster, settings, plan, terminal } = this.#invocation;
     refuseForOwnTool(this.#listOptions, reason);
     terminal.note(asking(command, reason));
     const first = node ?? (await cluster.answering());
@@ -176,14 +176,14 @@ export class Run {
       } catch (error) {
         notAsked.push([candidate.name, error]);
         if (!(error instanceof CliError) || !('reached' in error) || error.reached !== false) break;
-        if (next !== undefined) terminal.note(`${error.message}: asking ${next.name}'s`);
+        if (next !== undefined) terminal.note(`${error.message}: trying ${next.name}`);
       }
     }
     throw neitherWay(httpError, notAsked);
   }
 
   #instance(node: Node | undefined, asked = node): BaseCommand {
-    return this.#of.instance(createContext(this.#of, this.#shared, node, asked));
+    return this.#invocation.instance(createContext(this.#invocation, this.#shared, node, asked));
   }
 }
 

@@ -18,10 +18,10 @@ export const sections = {
   feature_flags: 'Feature flags',
   upgrade: 'Upgrade',
   plugin_management: 'Plugins',
-  plugin: 'Commands of plugins',
+  plugin: 'Plugin commands',
   other: 'Other',
   deprecated: 'Deprecated',
-  whole_cluster: 'Whole clusters (rabbitctl only)',
+  whole_cluster: 'Cluster operations (rabbitctl only)',
 } as const;
 
 export type Section = keyof typeof sections;

@@ -12,7 +12,7 @@ export const signingKeyInput = {
   flags: {
     json: option('the key as JSON; - reads it from stdin'),
     pem: option('the key as PEM; - reads it from stdin'),
-    'pem-file': option('file on the machine of the node'),
+    'pem-file': option('PEM file on the node'),
   },
 } as const;
 
@@ -104,7 +104,7 @@ function refused(reason: string, { name }: Node): Error {
     case 'fields_missing_for_kty':
       return bad('fields that this "kty" needs are missing');
     default:
-      return bad(`${name} does not take this key (${reason})`);
+      return bad(`${name} rejected this key (${reason})`);
   }
 }
 

@@ -21,6 +21,6 @@ const { 'backup-dir': _, ...ofStart } = stopFlags;
 /** Options of `start-cluster`. */
 export const startFlags = {
   ...ofStart,
-  'allow-unreached-node': ours(flag('start the others although the machine of a node is not reached')),
+  'allow-unreached-node': ours(flag('start the other nodes even if a machine is unreachable')),
   'allow-missing-queues': rollingFlags['allow-missing-queues'],
 } as const;

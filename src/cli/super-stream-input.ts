@@ -25,7 +25,7 @@ export function checkSuperStream(given: Given): void {
   for (const [name, form, example] of forms) {
     const value = given[name];
     if (value !== undefined && !form.test(value))
-      throw new UsageError(`Invalid value for --${name}: "${value}"`, { hint: `Valid are: ${example}.` });
+      throw new UsageError(`Invalid value for --${name}: "${value}"`, { hint: `Valid examples: ${example}.` });
   }
 }
 

@@ -7,26 +7,26 @@ import type { Outside } from './outside.js';
 
 /** Handles all user input, from prompts or a pipe. */
 export class Terminal {
-  readonly #outside: Outside;
+  readonly #proc: Outside;
   #asking = false;
   /** Serialises prompts: several hosts may prompt at once and would share the keystrokes. */
   #questions: Promise<unknown> = Promise.resolve();
   #lines: AsyncIterator<string> | undefined;
   /** stderr lines buffered in full-screen mode. */
-  #held: string[] | undefined;
+  #bufferedNotes: string[] | undefined;
   #data: Promise<Uint8Array> | undefined;
 
   constructor(outside: Outside) {
-    this.#outside = outside;
+    this.#proc = outside;
   }
 
   /** True if the user can see and answer prompts. */
   get interactive(): boolean {
-    return this.#typed && this.#outside.stderr.isTTY === true;
+    return this.#stdinIsTerminal && this.#proc.stderr.isTTY === true;
   }
 
-  get #typed(): boolean {
-    return this.#outside.stdinIsTerminal ?? this.#outside.stdin.isTTY === true;
+  get #stdinIsTerminal(): boolean {
+    return this.#proc.stdinIsTerminal ?? this.#proc.stdin.isTTY === true;
   }
 
   /** True while a prompt is showing; nothing else may be printed then. */
@@ -35,9 +35,9 @@ export class Terminal {
   }
 
   note(line: string): void {
-    if (this.#held === undefined) this.#outside.stderr.write(`${line}\n`);
-    // With --debug there is no end of them.
-    else if (this.#held.push(line) > 1000) this.#held.shift();
+    if (this.#bufferedNotes === undefined) this.#proc.stderr.write(`${line}\n`);
+    // Limit the buffer: --debug writes lines continuously.
+    else if (this.#bufferedNotes.push(line) > 1000) this.#bufferedNotes.shift();
   }
 
   /** Enters full-screen mode if there is a terminal. Notes are buffered until it closes. */
@@ -45,15 +45,15 @@ export class Terminal {
     const { openFullScreen } = await import('./full-screen.js');
     // The user may be typing a passphrase.
     await this.#questions.catch(() => {});
-    const screen = openFullScreen(this.#outside, events);
+    const screen = openFullScreen(this.#proc, events);
     if (screen === undefined) return undefined;
-    this.#held = [];
+    this.#bufferedNotes = [];
     return {
       ...screen,
       close: () => {
         screen.close();
-        const held = this.#held ?? [];
-        this.#held = undefined;
+        const held = this.#bufferedNotes ?? [];
+        this.#bufferedNotes = undefined;
         for (const line of held) this.note(line);
       },
     };
@@ -65,8 +65,8 @@ export class Terminal {
    */
   async readSecret(prompt: string, noneCode = 65): Promise<string> {
     if (this.interactive) return this.#ask(prompt, false);
-    if (this.#typed) {
-      throw new UsageError('there is a secret to be typed, but stderr is not the terminal to ask on', {
+    if (this.#stdinIsTerminal) {
+      throw new UsageError('cannot prompt for a secret: stderr is not a terminal', {
         hint: 'Pass it on stdin through a pipe, or leave stderr on the terminal.',
       });
     }
@@ -78,8 +78,8 @@ export class Terminal {
 
   async confirm(question: string): Promise<boolean> {
     if (!this.interactive) {
-      throw new UsageError('this needs an answer, and there is no terminal to ask on', {
-        hint: `${question}\nAdd --yes to say yes. Nothing was touched.`,
+      throw new UsageError('confirmation is required, but there is no terminal', {
+        hint: `${question}\nAdd --yes to confirm. Nothing was changed.`,
       });
     }
     return /^y(es)?$/i.test((await this.#ask(`${question} [y/N] `, true)).trim());
@@ -88,9 +88,7 @@ export class Terminal {
   /** Lines of stdin, one at a time; undefined at its end. */
   async nextLine(): Promise<string | undefined> {
     const { createInterface } = await import('node:readline');
-    this.#lines ??= createInterface({ input: this.#outside.stdin, signal: this.#outside.signal })[
-      Symbol.asyncIterator
-    ]();
+    this.#lines ??= createInterface({ input: this.#proc.stdin, signal: this.#proc.signal })[Symbol.asyncIterator]();
     const next = await this.#lines.next();
     return next.done === true ? undefined : next.value;
   }
@@ -100,19 +98,19 @@ export class Terminal {
    * more. With `shared`, each caller gets the full data.
    */
   data(taken: boolean, shared = false): AsyncIterable<Uint8Array> {
-    if (taken) throw new UsageError('stdin cannot hold a password and data at once', { hint: 'Use --password-file.' });
-    if (this.#typed) {
-      throw new UsageError('there is nothing on stdin', { hint: 'Send the data through a pipe, or name a file.' });
+    if (taken) throw new UsageError('stdin cannot supply both a password and data', { hint: 'Use --password-file.' });
+    if (this.#stdinIsTerminal) {
+      throw new UsageError('no data on stdin', { hint: 'Send the data through a pipe, or name a file.' });
     }
-    const { stdin } = this.#outside;
+    const { stdin } = this.#proc;
     if (!shared) return stdin as AsyncIterable<Uint8Array>;
     this.#data ??= import('node:stream/consumers').then(({ buffer }) => buffer(stdin));
     return once(this.#data);
   }
 
   #ask(prompt: string, echo: boolean): Promise<string> {
-    if (this.#held !== undefined)
-      throw new UsageError(`there is a question, and the whole screen is taken: ${prompt.trim()}`, {
+    if (this.#bufferedNotes !== undefined)
+      throw new UsageError(`cannot prompt in full-screen mode: ${prompt.trim()}`, {
         hint: 'Use an SSH agent, or a file or command for the password.',
       });
     const answer = this.#questions.then(() => this.#askNow(prompt, echo));
@@ -129,31 +127,31 @@ export class Terminal {
     const silence = new Sink({ write: (_chunk, _encoding, done) => done() });
     const { createInterface } = await import('node:readline');
     const lines = createInterface({
-      input: this.#outside.stdin,
-      output: echo ? (this.#outside.stderr as Writable & OutStream) : silence,
+      input: this.#proc.stdin,
+      output: echo ? (this.#proc.stderr as Writable & OutStream) : silence,
       terminal: true,
-      signal: this.#outside.signal,
+      signal: this.#proc.signal,
     });
     this.#asking = true;
     // Ignore input typed before the prompt appeared: a stray yes could be destructive.
-    let standing = !(echo && 'setRawMode' in this.#outside.stdin);
+    let standing = !(echo && 'setRawMode' in this.#proc.stdin);
     try {
       return await new Promise<string>((resolve, reject) => {
         lines.on('line', (line) => standing && resolve(line));
         // Show the prompt only once echo is off, because the user may type immediately.
         const ask = () => {
           standing = true;
-          this.#outside.stderr.write(prompt);
+          this.#proc.stderr.write(prompt);
         };
         if (standing) ask();
         else setTimeout(ask, 50);
         lines.once('SIGINT', () => reject(new Interrupted('interrupted')));
-        lines.once('close', () => reject(new Interrupted('nothing was typed')));
+        lines.once('close', () => reject(new Interrupted('no answer was entered')));
       });
     } finally {
       this.#asking = false;
       lines.close();
-      if (!echo) this.#outside.stderr.write('\n');
+      if (!echo) this.#proc.stderr.write('\n');
     }
   }
 }

@@ -8,34 +8,34 @@ export const jsonOption = (description: string): OptionFlag<JsonText | undefined
 
 /** Options for declaring queues and exchanges. */
 export const declareFlags = {
-  durable: ours({ ...flag('does not survive a restart of the node'), default: true }),
-  'auto-delete': ours(flag('goes when the last one that used it has gone')),
+  durable: ours({ ...flag('does not survive a node restart'), default: true }),
+  'auto-delete': ours(flag('delete it when its last consumer or binding is gone')),
   arguments: ours(jsonOption('arguments, as JSON')),
 } as const;
 
 /** A regular expression to search for in names. */
 export const pattern: OptionFlag<RegExp | undefined> = parsedOption('regular expression', (word, name) => {
   // An unset shell variable must not match every name.
-  if (word === '') throw new UsageError(`--${name} is empty`, { hint: `all names are --${name} '.*'` });
+  if (word === '') throw new UsageError(`--${name} is empty`, { hint: `To match all names, use --${name} '.*'` });
   try {
     return new RegExp(word, 'u');
   } catch (cause) {
-    throw new UsageError(`--${name} is no regular expression: ${word}`, { cause });
+    throw new UsageError(`--${name} is not a valid regular expression: ${word}`, { cause });
   }
 });
 
-export const idempotently = ours(flag('no failure when there is nothing to delete'));
+export const idempotently = ours(flag('succeed even if there is nothing to delete'));
 
 /** Validates a new name. The server would silently strip line breaks and create a different object. Throws DataError. */
 export function checkNewName(name: string): void {
   if (name === '') throw new DataError('a name must not be empty');
   if (name.startsWith('name=')) {
     throw new UsageError(
-      `the name stands by itself here: ${JSON.stringify(name.slice(5))}, not ${JSON.stringify(name)}`,
+      `pass the name without a prefix: ${JSON.stringify(name.slice(5))}, not ${JSON.stringify(name)}`,
     );
   }
   if (/[\r\n]/.test(name)) {
-    throw new DataError('a name with a line break cannot be declared: the server would leave the line break out');
+    throw new DataError('a name with a line break cannot be declared: the server would remove the line break');
   }
-  if (Buffer.byteLength(name) > 255) throw new DataError('a name has 255 bytes at most');
+  if (Buffer.byteLength(name) > 255) throw new DataError('a name must not exceed 255 bytes');
 }

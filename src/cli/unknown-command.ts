@@ -39,7 +39,7 @@ export function unknownCommand(
 function keysOf(argv: readonly string[], likely: string | undefined): string {
   const keyed = argv.find((word) => /^[a-z][a-z_]*=/.test(word));
   if (keyed === undefined || likely === undefined) return '';
-  return `\nIts words have no ${keyed.replace(/=.*/s, '=')} before them: ${programName()} help ${likely.replace(/ -.*/, '')}`;
+  return `\nIts arguments take no ${keyed.replace(/=.*/s, '=')} prefix. See ${programName()} help ${likely.replace(/ -.*/, '')}`;
 }
 
 /** The error for a topic such as `plugins` with a missing or unknown subcommand. */
@@ -49,9 +49,9 @@ function unknownBelow(
   below: readonly string[],
   meant: string | undefined,
 ): UsageError {
-  const all = `There are ${below.join(', ')}.`;
+  const all = `Available subcommands: ${below.join(', ')}.`;
   const guess = meant === undefined ? '' : `Did you mean '${meant}'?\n`;
-  if (second === undefined) return new UsageError(`Command '${name}' takes a word more`, { hint: `${guess}${all}` });
+  if (second === undefined) return new UsageError(`Command '${name}' needs a subcommand`, { hint: `${guess}${all}` });
   const likely = nearest(second, below);
   return notFound(`${name} ${second}`, meant ?? (likely === undefined ? undefined : `${name} ${likely}`), all);
 }
@@ -62,16 +62,16 @@ const notFound = (typed: string, guess: string | undefined, others: string, besi
   });
 
 function others(name: string, argv: readonly string[], table: TableOfCommands): string {
-  const ofOthers = table.tool === undefined ? '' : '\nrabbitctl, called by its own name, has those of all tools.';
+  const ofOthers = table.tool === undefined ? '' : '\nRun as rabbitctl, this program has the commands of all tools.';
   return `${programName()} help lists all commands.${ofPlugin(name, argv, table, false)}${ofOthers}`;
 }
 
 /** Returns a hint on how to send the command to the node anyway. For a likely typo, only if the user named a node. */
 function ofPlugin(name: string, argv: readonly string[], table: TableOfCommands, nodeNamed: boolean): string {
   if (mayBeOfPlugin(name, argv, table))
-    return `\nOne that a plugin adds is found on its node: ${programName()} -n NODE ${name} …`;
+    return `\nFor a plugin command, specify the node: ${programName()} -n NODE ${name} …`;
   if (!nodeNamed || !isWordOfTool(name, table)) return '';
-  return `\nThe node was not asked. If a plugin adds it: ${commandToType('on-node', [table.tool ?? 'rabbitmqctl', name], { node: 'NODE' })} …`;
+  return `\nThe command was not sent to the node. If a plugin adds it: ${commandToType('on-node', [table.tool ?? 'rabbitmqctl', name], { node: 'NODE' })} …`;
 }
 
 /**

@@ -26,7 +26,7 @@ export function unknownOption(
   const meant = ofOtherTools.get(typed);
   const slip = takingValues().find((name) => name.length > 4 && name !== typed && slips(name, typed) <= 2);
   if (meant === undefined && slip === undefined) return undefined;
-  return new UsageError(`there is no option ${words[before - 1]}`, { hint: meant ?? `Did you mean --${slip}?` });
+  return new UsageError(`unknown option ${words[before - 1]}`, { hint: meant ?? `Did you mean --${slip}?` });
 }
 
 /** Returns the error, with a suggestion, for an unknown option given without a command. Undefined if all options are known. */
@@ -39,7 +39,7 @@ export function noSuchOption(argv: readonly string[]): UsageError | undefined {
   const likely = nearest(typed, ['version', ...Object.keys(globalFlags)]);
   const hint = ofOtherTools.get(typed) ?? (likely === undefined ? undefined : `Did you mean --${likely}?`);
   return new UsageError(
-    `no command is named, and ${unknown?.replace(/=.*/s, '')} is no option of all of them`,
+    `no command was specified, and ${unknown?.replace(/=.*/s, '')} is not a global option`,
     hint === undefined ? {} : { hint },
   );
 }
@@ -79,20 +79,20 @@ const takingValues = () =>
     .filter(([, { type }]) => type === 'option')
     .map(([name]) => name);
 
-const api = '--url http://HOST:15672 says where the Management HTTP API is, --node rabbit@HOST which node is meant.';
+const api = '--url http://HOST:15672 sets the Management HTTP API address; --node rabbit@HOST selects the node.';
 const user = '--username names the user.';
 
 /** Hints for option names from rabbitmqadmin, curl and other tools. */
 const ofOtherTools: ReadonlyMap<string, string> = new Map(
   Object.entries({
     password:
-      'Everybody on a machine sees the words of its commands: --password-file, --password-stdin or RABBITCTL_PASSWORD take it.',
+      'Command lines are visible to all local users. Use --password-file, --password-stdin or RABBITCTL_PASSWORD.',
     ...{ host: api, H: api, port: api, P: api, 'base-uri': api },
     ...{ user, u: user },
     V: '-p or --vhost names the virtual host.',
     N: '-n or --node names the node.',
-    f: '--formatter says how it is printed: table, json, csv …',
-    tags: `${commandToType('set_user_tags', ['USER', 'TAG'])} gives a user its tags.`,
-    name: 'The name stands by itself, behind the command.',
+    f: '--formatter sets the output format: table, json, csv …',
+    tags: `${commandToType('set_user_tags', ['USER', 'TAG'])} sets a user's tags.`,
+    name: 'Pass the name as an argument after the command.',
   }),
 );

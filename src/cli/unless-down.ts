@@ -50,7 +50,7 @@ class Held {
     const said = this.#passing ? '' : this.said;
     if (/requires the 'rabbit' app to be running/.test(said)) return 'has its application stopped';
     const unreached = this.#repeatable && /unable to perform an operation on node/.test(said);
-    return unreached ? 'does not answer its own tool' : undefined;
+    return unreached ? 'does not answer the node tool' : undefined;
   }
 
   async take(stream: 'stdout' | 'stderr', chunk: Uint8Array): Promise<void> {

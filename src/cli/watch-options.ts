@@ -5,7 +5,7 @@ import { type OptionFlag, ours, parsedOption } from './input.js';
 /** How fast a recording is played. */
 export const speed: OptionFlag<number | undefined> = ours(
   parsedOption(
-    'of --replay: 10 is ten times as fast as it was, 0 does not wait at all; default 1',
+    'speed of --replay: 10 is ten times as fast, 0 plays without delay; default 1',
     (word: string, name: string): number | undefined => {
       if (/^\d+(\.\d+)?$/.test(word)) return Number(word);
       throw new UsageError(`--${name} takes a number such as 10 or 0.5, not "${word}"`);
@@ -24,16 +24,16 @@ interface Chosen {
 
 /** Throws UsageError for conflicting options. */
 export function checkWatch({ for: time, interval, record, replay, speed: fast, report }: Chosen): void {
-  if (interval < 200) throw new UsageError('--interval: a cluster is not to be asked more often than each 200ms');
-  if (fast !== undefined && replay === undefined) throw new UsageError('--speed is of --replay, which is not given');
+  if (interval < 200) throw new UsageError('--interval must be at least 200ms');
+  if (fast !== undefined && replay === undefined) throw new UsageError('--speed requires --replay');
   // Check paths before creating any file; links are detected when the files are opened.
   for (const [name, recording] of Object.entries({ record, replay }))
     if (report !== undefined && recording !== undefined && isSamePath(report, recording))
-      throw new UsageError(`--report would write over the file of --${name}`);
+      throw new UsageError(`--report would overwrite the --${name} file`);
   if (replay === undefined) return;
-  if (record !== undefined)
-    throw new UsageError('--replay plays a recording, of which --record would make another one');
-  if (time !== undefined) throw new UsageError('--for is of a live cluster: --replay ends where the recording does');
+  if (record !== undefined) throw new UsageError('--replay and --record cannot be used together');
+  if (time !== undefined)
+    throw new UsageError('--for applies only to a live cluster: --replay ends with the recording');
 }
 
 const isSamePath = (one: string, other: string): boolean => resolve(one) === resolve(other) && one !== '/dev/null';

@@ -6,8 +6,8 @@ export function apiOnlyHost(host: Host): Host {
   return {
     name: host.name,
     run: async () => {
-      throw new Unavailable(`this needs the node's own tools on ${host.name}, and --api-only forbids them`, {
-        hint: 'Leave out --api-only (RABBITCTL_API_ONLY, api_only in the config file), or do it on the machine itself.',
+      throw new Unavailable(`this needs the node tools on ${host.name}, but --api-only forbids them`, {
+        hint: 'Remove --api-only (RABBITCTL_API_ONLY, api_only in the config file), or run it on the machine itself.',
       });
     },
     connect: (address, port) => host.connect(address, port),

@@ -47,6 +47,6 @@ export async function closeConnections(api: ManagementApi, closing: Closing): Pr
 }
 
 function notShown(name: string): NotOverHttp {
-  const message = `HTTP shows user "${name}" only its own`;
+  const message = `HTTP shows user "${name}" only its own connections`;
   return new NotOverHttp(message, { cause: new NotPermitted(message, { hint: tagHint('administrator', name) }) });
 }

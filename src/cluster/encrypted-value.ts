@@ -57,8 +57,8 @@ function known({ cipher }: Encryption) {
   if (info === undefined) throw refused('The requested cipher is not supported.');
   // Erlang also pads in other modes; OpenSSL does not.
   if (info.mode !== 'cbc') {
-    throw new CheckFailed(`${cipher} is not done here: only ciphers with blocks in a chain are`, {
-      hint: `The node does it: ${commandToType('on-node', ['rabbitmqctl', 'encode'], { node: 'NODE' })} …`,
+    throw new CheckFailed(`${cipher} is not supported: rabbitctl supports only CBC ciphers`, {
+      hint: `Use the node tool: ${commandToType('on-node', ['rabbitmqctl', 'encode'], { node: 'NODE' })} …`,
     });
   }
   return { name, info };

@@ -122,7 +122,7 @@ export class FailoverApi implements ManagementApi {
     for (const { candidate: silent, error } of failed) {
       if (this.#told.has(silent.name)) continue;
       this.#told.add(silent.name);
-      this.#options.warn(`${silent.name} does not answer (${shortReason(error)}): ${candidate.name} answers instead`);
+      this.#options.warn(`${silent.name} does not answer (${shortReason(error)}): using ${candidate.name} instead`);
     }
     this.#told.delete(candidate.name);
     this.#answering = candidate.api;

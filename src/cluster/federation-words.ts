@@ -32,7 +32,7 @@ function term(text: string): Term {
   try {
     return parseErlang(text);
   } catch (cause) {
-    throw new NotOverHttp('HTTP does not tell the error of a link as a term', { cause });
+    throw new NotOverHttp('HTTP does not report the link’s error as an Erlang term', { cause });
   }
 }
 

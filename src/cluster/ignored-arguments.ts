@@ -10,7 +10,7 @@ export function ignoredArguments(names: readonly string[]): readonly string[] {
     if (known.includes(name)) return [];
     if (name === 'x-ha-policy' || name === 'x-ha-policy-params')
       return [
-        `Warning: the broker ignores ${name} since RabbitMQ 3.0. Replicated queues: ${declareReplicated('NAME')}`,
+        `Warning: the broker ignores ${name} since RabbitMQ 3.0. Use a quorum queue: ${declareReplicated('NAME')}`,
       ];
     const meant = known.find((other) => other === `x-${name}` || isOneSlip(other, name));
     return meant === undefined ? [] : [`Warning: the broker ignores ${name}. Did you mean ${meant}?`];

@@ -40,7 +40,7 @@ export async function watchLogin(cluster: Cluster, settings: Settings, change: C
 
 const withoutPermissions = (user: string, vhost: string): readonly string[] => [
   `rabbitctl itself logs in as "${user}": in virtual host "${vhost}" it can no longer declare queues, publish or get messages.`,
-  `To give all permissions back: ${commandToType('set_permissions', [user, '.*', '.*', '.*'], { vhost })}`,
+  `To restore full permissions: ${commandToType('set_permissions', [user, '.*', '.*', '.*'], { vhost })}`,
 ];
 
 /** `node` is the node whose tool can run without a login; undefined if access to its machine is forbidden. */
@@ -51,14 +51,14 @@ function linesFor(left: Rights, api: NodeSettings['api'], node: string | undefin
   if (left === 'all') return [];
   if (left === 'fewer')
     return [
-      `User "${user}", which rabbitctl itself logs in as, is no administrator any more.`,
-      `Name another user in its place (set by ${api.username.origin}).`,
-      ...onNode('Or give the tag back', 'set_user_tags', user, 'administrator'),
+      `User "${user}", which rabbitctl itself logs in as, is no longer an administrator.`,
+      `Log in as another user (currently set by ${api.username.origin}).`,
+      ...onNode('Or restore the tag', 'set_user_tags', user, 'administrator'),
     ];
   return [
-    `The broker no longer accepts the login of rabbitctl itself, user "${user}".`,
+    `The broker no longer accepts rabbitctl's login as user "${user}".`,
     placesOf(api),
-    ...onNode('What works without a login', 'list_users'),
+    ...onNode('This works without a login', 'list_users'),
   ];
 }
 
@@ -77,7 +77,7 @@ async function rightsLeft({ api }: Cluster): Promise<Rights> {
 /** Where the user name and the password come from. */
 function placesOf({ username, password, credentialsGiven }: NodeSettings['api']): string {
   if (!credentialsGiven)
-    return 'Name another user: --username and --password-file, or username and password_file in the config file.';
+    return 'Specify another user: --username and --password-file, or username and password_file in the config file.';
   const file = password.value.from === 'file' ? ` (file ${password.value.file})` : '';
-  return `Correct them where they are set: the user name by ${username.origin}, the password by ${password.origin}${file}.`;
+  return `Update the credentials: the user name is set by ${username.origin}, the password by ${password.origin}${file}.`;
 }

@@ -25,7 +25,7 @@ export async function policiesThatMirror(
     return policies.filter(({ definition }) => definition?.['ha-mode'] !== undefined);
   }
   if (has(rabbitmq, 'mirrored_queues')) return undefined;
-  throw new CheckFailed(`RabbitMQ ${rabbitmq} mirrors no classic queues, so no policy can`, {
+  throw new CheckFailed(`RabbitMQ ${rabbitmq} does not support classic queue mirroring policies`, {
     hint: replicatedQueues(),
   });
 }

@@ -5,7 +5,7 @@ import type { NodeVersion } from './cluster.js';
 
 /** A hint on the replacement for mirrored queues, for errors on RabbitMQ 4. */
 export const replicatedQueues = (): string =>
-  `RabbitMQ 4 has no mirrored queues. Replicated ones: ${declareReplicated('NAME')}`;
+  `RabbitMQ 4 has no mirrored queues. Use a quorum queue: ${declareReplicated('NAME')}`;
 
 /** Returns a command line that declares a replicated queue. */
 export const declareReplicated = (name: string): string =>

@@ -22,7 +22,7 @@ export class NoNodeAnswers extends Unavailable {
     failed: readonly { readonly candidate: { readonly name: string }; readonly error: Unavailable }[],
   ): Unavailable {
     const [first, ...others] = failed;
-    if (first === undefined) return new Unavailable(`${cluster} has no node to ask`);
+    if (first === undefined) return new Unavailable(`${cluster} has no nodes to connect to`);
     if (others.length === 0) return first.error;
     const list = failed.map(({ candidate, error }) => `${candidate.name} (${shortReason(error)})`).join(', ');
     return new NoNodeAnswers(
@@ -36,10 +36,10 @@ const words: Readonly<Record<string, string>> = {
   refused: 'connection refused',
   unreachable: 'unreachable',
   name: 'unknown host',
-  timeout: 'no connection in time',
-  cut: 'connection cut',
+  timeout: 'connection timed out',
+  cut: 'connection lost',
   tls: 'TLS failed',
-  'not-json': 'no JSON',
+  'not-json': 'not JSON',
   'not-management': 'not a management API',
 };
 

@@ -103,7 +103,7 @@ class ConfiguredCluster implements Cluster {
     const members = nodeNames(await this.members());
     const found = matchingNode(name, members, true);
     if (found !== undefined) return this.#member(found);
-    throw new DataError(`no member of ${this.name} is called '${name}'`, { hint: `It has ${members.join(', ')}.` });
+    throw new DataError(`no member of ${this.name} is called '${name}'`, { hint: `Members: ${members.join(', ')}.` });
   }
 
   /**
@@ -121,7 +121,7 @@ class ConfiguredCluster implements Cluster {
       const [failure] = (failures as AggregateError).errors;
       if (this.nodes.length < 2) throw failure;
       this.#surroundings.warn(
-        `No node tells the members of ${this.name} (${failure instanceof Error ? failure.message : failure}): taking the ${this.nodes.length} that the config file names`,
+        `Could not list the members of ${this.name} (${failure instanceof Error ? failure.message : failure}): using the ${this.nodes.length} nodes in the config file`,
       );
       return nodeNames(this.nodes);
     }

@@ -11,6 +11,9 @@ export async function orNoUserLimits<T>(request: Promise<T>, version: () => Prom
     if (!isNoRoute(cause)) throw cause;
     const { rabbitmq } = await version();
     if (has(rabbitmq, 'user_limits')) throw cause;
-    throw new UsageError(`RabbitMQ ${rabbitmq} has no limits of users`, { hint: 'They came with 3.8.10.', cause });
+    throw new UsageError(`RabbitMQ ${rabbitmq} does not support user limits`, {
+      hint: 'They were added in 3.8.10.',
+      cause,
+    });
   }
 }

@@ -5,7 +5,7 @@ export async function orPluginOff<T>(plugin: string, request: Promise<T>): Promi
   try {
     return await request;
   } catch (error) {
-    if (error instanceof NotFound) throw new NotOverHttp(`the plugin ${plugin} is off`, { cause: error });
+    if (error instanceof NotFound) throw new NotOverHttp(`the plugin ${plugin} is disabled`, { cause: error });
     throw error;
   }
 }

@@ -144,6 +144,6 @@ function addresses(url: string, listeners: readonly HttpListener[], name: string
 function answeredBy(other: string, name: string, url: string): AnotherNodeAnswers {
   return new AnotherNodeAnswers(`${url} is answered by ${other}, not by ${name}`, {
     node: name,
-    hint: `Is ${name} running, with the management plugin? Its own address goes into the config file: [clusters.NAME.node."${name}"] api = { url = "…" }`,
+    hint: `Is ${name} running with the management plugin? Set its address in the config file: [clusters.NAME.node."${name}"] api = { url = "…" }`,
   });
 }

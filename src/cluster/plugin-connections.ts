@@ -27,11 +27,11 @@ export async function pluginConnections(
   fields: readonly string[],
 ): Promise<readonly Connection[]> {
   if (!has(rabbitmq, 'plugin_lists_over_http'))
-    throw new NotOverHttp('HTTP does not give what this version of RabbitMQ prints');
+    throw new NotOverHttp('HTTP cannot reproduce the output of this RabbitMQ version');
   const all = await asShown(api, note, listConnections(api, [...fields, 'protocol']));
   const connections = all.filter((connection) => connection.protocol?.split(/ (?=\d)/)[0] === protocol);
   if (connections.length > 0) return connections;
   const nodes = await listNodes(api, ['name', 'enabled_plugins']);
   if (nodes.some((node) => node.enabled_plugins?.includes(plugin))) return [];
-  throw new NotOverHttp(`the plugin ${plugin} is off`);
+  throw new NotOverHttp(`the plugin ${plugin} is disabled`);
 }

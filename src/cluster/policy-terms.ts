@@ -26,7 +26,7 @@ export const policyTerms = (
 
 function glued(terms: readonly Term[], { otp }: { readonly otp: number }): string {
   const text = terms.map((term) => printErlang(term, { otp })).join('');
-  if (text.includes('\n')) throw new NotOverHttp('HTTP does not tell where the real tool breaks so long a definition');
+  if (text.includes('\n')) throw new NotOverHttp('HTTP cannot reproduce how the node tool wraps a long definition');
   return text;
 }
 
@@ -55,6 +55,7 @@ const cells = ({
 });
 
 function plain(value: unknown): Term {
-  if (value !== null && typeof value === 'object') throw new NotOverHttp('HTTP has not the term of such a definition');
+  if (value !== null && typeof value === 'object')
+    throw new NotOverHttp('HTTP does not provide the Erlang term of a nested definition');
   return value as Term;
 }

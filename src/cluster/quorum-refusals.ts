@@ -18,15 +18,15 @@ export async function orRefusedByQueue<T>(
     const isGone = error instanceof NotFound || (refused && error.message === 'not_found');
     if (isGone) throw noSuchQueue(queue, vhost, (await version()).rabbitmq);
     if (!refused) throw error;
-    if (error.status === 405) throw new NotOverHttp('HTTP may not change who is a member', { cause: error });
+    if (error.status === 405) throw new NotOverHttp('membership changes are not allowed over HTTP', { cause: error });
     throw new CheckFailed(sentences[error.message] ?? error.message, { cause: error });
   }
 }
 
 const sentences: Readonly<Record<string, string>> = {
   classic_queue_not_supported: 'this is a classic queue, which has no members',
-  stream_queue_not_supported: 'this is a stream, no quorum queue',
-  not_quorum_queue: 'this is no quorum queue',
-  node_not_running: 'the node does not run',
+  stream_queue_not_supported: 'this is a stream, not a quorum queue',
+  not_quorum_queue: 'this is not a quorum queue',
+  node_not_running: 'the node is not running',
   last_node: 'the last member cannot be removed',
 };

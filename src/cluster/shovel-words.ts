@@ -12,7 +12,7 @@ export function shovelWords(shovel: Shovel, rabbitmq: string): Properties {
   const words: Record<string, Term> = { termination_reason: '', ...withoutAddresses(shovel, rabbitmq) };
   for (const [field, fact] of Object.entries(shovel)) {
     const name = names[field];
-    if (name === undefined) throw new NotOverHttp(`it has its own word for ${field}`);
+    if (name === undefined) throw new NotOverHttp(`the node tool's name for the field ${field} is unknown`);
     if (name === null) continue;
     if (name === 'last_changed') words[name] = lastChanged(String(fact));
     else words[name] = typeof fact === 'number' ? fact : String(fact);

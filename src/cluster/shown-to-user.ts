@@ -10,6 +10,6 @@ export const seesAll = ({ tags }: User): boolean => tags.some((tag) => tag === '
 /** Awaits a cluster-wide list and warns on stderr if HTTP filters it for this user. rabbitmqctl would list everything. */
 export async function asShown<T>(api: ManagementApi, note: (line: string) => void, list: Promise<T>): Promise<T> {
   const [items, user] = await Promise.all([list, getOwnUser(api)]);
-  if (!seesAll(user)) note(`user "${user.name}" sees only what is its own; the tag monitoring shows all`);
+  if (!seesAll(user)) note(`user "${user.name}" sees only its own objects; the tag monitoring shows all`);
   return items;
 }

@@ -21,10 +21,10 @@ export async function streamClients(
   rabbitmq: string,
 ): Promise<readonly StreamClient[]> {
   if (!has(rabbitmq, 'plugin_lists_over_http'))
-    throw new NotOverHttp('HTTP does not give what this version of RabbitMQ prints');
+    throw new NotOverHttp('HTTP cannot reproduce the output of this RabbitMQ version');
   const found = orNotFound(
     listStreamClients(api, kind, vhost),
-    (cause) => new NotOverHttp(`HTTP does not know of stream ${kind} there`, { cause }),
+    (cause) => new NotOverHttp(`HTTP cannot list stream ${kind} in this virtual host`, { cause }),
   );
   return asShown(api, note, found);
 }

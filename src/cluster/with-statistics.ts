@@ -23,7 +23,7 @@ async function* checked(api: ManagementApi, fields: readonly string[], queues: I
     if (!isSure && some.length > 0) {
       const none = some.every((queue) => statistics.every((field) => queue[field] === undefined));
       if (none && (await keepsNoStatistics(api))) {
-        throw new NotOverHttp(`this node keeps no statistics, of which HTTP has ${statistics.join(', ')}`);
+        throw new NotOverHttp(`this node has statistics disabled, so HTTP cannot provide ${statistics.join(', ')}`);
       }
       isSure = true;
     }

@@ -3,11 +3,11 @@ import { option } from '../cli/input.js';
 
 export default class ActivateFreeDiskSpaceMonitoring extends NodeToolCommand<typeof ActivateFreeDiskSpaceMonitoring> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Watches the free disk space of the node again';
+  static override summary = 'Resumes free disk space monitoring on the node';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override readonly about = 'node';
   static override allNodes = true;
   static override changes = true;
-  static override flags = { unit: option('taken and not used, as by the real tool') };
+  static override flags = { unit: option('accepted and ignored, as in the node tool') };
   static override examples = ['rabbitctl -n rabbit@mq1 activate_free_disk_space_monitoring'];
 }

@@ -4,7 +4,7 @@ import { checkConsumer } from '../cli/stream-consumer-input.js';
 
 export default class ActivateStreamConsumer extends NodeToolCommand<typeof ActivateStreamConsumer> {
   static override readonly section = 'plugin';
-  static override summary = 'Makes a consumer of a single active group active';
+  static override summary = 'Activates a consumer in a single active consumer group';
   static override readonly tool = 'rabbitmq-streams';
   static override flags = { vhost, stream: option('stream'), reference: option('name of the group') };
   static override examples = ['rabbitctl activate_stream_consumer --stream events --reference billing'];

@@ -5,7 +5,8 @@ import { checkAskedOfNode } from '../operations/asked-node.js';
 
 export default class AddNode extends BaseCommand<typeof AddNode> {
   static override readonly section = 'whole_cluster';
-  static override summary = 'Makes a node a member: looked at first, then emptied, joined, and seen by every other one';
+  static override summary =
+    'Adds a node to the cluster: checks, resets and joins it, then verifies that all members see it';
   static override args = nodeArguments;
   static override flags = addNodeFlags;
   static override stopsInOrder = true;

@@ -12,7 +12,7 @@ export default class AddMember extends BaseCommand<typeof AddMember> {
   static override readonly section = 'replication';
   static override summary = 'Adds a member of a quorum queue on a node';
   static override readonly tool = 'rabbitmq-queues';
-  static override args = { queue: text('name of the quorum queue'), node: text('node that gets the member') };
+  static override args = { queue: text('name of the quorum queue'), node: text('node to add the member on') };
   static override flags = { vhost, membership };
   static override examples = ['rabbitctl add_member -p shop orders rabbit@mq3'];
 
@@ -32,11 +32,11 @@ export default class AddMember extends BaseCommand<typeof AddMember> {
     const { vhost, membership } = this.flags;
     const { rabbitmq } = await version();
     if (!has(rabbitmq, 'quorum_membership')) {
-      if (membership !== undefined) throw new UsageError('--membership is there since RabbitMQ 4.0');
+      if (membership !== undefined) throw new UsageError('--membership requires RabbitMQ 4.0 or later');
     } else if (!(await listNodes(api, ['name', 'running'])).some(({ name, running }) => name === node && running)) {
       throw new UsageError(`node ${node} is not a running member of the cluster`);
     }
-    if (!has(rabbitmq, 'quorum_members_over_http')) throw new NotOverHttp('HTTP adds no members before 3.12');
+    if (!has(rabbitmq, 'quorum_members_over_http')) throw new NotOverHttp('HTTP cannot add members before 3.12');
     await orRefusedByQueue(addMember(api, { vhost, queue }, node, membership), { queue, vhost, version });
     return nothing;
   }

@@ -4,7 +4,7 @@ import type { Result } from '../format/result.js';
 
 export default class AddSigningKey extends NodeToolCommand<typeof AddSigningKey> {
   static override readonly section = 'plugin';
-  static override summary = 'Adds a key that signs tokens of OAuth 2';
+  static override summary = 'Adds an OAuth 2 token signing key';
   static override readonly tool = 'rabbitmqctl';
   static override readonly about = 'node';
   static override allNodes = true;

@@ -13,17 +13,17 @@ import { Atom } from '../format/term.js';
 
 export default class AddSuperStream extends BaseCommand<typeof AddSuperStream> {
   static override readonly section = 'plugin';
-  static override summary = 'Makes a super stream';
+  static override summary = 'Creates a super stream';
   static override readonly tool = 'rabbitmq-streams';
   static override args = { name: text('super stream') };
   static override flags = {
     vhost,
-    partitions: integer('how many partitions; 3 by default', undefined),
-    'binding-keys': option('keys instead, separated by commas'),
-    'routing-keys': option('the same before 3.11'),
-    'max-length-bytes': option('as in 20gb'),
-    'max-age': option('ISO 8601, as in P1D'),
-    'stream-max-segment-size-bytes': option('as in 500mb'),
+    partitions: integer('number of partitions; 3 by default', undefined),
+    'binding-keys': option('comma-separated keys, instead of --partitions'),
+    'routing-keys': option('name of --binding-keys before 3.11'),
+    'max-length-bytes': option('maximum size, such as 20gb'),
+    'max-age': option('maximum age in ISO 8601, such as P1D'),
+    'stream-max-segment-size-bytes': option('maximum segment size, such as 500mb'),
     'leader-locator': option('client-local or balanced'),
     'initial-cluster-size': integer('replicas of each partition', undefined),
   };
@@ -43,17 +43,17 @@ export default class AddSuperStream extends BaseCommand<typeof AddSuperStream> {
     const { api } = this.cluster;
     const { name } = this.args;
     if (!has((await this.version()).rabbitmq, 'super_streams_over_http'))
-      throw new NotOverHttp('HTTP makes no super streams before 4.1.1');
+      throw new NotOverHttp('HTTP cannot create super streams before 4.1.1');
     const keys = flags['binding-keys'] ?? flags['routing-keys'];
     const options = superStreamArguments(flags);
     // Given no key, the node tool creates a super stream without partitions. It may also accept more size formats than
     // rabbitctl.
     if (options === undefined || (keys !== undefined && !/[^\s,]/.test(keys)))
-      throw new NotOverHttp('only the tool reads an option as this one');
+      throw new NotOverHttp('only the node tool can parse this option value');
     const parts = keys === undefined ? { partitions: flags.partitions ?? 3 } : { 'binding-keys': keys };
     const request = orNoRoute(
       asAnyone(api, addSuperStream(api, flags.vhost, name, { ...parts, arguments: options })),
-      (cause) => new NotOverHttp('the plugin rabbitmq_stream_management is off', { cause }),
+      (cause) => new NotOverHttp('the plugin rabbitmq_stream_management is disabled', { cause }),
     );
     await refusedSuperStream(request);
     const done = `Super stream ${name} has been created`;

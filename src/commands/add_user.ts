@@ -13,7 +13,7 @@ export default class AddUser extends BaseCommand<typeof AddUser> {
   static override readonly tool = 'rabbitmqctl';
   static override args = {
     username: text('name of the user'),
-    password: secret(optional(text('password; without it, read from stdin or asked for'))),
+    password: secret(optional(text('password; if omitted, read from stdin or a prompt'))),
   };
   static override flags = { 'pre-hashed-password': flag('the password is a Base64 salted hash') };
   static override examples = ['printf \'%s\\n\' "$SECRET" | rabbitctl add_user alice'];

@@ -15,7 +15,7 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class AddVhost extends BaseCommand<typeof AddVhost> {
   static override readonly section = 'virtual_hosts';
-  static override summary = 'Creates a virtual host; does nothing when there is one of that name';
+  static override summary = 'Creates a virtual host; does nothing if it already exists';
   static override readonly tool = 'rabbitmqctl';
   static override args = { vhost: text('name of the virtual host') };
   static override flags = {
@@ -26,7 +26,7 @@ export default class AddVhost extends BaseCommand<typeof AddVhost> {
   static override examples = ['rabbitctl add_vhost shop --description "the web shop" --default-queue-type quorum'];
 
   override validate(): void {
-    if (this.args.vhost === '') throw new DataError('a name must not be empty');
+    if (this.args.vhost === '') throw new DataError('the name must not be empty');
     checkQueueType(this.flags['default-queue-type']);
   }
 
@@ -52,7 +52,7 @@ export default class AddVhost extends BaseCommand<typeof AddVhost> {
       if (!mayBeMade(cause)) throw cause;
       throw halfDone(
         cause,
-        `The virtual host may be made all the same, and ${creator} has full permissions there then: ${clear}`,
+        `The virtual host may have been created anyway, with full permissions for ${creator}. To revoke them: ${clear}`,
         {
           sameInJson: true,
         },
@@ -95,8 +95,8 @@ async function takeBackPermissions(
     await isFound(deletePermission(api, vhost, creator));
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : cause;
-    throw halfDone(cause, `${reason}\nTake them away with: ${clear}`, {
-      message: `virtual host "${vhost}" is made, but ${creator} still has full permissions there`,
+    throw halfDone(cause, `${reason}\nRevoke them with: ${clear}`, {
+      message: `virtual host "${vhost}" was created, but ${creator} still has full permissions there`,
     });
   }
 }

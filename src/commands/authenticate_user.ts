@@ -7,11 +7,11 @@ import { type Result, value } from '../format/result.js';
 
 export default class AuthenticateUser extends BaseCommand<typeof AuthenticateUser> {
   static override readonly section = 'user_management';
-  static override summary = 'Tells whether a user can log in with a password';
+  static override summary = 'Checks whether a user can log in with a password';
   static override readonly tool = 'rabbitmqctl';
   static override args = {
     username: text('name of the user'),
-    password: secret(optional(text('password; without it, read from stdin or asked for'))),
+    password: secret(optional(text('password; if omitted, read from stdin or a prompt'))),
   };
   static override examples = ['rabbitctl authenticate_user alice'];
 
@@ -22,7 +22,7 @@ export default class AuthenticateUser extends BaseCommand<typeof AuthenticateUse
   async run(): Promise<Result> {
     const { username, password: typed } = this.args;
     // Basic authentication ends a name at its first colon.
-    if (username.includes(':')) throw new NotOverHttp('over HTTP nobody logs in whose name has a colon');
+    if (username.includes(':')) throw new NotOverHttp('HTTP cannot authenticate a user whose name contains a colon');
     const password = typed ?? (await this.context.readSecret('Password: ', 70));
     try {
       await this.cluster.api.request('GET', path`whoami`, { login: { username, password } });

@@ -5,9 +5,9 @@ import { type Result, silence, value } from '../format/result.js';
 
 export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
   static override readonly section = 'help';
-  static override summary = 'Lists the commands, or the options of every command, that begin with a word';
+  static override summary = 'Lists the commands or global options that start with a prefix';
   static override readonly tool = 'rabbitmqctl';
-  static override args = { prefix: text('the beginning of a command, or behind -- of an option') };
+  static override args = { prefix: text('prefix of a command or, after --, of an option') };
   static override examples = ['rabbitctl autocomplete list_us', 'rabbitctl autocomplete -- --form'];
 
   async run(): Promise<Result> {

@@ -10,13 +10,13 @@ const seconds = 300;
 
 export default class AwaitOnlineNodes extends BaseCommand<typeof AwaitOnlineNodes> {
   static override readonly section = 'cluster_management';
-  static override summary = 'Waits until so many nodes of the cluster run';
+  static override summary = 'Waits until the given number of cluster nodes are running';
   static override readonly tool = 'rabbitmqctl';
   static override readonly about = 'node';
   static override allNodes = true;
   // The command applies this timeout to the whole wait.
   static override timeout = seconds;
-  static override args = { count: text('how many nodes, the node itself among them') };
+  static override args = { count: text('number of nodes, including the target node') };
   static override examples = ['rabbitctl await_online_nodes 3 --timeout 60'];
 
   override validate(): void {
@@ -42,7 +42,9 @@ export default class AwaitOnlineNodes extends BaseCommand<typeof AwaitOnlineNode
         throw new TimedOut(`timed out while waiting. Not enough nodes joined ${node.name}'s cluster.`, {
           ...{ node: node.name, exitCode: 70 },
           hint:
-            told.length === 0 ? 'It did not answer in time.' : `${running} of ${args.count} run: ${told.join(', ')}`,
+            told.length === 0
+              ? 'The node did not answer in time.'
+              : `${running} of ${args.count} running: ${told.join(', ')}`,
         });
       }
       await sleep(Math.min(1000, Math.max(0, end - Date.now())), undefined, { signal });

@@ -30,7 +30,7 @@ export default class AwaitOnlineQuorumPlusOne extends BaseCommand<typeof AwaitOn
       check: path`health/checks/node-is-quorum-critical`,
       seconds: settings.timeout.value ?? seconds,
       signal,
-      lacks: 'check of quorums',
+      lacks: 'quorum check',
     });
     if (answer.reason !== 'single node cluster') return nothing;
     return value(

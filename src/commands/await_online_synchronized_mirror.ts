@@ -29,7 +29,7 @@ export default class AwaitOnlineSynchronizedMirror extends BaseCommand<typeof Aw
       check: path`health/checks/node-is-mirror-sync-critical`,
       seconds: settings.timeout.value ?? seconds,
       signal,
-      lacks: 'check of mirrors',
+      lacks: 'mirror check',
     });
     if (answer.reason !== 'single node cluster') return nothing;
     return value(

@@ -6,7 +6,7 @@ import { checkBackup } from '../operations/backup/asked-backup.js';
 export default class Backup extends BaseCommand<typeof Backup> {
   static override readonly section = 'whole_cluster';
   static override summary =
-    'Copies definitions and configuration of a cluster to a directory here, with --cold data directories as well';
+    'Backs up definitions and configuration to a local directory; --cold includes the data directories';
   static override args = backupArguments;
   static override flags = backupFlags;
   static override stopsInOrder = true;

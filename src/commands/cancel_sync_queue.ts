@@ -20,9 +20,9 @@ export default class CancelSyncQueue extends BaseCommand<typeof CancelSyncQueue>
   async run(): Promise<Result> {
     const { rabbitmq } = await this.version();
     if (!has(rabbitmq, 'mirrored_queues'))
-      throw new UsageError('RabbitMQ has no mirrored queues since 4.0', {
-        hint: `Replicated ones: ${declareReplicated('NAME')}`,
+      throw new UsageError('mirrored queues were removed in RabbitMQ 4.0', {
+        hint: `For a replicated queue: ${declareReplicated('NAME')}`,
       });
-    throw new NotOverHttp('HTTP does not say whether there was anything to stop');
+    throw new NotOverHttp('HTTP does not report whether a synchronisation was running');
   }
 }

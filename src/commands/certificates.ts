@@ -2,7 +2,7 @@ import { NodeToolCommand } from '../cli/base-command.js';
 
 export default class Certificates extends NodeToolCommand<typeof Certificates> {
   static override readonly section = 'configuration';
-  static override summary = 'Shows the certificates that the listeners of the node use';
+  static override summary = "Shows the certificates of the node's listeners";
   static override readonly tool = 'rabbitmq-diagnostics';
   static override readonly about = 'node';
   static override allNodes = true;

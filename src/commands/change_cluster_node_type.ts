@@ -4,7 +4,7 @@ import { DataError } from '../errors.js';
 
 export default class ChangeClusterNodeType extends NodeToolCommand<typeof ChangeClusterNodeType> {
   static override readonly section = 'cluster_management';
-  static override summary = 'Makes a stopped node a disc or a RAM node, where the version has them';
+  static override summary = 'Changes a stopped node to a disc or RAM node, if the version supports it';
   static override readonly tool = 'rabbitmqctl';
   static override readonly about = 'node';
   static override args = { 'disc|ram': text('disc or ram') };

@@ -8,12 +8,12 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class ChangePassword extends BaseCommand<typeof ChangePassword> {
   static override readonly section = 'user_management';
-  static override summary = 'Changes the password of a user; its tags and permissions stay';
+  static override summary = 'Changes the password of a user; keeps tags and permissions';
   static override readonly tool = 'rabbitmqctl';
   static override mayEndLogin = true;
   static override args = {
     username: text('name of the user'),
-    newpassword: secret(optional(text('password; without it, read from stdin or asked for'))),
+    newpassword: secret(optional(text('password; if omitted, read from stdin or a prompt'))),
   };
   static override examples = ['printf \'%s\\n\' "$SECRET" | rabbitctl change_password alice'];
 

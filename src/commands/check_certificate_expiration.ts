@@ -15,7 +15,7 @@ export default class CheckCertificateExpiration extends BaseCommand<typeof Check
   static override readonly about = 'node';
   static override allNodes = true;
   static override flags = {
-    within: integer('how soon', 4),
+    within: integer('period to check', 4),
     unit: oneOf('unit of --within', ['days', 'weeks', 'months', 'years'], 'weeks'),
   };
   static override examples = ['rabbitctl check_certificate_expiration --all-nodes --within 2 --unit months'];
@@ -30,7 +30,7 @@ export default class CheckCertificateExpiration extends BaseCommand<typeof Check
     const { within, unit } = this.flags;
     const check = path`health/checks/certificate-expiration/${String(within)}/${unit}`;
     const verdict = await healthCheckIfAny(node.api, check);
-    if (verdict === undefined) throw new NotOverHttp('before 3.8.10 HTTP has no check of certificates');
+    if (verdict === undefined) throw new NotOverHttp('before 3.8.10 HTTP has no certificate check');
     if (!verdict.ok) {
       const { reason } = verdict.answer;
       const expired = recordsIn(verdict.answer.expired).map(withWholeHours);
@@ -62,7 +62,7 @@ const datesOf = (value: unknown): readonly string[] =>
 const inWords = ({ port, protocol, ...files }: Listener): string => {
   const ends = ['certfile', 'cacertfile'].flatMap((key) => {
     const dates = [files[`${key}_expires_on`]].flat();
-    return dates.length === 0 ? [] : [`${files[key]} ends on ${dates.join(', ')}`];
+    return dates.length === 0 ? [] : [`${files[key]} expires on ${dates.join(', ')}`];
   });
   return `port ${port} (${protocol}): ${ends.join('; ')}`;
 };

@@ -9,13 +9,13 @@ export default class CheckForQuorumQueuesWithoutAnElectedLeader extends BaseComm
   typeof CheckForQuorumQueuesWithoutAnElectedLeader
 > {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Fails when a quorum queue has no leader that answers; since 4.0.8';
+  static override summary = 'Fails when a quorum queue has no responsive leader; since 4.0.8';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
   static override readonly about = 'node';
   static override allNodes = true;
-  static override args = { pattern: text('regular expression that the names of the queues match') };
-  static override flags = { vhost, 'across-all-vhosts': flag('in every virtual host') };
+  static override args = { pattern: text('regular expression for queue names') };
+  static override flags = { vhost, 'across-all-vhosts': flag('check all virtual hosts') };
   static override examples = ["rabbitctl check_for_quorum_queues_without_an_elected_leader --across-all-vhosts '.*'"];
 
   override banner(): Banner {
@@ -31,7 +31,7 @@ export default class CheckForQuorumQueuesWithoutAnElectedLeader extends BaseComm
         : path`health/checks/quorum-queues-without-elected-leaders/vhost/${flags.vhost}/pattern/${args.pattern}`,
     );
     // An unknown virtual host also gives a 404.
-    if (verdict === undefined) throw new NotOverHttp('HTTP does not check the leaders of that virtual host');
+    if (verdict === undefined) throw new NotOverHttp('HTTP cannot check the leaders in that virtual host');
     // Unlike the other checks, this one is also silent with -q.
     const tersely = flags.silent || flags.quiet;
     if (!verdict.ok) {

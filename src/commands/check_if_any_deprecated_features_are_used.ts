@@ -7,7 +7,7 @@ export default class CheckIfAnyDeprecatedFeaturesAreUsed extends BaseCommand<
   typeof CheckIfAnyDeprecatedFeaturesAreUsed
 > {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Fails when somebody uses a deprecated feature';
+  static override summary = 'Fails when a deprecated feature is in use';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
   static override examples = ['rabbitctl check_if_any_deprecated_features_are_used'];
@@ -19,7 +19,7 @@ export default class CheckIfAnyDeprecatedFeaturesAreUsed extends BaseCommand<
   async run(): Promise<Result> {
     const { cluster, face, flags } = this.context;
     const used = await listUsedDeprecatedFeatures(cluster.api);
-    if (used === undefined) throw new UsageError('deprecated features are listed since RabbitMQ 3.13');
+    if (used === undefined) throw new UsageError('listing deprecated features requires RabbitMQ 3.13 or later');
     const names = used.map(({ name = '' }) => name);
     if (names.length > 0) {
       throw new CheckFailed(flags.silent ? '' : names.join('\n'), {

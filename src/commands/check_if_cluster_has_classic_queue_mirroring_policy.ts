@@ -7,7 +7,7 @@ export default class CheckIfClusterHasClassicQueueMirroringPolicy extends BaseCo
   typeof CheckIfClusterHasClassicQueueMirroringPolicy
 > {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Fails when a policy mirrors classic queues (3.13; gone with them in 4.0)';
+  static override summary = 'Fails when a policy mirrors classic queues (3.13; removed in 4.0)';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
   static override examples = ['rabbitctl check_if_cluster_has_classic_queue_mirroring_policy'];

@@ -7,8 +7,7 @@ export default class CheckIfMetadataStoreIsInitializedWithData extends BaseComma
   typeof CheckIfMetadataStoreIsInitializedWithData
 > {
   static override readonly section = 'observability_and_health_checks';
-  static override summary =
-    'Fails while the metadata store of the node is not initialised, or holds nothing; since 4.0.6';
+  static override summary = 'Fails while the metadata store of the node is not initialised or has no data; since 4.0.6';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
   static override readonly about = 'node';

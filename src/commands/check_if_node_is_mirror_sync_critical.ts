@@ -28,7 +28,7 @@ export default class CheckIfNodeIsMirrorSyncCritical extends BaseCommand<typeof 
     if (!has((await this.version()).rabbitmq, 'mirrored_queues'))
       return value(face === 'json' ? { result: 'ok' } : 'ok');
     const verdict = await healthCheckIfAny(node.api, path`health/checks/node-is-mirror-sync-critical`);
-    if (verdict === undefined) throw new NotOverHttp('before 3.8.10 HTTP has no check of mirrors');
+    if (verdict === undefined) throw new NotOverHttp('before 3.8.10 HTTP has no mirror check');
     const { reason, queues } = verdict.answer;
     if (verdict.ok) {
       const exempt = singleNodeExempt(String(reason ?? ''), node.name);

@@ -9,7 +9,7 @@ import { nothing, type Result, value } from '../format/result.js';
 
 export default class CheckIfNodeIsQuorumCritical extends BaseCommand<typeof CheckIfNodeIsQuorumCritical> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Fails when some queue would lose its quorum without the node';
+  static override summary = 'Fails when a queue would lose its quorum without the node';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
   static override readonly about = 'node';
@@ -23,7 +23,7 @@ export default class CheckIfNodeIsQuorumCritical extends BaseCommand<typeof Chec
   async run(): Promise<Result> {
     const { node, face, flags } = this.context;
     const verdict = await healthCheckIfAny(node.api, path`health/checks/node-is-quorum-critical`);
-    if (verdict === undefined) throw new NotOverHttp('before 3.8.10 HTTP has no check of quorums');
+    if (verdict === undefined) throw new NotOverHttp('before 3.8.10 HTTP has no quorum check');
     const { reason, queues } = verdict.answer;
     if (verdict.ok) {
       const message = exempt(String(reason ?? ''), node.name);

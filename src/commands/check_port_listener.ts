@@ -9,12 +9,12 @@ import { type Result, value } from '../format/result.js';
 
 export default class CheckPortListener extends BaseCommand<typeof CheckPortListener> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Fails when nothing listens on a port of the node';
+  static override summary = 'Fails when the node has no listener on the given port';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
   static override readonly about = 'node';
   static override allNodes = true;
-  static override args = { port: text('the port') };
+  static override args = { port: text('port number') };
   static override examples = ['rabbitctl -n rabbit@mq1 check_port_listener 5672'];
 
   override validate(): void {

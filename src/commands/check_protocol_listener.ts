@@ -10,7 +10,7 @@ import { type Result, value } from '../format/result.js';
 
 export default class CheckProtocolListener extends BaseCommand<typeof CheckProtocolListener> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Fails when no listener of the node speaks a protocol';
+  static override summary = 'Fails when the node has no listener for the given protocol';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
   static override readonly about = 'node';
@@ -30,7 +30,7 @@ export default class CheckProtocolListener extends BaseCommand<typeof CheckProto
     // contains either.
     const asked = typed.replace(/[^ -~]|,/g, '?');
     const verdict = await healthCheckIfAny(node.api, path`health/checks/protocol-listener/${asked}`);
-    if (verdict === undefined) throw new NotOverHttp('before 3.8.10 HTTP has no check of protocols');
+    if (verdict === undefined) throw new NotOverHttp('before 3.8.10 HTTP has no protocol check');
     if (!verdict.ok) {
       const [listeners, { rabbitmq }] = await Promise.all([toldListeners(node), this.version()]);
       // The check's response names the protocols even to users who may not list the listeners.

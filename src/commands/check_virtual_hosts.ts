@@ -41,7 +41,9 @@ async function downVhosts({ api, name }: Node): Promise<readonly string[]> {
   const listed = verdict?.answer['virtual-hosts'];
   if (Array.isArray(listed) && listed.length > 0) return listed.map(String);
   if (verdict !== undefined) {
-    throw new CheckFailed(`${name} reports virtual hosts as down: ${String(verdict.answer.reason ?? 'it names none')}`);
+    throw new CheckFailed(
+      `${name} reports virtual hosts as down: ${String(verdict.answer.reason ?? 'no names given')}`,
+    );
   }
   const vhosts = await listVhosts(api);
   return vhosts.filter((vhost) => vhost.cluster_state?.[name] !== 'running').map((vhost) => vhost.name ?? '');

@@ -8,7 +8,10 @@ export default class CipherSuites extends NodeToolCommand<typeof CipherSuites> {
   static override readonly tool = 'rabbitmq-diagnostics';
   static override readonly about = 'node';
   static override allNodes = true;
-  static override flags = { format: option('openssl, erlang or map'), all: flag('those that are off by default too') };
+  static override flags = {
+    format: option('openssl, erlang or map'),
+    all: flag('include suites that are disabled by default'),
+  };
   static override examples = ['rabbitctl -n rabbit@mq1 cipher_suites'];
 
   override validate(): void {

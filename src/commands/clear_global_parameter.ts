@@ -6,7 +6,7 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class ClearGlobalParameter extends BaseCommand<typeof ClearGlobalParameter> {
   static override readonly section = 'parameters';
-  static override summary = 'Removes a runtime parameter of the whole cluster';
+  static override summary = 'Removes a global runtime parameter';
   static override readonly tool = 'rabbitmqctl';
   static override args = { name: text('name of the parameter') };
   static override examples = ['rabbitctl clear_global_parameter cluster_tags'];

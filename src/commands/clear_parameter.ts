@@ -10,7 +10,7 @@ export default class ClearParameter extends BaseCommand<typeof ClearParameter> {
   static override summary = 'Removes a runtime parameter of a virtual host';
   static override readonly tool = 'rabbitmqctl';
   static override args = {
-    component_name: text('what the parameter is for: shovel, federation-upstream, …'),
+    component_name: text('component: shovel, federation-upstream, …'),
     name: text('name of the parameter'),
   };
   static override flags = { vhost };

@@ -7,7 +7,7 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class ClearPassword extends BaseCommand<typeof ClearPassword> {
   static override readonly section = 'user_management';
-  static override summary = 'Takes the password from a user, who can then not log in with one';
+  static override summary = 'Removes the password of a user, which disables password login';
   static override readonly tool = 'rabbitmqctl';
   static override mayEndLogin = true;
   static override args = { username: text('name of the user') };

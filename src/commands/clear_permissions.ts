@@ -8,7 +8,7 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class ClearPermissions extends BaseCommand<typeof ClearPermissions> {
   static override readonly section = 'access_control';
-  static override summary = 'Takes the permissions in a virtual host from a user';
+  static override summary = 'Revokes the permissions of a user in a virtual host';
   static override readonly tool = 'rabbitmqctl';
   static override mayEndLogin = true;
   static override args = { username: text('name of the user') };

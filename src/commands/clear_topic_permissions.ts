@@ -8,11 +8,11 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class ClearTopicPermissions extends BaseCommand<typeof ClearTopicPermissions> {
   static override readonly section = 'access_control';
-  static override summary = 'Takes the topic permissions in a virtual host, at one exchange or at all, from a user';
+  static override summary = 'Revokes the topic permissions of a user in a virtual host, for one or all exchanges';
   static override readonly tool = 'rabbitmqctl';
   static override args = {
     username: text('name of the user'),
-    exchange: optional(text('only those at this exchange')),
+    exchange: optional(text('only for this exchange')),
   };
   static override flags = { vhost };
   static override examples = ['rabbitctl clear_topic_permissions -p shop alice'];

@@ -9,7 +9,7 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class ClearUserLimits extends BaseCommand<typeof ClearUserLimits> {
   static override readonly section = 'user_management';
-  static override summary = 'Takes one limit, or all, from a user';
+  static override summary = 'Removes one or all limits of a user';
   static override readonly tool = 'rabbitmqctl';
   static override args = {
     username: text('name of the user'),

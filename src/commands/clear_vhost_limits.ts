@@ -7,7 +7,7 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class ClearVhostLimits extends BaseCommand<typeof ClearVhostLimits> {
   static override readonly section = 'virtual_hosts';
-  static override summary = 'Takes all limits from a virtual host';
+  static override summary = 'Removes all limits of a virtual host';
   static override readonly tool = 'rabbitmqctl';
   static override flags = { vhost };
   static override examples = ['rabbitctl clear_vhost_limits -p shop'];

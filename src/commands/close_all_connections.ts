@@ -9,20 +9,20 @@ import type { Result } from '../format/result.js';
 
 export default class CloseAllConnections extends BaseCommand<typeof CloseAllConnections> {
   static override readonly section = 'operations';
-  static override summary = "Closes all clients' connections to a virtual host, or to a node";
+  static override summary = 'Closes all client connections to a virtual host or a node';
   static override readonly tool = 'rabbitmqctl';
-  static override args = { explanation: text('what the clients are told') };
+  static override args = { explanation: text('reason sent to the clients') };
   static override flags = {
     vhost,
-    global: flag('the connections to the node, in every virtual host'),
-    limit: integer('at most so many in the virtual host; 0 is all', 0),
-    'per-connection-delay': integer('ms to wait after each', 0),
+    global: flag('close connections to the node in all virtual hosts'),
+    limit: integer('maximum to close in the virtual host; 0 means all', 0),
+    'per-connection-delay': integer('milliseconds to wait after each connection', 0),
   };
   static override examples = ['rabbitctl close_all_connections -p shop --limit 100 "moving to another cluster"'];
 
   override validate(): void {
     for (const name of ['limit', 'per-connection-delay'] as const) {
-      if (this.flags[name] < 0) throw new DataError(`--${name} cannot be below 0`);
+      if (this.flags[name] < 0) throw new DataError(`--${name} must not be negative`);
     }
   }
 
@@ -39,10 +39,12 @@ export default class CloseAllConnections extends BaseCommand<typeof CloseAllConn
   async run(): Promise<Result> {
     const { cluster, settings, args, flags, version, note } = this.context;
     if (flags.global && settings.nodes.length > 1 && !settings.nodeGiven)
-      throw new UsageError('--global is about one node, and none is named', { hint: 'Say which with -n.' });
+      throw new UsageError('--global applies to one node, but no node was given', {
+        hint: 'Specify the node with -n.',
+      });
     if (!has((await version()).rabbitmq, 'connections_listed_at_once')) {
-      if (!settings.apiOnly.value) throw new NotOverHttp('HTTP does not list new connections at once');
-      note('HTTP does not list connections of the last seconds: they stay.');
+      if (!settings.apiOnly.value) throw new NotOverHttp('HTTP does not list new connections immediately');
+      note('HTTP does not list connections opened in the last few seconds: they stay open.');
     }
     const target = flags.global ? (await cluster.target()).name : undefined;
     const closed = await closeConnections(cluster.api, {

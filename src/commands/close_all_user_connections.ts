@@ -10,7 +10,7 @@ export default class CloseAllUserConnections extends BaseCommand<typeof CloseAll
   static override readonly section = 'operations';
   static override summary = 'Closes all connections of a user';
   static override readonly tool = 'rabbitmqctl';
-  static override args = { username: text('name of the user'), explanation: text('what the clients are told') };
+  static override args = { username: text('name of the user'), explanation: text('reason sent to the clients') };
   static override examples = ["rabbitctl close_all_user_connections alice 'the queue moved'"];
 
   override banner(): Banner {

@@ -6,13 +6,13 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class CloseConnection extends BaseCommand<typeof CloseConnection> {
   static override readonly section = 'operations';
-  static override summary = "Closes a client's connection, named by its pid or by its name";
+  static override summary = 'Closes a client connection by pid or name';
   static override readonly tool = 'rabbitmqctl';
   static override args = {
     connection_pid: text('pid, as list_connections prints it, or the name of the connection'),
-    explanation: text('what the client is told'),
+    explanation: text('reason sent to the client'),
   };
-  static override examples = ['rabbitctl close_connection "10.0.0.1:51234 -> 10.0.0.2:5672" "please connect anew"'];
+  static override examples = ['rabbitctl close_connection "10.0.0.1:51234 -> 10.0.0.2:5672" "please reconnect"'];
 
   override banner(): Banner {
     return `Closing connection ${this.args.connection_pid}, reason: ${this.args.explanation}...`;
@@ -20,11 +20,11 @@ export default class CloseConnection extends BaseCommand<typeof CloseConnection>
 
   async run(): Promise<Result> {
     const { connection_pid: connection, explanation } = this.args;
-    if (/^<.*>$/.test(connection)) throw new NotOverHttp('HTTP knows no pids');
+    if (/^<.*>$/.test(connection)) throw new NotOverHttp('HTTP does not support pids');
     checkReason(explanation);
     const known = connection !== '' && closeClientConnection(this.cluster.api, connection, explanation);
     if (!(await known))
-      throw new DataError(`there is no connection "${connection}", nor is that a pid`, { exitCode: 69 });
+      throw new DataError(`there is no connection "${connection}", and it is not a valid pid`, { exitCode: 69 });
     return nothing;
   }
 }

@@ -8,7 +8,7 @@ import { type Result, value } from '../format/result.js';
 export default class ClusterStatus extends BaseCommand<typeof ClusterStatus> {
   static override readonly section = 'cluster_management';
   static override summary =
-    'Shows the members of the cluster, which of them run, their versions, alarms, partitions, listeners and feature flags';
+    'Shows cluster members, running nodes, versions, alarms, partitions, listeners and feature flags';
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
   static override readonly about = 'node';
@@ -30,7 +30,7 @@ export default class ClusterStatus extends BaseCommand<typeof ClusterStatus> {
     if (face === 'erlang') return value(clusterStatusTerm(status));
     const [gap] = status.gaps;
     if (gap !== undefined && !settings.apiOnly.value) throw new NotOverHttp(gap);
-    for (const line of status.gaps) note(`Unknown here: ${line}.`);
+    for (const line of status.gaps) note(`Not available over HTTP: ${line}.`);
     return value(face === 'json' ? clusterStatusJson(status) : clusterStatusText(status));
   }
 }

@@ -2,7 +2,7 @@ import { NodeToolCommand } from '../cli/base-command.js';
 
 export default class CommandLineArguments extends NodeToolCommand<typeof CommandLineArguments> {
   static override readonly section = 'configuration';
-  static override summary = 'Shows with which arguments the runtime of the node was started';
+  static override summary = "Shows the command-line arguments of the node's runtime";
   static override readonly tool = 'rabbitmq-diagnostics';
   static override readonly about = 'node';
   static override allNodes = true;

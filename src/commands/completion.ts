@@ -9,14 +9,14 @@ const shell = argument(
   (word) => {
     const found = shells.find((name) => name === word);
     if (found !== undefined) return found;
-    throw new UsageError(`there is no completion for "${word}"`, { hint: `There is one for ${shells.join(', ')}.` });
+    throw new UsageError(`there is no completion for "${word}"`, { hint: `Supported shells: ${shells.join(', ')}.` });
   },
   shells,
 );
 
 export default class Completion extends BaseCommand<typeof Completion> {
   static override readonly section = 'help';
-  static override summary = 'Prints the script by which a shell completes command lines of rabbitctl';
+  static override summary = 'Prints the shell completion script for rabbitctl';
   static override args = { shell };
   static override examples = [
     'eval "$(rabbitctl completion bash)"',

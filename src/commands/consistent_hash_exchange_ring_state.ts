@@ -3,9 +3,9 @@ import { text, vhost } from '../cli/input.js';
 
 export default class ConsistentHashExchangeRingState extends NodeToolCommand<typeof ConsistentHashExchangeRingState> {
   static override readonly section = 'plugin';
-  static override summary = 'Shows how an exchange spreads its keys';
+  static override summary = 'Shows the hash ring of a consistent hash exchange';
   static override readonly tool = 'rabbitmq-diagnostics';
-  static override args = { exchange: text('exchange of the type x-consistent-hash') };
+  static override args = { exchange: text('exchange of type x-consistent-hash') };
   static override flags = { vhost };
   static override examples = ['rabbitctl consistent_hash_exchange_ring_state hashed-orders'];
 }

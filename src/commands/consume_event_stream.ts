@@ -10,7 +10,7 @@ export default class ConsumeEventStream extends NodeToolCommand<typeof ConsumeEv
   static override allNodes = true;
   static override flags = {
     duration: integer('seconds to stream for', undefined, 'd'),
-    pattern: option('regular expression of event types'),
+    pattern: option('regular expression for event types'),
   };
   static override examples = ['rabbitctl -n rabbit@mq1 consume_event_stream'];
 

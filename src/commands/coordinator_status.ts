@@ -2,7 +2,7 @@ import { NodeToolCommand } from '../cli/base-command.js';
 
 export default class CoordinatorStatus extends NodeToolCommand<typeof CoordinatorStatus> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Shows the members of the coordinator of streams';
+  static override summary = 'Shows the members of the stream coordinator';
   static override readonly tool = 'rabbitmq-streams';
   static override readonly about = 'node';
   static override allNodes = true;

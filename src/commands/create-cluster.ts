@@ -8,7 +8,7 @@ import { checkAskedOfNode } from '../operations/asked-node.js';
 export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
   static override readonly section = 'whole_cluster';
   static override summary =
-    'Makes nodes one cluster: looked at first, joined to the first one in turn, and seen by each other';
+    'Creates a cluster: checks the nodes, joins each to the first, and verifies that they see each other';
   static override args = clusterArguments;
   static override flags = createClusterFlags;
   static override stopsInOrder = true;

@@ -5,11 +5,11 @@ export default class DeactivateFreeDiskSpaceMonitoring extends NodeToolCommand<
   typeof DeactivateFreeDiskSpaceMonitoring
 > {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Stops watching the free disk space of the node';
+  static override summary = 'Stops free disk space monitoring on the node';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override readonly about = 'node';
   static override allNodes = true;
   static override changes = true;
-  static override flags = { unit: option('taken and not used, as by the real tool') };
+  static override flags = { unit: option('accepted and ignored, as in the node tool') };
   static override examples = ['rabbitctl -n rabbit@mq1 deactivate_free_disk_space_monitoring'];
 }

@@ -30,8 +30,8 @@ export default class DeclareBinding extends BaseCommand<typeof DeclareBinding> {
     const { vhost, source = '', destination = '' } = flags;
     const table = flags.arguments === undefined ? {} : typedObject(flags.arguments, 'arguments');
     if (flags['routing-key']?.includes('~') && Object.keys(table).length > 0) {
-      throw new DataError('a routing key with ~ and arguments cannot be bound over HTTP', {
-        hint: 'RabbitMQ would make the binding, and from then on could list none of its bindings any more.',
+      throw new DataError('a binding with arguments and ~ in its routing key cannot be created over HTTP', {
+        hint: 'RabbitMQ would create the binding, but could then no longer list any bindings.',
       });
     }
     const put = bind(

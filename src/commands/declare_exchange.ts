@@ -7,12 +7,12 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class DeclareExchange extends BaseCommand<typeof DeclareExchange> {
   static override readonly section = 'queues_and_messages';
-  static override summary = 'Declares an exchange; one that is there already must be the same';
+  static override summary = 'Declares an exchange; if it exists, its properties must match';
   static override args = { name: text('name of the exchange') };
   static override flags = {
     vhost,
-    type: ours({ ...option('direct, fanout, topic, headers, or a type that a plugin brings; direct by default') }),
-    internal: ours(flag('only other exchanges publish to it')),
+    type: ours({ ...option('direct, fanout, topic, headers, or a type from a plugin; direct by default') }),
+    internal: ours(flag('only other exchanges can publish to it')),
     ...declareFlags,
   };
   static override examples = ['rabbitctl declare_exchange events -p shop --type topic'];

@@ -8,7 +8,7 @@ import { UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
 const types = oneOf(
-  'type of the queue; by default that of the virtual host',
+  "queue type; defaults to the virtual host's default type",
   ['classic', 'quorum', 'stream'],
   'classic',
 );
@@ -16,7 +16,7 @@ const queueType = withDefault(types, undefined);
 
 export default class DeclareQueue extends BaseCommand<typeof DeclareQueue> {
   static override readonly section = 'queues_and_messages';
-  static override summary = 'Declares a queue; one that is there already must be the same';
+  static override summary = 'Declares a queue; if it exists, its properties must match';
   static override args = { name: text('name of the queue') };
   static override flags = { vhost, 'queue-type': ours(queueType), ...declareFlags };
   static override examples = [
@@ -38,7 +38,7 @@ export default class DeclareQueue extends BaseCommand<typeof DeclareQueue> {
     const type = flags['queue-type'];
     const other = typed['x-queue-type'];
     if (type !== undefined && other !== undefined && other !== type) {
-      throw new UsageError(`--queue-type says ${type}, and the arguments say ${other}`);
+      throw new UsageError(`--queue-type ${type} conflicts with x-queue-type ${other} in --arguments`);
     }
     await declareQueue(cluster.api, flags.vhost, args.name, {
       ...{ durable: flags.durable, auto_delete: flags['auto-delete'] },

@@ -10,7 +10,7 @@ import type { Result } from '../format/result.js';
 
 export default class Decode extends BaseCommand<typeof Decode> {
   static override readonly section = 'configuration';
-  static override summary = 'Decrypts a term of advanced.config';
+  static override summary = 'Decrypts an Erlang term from advanced.config';
   static override readonly tool = 'rabbitmqctl';
   static override args = { value: text('{encrypted,<<"…">>}'), passphrase };
   static override flags = encryptionFlags;

@@ -3,8 +3,8 @@ import { text } from '../cli/input.js';
 
 export default class DecommissionMqttNode extends NodeToolCommand<typeof DecommissionMqttNode> {
   static override readonly section = 'plugin';
-  static override summary = 'Up to 3.x removes a node from the cluster of MQTT clients';
+  static override summary = 'Up to 3.x: removes a node from the cluster that tracks MQTT clients';
   static override readonly tool = 'rabbitmqctl';
-  static override args = { node: text('node that is gone') };
+  static override args = { node: text('node to remove') };
   static override examples = ['rabbitctl decommission_mqtt_node rabbit@mq3'];
 }

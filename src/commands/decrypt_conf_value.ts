@@ -8,7 +8,7 @@ import type { Result } from '../format/result.js';
 
 export default class DecryptConfValue extends BaseCommand<typeof DecryptConfValue> {
   static override readonly section = 'configuration';
-  static override summary = 'Decrypts a value of rabbitmq.conf';
+  static override summary = 'Decrypts a value from rabbitmq.conf';
   static override readonly tool = 'rabbitmqctl';
   static override args = { value: text('encrypted:…'), passphrase };
   static override flags = encryptionFlags;

@@ -14,18 +14,18 @@ import { AmqpTable, type Properties } from '../format/term.js';
 
 export default class DeleteBinding extends BaseCommand<typeof DeleteBinding> {
   static override readonly section = 'queues_and_messages';
-  static override summary = 'Deletes a binding, or all whose routing keys match a pattern';
+  static override summary = 'Deletes a binding, or all bindings whose routing keys match a pattern';
   static override readonly formatter = 'table';
   static override showsDryRun = true;
   static override flags = {
     ...bindingFlags,
     'destination-type': {
       ...withDefault(bindingFlags['destination-type'], undefined),
-      description: 'what the destination is: queue, exchange; queue unless named, either with --pattern alone',
+      description: 'queue or exchange; default queue, or both with --pattern and no --destination',
     },
     pattern: ours({
       ...pattern,
-      description: 'all whose routing keys match this regular expression, of --source and --destination where given',
+      description: 'regular expression for routing keys; --source and --destination narrow the match',
     }),
     idempotently,
   };
@@ -42,7 +42,7 @@ export default class DeleteBinding extends BaseCommand<typeof DeleteBinding> {
     }
     refuseDefaultExchange(flags.source);
     if (flags['routing-key'] !== undefined || flags.arguments !== undefined) {
-      throw new UsageError('--pattern stands in the place of --routing-key and --arguments');
+      throw new UsageError('--pattern cannot be combined with --routing-key or --arguments');
     }
   }
 
@@ -98,14 +98,14 @@ const endsOf = (vhost: string, { source = '', destination = '', destination_type
 });
 
 const shownOf = ({ source, destination, destination_type, routing_key }: Binding): string =>
-  `${JSON.stringify(source)} → ${destination_type} ${JSON.stringify(destination)} by ${JSON.stringify(routing_key)}`;
+  `${JSON.stringify(source)} → ${destination_type} ${JSON.stringify(destination)} with key ${JSON.stringify(routing_key)}`;
 
 /** Builds the error for a missing binding. The hint lists existing bindings that the user may have meant. */
 function notBound(key: string, sameKey: readonly Binding[], between: readonly Binding[]): DataError {
   const others = between.length === 0 ? undefined : between.map(({ routing_key }) => JSON.stringify(routing_key));
   const hint =
     sameKey.length > 0
-      ? `there ${sameKey.length === 1 ? 'is one' : 'are some'} with other arguments: ${sameKey.map((binding) => printJson(binding.arguments ?? {})).join(', ')}`
-      : others && `bound by: ${others.slice(0, 10).join(', ')}${others.length > 10 ? ', …' : ''}`;
-  return new DataError(`There is no such binding by routing key "${key}"`, hint === undefined ? {} : { hint });
+      ? `${sameKey.length === 1 ? 'a binding exists' : 'bindings exist'} with different arguments: ${sameKey.map((binding) => printJson(binding.arguments ?? {})).join(', ')}`
+      : others && `existing routing keys: ${others.slice(0, 10).join(', ')}${others.length > 10 ? ', …' : ''}`;
+  return new DataError(`There is no such binding with routing key "${key}"`, hint === undefined ? {} : { hint });
 }

@@ -12,7 +12,7 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class DeleteExchange extends BaseCommand<typeof DeleteExchange> {
   static override readonly section = 'queues_and_messages';
-  static override summary = 'Deletes an exchange with its bindings, or all whose names match a pattern';
+  static override summary = 'Deletes an exchange with its bindings, or all exchanges that match a pattern';
   static override readonly formatter = 'table';
   static override showsDryRun = true;
   static override args = { name: optional(text('name of the exchange')) };
@@ -20,7 +20,7 @@ export default class DeleteExchange extends BaseCommand<typeof DeleteExchange> {
     vhost,
     pattern: ours({
       ...pattern,
-      description: 'all whose names match this regular expression; the server’s own never do',
+      description: 'regular expression for exchange names; built-in exchanges never match',
     }),
     idempotently,
   };

@@ -10,7 +10,7 @@ export default class DeleteMember extends BaseCommand<typeof DeleteMember> {
   static override readonly section = 'replication';
   static override summary = 'Removes the member of a quorum queue from a node';
   static override readonly tool = 'rabbitmq-queues';
-  static override args = { queue: text('name of the quorum queue'), node: text('node that loses the member') };
+  static override args = { queue: text('name of the quorum queue'), node: text('node to remove the member from') };
   static override flags = { vhost };
   static override examples = ['rabbitctl delete_member -p shop orders rabbit@mq3'];
 
@@ -24,7 +24,7 @@ export default class DeleteMember extends BaseCommand<typeof DeleteMember> {
     const { queue, node } = this.args;
     const { vhost } = this.flags;
     if (!has((await version()).rabbitmq, 'quorum_members_over_http'))
-      throw new NotOverHttp('HTTP removes no members before 3.12');
+      throw new NotOverHttp('HTTP cannot remove members before 3.12');
     await orRefusedByQueue(deleteMember(api, { vhost, queue }, node), { queue, vhost, version }).catch(doneIfNowhere);
     return nothing;
   }

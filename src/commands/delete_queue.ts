@@ -15,9 +15,9 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
   static override args = { queue_name: text('name of the queue') };
   static override flags = {
     vhost,
-    'if-empty': flag('only when no message is ready', 'e'),
-    'if-unused': flag('only when there is no consumer', 'u'),
-    force: flag('protected and internal queues, too (RabbitMQ 4.1 or later)'),
+    'if-empty': flag('only if the queue has no ready messages', 'e'),
+    'if-unused': flag('only if the queue has no consumers', 'u'),
+    force: flag('also delete protected and internal queues (RabbitMQ 4.1 or later)'),
   };
   static override examples = [
     'rabbitctl delete_queue -p shop orders',
@@ -42,13 +42,14 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
     const { api } = this.cluster;
     const { queue_name: name } = this.args;
     const { vhost, force, 'if-empty': ifEmpty, 'if-unused': ifUnused } = flags;
-    if (force) throw new NotOverHttp('HTTP does not delete what is protected');
-    if (hasLineBreak(name)) throw new NotOverHttp('HTTP would delete the queue whose name has no line break');
+    if (force) throw new NotOverHttp('HTTP cannot delete protected queues');
+    if (hasLineBreak(name))
+      throw new NotOverHttp('HTTP would drop the line break from the name and delete a different queue');
     const queue = await orNotFound(asAnyone(api, getQueue(api, vhost, name)), notFound);
     if (queue.type === 'quorum') {
-      const reason = 'HTTP does not know how many messages a quorum queue has at this moment';
+      const reason = 'HTTP does not report the current message count of a quorum queue';
       if (!settings.apiOnly.value) throw new NotOverHttp(reason);
-      note(`${reason}: the number is some seconds old.`);
+      note(`${reason}: the count is a few seconds old.`);
     }
     // Fetch the version first, so that a failed lookup cannot make a completed deletion look failed.
     const { rabbitmq } = await this.version();

@@ -14,7 +14,7 @@ export default class DeleteShovel extends BaseCommand<typeof DeleteShovel> {
   static override readonly tool = 'rabbitmqctl';
   static override readonly about = 'node';
   static override args = { name: text('name of the shovel') };
-  static override flags = { vhost, force: flag('a protected one too; since 4.0') };
+  static override flags = { vhost, force: flag('delete it even if it is protected; since 4.0') };
   static override examples = ['rabbitctl -n rabbit@mq1 delete_shovel orders'];
 
   override banner(): Banner {
@@ -24,7 +24,7 @@ export default class DeleteShovel extends BaseCommand<typeof DeleteShovel> {
   async run(): Promise<Result> {
     const { node, flags, face } = this.context;
     const { name } = this.args;
-    if (flags.force) throw new NotOverHttp('HTTP never deletes a protected shovel');
+    if (flags.force) throw new NotOverHttp('HTTP cannot delete a protected shovel');
     const shovels = await orPluginOff('rabbitmq_shovel_management', orUnseen(listShovels(node.api)));
     const runs = shovels?.some((shovel) => shovel.name === name && shovel.vhost === flags.vhost);
     const defined = await isFound(deleteParameter(node.api, { component: 'shovel', vhost: flags.vhost, name }));
@@ -34,7 +34,7 @@ export default class DeleteShovel extends BaseCommand<typeof DeleteShovel> {
       `Shovel with the given name was not found on the target node '${node.name}' and/or virtual host '${flags.vhost}'.`,
       {
         node: node.name,
-        hint: defined ? 'It did not run; its definition has been deleted.' : 'There was no definition of it.',
+        hint: defined ? 'The shovel was not running; its definition has been deleted.' : 'The shovel was not defined.',
       },
     );
   }

@@ -24,7 +24,7 @@ export default class DeleteUser extends BaseCommand<typeof DeleteUser> {
       await deleteUser(cluster.api, args.username);
     } catch (error) {
       if (isProtectedUser(error))
-        throw new NotOverHttp('HTTP does not delete users with the tag protected', { cause: error });
+        throw new NotOverHttp('HTTP cannot delete users with the tag protected', { cause: error });
       if (!(error instanceof NotFound)) throw error;
       const { rabbitmq } = await this.version();
       if (has(rabbitmq, 'delete_unknown_user')) return nothing;

@@ -11,15 +11,14 @@ const kinds: Readonly<Record<ObjectKind, true>> = {
 
 export default class DiffDefinitions extends BaseCommand<typeof DiffDefinitions> {
   static override readonly section = 'whole_cluster';
-  static override summary =
-    'Compares definitions of files, clusters or nodes; exit code 0 when they are equal, 1 when they are not';
+  static override summary = 'Compares definitions of files, clusters or nodes; exit code 0 if equal, 1 if different';
   static override args = {
-    first: text('a file, the directory of a backup, a cluster of the config file, or a node'),
-    second: optional(text('the same; without it, the cluster of -C or -n')),
+    first: text('a file, a backup directory, a cluster from the config file, or a node'),
+    second: optional(text('like FIRST; defaults to the cluster selected by -C or -n')),
   };
   static override flags = {
-    'ignore-passwords': ours(flag('leave out hashes of passwords: one password has another hash each time it is set')),
-    ignore: ours(option(`kinds to leave out, separated by commas: ${Object.keys(kinds).join(', ')}`)),
+    'ignore-passwords': ours(flag('ignore password hashes, which change each time a password is set')),
+    ignore: ours(option(`kinds to ignore, separated by commas: ${Object.keys(kinds).join(', ')}`)),
   };
   static override examples = [
     'rabbitctl diff-definitions backup.json prod',
@@ -42,5 +41,5 @@ function ignored(words: string | undefined): ReadonlySet<ObjectKind> {
   const asked = words?.split(',').map((word) => word.trim()) ?? [];
   const wrong = asked.find((word) => !Object.hasOwn(kinds, word));
   if (wrong === undefined) return new Set(asked as ObjectKind[]);
-  throw new UsageError(`--ignore: there is no kind ${wrong}`, { hint: `There are ${Object.keys(kinds).join(', ')}.` });
+  throw new UsageError(`--ignore: unknown kind ${wrong}`, { hint: `Valid kinds: ${Object.keys(kinds).join(', ')}.` });
 }

@@ -2,7 +2,7 @@ import { NodeToolCommand } from '../cli/base-command.js';
 
 export default class DisableAuthAttemptSourceTracking extends NodeToolCommand<typeof DisableAuthAttemptSourceTracking> {
   static override readonly section = 'configuration';
-  static override summary = 'Stops counting from where logins were tried';
+  static override summary = 'Stops tracking the source of login attempts';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override readonly about = 'node';
   static override allNodes = true;

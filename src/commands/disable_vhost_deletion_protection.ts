@@ -9,7 +9,7 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class DisableVhostDeletionProtection extends BaseCommand<typeof DisableVhostDeletionProtection> {
   static override readonly section = 'virtual_hosts';
-  static override summary = 'Lets a virtual host be deleted again';
+  static override summary = 'Removes deletion protection from a virtual host';
   static override readonly tool = 'rabbitmqctl';
   static override args = { vhost: text('name of the virtual host') };
   static override examples = ['rabbitctl disable_vhost_deletion_protection shop'];

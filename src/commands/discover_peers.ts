@@ -2,7 +2,7 @@ import { NodeToolCommand } from '../cli/base-command.js';
 
 export default class DiscoverPeers extends NodeToolCommand<typeof DiscoverPeers> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Shows which peers the node finds by its peer discovery';
+  static override summary = 'Shows the peers that the node finds through peer discovery';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override readonly about = 'node';
   static override allNodes = true;

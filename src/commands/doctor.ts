@@ -5,8 +5,8 @@ import type { Result } from '../format/result.js';
 export default class Doctor extends BaseCommand<typeof Doctor> {
   static override readonly section = 'whole_cluster';
   static override summary =
-    'Finds out why nodes cannot be reached, or cannot join: names, ports, TLS, login, SSH, service, cookie, disk, log';
-  static override args = { nodes: words('nodes, such as mq3 or rabbit@mq3; all of the cluster when none is named') };
+    'Diagnoses why nodes are unreachable or cannot join: names, ports, TLS, login, SSH, service, cookie, disk, log';
+  static override args = { nodes: words('nodes, such as mq3 or rabbit@mq3; defaults to all cluster nodes') };
   // Per request, and short because the command looks for hanging nodes.
   static override timeout = 10;
   static override readonly formatter = 'table';

@@ -5,8 +5,7 @@ import { checkAskedOfNode } from '../operations/asked-node.js';
 
 export default class DrainNode extends BaseCommand<typeof DrainNode> {
   static override readonly section = 'whole_cluster';
-  static override summary =
-    'Drains a node when the others can do without it, waits until it is empty, and leaves it so';
+  static override summary = 'Drains a node if the cluster can spare it, waits until it is empty, and leaves it drained';
   static override args = nodeArguments;
   static override flags = drainNodeFlags;
   static override stopsInOrder = true;

@@ -2,7 +2,7 @@ import { NodeToolCommand } from '../cli/base-command.js';
 
 export default class EnableAuthAttemptSourceTracking extends NodeToolCommand<typeof EnableAuthAttemptSourceTracking> {
   static override readonly section = 'configuration';
-  static override summary = 'Counts from where logins are tried';
+  static override summary = 'Starts tracking the source of login attempts';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override readonly about = 'node';
   static override allNodes = true;

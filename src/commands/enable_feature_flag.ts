@@ -8,12 +8,12 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class EnableFeatureFlag extends BaseCommand<typeof EnableFeatureFlag> {
   static override readonly section = 'feature_flags';
-  static override summary = 'Enables a feature flag, or all stable ones; that cannot be undone';
+  static override summary = 'Enables a feature flag, or all stable ones; this cannot be undone';
   static override readonly tool = 'rabbitmqctl';
   static override args = { feature_flag: text('name of the feature flag, or all') };
   static override flags = {
-    'opt-in': flag('enable it although it is experimental', 'o'),
-    experimental: flag('the same as --opt-in', 'e'),
+    'opt-in': flag('enable the flag even if it is experimental', 'o'),
+    experimental: flag('alias of --opt-in', 'e'),
   };
   static override examples = ['rabbitctl enable_feature_flag all'];
 
@@ -53,13 +53,13 @@ async function enableOne(api: ManagementApi, name: string, optIn: boolean): Prom
   const found = (await listFeatureFlags(api)).find((one) => one.name === name);
   if (found === undefined) {
     throw new DataError(`Feature flag ${name} is not supported by the cluster`, {
-      hint: 'list_feature_flags shows those that are.',
+      hint: 'list_feature_flags shows the supported flags.',
       exitCode: 64,
     });
   }
   if (found.stability === 'experimental' && !optIn) {
     throw new DataError(`Feature flag ${name} requires the user to explicitly opt-in`, {
-      hint: 'It is experimental, and cannot be disabled again. With --opt-in it is enabled.',
+      hint: 'The flag is experimental and cannot be disabled again. Use --opt-in to enable it.',
       exitCode: 64,
     });
   }
@@ -83,7 +83,7 @@ async function enableAll(api: ManagementApi): Promise<void> {
       await enableFeatureFlag(api, name);
       enabled.push(name);
     } catch (cause) {
-      const done = `Enabled before that: ${enabled.join(', ') || 'none'}. Run it again when the cause is gone.`;
+      const done = `Enabled so far: ${enabled.join(', ') || 'none'}. Fix the cause and run the command again.`;
       const message = `feature flag ${name} could not be enabled: ${cause instanceof Error ? cause.message : cause}`;
       throw halfDone(cause, done, { message, ...(cause instanceof DataError ? { exitCode: codeOf(cause) } : {}) });
     }

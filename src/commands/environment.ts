@@ -22,9 +22,11 @@ export default class Environment extends BaseCommand<typeof Environment> {
   async run(): Promise<Result> {
     const { node, face, settings } = this.context;
     // The order in which Erlang prints map keys differs between virtual machines.
-    if (face !== 'json' && !settings.apiOnly.value) throw new NotOverHttp('HTTP has the keys of maps in another order');
+    if (face !== 'json' && !settings.apiOnly.value) throw new NotOverHttp('HTTP returns map keys in a different order');
     const text = await getEffectiveConfiguration(node.api).catch((cause: unknown) => {
-      throw cause instanceof NotFound ? new NotOverHttp('this version does not tell it over HTTP', { cause }) : cause;
+      throw cause instanceof NotFound
+        ? new NotOverHttp('this version does not report its configuration over HTTP', { cause })
+        : cause;
     });
     const term = parseErlang(text);
     const asText = face === 'json' && has((await this.version()).rabbitmq, 'charlists_are_text_in_json');

@@ -2,7 +2,7 @@ import { NodeToolCommand } from '../cli/base-command.js';
 
 export default class ErlangCookieSources extends NodeToolCommand<typeof ErlangCookieSources> {
   static override readonly section = 'configuration';
-  static override summary = "Shows where the node's own tools look for the Erlang cookie";
+  static override summary = 'Shows where the node tools look for the Erlang cookie';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override readonly about = 'node';
   static override allNodes = true;

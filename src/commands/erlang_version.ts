@@ -13,8 +13,8 @@ export default class ErlangVersion extends BaseCommand<typeof ErlangVersion> {
   static override readonly about = 'node';
   static override allNodes = true;
   static override flags = {
-    details: flag('everything that Erlang says of its build'),
-    offline: flag("that of the node's own tools, asked while the node is down"),
+    details: flag('include Erlang build details'),
+    offline: flag('show the version that the node tool uses; works while the node is down'),
   };
   static override examples = ['rabbitctl -n rabbit@mq1 erlang_version'];
 
@@ -26,7 +26,7 @@ export default class ErlangVersion extends BaseCommand<typeof ErlangVersion> {
 
   async run(): Promise<Result> {
     const { node, flags, face } = this.context;
-    if (flags.offline) throw new NotOverHttp("only a machine's own tools know their Erlang");
+    if (flags.offline) throw new NotOverHttp('only the node tool can report its own Erlang version');
     const known = flags.details ? await detailsOf(node.api) : `Erlang/OTP ${(await node.version()).erlang}`;
     return value(face === 'json' ? { result: 'ok', value: known } : known);
   }

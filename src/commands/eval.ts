@@ -14,8 +14,8 @@ export default class Eval extends NodeToolCommand<typeof Eval> {
   static override allNodes = true;
   static override changes = true;
   static override args = {
-    expression: optional(text('Erlang, with a full stop at its end; without it, read from stdin')),
-    arguments: words('what the expression calls _1, _2 …'),
+    expression: optional(text('Erlang expression ending in a full stop; if omitted, read from stdin')),
+    arguments: words('values for _1, _2 … in the expression'),
   };
   static override examples = ["rabbitctl -n rabbit@mq1 eval 'rabbit_networking:active_listeners().'"];
 
@@ -23,7 +23,7 @@ export default class Eval extends NodeToolCommand<typeof Eval> {
     const { expression } = this.args;
     // A % may start a comment, which can end in any character.
     if (expression !== undefined && !expression.includes('%') && !/\.\s*$/.test(expression))
-      throw new UsageError('syntax error: an expression ends with a full stop', { hint: `${expression.trim()}.` });
+      throw new UsageError('syntax error: the expression must end with a full stop', { hint: `${expression.trim()}.` });
   }
 
   // Arguments are forwarded as arguments: an expression read from stdin gives different exit codes.
@@ -34,8 +34,8 @@ export default class Eval extends NodeToolCommand<typeof Eval> {
     // The other options need not be forwarded: rabbitctl applies them too.
     if (askedFormatter(flags) === undefined) return this.ownTool({ input, forward: [] });
     if (has((await this.version()).rabbitmq, 'stdin_beside_options')) return this.ownTool({ input });
-    throw new UsageError("the node's own tool reads an expression from stdin only without a formatter", {
-      hint: 'Give the expression as a word, or leave the formatter out.',
+    throw new UsageError('the node tool cannot read an expression from stdin when a formatter is set', {
+      hint: 'Pass the expression as an argument, or omit the formatter.',
     });
   }
 }

@@ -8,6 +8,6 @@ export default class EvalFile extends NodeToolCommand<typeof EvalFile> {
   static override readonly about = 'node';
   static override allNodes = true;
   static override changes = true;
-  static override args = { file_path: text('file on the machine of the node, readable for rabbitmq') };
+  static override args = { file_path: text("file on the node's machine, readable by the rabbitmq user") };
   static override examples = ['rabbitctl -n rabbit@mq1 eval_file check.erl'];
 }

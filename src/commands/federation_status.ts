@@ -14,7 +14,7 @@ export default class FederationStatus extends BaseCommand<typeof FederationStatu
   static override allNodes = true;
   static override repeatable = true;
   static override readonly formatter = 'table';
-  static override flags = { 'only-down': flag('only those that neither run nor start') };
+  static override flags = { 'only-down': flag('only links that are not running or starting') };
   static override examples = ['rabbitctl -n rabbit@mq1 federation_status'];
 
   override banner(): Banner {

@@ -7,9 +7,9 @@ export default class ForceCheckpoint extends NodeToolCommand<typeof ForceCheckpo
   static override readonly tool = 'rabbitmq-queues';
   static override readonly about = 'node';
   static override flags = {
-    'vhost-pattern': option('regular expression of virtual hosts'),
-    'queue-pattern': option('regular expression of queues'),
-    'errors-only': flag('only what failed'),
+    'vhost-pattern': option('regular expression for virtual host names'),
+    'queue-pattern': option('regular expression for queue names'),
+    'errors-only': flag('list only failures'),
   };
   static override examples = ['rabbitctl -n rabbit@mq1 force_checkpoint'];
 }

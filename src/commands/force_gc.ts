@@ -2,7 +2,7 @@ import { NodeToolCommand } from '../cli/base-command.js';
 
 export default class ForceGc extends NodeToolCommand<typeof ForceGc> {
   static override readonly section = 'operations';
-  static override summary = 'Makes every process of the node collect its garbage';
+  static override summary = 'Forces garbage collection in every process of the node';
   static override readonly tool = 'rabbitmqctl';
   static override readonly about = 'node';
   static override allNodes = true;

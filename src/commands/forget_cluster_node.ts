@@ -7,6 +7,6 @@ export default class ForgetClusterNode extends NodeToolCommand<typeof ForgetClus
   static override readonly tool = 'rabbitmqctl';
   static override readonly about = 'node';
   static override args = { member: text('node to remove') };
-  static override flags = { offline: flag('the local node is stopped too: edit its database') };
+  static override flags = { offline: flag('edit the database of the target node while it is also stopped') };
   static override examples = ['rabbitctl -n rabbit@mq1 forget_cluster_node rabbit@mq3'];
 }

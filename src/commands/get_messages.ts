@@ -9,14 +9,14 @@ import { AmqpTable, type Properties } from '../format/term.js';
 
 export default class GetMessages extends BaseCommand<typeof GetMessages> {
   static override readonly section = 'queues_and_messages';
-  static override summary = 'Takes messages from the head of a queue, and puts them back unless told otherwise';
+  static override summary = 'Fetches messages from the head of a queue and, by default, requeues them';
   static override readonly formatter = 'table';
   static override args = { queue: text('name of the queue') };
   static override flags = {
     vhost,
-    count: ours(integer('how many at most', 1)),
-    'ack-mode': ours(oneOf('what becomes of them', ackModes, 'ack_requeue_true')),
-    truncate: ours(integer('bytes of each payload to show at most', undefined)),
+    count: ours(integer('maximum number of messages', 1)),
+    'ack-mode': ours(oneOf('acknowledgement mode', ackModes, 'ack_requeue_true')),
+    truncate: ours(integer('maximum bytes to show of each payload', undefined)),
   };
   static override examples = [
     "rabbitctl get_messages orders -p shop --count 10 --json | jq '.[].payload'",
@@ -24,8 +24,9 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
   ];
 
   override validate(): void {
-    if (this.flags.count < 1) throw new UsageError('--count is at least 1');
-    if (this.flags.truncate !== undefined && this.flags.truncate < 0) throw new UsageError('--truncate is at least 0');
+    if (this.flags.count < 1) throw new UsageError('--count must be at least 1');
+    if (this.flags.truncate !== undefined && this.flags.truncate < 0)
+      throw new UsageError('--truncate must be at least 0');
   }
 
   override banner(): Banner {

@@ -10,14 +10,14 @@ import type { Result } from '../format/result.js';
 
 export default class Grow extends BaseCommand<typeof Grow> {
   static override readonly section = 'cluster_management';
-  static override summary = 'Adds members of quorum queues on a node: of all, or of those with an even number';
+  static override summary = 'Adds a member on a node to all quorum queues, or to those with an even member count';
   static override readonly tool = 'rabbitmq-queues';
   static override readonly formatter = 'table';
-  static override args = { node: text('node that gets the members'), strategy: text('all or even') };
+  static override args = { node: text('node to add the members on'), strategy: text('all or even') };
   static override flags = {
     'vhost-pattern': option('only in virtual hosts that match; default ".*"'),
     'queue-pattern': option('only queues that match; default ".*"'),
-    'errors-only': flag('only the queues that got none'),
+    'errors-only': flag('list only failures'),
     membership,
   };
   static override examples = ['rabbitctl grow rabbit@mq3 all --queue-pattern "^orders"'];
@@ -31,9 +31,9 @@ export default class Grow extends BaseCommand<typeof Grow> {
   async run(): Promise<Result> {
     const { cluster, args, flags } = this.context;
     const { 'vhost-pattern': vhosts, 'queue-pattern': queues, membership } = flags;
-    return outcomeUntold('HTTP does not tell what became of each queue', this.context, async () => {
+    return outcomeUntold('HTTP does not report the result for each queue', this.context, async () => {
       const { rabbitmq } = await this.version();
-      if (!has(rabbitmq, 'quorum_members_over_http')) throw new NotOverHttp('HTTP adds no members before 3.12');
+      if (!has(rabbitmq, 'quorum_members_over_http')) throw new NotOverHttp('HTTP cannot add members before 3.12');
       await orNotFound(
         growOn(cluster.api, args.node, { strategy: args.strategy, vhosts, queues, membership }),
         noSuchMember(args.node),

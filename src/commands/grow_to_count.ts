@@ -5,15 +5,15 @@ import { UsageError } from '../errors.js';
 
 export default class GrowToCount extends NodeToolCommand<typeof GrowToCount> {
   static override readonly section = 'cluster_management';
-  static override summary = 'Grows quorum queues to so many replicas';
+  static override summary = 'Grows quorum queues to the given number of replicas';
   static override readonly tool = 'rabbitmq-queues';
   static override readonly about = 'node';
-  static override args = { node_count: text('how many replicas'), strategy: text('all or even') };
+  static override args = { node_count: text('number of replicas'), strategy: text('all or even') };
   static override flags = {
-    'vhost-pattern': option('regular expression of virtual hosts'),
-    'queue-pattern': option('regular expression of queues'),
+    'vhost-pattern': option('regular expression for virtual host names'),
+    'queue-pattern': option('regular expression for queue names'),
     membership,
-    'errors-only': flag('only what failed'),
+    'errors-only': flag('list only failures'),
   };
   static override examples = ['rabbitctl -n rabbit@mq1 grow_to_count 3 all'];
 

@@ -5,7 +5,7 @@ import type { Result } from '../format/result.js';
 
 export default class HasReachedTargetClusterSize extends BaseCommand<typeof HasReachedTargetClusterSize> {
   static override readonly section = 'upgrade';
-  static override summary = 'Fails while fewer nodes run than the configuration names as the target; since 4.2.4';
+  static override summary = 'Fails while fewer nodes are running than the configured target size; since 4.2.4';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
   static override readonly about = 'node';

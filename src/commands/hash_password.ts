@@ -9,9 +9,9 @@ export default class HashPassword extends BaseCommand<typeof HashPassword> {
   static override summary = 'Hashes a password, for add_user --pre-hashed-password and definition files';
   static override readonly tool = 'rabbitmqctl';
   static override args = {
-    cleartext_password: secret(optional(text('password; without it, read from stdin or asked for'))),
+    cleartext_password: secret(optional(text('password; if omitted, read from stdin or a prompt'))),
   };
-  static override flags = { 'hashing-algorithm': option('sha256, sha512 or md5; sha256 when left out') };
+  static override flags = { 'hashing-algorithm': option('sha256, sha512 or md5; default sha256') };
   static override examples = ['rabbitctl hash_password'];
 
   override validate(): void {
@@ -43,5 +43,5 @@ function refuseEmpty(password: string | undefined): void {
 function algorithmOf(name = 'sha256'): string {
   const plain = name.toLowerCase().replace('-', '');
   if (['sha256', 'sha512', 'md5'].includes(plain)) return plain;
-  throw new DataError(`the hashing algorithm ${name} is not known`, { hint: 'There are sha256, sha512 and md5.' });
+  throw new DataError(`unknown hashing algorithm ${name}`, { hint: 'Use sha256, sha512 or md5.' });
 }

@@ -7,10 +7,10 @@ import type { Result } from '../format/result.js';
 export default class Health extends BaseCommand<typeof Health> {
   static override readonly section = 'whole_cluster';
   static override summary =
-    'Reports what is not well in the whole cluster, and what to do; exit code 0, 1 (warning) or 2 (critical)';
+    'Reports problems across the cluster and how to fix them; exit code 0, 1 (warning) or 2 (critical)';
   static override flags = {
-    nagios: ours(flag('one line, as Nagios plugins print it')),
-    skip: ours(option('checks to leave out, separated by commas')),
+    nagios: ours(flag('print one line in Nagios plugin format')),
+    skip: ours(option('checks to skip, separated by commas')),
     ...thresholdFlags,
   };
   // Per request: a hanging node is reported as a finding rather than waited for.

@@ -3,8 +3,8 @@ import { text } from '../cli/input.js';
 
 export default class HipeCompile extends NodeToolCommand<typeof HipeCompile> {
   static override readonly section = 'deprecated';
-  static override summary = 'Does nothing any more; gone since 4.0';
+  static override summary = 'Does nothing; removed in 4.0';
   static override readonly tool = 'rabbitmqctl';
-  static override args = { directory: text('directory on the machine of the node') };
+  static override args = { directory: text("directory on the node's machine") };
   static override examples = ['rabbitctl hipe_compile /tmp/rabbit-hipe/ebin'];
 }

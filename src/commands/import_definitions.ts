@@ -16,11 +16,11 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
   static override summary = 'Imports definitions from a file, or from stdin';
   static override readonly tool = 'rabbitmqctl';
   static override mayEndLogin = true;
-  static override args = { file: optional(text('file on this machine, gzip or not; - or none is stdin')) };
+  static override args = { file: optional(text('local file, optionally gzipped; stdin if - or omitted')) };
   static override flags = {
     format: oneOf('format of the file', ['json', 'erlang'], 'json', formatOf),
-    'skip-if-unchanged': flag('taken as the real tool takes it: it changes nothing'),
-    verify: ours(flag('end with 69 when the server left something otherwise than the file has it')),
+    'skip-if-unchanged': flag('accepted and ignored, as in the node tool'),
+    verify: ours(flag('exit with 69 if the imported definitions differ from the file')),
   };
   static override showsDryRun = true;
   static override examples = [
@@ -75,7 +75,7 @@ const watchLog = 'Watch target node logs for completion.';
 const isStdin = (file: string | undefined): file is undefined | '-' => file === undefined || file === '-';
 
 const onlyHere = (): Unavailable =>
-  new Unavailable('the file is on this machine, and the tool reads files of its own machine only', {
+  new Unavailable('the file is on this machine, but the node tool can only read files on the node', {
     hint: `Copy it to a node. Then: ${importThere()}`,
   });
 
@@ -97,7 +97,7 @@ async function orRefusedImport(request: Promise<void>): Promise<void> {
     const [, vhost] = /^no_such_vhost, (.*)$/s.exec(cause.message) ?? [];
     if (vhost !== undefined) throw noSuchVhost(vhost)();
     const large = /size limit/i.test(cause.message);
-    throw new DataError(large ? 'the server does not take so many definitions at once' : cause.message, {
+    throw new DataError(large ? 'the definitions are too large for the server' : cause.message, {
       exitCode: 69,
       ...(large ? { hint: wayOut() } : {}),
       cause,
@@ -107,8 +107,8 @@ async function orRefusedImport(request: Promise<void>): Promise<void> {
 
 const wayOut = (): string =>
   [
-    'The limit is management.http.max_body_size in rabbitmq.conf of the node, in bytes: 20 MB unless set otherwise.',
-    `The node's own tool has none. Copy the file to a node. Then: ${importThere()}`,
+    'The limit is management.http.max_body_size in rabbitmq.conf of the node, in bytes: 20 MB by default.',
+    `The node tool has no limit. Copy the file to a node. Then: ${importThere()}`,
   ].join('\n');
 
 const importThere = () => commandToType('on-node', ['rabbitmqctl', 'import_definitions', 'FILE'], { node: 'NODE' });

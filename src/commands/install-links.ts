@@ -6,13 +6,13 @@ import { type Result, value } from '../format/result.js';
 export default class InstallLinks extends BaseCommand<typeof InstallLinks> {
   static override readonly section = 'help';
   static override summary =
-    "Makes links by the names of RabbitMQ's own tools, which then answer from here as they do on a node";
+    "Creates links named after RabbitMQ's CLI tools, so that they work on this machine as on a node";
   static override args = {
-    dir: { ...text('folder for the links, on the PATH before that of the real tools, if these are there') },
+    dir: { ...text('directory for the links; put it on the PATH before any installed RabbitMQ tools') },
   };
   static override flags = {
-    force: ours(flag('also in the place of files that are no links of ours')),
-    remove: ours(flag('take the links away again, and nothing else')),
+    force: ours(flag('also replace files that are not links to rabbitctl')),
+    remove: ours(flag('remove the links, leaving other files untouched')),
   };
   static override examples = ['rabbitctl install-links ~/.local/bin', 'rabbitctl install-links --remove ~/.local/bin'];
 
@@ -22,7 +22,7 @@ export default class InstallLinks extends BaseCommand<typeof InstallLinks> {
 
   override validate(): void {
     if (this.flags.remove && this.flags.force)
-      throw new UsageError('--force is for making links; --remove takes away links of ours alone');
+      throw new UsageError('--force cannot be combined with --remove, which only removes links to rabbitctl');
   }
 
   async run(): Promise<Result> {

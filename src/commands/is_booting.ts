@@ -2,7 +2,7 @@ import { NodeToolCommand } from '../cli/base-command.js';
 
 export default class IsBooting extends NodeToolCommand<typeof IsBooting> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Says whether RabbitMQ is booting on the node; either answer is a success';
+  static override summary = 'Reports whether RabbitMQ is booting on the node; exits with 0 either way';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override readonly about = 'node';
   static override allNodes = true;

@@ -5,7 +5,7 @@ import { type Result, value } from '../format/result.js';
 
 export default class IsRunning extends BaseCommand<typeof IsRunning> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Says whether RabbitMQ is fully booted on the node; either answer is a success';
+  static override summary = 'Reports whether RabbitMQ is fully booted on the node; exits with 0 either way';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
   static override readonly about = 'node';

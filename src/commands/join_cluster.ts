@@ -12,13 +12,13 @@ import type { Result } from '../format/result.js';
 
 export default class JoinCluster extends BaseCommand<typeof JoinCluster> {
   static override readonly section = 'cluster_management';
-  static override summary = 'Makes the node a member of the cluster that the given node is in';
+  static override summary = 'Joins the node to the cluster of the given member';
   static override readonly tool = 'rabbitmqctl';
   static override readonly about = 'node';
   static override args = { member: text('existing cluster member (node) to join') };
   static override flags = {
     disc: flag('join as a disc node (default)'),
-    ram: flag('join as a RAM node, where the version has them'),
+    ram: flag('join as a RAM node, if the version supports it'),
   };
   static override examples = ['rabbitctl -n rabbit@mq2 join_cluster rabbit@mq1'];
 
@@ -33,9 +33,9 @@ export default class JoinCluster extends BaseCommand<typeof JoinCluster> {
     // confirmation.
     if (interactive && !settings.apiOnly.value && (await restartsWithoutAsking(node))) {
       const agreed = await confirm(
-        `Joining ${args.member} stops RabbitMQ on ${node.name} and deletes all of its data. Go on?`,
+        `Joining ${args.member} stops RabbitMQ on ${node.name} and deletes all of its data. Continue?`,
       );
-      if (!agreed) throw new UsageError('not joined: nothing was touched', { node: node.name });
+      if (!agreed) throw new UsageError('not joined: nothing was changed', { node: node.name });
     }
     return hintAfter(this.ownTool(), note, (said) => whyNotJoined(node.name, args.member, said));
   }
@@ -46,12 +46,12 @@ function whyNotJoined(node: string, member: string, said: string): string | unde
   const [machine, ownMachine] = [hostOf(member), hostOf(node)];
   if (isLoopback(machine) && !isLoopback(ownMachine)) {
     const name = `${headOf(member)}@${ownMachine}`;
-    if (name === node) return `${member} is ${node} itself. Name another node: one that is a member already.`;
-    return `${member} calls itself ${name}: ${commandToType('join_cluster', [name], { node })}`;
+    if (name === node) return `${member} is ${node} itself. Specify a different node that is already a member.`;
+    return `${member} is named ${name}: ${commandToType('join_cluster', [name], { node })}`;
   }
   if (!/noconnection|nodedown|[Cc]ookie|unable to connect|not responding|cannot_discover_cluster/.test(said))
     return undefined;
-  return `${node} cannot talk to ${member}. To find out why: ${commandToType('doctor', [node, member])}`;
+  return `${node} cannot reach ${member}. To find out why: ${commandToType('doctor', [node, member])}`;
 }
 
 /** 4.0 and later delete the data of a running application, with either metadata store; older versions refuse. */

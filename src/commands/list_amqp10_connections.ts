@@ -23,7 +23,7 @@ const columns = {
 
 export default class ListAmqp10Connections extends BaseCommand<typeof ListAmqp10Connections> {
   static override readonly section = 'plugin';
-  static override summary = 'Lists AMQP 1.0 connections of RabbitMQ 3; from 4.0 on list_connections has them';
+  static override summary = 'Lists AMQP 1.0 connections on RabbitMQ 3; on 4.0 or later use list_connections';
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
   static override args = { columns: columnsOf(Object.keys(columns), ['pid']) };
@@ -35,6 +35,6 @@ export default class ListAmqp10Connections extends BaseCommand<typeof ListAmqp10
   }
 
   async run(): Promise<Result> {
-    throw new NotOverHttp('HTTP does not give what the real tool prints of AMQP 1.0 connections');
+    throw new NotOverHttp('HTTP does not provide the AMQP 1.0 connection details that the node tool prints');
   }
 }

@@ -2,7 +2,7 @@ import { NodeToolCommand } from '../cli/base-command.js';
 
 export default class ListChannelInterceptors extends NodeToolCommand<typeof ListChannelInterceptors> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Lists what intercepts the methods of channels, and in which order';
+  static override summary = 'Lists channel interceptors and their order';
   static override readonly tool = 'rabbitmqctl';
   static override readonly about = 'node';
   static override allNodes = true;

@@ -10,7 +10,7 @@ import { begun } from '../items.js';
 
 export default class ListChannels extends ListCommand<typeof ListChannels> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Lists all channels of the whole cluster';
+  static override summary = 'Lists all channels in the cluster';
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(channelColumns), defaultChannelColumns) };

@@ -11,6 +11,6 @@ export default class ListCiphers extends BaseCommand<typeof ListCiphers> {
   static override examples = ['rabbitctl -n rabbit@mq1 list_ciphers'];
 
   async run(): Promise<Result> {
-    throw new NotOverHttp('HTTP does not tell what Erlang and OpenSSL support');
+    throw new NotOverHttp('HTTP does not report what Erlang and OpenSSL support');
   }
 }

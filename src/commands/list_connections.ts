@@ -11,7 +11,7 @@ import { begun, mapped } from '../items.js';
 
 export default class ListConnections extends ListCommand<typeof ListConnections> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Lists AMQP connections of the whole cluster';
+  static override summary = 'Lists all AMQP connections in the cluster';
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(connectionColumns), defaultConnectionColumns) };
@@ -35,6 +35,6 @@ export default class ListConnections extends ListCommand<typeof ListConnections>
 
 /** HTTP lists connections of all protocols, including those internal to the nodes. */
 function isAmqp({ type, protocol }: Connection): boolean {
-  if (protocol === undefined) throw new NotOverHttp('HTTP does not tell of which protocol the connections are');
+  if (protocol === undefined) throw new NotOverHttp('HTTP does not report the protocol of the connections');
   return type === 'network' && /^(Web )?AMQP /.test(protocol);
 }

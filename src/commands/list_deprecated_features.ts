@@ -26,7 +26,7 @@ export default class ListDeprecatedFeatures extends ListCommand<typeof ListDepre
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(columns), []) };
-  static override flags = { used: flag('only those that are in use') };
+  static override flags = { used: flag('only features in use') };
   static override examples = ['rabbitctl list_deprecated_features'];
 
   override validate(): void {
@@ -40,7 +40,7 @@ export default class ListDeprecatedFeatures extends ListCommand<typeof ListDepre
   async run(): Promise<Result> {
     const { cluster, args, flags } = this;
     const features = await (flags.used ? listUsedDeprecatedFeatures : listDeprecatedFeatures)(cluster.api);
-    if (features === undefined) throw new UsageError('deprecated features are listed since RabbitMQ 3.13');
+    if (features === undefined) throw new UsageError('listing deprecated features requires RabbitMQ 3.13 or later');
     const hasState = has((await this.version()).rabbitmq, 'state_of_deprecated_features');
     if (!hasState) refuseColumns(args.columns.filter((name) => name === 'state'));
     const defaults = ['name', 'deprecation_phase', ...(hasState ? ['state'] : [])];

@@ -6,7 +6,7 @@ import { Atom } from '../format/term.js';
 
 export default class ListGlobalParameters extends ListCommand<typeof ListGlobalParameters> {
   static override readonly section = 'parameters';
-  static override summary = 'Lists the runtime parameters of the whole cluster';
+  static override summary = 'Lists global runtime parameters';
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'table';
   static override examples = ['rabbitctl list_global_parameters'];

@@ -7,6 +7,6 @@ export default class ListNetworkInterfaces extends NodeToolCommand<typeof ListNe
   static override readonly tool = 'rabbitmq-diagnostics';
   static override readonly about = 'node';
   static override allNodes = true;
-  static override flags = { offline: flag('of the machine, without the node') };
+  static override flags = { offline: flag('query the machine without contacting the node') };
   static override examples = ['rabbitctl -n rabbit@mq1 list_network_interfaces'];
 }

@@ -10,13 +10,13 @@ const sources = ['remote_address', 'username'] as const;
 
 export default class ListNodeAuthAttemptStats extends BaseCommand<typeof ListNodeAuthAttemptStats> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Lists how many logins a node has seen and refused';
+  static override summary = 'Lists the counts of login attempts and failures on a node';
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
   static override readonly about = 'node';
   static override allNodes = true;
   static override readonly formatter = 'table';
-  static override flags = { 'by-source': flag('by address and user, where the node keeps track of them') };
+  static override flags = { 'by-source': flag('group by address and user, if the node tracks them') };
   static override examples = ['rabbitctl -n rabbit@mq1 list_node_auth_attempt_stats'];
 
   override banner(): Banner {
@@ -28,7 +28,7 @@ export default class ListNodeAuthAttemptStats extends BaseCommand<typeof ListNod
     const columns = flags['by-source'] ? [...sources, ...counts] : counts;
     const attempts = await orNotFound(
       listAuthAttempts(node.api, node.name, flags['by-source']),
-      (cause) => new NotOverHttp('HTTP counts no logins before RabbitMQ 3.8.10', { cause }),
+      (cause) => new NotOverHttp('HTTP has no login statistics before RabbitMQ 3.8.10', { cause }),
     );
     const rows = attempts.map((attempt) => columns.map((column) => attempt[column] ?? ''));
     if (face === 'json' && flags.formatter !== 'json_stream') {

@@ -7,7 +7,7 @@ export default class ListOperatorPoliciesWithClassicQueueMirroring extends ListC
   typeof ListOperatorPoliciesWithClassicQueueMirroring
 > {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Lists the operator policies that mirror classic queues (3.13; gone with them in 4.0)';
+  static override summary = 'Lists the operator policies that mirror classic queues (3.13; removed in 4.0)';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override readonly formatter = 'table';
   static override examples = ['rabbitctl list_operator_policies_with_classic_queue_mirroring'];

@@ -12,12 +12,12 @@ import { type Result, value } from '../format/result.js';
 
 export default class ListPoliciesThatMatch extends BaseCommand<typeof ListPoliciesThatMatch> {
   static override readonly section = 'policies';
-  static override summary = 'Lists every policy that matches a queue or an exchange, the strongest first';
+  static override summary = 'Lists every policy that matches a queue or an exchange, highest priority first';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
   static override readonly formatter = 'pretty_table';
   static override args = { name: text('name of the queue or exchange') };
-  static override flags = { vhost, 'object-type': option('queue, or exchange; queue when left out') };
+  static override flags = { vhost, 'object-type': option('queue or exchange; default queue') };
   static override examples = ['rabbitctl list_policies_that_match -p shop orders'];
 
   override validate(): void {

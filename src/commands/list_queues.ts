@@ -25,7 +25,7 @@ export default class ListQueues extends ListCommand<typeof ListQueues> {
     vhost,
     online: flag('only queues whose leader runs on a node that is up'),
     offline: flag('only queues whose leader runs on a node that is down'),
-    local: flag('only queues whose leader runs on the node itself'),
+    local: flag('only queues whose leader runs on the target node'),
   };
   static override examples = [
     'rabbitctl list_queues -p shop name messages consumers',

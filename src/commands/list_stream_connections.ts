@@ -8,7 +8,7 @@ import type { Result } from '../format/result.js';
 
 export default class ListStreamConnections extends ListCommand<typeof ListStreamConnections> {
   static override readonly section = 'plugin';
-  static override summary = 'Lists connections of the stream protocol';
+  static override summary = 'Lists stream protocol connections';
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'pretty_table';
   static override args = { columns: columnsOf(Object.keys(streamConnectionColumns), ['node', 'conn_name']) };

@@ -9,7 +9,7 @@ const columns = onlyOnNodeColumns('stream', 'reference', 'partition_index', 'con
 
 export default class ListStreamConsumerGroups extends BaseCommand<typeof ListStreamConsumerGroups> {
   static override readonly section = 'plugin';
-  static override summary = 'Lists groups of stream consumers of which one is active at a time';
+  static override summary = 'Lists the single active consumer groups of streams';
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
   static override args = { columns: columnsOf(Object.keys(columns), Object.keys(columns)) };
@@ -21,6 +21,6 @@ export default class ListStreamConsumerGroups extends BaseCommand<typeof ListStr
   }
 
   async run(): Promise<Result> {
-    throw new NotOverHttp('HTTP does not give groups of stream consumers');
+    throw new NotOverHttp('HTTP does not list stream consumer groups');
   }
 }

@@ -11,7 +11,7 @@ const all = Object.keys(streamConsumerColumns);
 
 export default class ListStreamConsumers extends ListCommand<typeof ListStreamConsumers> {
   static override readonly section = 'plugin';
-  static override summary = 'Lists consumers of the stream protocol';
+  static override summary = 'Lists stream protocol consumers';
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'pretty_table';
   static override args = { columns: columnsOf(all, all.slice(2)) };

@@ -10,7 +10,7 @@ const columns = onlyOnNodeColumns('subscription_id', 'connection_name', 'state')
 
 export default class ListStreamGroupConsumers extends BaseCommand<typeof ListStreamGroupConsumers> {
   static override readonly section = 'plugin';
-  static override summary = 'Lists the consumers of a group of which one is active at a time';
+  static override summary = 'Lists the consumers in a single active consumer group';
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
   static override args = { columns: columnsOf(Object.keys(columns), Object.keys(columns)) };
@@ -28,6 +28,6 @@ export default class ListStreamGroupConsumers extends BaseCommand<typeof ListStr
   }
 
   async run(): Promise<Result> {
-    throw new NotOverHttp('HTTP does not give groups of stream consumers');
+    throw new NotOverHttp('HTTP does not list stream consumer groups');
   }
 }

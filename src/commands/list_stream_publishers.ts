@@ -11,7 +11,7 @@ const all = Object.keys(streamPublisherColumns);
 
 export default class ListStreamPublishers extends ListCommand<typeof ListStreamPublishers> {
   static override readonly section = 'plugin';
-  static override summary = 'Lists publishers of the stream protocol';
+  static override summary = 'Lists stream protocol publishers';
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'pretty_table';
   static override args = { columns: columnsOf(all, all.slice(2)) };

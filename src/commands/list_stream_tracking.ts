@@ -8,15 +8,15 @@ import { Atom } from '../format/term.js';
 
 export default class ListStreamTracking extends ListCommand<typeof ListStreamTracking> {
   static override readonly section = 'plugin';
-  static override summary = 'Lists what a stream keeps for its clients: offsets of readers, last ids of writers';
+  static override summary = 'Lists the tracking data of a stream: consumer offsets and last publishing IDs';
   static override readonly tool = 'rabbitmq-streams';
   static override readonly formatter = 'pretty_table';
   static override args = { stream: text('name of the stream') };
   static override flags = {
     vhost,
-    all: flag('both kinds; the default'),
-    offset: flag('only offsets of readers'),
-    writer: flag('only ids of writers'),
+    all: flag('offsets and publishing IDs (default)'),
+    offset: flag('only consumer offsets'),
+    writer: flag('only publishing IDs'),
   };
   static override examples = ['rabbitctl list_stream_tracking events -p shop --offset'];
 
@@ -34,7 +34,7 @@ export default class ListStreamTracking extends ListCommand<typeof ListStreamTra
     const { cluster, args, flags } = this;
     const { offsets, writers } = await orNotFound(
       getStreamTracking(cluster.api, flags.vhost, args.stream),
-      (cause) => new NotOverHttp('HTTP knows of no such stream', { cause }),
+      (cause) => new NotOverHttp('HTTP cannot find the stream', { cause }),
     );
     const rows = [
       ...(flags.writer ? [] : rowsOf('offset', offsets)),

@@ -18,7 +18,7 @@ export default class ListUnresponsiveQueues extends BaseCommand<typeof ListUnres
   static override flags = {
     vhost,
     'queue-timeout': integer('seconds to wait for each queue', undefined),
-    local: flag('only queues whose leader runs on the node itself'),
+    local: flag('only queues whose leader runs on the target node'),
   };
   static override examples = ['rabbitctl list_unresponsive_queues'];
 
@@ -27,6 +27,6 @@ export default class ListUnresponsiveQueues extends BaseCommand<typeof ListUnres
   }
 
   async run(): Promise<Result> {
-    throw new NotOverHttp('HTTP asks no queue whether it answers');
+    throw new NotOverHttp('HTTP cannot test whether queues respond');
   }
 }

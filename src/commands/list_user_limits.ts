@@ -10,7 +10,7 @@ import { type Result, value } from '../format/result.js';
 
 export default class ListUserLimits extends ListCommand<typeof ListUserLimits> {
   static override readonly section = 'user_management';
-  static override summary = 'Lists the limits of a user, or of all users that have some';
+  static override summary = 'Lists the limits of a user, or of all users with limits';
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'table';
   static override flags = {

@@ -9,7 +9,7 @@ import type { Result } from '../format/result.js';
 
 export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits> {
   static override readonly section = 'virtual_hosts';
-  static override summary = 'Lists the limits of a virtual host, or of all that have some';
+  static override summary = 'Lists the limits of a virtual host, or of all virtual hosts with limits';
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'table';
   static override flags = { vhost, global: flag('all virtual hosts that have limits') };

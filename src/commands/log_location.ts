@@ -23,7 +23,7 @@ export default class LogLocation extends BaseCommand<typeof LogLocation> {
     const nodes = await listNodes(node.api, ['name', 'log_files']);
     const files = nodes.find(({ name }) => name === node.name)?.log_files ?? [];
     // HTTP lists no log files until the first statistics are collected.
-    if (files.length === 0) throw new NotOverHttp('HTTP does not tell the log files yet');
+    if (files.length === 0) throw new NotOverHttp('HTTP does not report the log files yet');
     const paths = flags.all ? files : files.slice(0, 1);
     if (face === 'json') return value({ result: 'ok', node_name: node.name, paths });
     return value(paths.join('\n'));

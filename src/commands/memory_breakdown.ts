@@ -11,12 +11,12 @@ import { Float } from '../format/term.js';
 
 export default class MemoryBreakdown extends BaseCommand<typeof MemoryBreakdown> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Shows what uses the memory of the node';
+  static override summary = 'Shows the memory usage of the node by category';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
   static override readonly about = 'node';
   static override allNodes = true;
-  static override flags = { unit: oneOf('unit of amounts', Object.keys(bytesIn) as readonly Unit[], 'gb') };
+  static override flags = { unit: oneOf('unit for sizes', Object.keys(bytesIn) as readonly Unit[], 'gb') };
   static override examples = ['rabbitctl -n rabbit@mq1 memory_breakdown'];
 
   override banner(): Banner {

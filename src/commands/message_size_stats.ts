@@ -2,7 +2,7 @@ import { NodeToolCommand } from '../cli/base-command.js';
 
 export default class MessageSizeStats extends NodeToolCommand<typeof MessageSizeStats> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Shows how large the published messages were';
+  static override summary = 'Shows the size distribution of published messages';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override readonly about = 'node';
   static override allNodes = true;

@@ -2,7 +2,7 @@ import { NodeToolCommand } from '../cli/base-command.js';
 
 export default class MetadataStoreStatus extends NodeToolCommand<typeof MetadataStoreStatus> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Shows the members of the metadata store Khepri';
+  static override summary = 'Shows the members of the Khepri metadata store';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override readonly about = 'node';
   static override allNodes = true;

@@ -10,7 +10,7 @@ const instead = 'Use one of the options covered in https://www.rabbitmq.com/moni
 
 export default class NodeHealthCheck extends BaseCommand<typeof NodeHealthCheck> {
   static override readonly section = 'deprecated';
-  static override summary = 'Up to 3.x a wide check of the node, since 4.0 nothing';
+  static override summary = 'Up to 3.x: runs a broad health check of the node; does nothing since 4.0';
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
   static override readonly about = 'node';

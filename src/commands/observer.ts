@@ -4,10 +4,10 @@ import type { Result } from '../format/result.js';
 
 export default class Observer extends NodeToolCommand<typeof Observer> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Shows what the runtime of the node does, until q';
+  static override summary = 'Shows live runtime activity of the node; press q to quit';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override readonly about = 'node';
-  static override flags = { interval: integer('seconds between two looks', undefined, 'i') };
+  static override flags = { interval: integer('seconds between updates', undefined, 'i') };
   static override examples = ['rabbitctl -n rabbit@mq1 observer'];
 
   override async run(): Promise<Result> {

@@ -17,11 +17,13 @@ const tools = [
 
 export default class OnNode extends BaseCommand<typeof OnNode> {
   static override readonly section = 'whole_cluster';
-  static override summary = "Runs one of RabbitMQ's own tools on a node, or on every node";
+  static override summary = "Runs one of RabbitMQ's CLI tools on a node, or on every node";
   static override readonly about = 'node';
   static override allNodes = true;
-  static override args = { command: verbatim(`${tools.join(', ')} and what it takes`) };
-  static override flags = { terminal: ours(optionalFlag('give the tool a terminal; by default when ours is one')) };
+  static override args = { command: verbatim(`${tools.join(', ')}, then its arguments`) };
+  static override flags = {
+    terminal: ours(optionalFlag('give the tool a terminal; the default if rabbitctl runs in one')),
+  };
   static override examples = [
     'rabbitctl on-node -n rabbit@mq2 -- rabbitmq-diagnostics observer',
     'rabbitctl -C prod on-node --all-nodes -- rabbitmqctl list_vhosts',
@@ -34,7 +36,7 @@ export default class OnNode extends BaseCommand<typeof OnNode> {
         hint: `For example: ${commandToType('on-node', ['rabbitmqctl', 'list_vhosts'], { node: 'NODE' })}`,
       });
     if (!tools.includes(tool))
-      throw new UsageError(`${tool} is not one of RabbitMQ's tools`, { hint: `There are ${tools.join(', ')}.` });
+      throw new UsageError(`${tool} is not one of RabbitMQ's tools`, { hint: `Valid tools: ${tools.join(', ')}.` });
   }
 
   async run(): Promise<Result> {

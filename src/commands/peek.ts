@@ -4,9 +4,9 @@ import { UsageError } from '../errors.js';
 
 export default class Peek extends NodeToolCommand<typeof Peek> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Shows a message of a quorum queue without taking it';
+  static override summary = 'Shows a message in a quorum queue without consuming it';
   static override readonly tool = 'rabbitmq-queues';
-  static override args = { queue: text('quorum queue'), position: text('position of the message, from 1') };
+  static override args = { queue: text('quorum queue'), position: text('position of the message, starting at 1') };
   static override flags = { vhost };
   static override examples = ['rabbitctl peek orders 1'];
 

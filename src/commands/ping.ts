@@ -5,7 +5,7 @@ import { type Result, value } from '../format/result.js';
 
 export default class Ping extends BaseCommand<typeof Ping> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Checks that the node runs and can be reached';
+  static override summary = 'Checks that the node is running and reachable';
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
   static override readonly about = 'node';

@@ -5,7 +5,7 @@ import type { Result } from '../format/result.js';
 
 export default class PostUpgrade extends BaseCommand<typeof PostUpgrade> {
   static override readonly section = 'upgrade';
-  static override summary = 'Does what is left to do after an upgrade: spreads the leaders of queues evenly';
+  static override summary = 'Runs post-upgrade tasks: rebalances queue leaders';
   static override readonly tool = 'rabbitmq-upgrade';
   static override readonly about = 'node';
   static override examples = ['rabbitctl -n rabbit@mq1 post_upgrade'];
@@ -15,7 +15,7 @@ export default class PostUpgrade extends BaseCommand<typeof PostUpgrade> {
   }
 
   async run(): Promise<Result> {
-    return outcomeUntold('HTTP does not tell who leads how much afterwards', this.context, () =>
+    return outcomeUntold('HTTP does not report the resulting leader count of each node', this.context, () =>
       rebalanceLeaders(this.node.api),
     );
   }

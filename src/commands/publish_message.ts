@@ -11,13 +11,13 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class PublishMessage extends BaseCommand<typeof PublishMessage> {
   static override readonly section = 'queues_and_messages';
-  static override summary = 'Publishes a message; it fails when no queue gets it';
+  static override summary = 'Publishes a message; fails if it is not routed to any queue';
   static override flags = {
     vhost,
-    exchange: ours(option('exchange to publish to; by default the one that knows each queue by its name')),
+    exchange: ours(option('exchange to publish to; if omitted, the default exchange (routes by queue name)')),
     'routing-key': ours(option('routing key; empty by default')),
-    payload: ours(option('the message itself; without it and --file from stdin')),
-    file: ours(option('file with the message, byte for byte')),
+    payload: ours(option('message body; if omitted, read from --file or stdin')),
+    file: ours(option('file with the message body, sent byte for byte')),
     properties: ours(jsonOption('properties, as JSON: content_type, delivery_mode, expiration …')),
     headers: ours(jsonOption('headers, as JSON')),
   };
@@ -28,7 +28,7 @@ export default class PublishMessage extends BaseCommand<typeof PublishMessage> {
 
   override validate(): void {
     if (this.flags.payload !== undefined && this.flags.file !== undefined) {
-      throw new UsageError('--payload and --file exclude each other');
+      throw new UsageError('--payload and --file cannot be combined');
     }
   }
 
@@ -57,7 +57,7 @@ export default class PublishMessage extends BaseCommand<typeof PublishMessage> {
     );
     if (!routed) {
       throw new CheckFailed(
-        `no queue got the message: nothing is bound to exchange "${exchange}" by "${routing_key}"`,
+        `no queue received the message: nothing is bound to exchange "${exchange}" with routing key "${routing_key}"`,
         {
           hint: 'The server has dropped it.',
         },

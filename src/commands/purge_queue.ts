@@ -9,7 +9,7 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class PurgeQueue extends BaseCommand<typeof PurgeQueue> {
   static override readonly section = 'queues';
-  static override summary = 'Removes all messages that are ready from a queue';
+  static override summary = 'Removes all ready messages from a queue';
   static override readonly tool = 'rabbitmqctl';
   static override args = { queue: text('name of the queue') };
   static override flags = { vhost };

@@ -9,7 +9,7 @@ import { Atom, type Term } from '../format/term.js';
 
 export default class QuorumStatus extends BaseCommand<typeof QuorumStatus> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Shows how far each member of a quorum queue is';
+  static override summary = 'Shows the replication status of each member of a quorum queue';
   static override readonly tool = 'rabbitmq-queues';
   static override repeatable = true;
   static override readonly formatter = 'pretty_table';
@@ -27,14 +27,16 @@ export default class QuorumStatus extends BaseCommand<typeof QuorumStatus> {
     const { queue } = this.args;
     const { vhost, formatter = 'pretty_table' } = flags;
     const { rabbitmq } = await version();
-    if (!has(rabbitmq, 'quorum_status_over_http')) throw new NotOverHttp('HTTP does not know it before 3.13.7');
+    if (!has(rabbitmq, 'quorum_status_over_http'))
+      throw new NotOverHttp('HTTP does not report quorum status before 3.13.7');
     if (face !== 'json' && formatter !== 'pretty_table' && !settings.apiOnly.value)
-      throw new NotOverHttp('HTTP has not the terms that the real tool prints');
+      throw new NotOverHttp('HTTP lacks the Erlang terms that the node tool prints');
     const members = await orRefusedByQueue(quorumStatus(cluster.api, { vhost, queue }), { queue, vhost, version });
     // An unreachable member has different keys.
     const columns = [...new Set(members.flatMap((member) => Object.keys(member)))];
     const isWhole = members.every((member) => columns.every((column) => isPlain(member[column])));
-    if (!isWhole && !settings.apiOnly.value) throw new NotOverHttp('HTTP does not say it as the real tool does');
+    if (!isWhole && !settings.apiOnly.value)
+      throw new NotOverHttp('HTTP reports this status differently from the node tool');
     return {
       kind: 'rows',
       columns,

@@ -6,24 +6,24 @@ import type { Result } from '../format/result.js';
 export default class RebalanceLeaders extends BaseCommand<typeof RebalanceLeaders> {
   static override readonly section = 'whole_cluster';
   static override summary =
-    'Spreads leaders of queues and streams over the nodes: shows what would move, asks, and looks what moved';
+    'Rebalances queue and stream leaders: shows the plan, asks for confirmation, and reports what moved';
   static override args = {
     action: optional(
       argument(
         'plan, run',
         (word) => {
           if (word === 'plan' || word === 'run') return word;
-          throw new UsageError(`there is no ${word} here`, { hint: 'There are plan and run.' });
+          throw new UsageError(`unknown action ${word}`, { hint: 'Use plan or run.' });
         },
         ['plan', 'run'],
       ),
     ),
   };
   static override flags = {
-    type: ours(oneOf('what is moved', ['all', 'quorum', 'stream', 'classic'], 'all')),
+    type: ours(oneOf('queue type to rebalance', ['all', 'quorum', 'stream', 'classic'], 'all')),
     'vhost-pattern': ours(option('only in virtual hosts that match this regular expression')),
     'queue-pattern': ours(option('only queues that match')),
-    wait: ours(integer('seconds to wait until leaders have come to rest', 600)),
+    wait: ours(integer('seconds to wait for the leaders to settle', 600)),
   };
   static override readonly formatter = 'table';
   static override examples = [

@@ -34,9 +34,9 @@ export default class Rebalance extends BaseCommand<typeof Rebalance> {
     const { args, flags, cluster } = this.context;
     // HTTP can only rebalance all queues.
     const isPart = args.type !== 'all' || flags['vhost-pattern'] !== undefined || flags['queue-pattern'] !== undefined;
-    if (isPart) throw new NotOverHttp('HTTP does not rebalance some queues alone');
+    if (isPart) throw new NotOverHttp('HTTP can only rebalance all queues');
     return outcomeUntold(reason, this.context, () => rebalanceLeaders(cluster.api));
   }
 }
 
-const reason = 'HTTP does not tell how many leaders each node has then';
+const reason = 'HTTP does not report the resulting leader count of each node';

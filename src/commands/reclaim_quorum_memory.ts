@@ -3,7 +3,7 @@ import { text, vhost } from '../cli/input.js';
 
 export default class ReclaimQuorumMemory extends NodeToolCommand<typeof ReclaimQuorumMemory> {
   static override readonly section = 'operations';
-  static override summary = 'Makes a quorum queue give back the memory of its log';
+  static override summary = 'Makes a quorum queue release the memory of its log';
   static override readonly tool = 'rabbitmq-queues';
   static override args = { quorum_queue: text('quorum queue') };
   static override flags = { vhost };

@@ -2,7 +2,7 @@ import { NodeToolCommand } from '../cli/base-command.js';
 
 export default class RefreshTrustStore extends NodeToolCommand<typeof RefreshTrustStore> {
   static override readonly section = 'plugin';
-  static override summary = 'Reads the trust store anew';
+  static override summary = 'Reloads the trust store';
   static override readonly tool = 'rabbitmqctl';
   static override readonly about = 'node';
   static override allNodes = true;

@@ -6,7 +6,7 @@ import { checkAskedOfNode } from '../operations/asked-node.js';
 export default class RemoveNode extends BaseCommand<typeof RemoveNode> {
   static override readonly section = 'whole_cluster';
   static override summary =
-    'Makes a member leave, or the others forget one that is dead: nothing is lost, and nothing of it is left';
+    'Removes a running or dead member from the cluster without losing data or leaving anything behind';
   static override args = nodeArguments;
   static override flags = removeNodeFlags;
   static override stopsInOrder = true;

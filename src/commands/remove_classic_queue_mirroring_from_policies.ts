@@ -6,7 +6,7 @@ export default class RemoveClassicQueueMirroringFromPolicies extends BaseCommand
   typeof RemoveClassicQueueMirroringFromPolicies
 > {
   static override readonly section = 'operations';
-  static override summary = 'Removes what mirrors classic queues from all policies (3.13; gone with them in 4.0)';
+  static override summary = 'Removes classic queue mirroring keys from all policies (3.13; removed in 4.0)';
   static override readonly tool = 'rabbitmqctl';
   static override examples = ['rabbitctl remove_classic_queue_mirroring_from_policies'];
 

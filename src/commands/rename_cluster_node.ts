@@ -3,12 +3,12 @@ import { text, words } from '../cli/input.js';
 
 export default class RenameClusterNode extends NodeToolCommand<typeof RenameClusterNode> {
   static override readonly section = 'deprecated';
-  static override summary = 'Up to 3.x renames members; since 4.0 nothing';
+  static override summary = 'Up to 3.x: renames members; does nothing since 4.0';
   static override readonly tool = 'rabbitmqctl';
   static override readonly about = 'node';
   static override args = {
-    oldnode1: text('its name so far'),
-    newnode1: text('its new name'),
+    oldnode1: text('current node name'),
+    newnode1: text('new node name'),
     more: words('further pairs of names'),
   };
   static override examples = ['rabbitctl -n rabbit@mq1 rename_cluster_node rabbit@old rabbit@new'];

@@ -6,7 +6,7 @@ import { checkAskedOfNode } from '../operations/asked-node.js';
 export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
   static override readonly section = 'whole_cluster';
   static override summary =
-    'Puts a new node in the place of a member, alive or dead: it gets all replicas before the old one leaves';
+    'Replaces a running or dead member with a new node, which gets all replicas before the old one leaves';
   static override args = replaceArguments;
   static override flags = replaceNodeFlags;
   static override stopsInOrder = true;

@@ -6,7 +6,7 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class ResetNodeAuthAttemptMetrics extends BaseCommand<typeof ResetNodeAuthAttemptMetrics> {
   static override readonly section = 'configuration';
-  static override summary = 'Makes a node count logins anew';
+  static override summary = 'Resets the login attempt counters of a node';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override readonly about = 'node';
   static override allNodes = true;
@@ -19,7 +19,7 @@ export default class ResetNodeAuthAttemptMetrics extends BaseCommand<typeof Rese
   async run(): Promise<Result> {
     await orNoRoute(
       resetAuthAttempts(this.node.api, this.node.name),
-      (cause) => new NotOverHttp('HTTP counts no logins before RabbitMQ 3.8.10', { cause }),
+      (cause) => new NotOverHttp('HTTP has no login statistics before RabbitMQ 3.8.10', { cause }),
     );
     return nothing;
   }

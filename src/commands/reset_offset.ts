@@ -4,7 +4,7 @@ import { checkConsumer } from '../cli/stream-consumer-input.js';
 
 export default class ResetOffset extends NodeToolCommand<typeof ResetOffset> {
   static override readonly section = 'plugin';
-  static override summary = 'Forgets how far a consumer of a stream has come';
+  static override summary = 'Resets the stored offset of a stream consumer';
   static override readonly tool = 'rabbitmq-streams';
   static override flags = { vhost, stream: option('stream'), reference: option('name of the consumer') };
   static override examples = ['rabbitctl reset_offset --stream events --reference billing'];

@@ -5,7 +5,7 @@ import { nothing, type Result, silence } from '../format/result.js';
 
 export default class ResetStatsDb extends BaseCommand<typeof ResetStatsDb> {
   static override readonly section = 'plugin';
-  static override summary = 'Empties the statistics of the management plugin, on the node or on all';
+  static override summary = 'Resets the statistics of the management plugin on one or all nodes';
   static override readonly tool = 'rabbitmqctl';
   static override readonly about = 'node';
   static override allNodes = true;

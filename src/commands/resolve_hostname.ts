@@ -11,7 +11,7 @@ export default class ResolveHostname extends NodeToolCommand<typeof ResolveHostn
   static override args = { hostname: text('host name') };
   static override flags = {
     'address-family': option('IPv4 or IPv6', 'a'),
-    offline: flag("by the node's own tool, without the node"),
+    offline: flag('resolve in the node tool, without contacting the node'),
   };
   static override examples = ['rabbitctl -n rabbit@mq1 resolve_hostname mq1'];
 

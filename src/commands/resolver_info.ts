@@ -7,6 +7,6 @@ export default class ResolverInfo extends NodeToolCommand<typeof ResolverInfo> {
   static override readonly tool = 'rabbitmq-diagnostics';
   static override readonly about = 'node';
   static override allNodes = true;
-  static override flags = { offline: flag("of the node's own tool, without the node") };
+  static override flags = { offline: flag('show the settings of the node tool, without contacting the node') };
   static override examples = ['rabbitctl -n rabbit@mq1 resolver_info'];
 }

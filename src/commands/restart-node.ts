@@ -6,7 +6,7 @@ import { checkAskedOfNode } from '../operations/asked-node.js';
 export default class RestartNode extends BaseCommand<typeof RestartNode> {
   static override readonly section = 'whole_cluster';
   static override summary =
-    'Restarts one node: drained, stopped, started, and waited for until its replicas have caught up';
+    'Restarts one node: drains, stops and starts it, then waits until its replicas have caught up';
   static override args = nodeArguments;
   static override flags = restartNodeFlags;
   static override stopsInOrder = true;

@@ -31,7 +31,7 @@ export default class RestartFederationLink extends BaseCommand<typeof RestartFed
     }
     await orNoRoute(
       restartFederationLink(node.api, link),
-      (cause) => new NotOverHttp('HTTP restarts no federation links before RabbitMQ 3.8.10', { cause }),
+      (cause) => new NotOverHttp('HTTP cannot restart federation links before RabbitMQ 3.8.10', { cause }),
     );
     return face === 'json' ? silence : nothing;
   }

@@ -9,7 +9,7 @@ import { nothing, type Result, silence } from '../format/result.js';
 
 export default class RestartShovel extends BaseCommand<typeof RestartShovel> {
   static override readonly section = 'plugin';
-  static override summary = 'Restarts a dynamic shovel of the node; from 3.10 on, of any node';
+  static override summary = 'Restarts a dynamic shovel on the node; since 3.10, on any node';
   static override readonly tool = 'rabbitmqctl';
   static override readonly about = 'node';
   static override args = { name: text('name of the shovel') };
@@ -35,7 +35,7 @@ export default class RestartShovel extends BaseCommand<typeof RestartShovel> {
     }
     await orNoRoute(
       restartShovel(node.api, flags.vhost, args.name),
-      (cause) => new NotOverHttp('HTTP restarts no shovels before RabbitMQ 3.8.10', { cause }),
+      (cause) => new NotOverHttp('HTTP cannot restart shovels before RabbitMQ 3.8.10', { cause }),
     );
     return face === 'json' ? silence : nothing;
   }

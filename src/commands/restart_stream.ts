@@ -6,6 +6,6 @@ export default class RestartStream extends NodeToolCommand<typeof RestartStream>
   static override summary = 'Restarts a stream';
   static override readonly tool = 'rabbitmq-streams';
   static override args = { stream: text('stream') };
-  static override flags = { vhost, 'preferred-leader-node': option('who should lead then') };
+  static override flags = { vhost, 'preferred-leader-node': option('preferred leader after the restart') };
   static override examples = ['rabbitctl restart_stream events'];
 }

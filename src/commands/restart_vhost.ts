@@ -7,7 +7,7 @@ import { type Result, value } from '../format/result.js';
 
 export default class RestartVhost extends BaseCommand<typeof RestartVhost> {
   static override readonly section = 'virtual_hosts';
-  static override summary = 'Starts a virtual host again on a node where it has failed';
+  static override summary = 'Restarts a virtual host on a node where it has failed';
   static override readonly tool = 'rabbitmqctl';
   static override readonly about = 'node';
   static override flags = { vhost };

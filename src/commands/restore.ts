@@ -6,7 +6,7 @@ import { checkBackup } from '../operations/backup/asked-backup.js';
 export default class Restore extends BaseCommand<typeof Restore> {
   static override readonly section = 'whole_cluster';
   static override summary =
-    'Puts a backup back: definitions and configuration files into a cluster that runs, data into one that is stopped';
+    'Restores a backup: definitions and configuration files to a running cluster, data to a stopped one';
   static override args = restoreArguments;
   static override flags = restoreFlags;
   static override stopsInOrder = true;

@@ -2,7 +2,7 @@ import { NodeToolCommand } from '../cli/base-command.js';
 
 export default class Revive extends NodeToolCommand<typeof Revive> {
   static override readonly section = 'upgrade';
-  static override summary = 'Ends the maintenance of the node';
+  static override summary = 'Takes the node out of maintenance mode';
   static override readonly tool = 'rabbitmq-upgrade';
   static override readonly about = 'node';
   static override allNodes = true;

@@ -2,7 +2,7 @@ import { NodeToolCommand } from '../cli/base-command.js';
 
 export default class RotateLogs extends NodeToolCommand<typeof RotateLogs> {
   static override readonly section = 'node_management';
-  static override summary = 'Makes the node begin new log files; since 3.9 nothing';
+  static override summary = 'Rotates the log files of the node; does nothing since 3.9';
   static override readonly tool = 'rabbitmqctl';
   static override readonly about = 'node';
   static override allNodes = true;

@@ -3,7 +3,7 @@ import { integer } from '../cli/input.js';
 
 export default class RuntimeThreadStats extends NodeToolCommand<typeof RuntimeThreadStats> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Shows what the threads of the runtime do';
+  static override summary = 'Shows activity statistics of the runtime threads';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override readonly toolFormatter = 'msacc';
   static override readonly about = 'node';

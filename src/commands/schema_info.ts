@@ -15,7 +15,7 @@ const columns = Object.fromEntries(names.map((name) => [name, name]));
 
 export default class SchemaInfo extends NodeToolCommand<typeof SchemaInfo> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Lists the tables of Mnesia';
+  static override summary = 'Lists the Mnesia tables';
   static override readonly tool = 'rabbitmqctl';
   static override readonly about = 'node';
   static override allNodes = true;

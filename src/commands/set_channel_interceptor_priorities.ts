@@ -4,14 +4,14 @@ import { DataError } from '../errors.js';
 
 export default class SetChannelInterceptorPriorities extends NodeToolCommand<typeof SetChannelInterceptorPriorities> {
   static override readonly section = 'configuration';
-  static override summary = 'Sets in which order channel interceptors run, until the node restarts';
+  static override summary = 'Sets the order of channel interceptors, until the node restarts';
   static override readonly tool = 'rabbitmqctl';
   static override readonly about = 'node';
   static override allNodes = true;
   static override changes = true;
   static override args = {
-    interceptor: text('name of its module'),
-    priority: words('whole number, the lowest runs first; then further pairs'),
+    interceptor: text('module name of the interceptor'),
+    priority: words('integer, lowest runs first; more pairs may follow'),
   };
   static override examples = [
     'rabbitctl -n rabbit@mq2 set_channel_interceptor_priorities rabbit_sharding_interceptor 10',
@@ -21,7 +21,8 @@ export default class SetChannelInterceptorPriorities extends NodeToolCommand<typ
   // arguments.
   override validate(): void {
     const { priority } = this.args;
-    if (priority.length % 2 === 0) throw new DataError('Bad argument: each interceptor needs its priority after it');
+    if (priority.length % 2 === 0)
+      throw new DataError('Bad argument: each interceptor must be followed by its priority');
     const wrong = priority.find((word, at) => at % 2 === 0 && !/^[+-]?\d+$/.test(word));
     if (wrong !== undefined) throw new DataError(`Bad argument: priority "${wrong}" is not a whole number`);
   }

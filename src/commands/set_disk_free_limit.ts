@@ -11,8 +11,8 @@ export default class SetDiskFreeLimit extends NodeToolCommand<typeof SetDiskFree
   static override allNodes = true;
   static override changes = true;
   static override args = {
-    disk_limit: optional(text('bytes, an amount with a unit, or the word mem_relative')),
-    fraction: optional(text('of the memory of the node, after mem_relative')),
+    disk_limit: optional(text('bytes, a size with a unit, or the word mem_relative')),
+    fraction: optional(text("multiple of the node's memory, after mem_relative")),
   };
   static override examples = ['rabbitctl -n rabbit@mq1 set_disk_free_limit 2GB'];
 
@@ -21,11 +21,11 @@ export default class SetDiskFreeLimit extends NodeToolCommand<typeof SetDiskFree
     const limit = needed(disk_limit, 'disk_limit');
     if (limit === 'mem_relative') {
       const share = needed(fraction, 'fraction');
-      if (!(fractionOf(share) >= 0)) refuse(`"${share}" is no share of the memory, such as 1.5`);
+      if (!(fractionOf(share) >= 0)) refuse(`"${share}" is not a valid memory ratio, such as 1.5`);
     } else if (fraction !== undefined) {
       throw new UsageError(`too many arguments: "${fraction}"`);
     } else if (!isAmount(limit)) {
-      refuse(`"${limit}" is no amount, such as 50MB or 1GiB`);
+      refuse(`"${limit}" is not a valid size, such as 50MB or 1GiB`);
     }
   }
 }

@@ -7,7 +7,7 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class SetGlobalParameter extends BaseCommand<typeof SetGlobalParameter> {
   static override readonly section = 'parameters';
-  static override summary = 'Sets a runtime parameter of the whole cluster';
+  static override summary = 'Sets a global runtime parameter';
   static override readonly tool = 'rabbitmqctl';
   static override args = { name: text('name of the parameter'), value: json('its value, as JSON') };
   static override examples = ['rabbitctl set_global_parameter cluster_tags \'{"region":"eu-west"}\''];

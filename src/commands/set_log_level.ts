@@ -6,7 +6,7 @@ const levels = ['debug', 'info', 'notice', 'warning', 'error', 'critical', 'aler
 
 export default class SetLogLevel extends NodeToolCommand<typeof SetLogLevel> {
   static override readonly section = 'configuration';
-  static override summary = 'Sets how much the node logs, until it restarts';
+  static override summary = 'Sets the log level of the node, until it restarts';
   static override readonly tool = 'rabbitmqctl';
   static override readonly about = 'node';
   static override allNodes = true;

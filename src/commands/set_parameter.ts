@@ -13,7 +13,7 @@ export default class SetParameter extends BaseCommand<typeof SetParameter> {
   static override summary = 'Sets a runtime parameter of a virtual host: a shovel, a federation upstream, limits …';
   static override readonly tool = 'rabbitmqctl';
   static override args = {
-    component_name: text('what the parameter is for: shovel, federation-upstream, …'),
+    component_name: text('component: shovel, federation-upstream, …'),
     name: text('name of the parameter'),
     value: json('its value, as JSON'),
   };

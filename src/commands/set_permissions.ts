@@ -10,9 +10,9 @@ export default class SetPermissions extends BaseCommand<typeof SetPermissions> {
   static override readonly tool = 'rabbitmqctl';
   static override args = {
     username: text('name of the user'),
-    configure: text('regular expression over the names the user may declare and delete'),
-    write: text('regular expression over the names the user may publish and bind to'),
-    read: text('regular expression over the names the user may consume and bind from'),
+    configure: text('regular expression for resources the user may declare and delete'),
+    write: text('regular expression for resources the user may publish and bind to'),
+    read: text('regular expression for resources the user may consume and bind from'),
   };
   static override flags = { vhost };
   static override examples = ["rabbitctl set_permissions -p shop alice '^alice-' '.*' '.*'"];

@@ -12,13 +12,13 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class SetPermissionsGlobally extends BaseCommand<typeof SetPermissionsGlobally> {
   static override readonly section = 'access_control';
-  static override summary = 'Sets what a user may configure, write and read in every virtual host that there is';
+  static override summary = 'Sets what a user may configure, write and read in every existing virtual host';
   static override readonly tool = 'rabbitmqctl';
   static override args = {
     username: text('name of the user'),
-    configure: text('regular expression over the names the user may declare and delete'),
-    write: text('regular expression over the names the user may publish and bind to'),
-    read: text('regular expression over the names the user may consume and bind from'),
+    configure: text('regular expression for resources the user may declare and delete'),
+    write: text('regular expression for resources the user may publish and bind to'),
+    read: text('regular expression for resources the user may consume and bind from'),
   };
   static override examples = ["rabbitctl set_permissions_globally alice '^alice-' '.*' '.*'"];
 
@@ -31,7 +31,7 @@ export default class SetPermissionsGlobally extends BaseCommand<typeof SetPermis
     const { username: user, ...rights } = this.args;
     await orNotFound(getUser(api, user), noSuchUser(user));
     const vhosts = (await listVhosts(api, ['name'])).map(({ name = '' }) => name);
-    if (vhosts.includes('')) throw new NotOverHttp('HTTP has no address for the virtual host without a name');
+    if (vhosts.includes('')) throw new NotOverHttp('HTTP cannot address a virtual host with an empty name');
     const done: string[] = [];
     for (const vhost of vhosts) {
       try {
@@ -42,7 +42,7 @@ export default class SetPermissionsGlobally extends BaseCommand<typeof SetPermis
         if (error instanceof DataError && !(await isFound(getVhost(api, vhost)))) continue;
         // Unavailable triggers the fallback, and the node tool then sets all permissions.
         if (done.length === 0 || (error instanceof Unavailable && !this.settings.apiOnly.value)) throw error;
-        throw halfDone(error, `Set before that in ${done.length} of ${vhosts.length} virtual hosts.`);
+        throw halfDone(error, `Permissions were set in ${done.length} of ${vhosts.length} virtual hosts.`);
       }
     }
     return nothing;

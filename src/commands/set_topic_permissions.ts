@@ -6,13 +6,13 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class SetTopicPermissions extends BaseCommand<typeof SetTopicPermissions> {
   static override readonly section = 'access_control';
-  static override summary = 'Sets with which routing keys a user may publish and bind at a topic exchange';
+  static override summary = 'Sets the routing keys that a user may publish and bind with on a topic exchange';
   static override readonly tool = 'rabbitmqctl';
   static override args = {
     username: text('name of the user'),
     exchange: text('name of the topic exchange'),
-    write: text('regular expression over the routing keys the user may publish with'),
-    read: text('regular expression over the routing keys the user may bind with'),
+    write: text('regular expression for routing keys the user may publish with'),
+    read: text('regular expression for routing keys the user may bind with'),
   };
   static override flags = { vhost };
   static override examples = ["rabbitctl set_topic_permissions -p shop alice amq.topic '^alice\\.' '.*'"];

@@ -11,7 +11,7 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class SetUserLimits extends BaseCommand<typeof SetUserLimits> {
   static override readonly section = 'user_management';
-  static override summary = 'Sets limits of a user; those that are not named stay';
+  static override summary = 'Sets limits of a user; other limits are unchanged';
   static override readonly tool = 'rabbitmqctl';
   static override args = {
     username: text('name of the user'),

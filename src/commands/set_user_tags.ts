@@ -12,7 +12,7 @@ const mostTags = 32;
 
 export default class SetUserTags extends BaseCommand<typeof SetUserTags> {
   static override readonly section = 'user_management';
-  static override summary = 'Sets the tags of a user in the place of those it has; the password stays';
+  static override summary = 'Replaces the tags of a user; keeps the password';
   static override readonly tool = 'rabbitmqctl';
   static override mayEndLogin = true;
   static override args = {

@@ -10,7 +10,7 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class SetVhostLimits extends BaseCommand<typeof SetVhostLimits> {
   static override readonly section = 'virtual_hosts';
-  static override summary = 'Sets the limits of a virtual host in the place of those it has';
+  static override summary = 'Replaces the limits of a virtual host';
   static override readonly tool = 'rabbitmqctl';
   static override args = { definition: json('limits, as JSON: max-connections, max-queues') };
   static override flags = { vhost };

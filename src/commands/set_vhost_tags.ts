@@ -9,7 +9,7 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class SetVhostTags extends BaseCommand<typeof SetVhostTags> {
   static override readonly section = 'virtual_hosts';
-  static override summary = 'Sets the tags of a virtual host in the place of those it has';
+  static override summary = 'Replaces the tags of a virtual host';
   static override readonly tool = 'rabbitmqctl';
   static override args = { vhost: text('name of the virtual host'), tag: words('tags') };
   static override examples = ['rabbitctl set_vhost_tags shop production eu-west'];
@@ -21,7 +21,7 @@ export default class SetVhostTags extends BaseCommand<typeof SetVhostTags> {
   async run(): Promise<Result> {
     const { cluster, args, face } = this.context;
     if (!has((await this.version()).rabbitmq, 'vhost_metadata_over_http')) {
-      throw new NotOverHttp('HTTP does not change tags of a virtual host in this version');
+      throw new NotOverHttp('HTTP cannot change the tags of a virtual host in this version');
     }
     const tags = args.tag.length === 0 ? '' : args.tag;
     await orNotFound(changeVhost(cluster, args.vhost, { tags }), noSuchVhost(args.vhost, face === 'json' ? 69 : 65));

@@ -11,8 +11,8 @@ export default class SetVmMemoryHighWatermark extends NodeToolCommand<typeof Set
   static override allNodes = true;
   static override changes = true;
   static override args = {
-    fraction: optional(text('of the memory of the machine, or the word absolute')),
-    amount: optional(text('bytes or an amount with a unit, after absolute')),
+    fraction: optional(text("fraction of the machine's memory, or the word absolute")),
+    amount: optional(text('bytes or a size with a unit, after absolute')),
   };
   static override examples = ['rabbitctl -n rabbit@mq1 set_vm_memory_high_watermark 0.4'];
 
@@ -21,7 +21,7 @@ export default class SetVmMemoryHighWatermark extends NodeToolCommand<typeof Set
     const share = needed(fraction, 'fraction');
     if (share === 'absolute') {
       const limit = needed(amount, 'amount');
-      if (!isAmount(limit)) refuse(`"${limit}" is no amount, such as 2GB`);
+      if (!isAmount(limit)) refuse(`"${limit}" is not a valid size, such as 2GB`);
     } else if (amount !== undefined) {
       throw new UsageError(`too many arguments: "${amount}"`);
     } else if (!(fractionOf(share) >= 0 && fractionOf(share) <= 1)) {

@@ -5,11 +5,10 @@ import { type Result, value } from '../format/result.js';
 
 export default class Settings extends BaseCommand<typeof Settings> {
   static override readonly section = 'help';
-  static override summary =
-    'Shows each setting and where it came from; with --import the config that a rabbitmqadmin.conf amounts to';
+  static override summary = 'Shows each setting and where it came from; --import converts a rabbitmqadmin.conf';
   static override readonly formatter = 'table';
   static override lists = true;
-  static override flags = { import: ours(option('rabbitmqadmin.conf (v1 or v2) to print as a config file of ours')) };
+  static override flags = { import: ours(option('rabbitmqadmin.conf (v1 or v2) to print as a rabbitctl config file')) };
   static override examples = ['rabbitctl -C prod settings', 'rabbitctl settings --import ~/.rabbitmqadmin.conf'];
 
   async run(): Promise<Result> {

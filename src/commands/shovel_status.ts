@@ -8,7 +8,7 @@ import type { Result } from '../format/result.js';
 
 export default class ShovelStatus extends BaseCommand<typeof ShovelStatus> {
   static override readonly section = 'plugin';
-  static override summary = 'Shows the shovels that run on the node; from 3.13.2 on, those of all nodes';
+  static override summary = 'Shows the shovels running on the node; since 3.13.2, on all nodes';
   static override readonly tool = 'rabbitmqctl';
   static override readonly about = 'node';
   static override allNodes = true;

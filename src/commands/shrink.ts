@@ -9,17 +9,17 @@ import type { Result } from '../format/result.js';
 
 export default class Shrink extends BaseCommand<typeof Shrink> {
   static override readonly section = 'cluster_management';
-  static override summary = 'Removes all members of quorum queues from a node';
+  static override summary = 'Removes all quorum queue members from a node';
   static override readonly tool = 'rabbitmq-queues';
   static override readonly formatter = 'table';
-  static override args = { node: text('node that loses its members') };
-  static override flags = { 'errors-only': flag('only the queues that kept theirs') };
+  static override args = { node: text('node to remove the members from') };
+  static override flags = { 'errors-only': flag('list only failures') };
   static override examples = ['rabbitctl shrink rabbit@mq3'];
 
   async run(): Promise<Result> {
-    return outcomeUntold('HTTP does not tell what became of each queue', this.context, async () => {
+    return outcomeUntold('HTTP does not report the result for each queue', this.context, async () => {
       const { rabbitmq } = await this.version();
-      if (!has(rabbitmq, 'quorum_members_over_http')) throw new NotOverHttp('HTTP removes no members before 3.12');
+      if (!has(rabbitmq, 'quorum_members_over_http')) throw new NotOverHttp('HTTP cannot remove members before 3.12');
       await orNotFound(shrinkOn(this.cluster.api, this.args.node), noSuchMember(this.args.node));
     });
   }

@@ -5,8 +5,7 @@ import { checkStop, stopOptionsOf } from '../operations/asked-options.js';
 
 export default class StartCluster extends BaseCommand<typeof StartCluster> {
   static override readonly section = 'whole_cluster';
-  static override summary =
-    'Starts a stopped cluster over SSH alone: the node first that stopped last, or all side by side';
+  static override summary = 'Starts a stopped cluster using only SSH: in reverse stop order, or all nodes in parallel';
   static override args = stopArguments;
   static override flags = startFlags;
   static override stopsInOrder = true;

@@ -6,10 +6,10 @@ import type { Result } from '../format/result.js';
 export default class StartNode extends BaseCommand<typeof StartNode> {
   static override readonly section = 'whole_cluster';
   static override summary =
-    'Starts the broker of one node, a member or not: the service or the process of exactly that name';
-  static override args = { node: text('the node: rabbit@mq2') };
+    'Starts the broker of one node, clustered or not: the service or process with exactly that node name';
+  static override args = { node: text('node name, such as rabbit@mq2') };
   static override flags = {
-    wait: ours(integer('seconds to wait until it is up', 600)),
+    wait: ours(integer('seconds to wait for the node to start', 600)),
     'start-command': ownCommandFlags['start-command'],
     'commands-on': ownCommandFlags['commands-on'],
   };

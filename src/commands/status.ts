@@ -13,7 +13,7 @@ export default class Status extends BaseCommand<typeof Status> {
   static override readonly about = 'node';
   static override allNodes = true;
   static override timeout = 60;
-  static override flags = { unit: oneOf('unit of amounts', Object.keys(bytesIn) as readonly Unit[], 'gb') };
+  static override flags = { unit: oneOf('unit for sizes', Object.keys(bytesIn) as readonly Unit[], 'gb') };
   static override examples = ['rabbitctl -n rabbit@mq1 status'];
 
   override banner(): Banner {
@@ -23,10 +23,12 @@ export default class Status extends BaseCommand<typeof Status> {
   async run(): Promise<Result> {
     const { node, settings, flags, face, note } = this.context;
     if (!settings.apiOnly.value) {
-      throw new NotOverHttp('HTTP lacks the operating system, the data directories and the memory settings of a node');
+      throw new NotOverHttp(
+        'HTTP does not report the operating system, the data directories and the memory settings of a node',
+      );
     }
     note(
-      'Over HTTP alone some facts are missing: the operating system, the configured memory limit, the crypto library …',
+      'Some details are not available over HTTP: the operating system, the configured memory limit, the crypto library …',
     );
     const status = await gatherNodeStatus(node);
     return value(face === 'text' ? nodeStatusText(status, flags.unit) : nodeStatusJson(status));

@@ -5,7 +5,7 @@ import { checkStop, stopOptionsOf } from '../operations/asked-options.js';
 
 export default class StopCluster extends BaseCommand<typeof StopCluster> {
   static override readonly section = 'whole_cluster';
-  static override summary = 'Stops all nodes in turn, and leaves on every machine in which order, for start-cluster';
+  static override summary = 'Stops all nodes one by one and records the order on every machine for start-cluster';
   static override args = stopArguments;
   static override flags = stopFlags;
   static override stopsInOrder = true;

@@ -5,11 +5,11 @@ import type { Result } from '../format/result.js';
 
 export default class StopNode extends BaseCommand<typeof StopNode> {
   static override readonly section = 'whole_cluster';
-  static override summary = 'Stops the broker of one node, a member or not, and no other broker of its machine';
-  static override args = { node: text('the node: rabbit@mq2') };
+  static override summary = 'Stops the broker of one node, clustered or not; other brokers on its machine keep running';
+  static override args = { node: text('node name, such as rabbit@mq2') };
   static override flags = {
-    wait: ours(integer('seconds to wait until it is down', 600)),
-    'allow-unavailable-queues': ours(flag('go on although queues are not available without this node')),
+    wait: ours(integer('seconds to wait for the node to stop', 600)),
+    'allow-unavailable-queues': ours(flag('continue even if queues become unavailable without this node')),
     'stop-command': ownCommandFlags['stop-command'],
     'commands-on': ownCommandFlags['commands-on'],
   };

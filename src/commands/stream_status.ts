@@ -5,15 +5,15 @@ import type { Result } from '../format/result.js';
 
 export default class StreamStatus extends BaseCommand<typeof StreamStatus> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Shows how far each replica of a stream is, or who tracks an offset in it';
+  static override summary = 'Shows the status of each replica of a stream, or its tracked offsets';
   static override readonly tool = 'rabbitmq-streams';
   static override repeatable = true;
   static override readonly formatter = 'pretty_table';
   static override args = { stream: text('name of the stream') };
-  static override flags = { vhost, tracking: flag('the offsets that are tracked') };
+  static override flags = { vhost, tracking: flag('show the tracked offsets') };
   static override examples = ['rabbitctl stream_status -p shop events'];
 
   async run(): Promise<Result> {
-    throw new NotOverHttp('HTTP does not know the offsets of replicas');
+    throw new NotOverHttp('HTTP does not report replica offsets');
   }
 }

@@ -26,8 +26,8 @@ export default class SyncQueue extends BaseCommand<typeof SyncQueue> {
     const { vhost } = this.flags;
     const { rabbitmq } = await this.version();
     if (!has(rabbitmq, 'mirrored_queues'))
-      throw new UsageError('RabbitMQ has no mirrored queues since 4.0', {
-        hint: `Replicated ones: ${declareReplicated('NAME')}`,
+      throw new UsageError('mirrored queues were removed in RabbitMQ 4.0', {
+        hint: `For a replicated queue: ${declareReplicated('NAME')}`,
       });
     const missing = () => noSuchQueue(name, vhost, rabbitmq);
     if (name === '') throw missing();

@@ -12,14 +12,14 @@ import { nothing, type Result } from '../format/result.js';
 export default class UpdateVhostMetadata extends BaseCommand<typeof UpdateVhostMetadata> {
   static override readonly section = 'virtual_hosts';
   static override summary =
-    'Changes description, tags, default queue type or protection of a virtual host; what is not named stays';
+    'Changes description, tags, default queue type or protection of a virtual host; the rest is unchanged';
   static override readonly tool = 'rabbitmqctl';
   static override args = { vhost: text('name of the virtual host') };
   static override flags = {
     description: option('free text', 'd'),
     tags: option('tags, separated by commas'),
     'default-queue-type': defaultQueueType,
-    'protected-from-deletion': optionalFlag('delete_vhost is refused, from 4.0.6 on'),
+    'protected-from-deletion': optionalFlag('refuse delete_vhost; since 4.0.6'),
   };
   static override examples = ['rabbitctl update_vhost_metadata shop --description "the web shop"'];
 
@@ -29,8 +29,8 @@ export default class UpdateVhostMetadata extends BaseCommand<typeof UpdateVhostM
     checkQueueType(type);
     const given = [flags.description, flags.tags, type, flags['protected-from-deletion']];
     if (given.every((one) => one === undefined)) {
-      throw new UsageError('nothing to change is named', {
-        hint: 'name one of --description, --tags, --default-queue-type',
+      throw new UsageError('nothing to change', {
+        hint: 'specify at least one of --description, --tags, --default-queue-type',
       });
     }
   }
@@ -44,10 +44,10 @@ export default class UpdateVhostMetadata extends BaseCommand<typeof UpdateVhostM
     const { description, tags, 'default-queue-type': type, 'protected-from-deletion': isProtected } = flags;
     const { rabbitmq } = await this.version();
     if (!has(rabbitmq, 'vhost_metadata_over_http')) {
-      throw new NotOverHttp('HTTP does not change the metadata of a virtual host in this version');
+      throw new NotOverHttp('HTTP cannot change the metadata of a virtual host in this version');
     }
     if (type !== undefined && !has(rabbitmq, 'queue_type_of_vhost_over_http')) {
-      throw new NotOverHttp('HTTP does not change the default queue type of a virtual host in this version');
+      throw new NotOverHttp('HTTP cannot change the default queue type of a virtual host in this version');
     }
     if (isProtected !== undefined && !has(rabbitmq, 'vhost_deletion_protection')) {
       throw new UsageError(`RabbitMQ ${rabbitmq} cannot protect virtual hosts from deletion`);

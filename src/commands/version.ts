@@ -8,13 +8,12 @@ import { type Result, value } from '../format/result.js';
 
 export default class Version extends BaseCommand<typeof Version> {
   static override readonly section = 'help';
-  static override summary =
-    "Shows the version of the node's RabbitMQ; with --client that of rabbitctl, its commit and build";
+  static override summary = "Shows the node's RabbitMQ version; with --client, rabbitctl's version, commit and build";
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
   static override readonly about = 'node';
   static override allNodes = true;
-  static override flags = { client: ours(flag('the version of rabbitctl itself')) };
+  static override flags = { client: ours(flag('show the version of rabbitctl itself')) };
   static override examples = ['rabbitctl -n rabbit@mq1 version'];
 
   override withoutSettings(): boolean {
@@ -23,7 +22,7 @@ export default class Version extends BaseCommand<typeof Version> {
 
   override validate(): void {
     if (this.flags.client && onManyNodes({ allNodes: true }, this.flags))
-      throw new UsageError('--client is about this machine: it goes with neither --all-nodes nor --nodes');
+      throw new UsageError('--client applies to this machine and cannot be combined with --all-nodes or --nodes');
   }
 
   // If HTTP does not answer, the node tool reports its own version: that of the installed package.

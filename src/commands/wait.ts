@@ -8,8 +8,8 @@ export default class Wait extends NodeToolCommand<typeof Wait> {
   static override readonly tool = 'rabbitmqctl';
   static override readonly about = 'node';
   static override allNodes = true;
-  static override args = { pidfile: optional(text('file with the process of the node')) };
-  static override flags = { pid: integer('process of the node', undefined, 'P') };
+  static override args = { pidfile: optional(text('PID file of the node')) };
+  static override flags = { pid: integer('process ID of the node', undefined, 'P') };
   static override examples = ['rabbitctl -n rabbit@mq1 wait /var/lib/rabbitmq/mnesia/rabbit@mq1.pid'];
 
   override validate(): void {

@@ -7,14 +7,14 @@ import type { Result } from '../format/result.js';
 export default class Watch extends BaseCommand<typeof Watch> {
   static override readonly section = 'whole_cluster';
   static override summary =
-    'Shows a cluster live: nodes, rates, longest queues, alarms, events; in a pipe a line of JSON an interval';
+    'Shows a cluster live: nodes, rates, longest queues, alarms, events; if piped, one JSON line per interval';
   static override flags = {
-    interval: duration('time between two looks: 5, 500ms, 1m; default 2 seconds', 2000),
-    for: duration('end after so long: 90s, 15m, 1h', undefined),
+    interval: duration('time between updates: 5, 500ms, 1m; default 2 seconds', 2000),
+    for: duration('stop after this duration: 90s, 15m, 1h', undefined),
     record: ours(option('file to which each interval is appended, for --replay')),
-    replay: ours(option('file to play in the place of a cluster')),
+    replay: ours(option('file to replay instead of watching a cluster')),
     speed,
-    report: ours(option('file for a page of HTML with charts of all that was seen')),
+    report: ours(option('file for an HTML report with charts of the whole session')),
   };
   static override outlivesTerminal = true;
   // Per request: a hanging node times out and is polled again.

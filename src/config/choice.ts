@@ -74,7 +74,7 @@ function entryWith(name: string, config: Config, fallback: ClusterEntry | undefi
   const standard = matches.find(({ entry }) => entry === fallback);
   if (standard) return standard;
   throw new DataError(
-    `'${name}' may be ${matches.map(({ entry, node }) => `${node} of ${entry.name}`).join(' or ')}. Add -C CLUSTER`,
+    `'${name}' is ambiguous: ${matches.map(({ entry, node }) => `${node} of ${entry.name}`).join(' or ')}. Add -C CLUSTER`,
   );
 }
 
@@ -102,7 +102,7 @@ function memberOf(entry: ClusterEntry, name: string, complete: (name: string) =>
   // Completing the name with the local host name would not give a member of a remote cluster.
   if (!name.includes('@') && entry.nodes.length > 0) {
     throw new DataError(`no node of ${entry.name} is called '${name}'`, {
-      hint: `It has ${entry.nodes.join(', ')}. Give the full name of a node that is not listed.`,
+      hint: `Its nodes are ${entry.nodes.join(', ')}. Give the full name of a node that is not listed.`,
     });
   }
   return complete(name);
@@ -113,7 +113,7 @@ function entryCalled(name: string, origin: string, config: Config): { entry: Clu
   if (entry) return { entry, entryOrigin: origin };
   const names = byLikeness(name, config.clusters.keys());
   const meant = nearest(name, names);
-  const where = config.file ?? 'the config file (there is none)';
+  const where = config.file ?? 'the config file (no file found)';
   throw new ConfigError(`there is no cluster '${name}' in ${where}`, {
     hint:
       names.length === 0

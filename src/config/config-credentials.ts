@@ -32,11 +32,11 @@ function oauthClient(section: ConfigSection): OAuthClient {
   if (clientId === undefined) throw section.error('client_id', 'client_id is missing');
   const chosen = flow ?? (secret === undefined ? 'device_code' : 'client_credentials');
   if (chosen === 'client_credentials' && secret === undefined) {
-    throw section.error('flow', `client_credentials needs ${secretKeys.join(', ')}`);
+    throw section.error('flow', `client_credentials needs one of ${secretKeys.join(', ')}`);
   }
   if (issuer === undefined && (tokenUrl === undefined || (chosen === 'device_code' && deviceUrl === undefined))) {
     const needed = chosen === 'device_code' ? 'token_url and device_url' : 'token_url';
-    throw section.error('issuer', `issuer is missing, or ${needed}`);
+    throw section.error('issuer', `issuer is missing: set it, or set ${needed}`);
   }
   const [audience, ca] = [section.text('audience'), section.path('ca')];
   return {
@@ -65,7 +65,7 @@ function urlOf(section: ConfigSection, key: string): string | undefined {
 
 function onlyOne<K extends string>(section: ConfigSection, keys: readonly K[]): K | undefined {
   const [key, second] = keys.filter((name) => section.keys.includes(name));
-  if (second !== undefined) throw section.error(second, `${key} and ${second} exclude each other`);
+  if (second !== undefined) throw section.error(second, `${key} and ${second} cannot be combined`);
   return key;
 }
 

@@ -23,7 +23,7 @@ export function readEntries(file: string, top: ConfigSection): Config {
     throw top.error(
       'default',
       `there is no cluster '${standard}'`,
-      meant ? `Did you mean ${meant}?` : 'Name it [clusters.NAME].',
+      meant ? `Did you mean ${meant}?` : 'Define it as [clusters.NAME].',
     );
   }
   return {
@@ -47,7 +47,7 @@ function clusterEntry(name: string, section: ConfigSection | undefined): Cluster
   section.allow('nodes', ...shared, 'node');
   const nodes = section.texts('nodes') ?? [];
   const wrong = nodes.find((node) => !isFullName(node));
-  if (wrong !== undefined) throw section.error('nodes', `'${wrong}' is no full node name, such as rabbit@mq1`);
+  if (wrong !== undefined) throw section.error('nodes', `'${wrong}' is not a full node name, such as rabbit@mq1`);
   const twice = nodes.find((node, index) => nodes.indexOf(node) !== index);
   if (twice !== undefined) throw section.error('nodes', `${twice} is listed twice`);
   const overrides = section.child('node');
@@ -66,7 +66,11 @@ function override(node: string, overrides: ConfigSection | undefined): Layer {
   const section = overrides?.child(node)?.allow('api', 'ssh');
   if (section === undefined) return emptyLayer;
   if (!isFullName(node)) {
-    throw section.error('', `'${node}' is no full node name`, 'Write it in quotes: [clusters.NAME.node."rabbit@mq3"]');
+    throw section.error(
+      '',
+      `'${node}' is not a full node name`,
+      'Write it in quotes: [clusters.NAME.node."rabbit@mq3"]',
+    );
   }
   return {
     ...emptyLayer,
@@ -104,7 +108,7 @@ function apiValues(section: ConfigSection | undefined, owner: string): Known<Api
   const [password, passwordKey] = passwordOf(section);
   const [token, tokenKey] = tokenOf(section);
   if (token !== undefined && (password ?? section.text('username') ?? url?.username) !== undefined) {
-    throw section.error(tokenKey ?? '', `${tokenKey} stands in the place of user and password: leave those out`);
+    throw section.error(tokenKey ?? '', `${tokenKey} cannot be combined with a username or password: remove them`);
   }
   const origins: Readonly<Record<string, string>> = {
     password: passwordKey ?? 'url',

@@ -20,7 +20,7 @@ export async function readConfig(flags: Pick<SettingsFlags, 'config'>, env: Envi
   const { config, holdsPassword } = await configFrom(text, file);
   const exposed = holdsPassword && isReadableByOthers(file);
   return exposed
-    ? { ...config, warnings: [`${file} holds a password and others can read it: chmod 600 ${file}`] }
+    ? { ...config, warnings: [`${file} contains a password and other users can read it: chmod 600 ${file}`] }
     : config;
 }
 

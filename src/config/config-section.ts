@@ -62,7 +62,7 @@ export class ConfigSection {
   text(key: string): string | undefined {
     const value = this.#table[key];
     if (value === undefined) return undefined;
-    if (typeof value !== 'string') throw this.#wrongType(key, 'a text');
+    if (typeof value !== 'string') throw this.#wrongType(key, 'a string');
     if (value === '') throw this.error(key, `${key} is empty`);
     return value;
   }
@@ -96,7 +96,7 @@ export class ConfigSection {
     if (value === undefined) return undefined;
     const numbers = value === false ? [] : Array.isArray(value) ? value : [value];
     const isNumber = (item: unknown): item is number => typeof item === 'number' && item >= 0;
-    if (!numbers.every(isNumber)) throw this.#wrongType(key, 'a number from 0 on, two of them, or false');
+    if (!numbers.every(isNumber)) throw this.#wrongType(key, 'one or two non-negative numbers, or false');
     return numbers;
   }
 
@@ -104,7 +104,7 @@ export class ConfigSection {
     const value = this.#table[key];
     if (value === undefined) return undefined;
     if (!Array.isArray(value) || !value.every((item): item is string => typeof item === 'string' && item !== '')) {
-      throw this.#wrongType(key, 'a list of texts');
+      throw this.#wrongType(key, 'a list of strings');
     }
     return value;
   }
@@ -145,7 +145,7 @@ function typeName(value: unknown): string {
   if (Array.isArray(value)) return 'a list';
   if (value instanceof Date) return 'a date';
   const names: Readonly<Record<string, string>> = {
-    string: 'a text',
+    string: 'a string',
     number: 'a number',
     boolean: 'true or false',
     object: 'a table',

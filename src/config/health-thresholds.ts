@@ -16,15 +16,15 @@ interface Measure {
 
 /** The metrics of `health`, keyed by option name. The config file uses `_` instead of `-`. */
 export const thresholds = {
-  memory: { says: 'memory in use, of its limit', unit: '%', worse: 'more', usual: [80, 95] },
+  memory: { says: 'memory in use, % of limit', unit: '%', worse: 'more', usual: [80, 95] },
   disk: { says: 'MB free above the disk limit', unit: 'MB', worse: 'less', usual: [1024, 128] },
   'file-descriptors': { says: 'file descriptors in use', unit: '%', worse: 'more', usual: [80, 95] },
   'queue-length': { says: 'messages in a queue', unit: '', worse: 'more', usual: [1000] },
   unacknowledged: { says: "a queue's unacknowledged messages", unit: '', worse: 'more', usual: [1000] },
-  'connection-churn': { says: 'new connections on a node a second', unit: '/s', worse: 'more', usual: [100] },
-  'channel-churn': { says: 'new channels on a node a second', unit: '/s', worse: 'more', usual: [100] },
+  'connection-churn': { says: 'new connections/s on a node', unit: '/s', worse: 'more', usual: [100] },
+  'channel-churn': { says: 'new channels/s on a node', unit: '/s', worse: 'more', usual: [100] },
   certificates: { says: 'days until a certificate expires', unit: 'days', worse: 'less', usual: [30, 7] },
-  clock: { says: 'seconds that clocks are apart', unit: 's', worse: 'more', usual: [2, 60] },
+  clock: { says: 'clock skew in seconds', unit: 's', worse: 'more', usual: [2, 60] },
 } as const satisfies Readonly<Record<string, Measure>>;
 
 export type ThresholdName = keyof typeof thresholds;
@@ -42,10 +42,10 @@ export function readThreshold(text: string): Given | undefined {
 
 /** Returns why a threshold is invalid, or undefined if it is valid. */
 export function wrongThreshold(name: ThresholdName, [warning, critical, ...rest]: Given): string | undefined {
-  if (rest.length > 0) return `${name} has at most two values, a warning and a critical one`;
+  if (rest.length > 0) return `${name} takes at most two values: warning and critical`;
   if (warning === undefined || critical === undefined || !isWorse(name, warning, critical)) return undefined;
   const way = thresholds[name].worse === 'more' ? 'above' : 'below';
-  return `of ${name} the warning, ${warning}, must not be ${way} the critical value, ${critical}`;
+  return `the warning value of ${name} (${warning}) must not be ${way} the critical value (${critical})`;
 }
 
 /**

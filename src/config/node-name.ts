@@ -42,7 +42,7 @@ export function matchingNode(name: string, nodes: readonly string[], heads: bool
   if (matches.length < 2) return matches[0];
   const byHost = matches.filter((node) => [hostOf(node), shortHost(hostOf(node))].includes(name));
   if (byHost.length === 1) return byHost[0];
-  throw new DataError(`'${name}' may be ${matches.join(' or ')}`, { hint: 'Give the full name.' });
+  throw new DataError(`'${name}' is ambiguous: ${matches.join(' or ')}`, { hint: 'Give the full name.' });
 }
 
 /** True for `head@host` with valid characters in both parts. */

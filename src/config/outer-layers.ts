@@ -35,7 +35,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 /** Reads settings from the command line. Throws UsageError for invalid values. */
 export function flagLayer(flags: SettingsFlags): Layer {
   if (flags['password-stdin'] && flags['password-file'] !== undefined) {
-    throw new UsageError('--password-file and --password-stdin exclude each other');
+    throw new UsageError('--password-file and --password-stdin cannot be combined');
   }
   const url = flags.url === undefined ? undefined : splitUrl(flags.url, reject(UsageError, '--url'));
   const tokenFile = flags['token-file'];
@@ -46,7 +46,7 @@ export function flagLayer(flags: SettingsFlags): Layer {
       ? { from: 'file', file }
       : passwordIn(url, flags.username);
   if (tokenFile !== undefined && (flags.username ?? url?.username ?? password) !== undefined) {
-    throw new UsageError('a token stands in the place of user and password: --token-file excludes both');
+    throw new UsageError('--token-file cannot be combined with a username or password');
   }
   const ssh = flags.ssh === undefined ? undefined : parseSshTarget(flags.ssh, reject(UsageError, '--ssh'));
   const names: Readonly<Record<string, string>> = {
@@ -59,7 +59,7 @@ export function flagLayer(flags: SettingsFlags): Layer {
   };
   const origin = (key: string): string => `flag --${names[key] ?? key}`;
   const { ca, cert, key, tunnel, timeout, longnames } = flags;
-  if (timeout !== undefined && timeout < 0) throw new UsageError('--timeout is a number of seconds from 0 on');
+  if (timeout !== undefined && timeout < 0) throw new UsageError('--timeout must be a number of seconds, 0 or more');
   if (timeout !== undefined && timeout > longestTimeout) throw new UsageError(tooLong('--timeout', timeout));
   return {
     api: known(origin, {

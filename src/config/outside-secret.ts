@@ -66,7 +66,7 @@ const reason = (cause: unknown): string => {
 const firstLine = (text: string): string => text.split(/\r?\n/, 1)[0] ?? '';
 
 const failure = (message: string, origin: string, cause?: unknown): ConfigError =>
-  new ConfigError(message, { hint: `It is named by ${origin}.`, cause });
+  new ConfigError(message, { hint: `Configured by ${origin}.`, cause });
 
 /** Throws ConfigError with a hint that says where the source is configured. */
 export function refuseSecret(message: string, origin: string, cause?: unknown): never {

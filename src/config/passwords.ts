@@ -53,11 +53,11 @@ async function fetchPassword(
     case 'text':
       return value.text;
     case 'stdin':
-      return (await means.readFirstLine?.()) || refuseSecret('stdin holds no password', origin);
+      return (await means.readFirstLine?.()) || refuseSecret('no password on stdin', origin);
     case 'prompt':
-      if (means.askSecret) return means.askSecret(`Password of ${username}: `);
+      if (means.askSecret) return means.askSecret(`Password for ${username}: `);
       throw new UsageError(`the password of ${username} is missing, and there is no terminal to ask for it`, {
-        hint: 'Give it with --password-file, --password-stdin or RABBITCTL_PASSWORD.',
+        hint: 'Provide it with --password-file, --password-stdin or RABBITCTL_PASSWORD.',
       });
     default:
       return outsideSecret({ value, origin }, 'password', means.env);

@@ -26,7 +26,7 @@ export async function convertRabbitmqadminConf(text: string, file: string): Prom
   const { sections, generation } = await sectionsOf(text, file);
   if (sections.size === 0) throw new DataError(`${file} has no section`, { hint: 'Sections look like [production].' });
   const clusters = [...sections].map(([name, section]) => clusterText(name, section, generation));
-  return [`# From ${file}, of rabbitmqadmin ${generation}.`, ...clusters].join('\n\n').concat('\n');
+  return [`# Imported from ${file} (rabbitmqadmin ${generation}).`, ...clusters].join('\n\n').concat('\n');
 }
 
 type Generation = 'v1' | 'v2';
@@ -44,7 +44,7 @@ async function sectionsOf(
   }
   const sections = iniSections(text);
   if (sections === undefined) {
-    throw new DataError(`${file} is a config file of neither rabbitmqadmin`, { hint: `As TOML: ${failure.message}` });
+    throw new DataError(`${file} is not a rabbitmqadmin v1 or v2 config file`, { hint: `As TOML: ${failure.message}` });
   }
   return { sections, generation: 'v1' };
 }
@@ -143,8 +143,8 @@ const reasons: Readonly<Record<string, string>> = {
   vhost: 'use --vhost',
   virtual_host: 'use --vhost',
   declare_vhost: 'use --vhost',
-  ssl_insecure: 'certificates are always verified; give ca',
-  ssl_disable_hostname_verification: 'certificates are always verified; give server_name',
+  ssl_insecure: 'certificates are always verified; set ca',
+  ssl_disable_hostname_verification: 'certificates are always verified; set server_name',
   request_timeout: 'use timeout',
   format: 'use --formatter',
   table_style: 'use --formatter',
@@ -160,9 +160,9 @@ function notTaken(section: Section): string[] {
   const lines = Object.keys(reasons).flatMap((key) =>
     section[key] === undefined || section[key] === 'False'
       ? []
-      : [`# Not taken over: ${key} = ${JSON.stringify(section[key])} (${reasons[key]}).`],
+      : [`# Not imported: ${key} = ${JSON.stringify(section[key])} (${reasons[key]}).`],
   );
   // Omit the values of unknown keys: they may be secrets.
   const unknown = Object.keys(section).filter((key) => !taken.has(key) && reasons[key] === undefined);
-  return [...lines, ...unknown.map((key) => `# Not taken over: ${key.replaceAll(/[^\w-]/g, '?')} (not known here).`)];
+  return [...lines, ...unknown.map((key) => `# Not imported: ${key.replaceAll(/[^\w-]/g, '?')} (unknown key).`)];
 }

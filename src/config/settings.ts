@@ -124,7 +124,7 @@ function overruled(entry: ClusterEntry | undefined, flags: SettingsFlags, [given
     given?.ssh.host === undefined ? env?.ssh.host : undefined,
   ];
   return overrules.flatMap((setting) =>
-    setting ? [`${setting.origin} (${setting.value}) stands in the place of what ${entry.name} says`] : [],
+    setting ? [`${setting.origin} (${setting.value}) overrides the setting of cluster ${entry.name}`] : [],
   );
 }
 

@@ -18,6 +18,6 @@ export function parseSshTarget(text: string, refuse: (why: string) => Error): Ss
   if (!host || user === '' || host.startsWith('-') || /\s/.test(text)) {
     throw refuse(`must be [user@]host[:port], not '${text}'`);
   }
-  if (port && (Number(port) < 1 || Number(port) > 65_535)) throw refuse(`there is no port ${port}`);
+  if (port && (Number(port) < 1 || Number(port) > 65_535)) throw refuse(`invalid port ${port}`);
   return { host, ...(user !== undefined && { user }), ...(port && { port: Number(port) }) };
 }

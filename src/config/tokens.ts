@@ -34,8 +34,8 @@ export class Tokens {
     if (value.from !== 'oauth') {
       const token = (await outsideSecret({ value, origin }, 'token', this.#surroundings.env)).trim();
       if (isToken(token)) return token;
-      throw new ConfigError('what is to be the token is none: it has characters that no token has', {
-        hint: `It is named by ${origin}.`,
+      throw new ConfigError('the token contains invalid characters', {
+        hint: `Configured by ${origin}.`,
       });
     }
     const { oauthToken } = await import('./oauth/oauth-token.js');

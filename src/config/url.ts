@@ -15,9 +15,9 @@ export function splitUrl(text: string, refuse: (why: string) => Error): SplitUrl
   const example = 'such as https://mq1:15671';
   if (!/^[a-z][a-z0-9+.-]*:\/\//i.test(text)) throw refuse(`must be a URL, ${example}`);
   const parsed = parse(text.replaceAll('{host}', marker));
-  if (parsed === undefined) throw refuse(`cannot be read as a URL, ${example}`);
+  if (parsed === undefined) throw refuse(`must be a valid URL, ${example}`);
   if (!['http:', 'https:'].includes(parsed.protocol)) throw refuse(`must begin with http:// or https://, ${example}`);
-  if (parsed.search || parsed.hash) throw refuse('must end after the path: no ? and no #');
+  if (parsed.search || parsed.hash) throw refuse('must not contain a query (?) or fragment (#)');
   const path = parsed.pathname.replace(/\/+$/, '').replace(/\/api$/, '');
   return {
     url: `${parsed.protocol}//${parsed.host}${path}`.replaceAll(marker, '{host}'),

@@ -37,11 +37,11 @@ function parseText(scanner: Scanner, bytes: number[]): undefined {
 /** Appends the whole bytes of an integer. Returns the remaining bits in Erlang notation: `5:3`. */
 function parseInteger(scanner: Scanner, bytes: number[]): string | undefined {
   const match = scanner.match(integer);
-  if (match === undefined) throw scanner.error('no part of a binary');
+  if (match === undefined) throw scanner.error('expected a binary segment');
   const [, digits = '0', bits = '8'] = match;
   const value = BigInt(digits);
   let left = Number(bits);
-  if (left > widestSegment) throw scanner.error(`a part of ${bits} bits is too wide`);
+  if (left > widestSegment) throw scanner.error(`a segment of ${bits} bits is too wide`);
   for (; left >= 8; left -= 8) bytes.push(Number((value >> BigInt(left - 8)) & 255n));
   return left === 0 ? undefined : `${value & ((1n << BigInt(left)) - 1n)}:${left}`;
 }

@@ -16,7 +16,7 @@ export function parseLeaf(scanner: Scanner): Term {
   if (handle !== undefined) return new Opaque(handle[0]);
   const name = scanner.match(unquotedAtom);
   if (name !== undefined) return atom(name[0]);
-  throw scanner.error(scanner.atEnd() ? 'the text ends too early' : 'no term starts here');
+  throw scanner.error(scanner.atEnd() ? 'unexpected end of input' : 'expected a term');
 }
 
 /** Converts a regex match to an integer or float. */
@@ -30,7 +30,7 @@ function parseNumber(scanner: Scanner, match: RegExpExecArray): Term {
 }
 
 function float(scanner: Scanner, value: number): Term {
-  if (!Number.isFinite(value)) throw scanner.error('a float too large');
+  if (!Number.isFinite(value)) throw scanner.error('float out of range');
   return Number.isInteger(value) ? new Float(value) : value;
 }
 
@@ -38,7 +38,7 @@ function digitsToInteger(scanner: Scanner, digits: string, base: number): bigint
   let value = 0n;
   for (const character of digits) {
     const digit = Number.parseInt(character, 36);
-    if (base < 2 || base > 36 || digit >= base) throw scanner.error(`no digits of base ${base}`);
+    if (base < 2 || base > 36 || digit >= base) throw scanner.error(`invalid digits for base ${base}`);
     value = value * BigInt(base) + BigInt(digit);
   }
   return value;

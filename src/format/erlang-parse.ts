@@ -99,7 +99,7 @@ function entriesOf(items: readonly Term[]): [Term, Term][] {
 function expectEnd(scanner: Scanner): void {
   scanner.take('.');
   scanner.skipSpace();
-  if (!scanner.atEnd()) throw scanner.error('there is more text behind the term');
+  if (!scanner.atEnd()) throw scanner.error('unexpected text after the term');
 }
 
 /** Array.isArray does not narrow read-only arrays. */

@@ -93,7 +93,7 @@ export class Scanner {
     const [, braced, hexadecimal, octal, control, simple] = found;
     if (braced !== undefined || hexadecimal !== undefined) {
       const code = Number.parseInt(braced ?? hexadecimal ?? '', 16);
-      if (code > 0x10ffff) throw this.error('no such character');
+      if (code > 0x10ffff) throw this.error('invalid code point');
       return String.fromCodePoint(code);
     }
     if (octal !== undefined) return String.fromCharCode(Number.parseInt(octal, 8));

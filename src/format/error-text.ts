@@ -50,7 +50,7 @@ function factsOf(error: unknown, options: ErrorOptions): Facts & Record<string, 
 const detailsOf = (error: unknown): Properties => (error instanceof CliError ? (error.details as Properties) : {});
 
 const bugHint = ({ stack }: ErrorOptions): string =>
-  `This is a bug in rabbitctl${stack ? '' : '; --print-stacktrace shows where it is'}`;
+  `This is a bug in rabbitctl${stack ? '' : '; --print-stacktrace shows the stack trace'}`;
 
 function prose({ message, hint, stack }: Facts, paint: Paint, safe: (text: string) => string): string {
   // A silent check reports failure only through its exit code.

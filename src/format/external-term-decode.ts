@@ -25,7 +25,7 @@ class Reader {
   }
 
   take(length: number): Buffer {
-    if (this.#at + length > this.#bytes.length) throw new RangeError('an Erlang term that is cut off');
+    if (this.#at + length > this.#bytes.length) throw new RangeError('truncated Erlang term');
     this.#at += length;
     return this.#bytes.subarray(this.#at - length, this.#at);
   }
@@ -69,7 +69,7 @@ function decode(reader: Reader): Term {
     case 119:
       return atom(reader.take(reader.unsigned(1)).toString());
     default:
-      throw new RangeError(`an Erlang term of kind ${tag}`);
+      throw new RangeError(`unsupported Erlang term tag ${tag}`);
   }
 }
 

@@ -24,7 +24,7 @@ function encode(term: Term): Buffer {
   if (isProperties(term)) {
     return encodeList(Object.entries(term).map(([key, value]) => new Tuple(new Atom(key), value)));
   }
-  throw new TypeError('this term has no external form');
+  throw new TypeError('this term cannot be encoded');
 }
 
 const nil = Buffer.from([106]);

@@ -6,11 +6,11 @@ import { inflateSync } from 'node:zlib';
  */
 export function externalTermJson(bytes: Uint8Array): string {
   const whole = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  if (whole[0] !== 131) throw new Error('it does not begin like an Erlang term');
+  if (whole[0] !== 131) throw new Error('the Erlang term header is missing');
   const packed = whole[1] === 80;
   const reader = new Reader(packed ? inflateSync(whole.subarray(6)) : whole.subarray(1));
   const text = reader.term();
-  if (!reader.atEnd) throw new Error('something follows the term');
+  if (!reader.atEnd) throw new Error('unexpected data after the term');
   return text;
 }
 
@@ -57,7 +57,7 @@ class Reader {
       case 116:
         return this.#map(this.#unsigned(4));
       default:
-        throw new Error(`definitions hold no term with the tag ${tag}`);
+        throw new Error(`term tag ${tag} is not valid in definitions`);
     }
   }
 
@@ -65,12 +65,12 @@ class Reader {
   #list(length: number): string {
     const isObject = length > 0 && this.#bytes[this.#at] === 104;
     const items = Array.from({ length }, () => (isObject ? this.#pair() : this.term()));
-    if (this.#unsigned(1) !== 106) throw new Error('a list does not end as lists do');
+    if (this.#unsigned(1) !== 106) throw new Error('a list is not properly terminated');
     return isObject ? `{${items.join(',')}}` : `[${items.join(',')}]`;
   }
 
   #pair(): string {
-    if (this.#unsigned(1) !== 104 || this.#unsigned(1) !== 2) throw new Error('a list holds more than pairs');
+    if (this.#unsigned(1) !== 104 || this.#unsigned(1) !== 2) throw new Error('a list mixes pairs with other terms');
     return this.#member();
   }
 
@@ -94,7 +94,7 @@ class Reader {
   }
 
   #take(length: number): Buffer {
-    if (this.#at + length > this.#bytes.length) throw new RangeError('the term ends too early');
+    if (this.#at + length > this.#bytes.length) throw new RangeError('the term is truncated');
     this.#at += length;
     return this.#bytes.subarray(this.#at - length, this.#at);
   }

@@ -16,7 +16,7 @@ export async function pass({ start, verbatim, writesFiles }: Passed, outlets: Ou
     await outlets[stream].write(filters[stream]?.take(chunk) ?? chunk);
     if (!outlets.stdout.closed) return;
     told = true;
-    throw new ReaderGone('the reader of our output has gone');
+    throw new ReaderGone('the reader closed stdout');
   };
   const sink: Sink = (stream, chunk) => {
     const written = copy(stream, chunk);

@@ -10,7 +10,7 @@ export type Result =
   /** One value. */
   | { readonly kind: 'value'; readonly value: Term }
   | Rows
-  /** Raw bytes for stdout, as they come; a terminal gets them made visible. */
+  /** Raw bytes for stdout, streamed; control characters are escaped on a terminal. */
   | { readonly kind: 'bytes'; readonly chunks: AsyncIterable<Uint8Array> }
   | Passed
   | PerNode;

@@ -27,20 +27,20 @@ export function chosenServices(
   const missing = protocols?.find((protocol) => !names.includes(protocol));
   if (missing !== undefined)
     throw new DataError(`no node of ${cluster} listens for ${missing}`, {
-      hint: `There are ${[...new Set(names)].join(', ')}.`,
+      hint: `Available protocols: ${[...new Set(names)].join(', ')}.`,
     });
   const chosen = services.filter(({ protocol }) => (protocols ?? usual).includes(protocol));
   if (chosen.length === 0) throw new DataError(`no node of ${cluster} listens for ${usual.join(', ')}`);
   const unknown = Object.keys(ports).find((name) => !chosen.some((service) => service.name === name));
   if (unknown !== undefined)
-    throw new DataError(`--port: ${unknown} is not among what is balanced`, {
-      hint: `There are ${chosen.map(({ name }) => name).join(', ')}.`,
+    throw new DataError(`--port: ${unknown} is not a load-balanced service`, {
+      hint: `Services: ${chosen.map(({ name }) => name).join(', ')}.`,
     });
   const bound = chosen.map((service) => ({ ...service, bind: ports[service.name] ?? service.port }));
   const twice = bound.find(({ bind }, at) => bound.findIndex((other) => other.bind === bind) < at);
   if (twice !== undefined)
-    throw new DataError(`port ${twice.bind} would be opened twice, for ${twice.name} too`, {
-      hint: `Give it another one: --port ${twice.name}=PORT`,
+    throw new DataError(`port ${twice.bind} for ${twice.name} is already used by another service`, {
+      hint: `Choose a different port: --port ${twice.name}=PORT`,
     });
   return bound;
 }

@@ -41,8 +41,8 @@ export interface ClusterServices {
 export async function clusterServices(cluster: Cluster): Promise<ClusterServices> {
   const [members, listeners] = [await memberNames(cluster.api), await getListeners(cluster.api)];
   if (listeners.length === 0)
-    throw new CheckFailed(`${cluster.name} tells no listeners`, {
-      hint: 'They are told to users with the tag monitoring or administrator alone.',
+    throw new CheckFailed(`${cluster.name} reports no listeners`, {
+      hint: 'Only users with the monitoring or administrator tag can see listeners.',
     });
   // Resolve the name of a node that is known only by address: it is one of the members.
   if (cluster.nodes.some(({ name }) => !name.includes('@'))) await cluster.target();

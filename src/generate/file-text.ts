@@ -12,22 +12,22 @@ export function madeOf(
   more: readonly string[] = [],
 ): string {
   const lines = [
-    `Made by: rabbitctl generate ${what}, of ${cluster}: ${members.join(', ')}`,
-    ...nodesDown(services, 'when this was made'),
+    `Created by rabbitctl generate ${what} for ${cluster}: ${members.join(', ')}`,
+    ...nodesDown(services, 'at generation time'),
     ...more,
   ];
   return lines.map((line) => `# ${visible(line)}\n`).join('');
 }
 
 /** Describes the nodes that are down: one line for those with an assumed port, one for those omitted. */
-export function nodesDown(services: readonly Service[], when: 'now' | 'when this was made'): readonly string[] {
+export function nodesDown(services: readonly Service[], when: 'now' | 'at generation time'): readonly string[] {
   const assumed = services.flatMap(({ servers }) => servers.filter((server) => server.assumed).map(({ node }) => node));
   const leftOut = services.flatMap((service) => service.leftOut);
   const line = (nodes: readonly string[], what: string) =>
     nodes.length === 0 ? [] : [`Down ${when}, and ${what}: ${[...new Set(nodes)].join(', ')}`];
   return [
-    ...line(assumed, 'taken to listen where the others do'),
-    ...line(leftOut, 'left out until this is generated again, because their ports are not known'),
+    ...line(assumed, 'assumed to use the same ports as the other nodes'),
+    ...line(leftOut, 'omitted until this file is regenerated, because their ports are unknown'),
   ];
 }
 

@@ -12,7 +12,7 @@ export interface NginxOptions {
  * passthrough. nginx detects that a node is down when a client's connection fails, and then tries the next node.
  */
 export function nginx(of: ClusterServices, services: readonly BoundService[], options: NginxOptions): string {
-  const note = ['Include it at the outermost level of nginx.conf, beside http { }; it needs the stream module.'];
+  const note = ['Include this file at the top level of nginx.conf, next to http { }; it needs the stream module.'];
   const blocks = services.map((service) => block(service, options)).join('\n');
   return `${madeOf('nginx', of, services, note)}
 stream {

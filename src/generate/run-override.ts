@@ -24,12 +24,12 @@ export async function runOverride({ cluster, flags, note }: AskedOverride): Prom
   const descriptors = flags['file-descriptors'];
   for (const { name, fd_used: used } of nodes)
     if (descriptors !== undefined && used !== undefined && used * 2 > descriptors)
-      note(`${name} has ${used} file descriptors open: ${descriptors} leave it little room`);
+      note(`${name} has ${used} file descriptors open: a limit of ${descriptors} leaves little headroom`);
   const most = bytesOf(flags['memory-max']);
   for (const { name, mem_limit: limit } of nodes)
     if (most !== undefined && limit !== undefined && most <= limit)
       note(
-        `${name} blocks publishers at ${limit} bytes of memory: with ${flags['memory-max']} the kernel ends it before`,
+        `${name} blocks publishers at ${limit} bytes of memory: with ${flags['memory-max']} the kernel kills it first`,
       );
   const text = systemdOverride(cluster.name, nodes, {
     ...{ fileDescriptors: descriptors, memoryMax: flags['memory-max'], tasks: flags.tasks, restart: flags.restart },

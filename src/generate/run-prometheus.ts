@@ -23,7 +23,7 @@ export async function runPrometheus({ cluster, flags, note }: AskedPrometheus): 
   const of = await clusterServices(cluster);
   const text = prometheus(of, { ...flags, caFile: flags['ca-file'] });
   const without = withoutMetrics(of, flags.tls);
-  if (without.length > 0) note(`No listener for Prometheus, and so not in it: ${without.join(', ')}`);
+  if (without.length > 0) note(`Omitted nodes without a Prometheus listener: ${without.join(', ')}`);
   for (const line of nodesDown([chosenService(of, flags.tls)], 'now')) note(line);
   return fileResult(text);
 }

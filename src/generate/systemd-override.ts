@@ -38,9 +38,9 @@ export function systemdOverride(cluster: string, nodes: readonly ClusterNode[], 
     ...[`TimeoutStartSec=${startSeconds}`, `TimeoutStopSec=${stopSeconds}`],
     ...[`Restart=${restart}`, ...(restart === 'no' ? [] : ['RestartSec=10'])],
   ];
-  return `# Made by: rabbitctl generate systemd-override, of ${visible(cluster)}
-${now.join('')}# Put it on each node into /etc/systemd/system/rabbitmq-server.service.d/limits.conf, then: systemctl daemon-reload.
-# Limits hold from the node's next start on, such as a rolling-restart.
+  return `# Created by rabbitctl generate systemd-override for ${visible(cluster)}
+${now.join('')}# Install on each node as /etc/systemd/system/rabbitmq-server.service.d/limits.conf, then: systemctl daemon-reload.
+# The limits take effect when the node next starts, for example in a rolling-restart.
 [Service]
 ${lines.join('\n')}
 `;

@@ -16,7 +16,7 @@ export function toldPort(node: string, port: unknown): number {
 }
 
 const odd = (node: string, what: string, value: unknown): DataError =>
-  new DataError(`${node} is told to listen on what is no ${what}: ${JSON.stringify(value)}`, {
+  new DataError(`${node} reports an invalid listener ${what}: ${JSON.stringify(value)}`, {
     node,
-    hint: 'No broker says that: see who answers at the address of the HTTP API. Nothing was made.',
+    hint: 'RabbitMQ never reports such a value: check which server answers at the HTTP API address. Nothing was generated.',
   });

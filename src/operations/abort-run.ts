@@ -34,7 +34,7 @@ export async function abortRun(
         nodes.map((node) => retreat(engine, node).catch((error) => unlessLeft(engine, node, error, takeOver))),
       );
       if (!(await console.confirm(questionOf(ways)))) {
-        console.print('Nothing was touched: the run is still there.\n');
+        console.print('Nothing was changed: the run is still open.\n');
         return exitCodeOf({ outcome: 'paused' }, false);
       }
       await engine.lock.take(plan);
@@ -66,12 +66,12 @@ async function giveUp(engine: Engine, ways: readonly Retreat[]): Promise<number>
     const { seconds, waited } = stopwatch;
     const nodes = Object.fromEntries(ends.map(({ name, standing }) => [name, standing]));
     const out = ends.filter(({ inService }) => !inService).map(({ name }) => name);
-    const message = `the run is given up; ${out.length === 0 ? 'every node is in service' : `not in service: ${out.join(', ')}`}`;
+    const message = `the run was aborted; ${out.length === 0 ? 'every node is in service' : `not in service: ${out.join(', ')}`}`;
     engine.emit({ event: 'ended', outcome: 'aborted', message, nodes, seconds, waited });
     return exitCodeOf({ outcome: 'aborted' }, false);
   } catch (error) {
     await engine.lock.pause().catch(() => engine.lock.drop());
-    if (engine.signal.aborted) throw new Interrupted('interrupted: the run is still there', { cause: error });
+    if (engine.signal.aborted) throw new Interrupted('interrupted: the run is still open', { cause: error });
     throw error;
   }
 }
@@ -82,20 +82,20 @@ async function giveUp(engine: Engine, ways: readonly Retreat[]): Promise<number>
  */
 function unlessLeft(engine: Engine, { name }: NodePlan, error: unknown, takeOver: boolean): Retreat {
   if (mayBeLeft(engine, error)) {
-    return { words: `${name} is not reached, and is left as it is: ${error.message}`, go: async () => {} };
+    return { words: `${name} is unreachable and will be left as it is: ${error.message}`, go: async () => {} };
   }
   if (!(error instanceof Unavailable || error instanceof TimedOut)) throw error;
   const command = commandToType(commandOf[engine.plan.options.kind], ['abort'], {
     'take-over': takeOver,
     'allow-unreached-node': true,
   });
-  const way = `If it does not come back, give the run up and leave ${name} as it is: ${command}`;
-  throw new Unavailable(`${name} cannot be looked at: ${error.message}`, {
+  const way = `If it does not come back, abort the run and leave ${name} as it is: ${command}`;
+  throw new Unavailable(`${name} could not be checked: ${error.message}`, {
     ...{ node: name, cause: error, hint: error.hint === undefined ? way : `${error.hint}\n${way}` },
   });
 }
 
 function questionOf(ways: readonly Retreat[]): string {
   const lines = ways.flatMap(({ words }) => words ?? []);
-  return [...lines, 'Nodes that are done stay as they are.', 'Give this run up?'].join('\n');
+  return [...lines, 'Nodes that are done stay as they are.', 'Abort this run?'].join('\n');
 }

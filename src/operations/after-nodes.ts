@@ -99,7 +99,7 @@ async function dropLeftCopy(engine: Engine, member: Member, node: NodePlan): Pro
   if ((await member.service.probe()).service === 'active') return dropDataCopy(context);
   const left = await leftCopy(context);
   if (left !== undefined)
-    context.warn(`it is down, and a copy of its data is left in ${left}: remove it when it is up`);
+    context.warn(`the node is down; a copy of its data remains in ${left}: remove it once the node is up`);
 }
 
 async function forgetUnits({ launcher, name }: Member, engine: Engine): Promise<void> {

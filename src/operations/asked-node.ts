@@ -26,7 +26,7 @@ export function askedOfNode(kind: NodeKind, words: readonly string[]): AskedOfNo
   if (surplus.length > 0) throw new UsageError(`too many arguments: ${surplus.join(' ')}`, { hint: usage(kind) });
   const asksForRun = action === undefined || action === 'plan' || action === 'run';
   if (asksForRun && nodes.length < least) {
-    throw new UsageError(least === 1 ? 'which node?' : 'which nodes?', { hint: usage(kind) });
+    throw new UsageError(least === 1 ? 'missing node name' : 'missing node names', { hint: usage(kind) });
   }
   return { action: action ?? 'run', nodes, run: action === 'history' ? rest[0] : undefined };
 }
@@ -42,7 +42,7 @@ function usage(kind: NodeKind): string {
     'replace-node': ['rabbit@mq2', 'rabbit@mq4'],
   };
   const example = kind === 'create-cluster' || kind === 'replace-node' ? nodes[kind] : ['rabbit@mq2'];
-  return `${commandToType(commandOf[kind], example)}, or first: ${commandToType(commandOf[kind], ['plan', ...example])}. Of a run that is under way: status, resume, abort`;
+  return `${commandToType(commandOf[kind], example)}, or first: ${commandToType(commandOf[kind], ['plan', ...example])}. For a run in progress: status, resume, abort`;
 }
 
 /** Validates the command line without contacting the cluster. Throws UsageError. */

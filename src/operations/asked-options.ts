@@ -84,12 +84,12 @@ export const nothingAsked: AskedOptions = {
 /** Builds the run options. Throws UsageError for invalid combinations. */
 export function runOptionsOf(kind: RunKind, asked: AskedOptions): RunOptions {
   if (kind === 'upgrade' && asked.to === undefined) {
-    throw new UsageError('to which version?', {
-      hint: `Say it with --to: ${commandToType('rolling-upgrade', [], { to: '4.0.9' })}`,
+    throw new UsageError('missing target version', {
+      hint: `Specify it with --to: ${commandToType('rolling-upgrade', [], { to: '4.0.9' })}`,
     });
   }
   if (asked['cold-backup'] && asked['backup-dir'] === undefined) {
-    throw new UsageError('--cold-backup needs --backup-dir, to put the backups there');
+    throw new UsageError('--cold-backup needs --backup-dir, the directory for the backups');
   }
   const commands = commandsOf(kind, asked);
   const hook = (argv: readonly string[] | undefined): Hook | undefined => argv && { argv, where: asked['hook-on'] };
@@ -117,17 +117,17 @@ export function runOptionsOf(kind: RunKind, asked: AskedOptions): RunOptions {
 function creationOf(asked: AskedOptions) {
   const { admin, guest = 'keep' } = asked;
   const [adminPasswordFile, guestPasswordFile] = [asked['admin-password-file'], asked['guest-password-file']];
-  if (admin === '') throw new UsageError('--admin: a user has a name');
+  if (admin === '') throw new UsageError('--admin: the user name must not be empty');
   if (adminPasswordFile !== undefined && admin === undefined) {
-    throw new UsageError('--admin-password-file is the password of --admin NAME');
+    throw new UsageError('--admin-password-file needs --admin NAME');
   }
   const changes = guest === 'change-password';
   if (guestPasswordFile !== undefined && !changes) {
-    throw new UsageError('--guest-password-file is for --guest change-password');
+    throw new UsageError('--guest-password-file needs --guest change-password');
   }
   if (changes && admin !== undefined && adminPasswordFile === undefined && guestPasswordFile === undefined) {
-    throw new UsageError('one password can be asked for, not two', {
-      hint: 'Name a file for one of them: --admin-password-file or --guest-password-file',
+    throw new UsageError('cannot prompt for two passwords', {
+      hint: 'Pass one of them in a file: --admin-password-file or --guest-password-file',
     });
   }
   const place = (file: string | undefined) => (file === undefined ? undefined : resolve(file));
@@ -142,7 +142,7 @@ function commandsOf(kind: RunKind, asked: AskedOptions): CommandTemplates | unde
   const { 'version-command': version, 'stage-command': stage } = asked;
   const some = [install, stop, start, version, stage].some((argv) => argv !== undefined);
   if (kind === 'upgrade' && asked.packages !== 'command') {
-    if (some) throw new UsageError('commands of your own need --packages command');
+    if (some) throw new UsageError('custom commands need --packages command');
     return undefined;
   }
   if (kind !== 'upgrade' && !some) return undefined;
@@ -152,7 +152,7 @@ function commandsOf(kind: RunKind, asked: AskedOptions): CommandTemplates | unde
   throw new UsageError(
     kind === 'upgrade'
       ? '--packages command needs --install-command, --stop-command, --start-command and --version-command'
-      : 'commands of your own are three: --stop-command, --start-command and --version-command',
+      : 'custom commands need all of --stop-command, --start-command and --version-command',
   );
 }
 
@@ -166,8 +166,8 @@ export function timeoutsOf(asked: Readonly<Record<string, number>>): RunOptions[
   for (const state of Object.keys(asked)) {
     if (known.includes(state)) continue;
     const likely = nearest(state, known);
-    throw new UsageError(`--state-timeout: there is no state ${state}`, {
-      hint: likely === undefined ? `There are ${known.join(', ')}.` : `Did you mean ${likely}?`,
+    throw new UsageError(`--state-timeout: unknown state ${state}`, {
+      hint: likely === undefined ? `Valid states: ${known.join(', ')}.` : `Did you mean ${likely}?`,
     });
   }
   return asked as Partial<Record<StateName, number>>;

@@ -35,7 +35,7 @@ export async function stageAgain({ member, plan, engine, warn }: NodeContext): P
     await engine.stopwatch.waiting(() => member.packages.stage(plan.candidate ?? '', 120_000));
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
-    warn(`${error.message}: goes on with what is there already`);
+    warn(`${error.message}; continuing with the packages already downloaded`);
   }
 }
 

@@ -20,7 +20,7 @@ export async function clusterState(
   try {
     const untold = isLocked ? await engine.lock.announce(undefined, state) : undefined;
     if (untold !== undefined) {
-      engine.emit({ event: 'warning', message: `the lock in the cluster is not up to date: ${untold}` });
+      engine.emit({ event: 'warning', message: `the cluster lock could not be updated: ${untold}` });
     }
     await perform(engine.plan.options.timeouts[state] ?? defaultTimeouts[state]);
     const [seconds, awaited] = [(clock.now() - begun) / 1000, stopwatch.waited - waited];

@@ -35,7 +35,7 @@ export async function prepareDataCopy(context: NodeContext): Promise<void> {
     runAsRoot(member.node.host, argv, { deadline: timeout * 1000 }),
   );
   if (code === 0) return;
-  const what = `the data of ${member.name} cannot be marked for the way back`;
+  const what = `the data of ${member.name} cannot be marked for a rollback`;
   throw new CheckFailed(what, { node: member.name, hint: stderr.trim() });
 }
 
@@ -48,7 +48,7 @@ export async function keepData(context: NodeContext): Promise<void> {
   const limit = engine.plan.options.overrides.includes('small-disk') ? 0 : (plan.diskFreeLimit ?? 0);
   const { code, stderr } = await asRoot(context, keepScript, context.timeout, [String(Math.ceil(limit / 1024))]);
   if (code === 0) return;
-  throw new CheckFailed(`the data of ${context.member.name} cannot be kept for the way back`, {
+  throw new CheckFailed(`the data of ${context.member.name} cannot be copied for a rollback`, {
     node: context.member.name,
     hint: stderr.trim(),
   });
@@ -80,13 +80,13 @@ export async function restoreData(context: NodeContext): Promise<void> {
     const aside = stdout.trim();
     if (aside !== '')
       context.note(
-        `its data are those of before; what was there until now is in ${aside}: remove it when nothing is missed`,
+        `its previous data was restored; the replaced data is in ${aside}: remove it once you no longer need it`,
       );
     return;
   }
-  throw new CheckFailed(`the data of ${context.member.name} cannot be put back`, {
+  throw new CheckFailed(`the data of ${context.member.name} cannot be restored`, {
     node: context.member.name,
-    hint: `${stderr.trim()}\nIt is in ${copyOf(context)}.`,
+    hint: `${stderr.trim()}\nThe copy is in ${copyOf(context)}.`,
   });
 }
 
@@ -127,7 +127,7 @@ copy=$1
 cd /var/lib/rabbitmq || exit
 needs=$(du -sk mnesia | cut -f1) free=$(df -Pk . | awk 'NR==2 { print $4 }')
 [ $((needs + $2)) -lt "$free" ] ||
-  { echo "$needs kB are needed, $free kB are free, and with less than $2 kB RabbitMQ blocks all who publish" >&2; exit 1; }
+  { echo "$needs kB are needed, $free kB are free, and with less than $2 kB RabbitMQ blocks all publishers" >&2; exit 1; }
 files() { (cd "$1" && find . ! -type d -printf '%s %p\\n' | sort | sha256sum); }
 rm -rf "$copy.unfinished" && cp -a --reflink=auto mnesia "$copy.unfinished" && sync || exit
 [ "$(files mnesia)" = "$(files "$copy.unfinished")" ] || { echo 'the copy does not have the same files as the data' >&2; exit 1; }

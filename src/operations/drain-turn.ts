@@ -50,7 +50,7 @@ async function howItIs({ context, mark }: Stop<DrainFacts>): Promise<string> {
   try {
     if (await isDrained(member, peers)) return stateTruths['verify-drain'];
     mark('to-do');
-    return 'the node is not drained, and in service';
+    return 'the node is in service and not drained';
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     return stateTruths[state];

@@ -77,7 +77,7 @@ async function takeNodes(
       continue;
     }
     const member = memberNamed(engine, node.name);
-    if (member === undefined) throw new Paused('gate', `${node.name} is not a member any more`, { node: node.name });
+    if (member === undefined) throw new Paused('gate', `${node.name} is no longer a member`, { node: node.name });
     await takeTurn(engine, member, node, (now) => standing.set(node.name, now));
     await canary(engine, standing, doneBefore);
   }
@@ -90,10 +90,10 @@ async function canary(engine: Engine, standing: Map<string, NodeStanding>, doneB
   const done = [...standing.values()].filter((value) => value === 'done').length;
   const turns = done - alreadyDone;
   if (count === undefined || turns !== count || doneBefore - alreadyDone >= count || done === standing.size) return;
-  const question = `${done} of ${standing.size} nodes ${done === 1 ? 'is' : 'are'} done. Go on with the others?`;
+  const question = `${done} of ${standing.size} nodes ${done === 1 ? 'is' : 'are'} done. Continue with the others?`;
   // --yes does not answer this prompt: the operator asked for the pause to inspect the cluster.
   if (!engine.person || !(await engine.confirm(question))) {
-    throw new Paused('canary', `stopped after ${turns} node${turns === 1 ? '' : 's'}, as asked`);
+    throw new Paused('canary', `stopped after ${turns} node${turns === 1 ? '' : 's'}, as requested`);
   }
 }
 
@@ -111,7 +111,7 @@ async function stopped(engine: Engine, error: unknown): Promise<Ended> {
       if (failure instanceof Locked) return;
       engine.emit({
         event: 'warning',
-        message: `the lock in the cluster still says that we are at work: ${failure.message}`,
+        message: `the cluster lock could not be marked as paused: ${failure.message}`,
       });
     });
   }

@@ -24,19 +24,19 @@ export async function enableFlags(engine: Engine, timeout: number): Promise<void
 }
 
 const khepriQuestion =
-  'khepri_db moves all metadata from Mnesia to Khepri, cannot be undone, and needs every node. Back up first. Turn it on now?';
+  'khepri_db moves all metadata from Mnesia to Khepri, cannot be undone, and needs every node. Back up first. Enable it now?';
 
 async function wanted(engine: Engine, names: readonly string[]): Promise<boolean> {
   const { featureFlags } = engine.plan.options;
   if (featureFlags === 'enable') return true;
-  const question = `These feature flags are off, and cannot be turned off again once they are on:\n  ${names.join('\n  ')}\nTurn them on?`;
+  const question = `These feature flags are disabled, and enabling them cannot be undone:\n  ${names.join('\n  ')}\nEnable them?`;
   if (featureFlags === 'ask' && (await engine.confirm(question))) return true;
   stayOff(engine, names);
   return false;
 }
 
 function stayOff(engine: Engine, names: readonly string[]): void {
-  const message = `feature flags that stay off: ${names.join(', ')}. To turn one on later: ${commandToType('enable_feature_flag', ['NAME'])}`;
+  const message = `feature flags left disabled: ${names.join(', ')}. To enable one later: ${commandToType('enable_feature_flag', ['NAME'])}`;
   engine.emit({ event: 'warning', message });
 }
 
@@ -55,5 +55,5 @@ async function enable(engine: Engine, name: string, timeout: number): Promise<vo
   };
   const report = (reason: string) => emit({ event: 'waiting', state: 'flags', reason });
   await engine.stopwatch.waiting(() => waitUntil(isOn, { clock, signal, timeout, report, every: 1000 }));
-  emit({ event: 'note', message: `feature flag ${name} is on` });
+  emit({ event: 'note', message: `feature flag ${name} is enabled` });
 }

@@ -28,7 +28,7 @@ export function runsOf(state: string, cluster: string, members: readonly string[
 
 /** Throws CheckFailed because there is no run to continue. */
 export function noRun(kind: RunKind, hint: string): never {
-  throw new CheckFailed(`there is no ${commandOf[kind]} of this cluster to go on with`, { hint });
+  throw new CheckFailed(`there is no unfinished ${commandOf[kind]} of this cluster`, { hint });
 }
 
 /** Matches by members, because the same cluster may be addressed by another name or node. */

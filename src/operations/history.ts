@@ -12,8 +12,9 @@ export function history(console: Console, run: string | undefined, json: boolean
   if (run === undefined) return { kind: 'rows', columns: historyColumns, rows: historyRows(runs), streamed: false };
   const found = runs.find((candidate) => candidate.run === run);
   if (found === undefined) {
-    throw new CheckFailed(`this machine knows no run ${run} of this cluster`, {
-      hint: runs.length === 0 ? 'It knows none at all.' : `It knows ${runs.map((known) => known.run).join(', ')}.`,
+    throw new CheckFailed(`this machine has no record of run ${run} of this cluster`, {
+      hint:
+        runs.length === 0 ? 'No runs are recorded.' : `Recorded runs: ${runs.map((known) => known.run).join(', ')}.`,
     });
   }
   const report = runReport(found);

@@ -5,7 +5,7 @@ import type { Clock } from './clock.js';
 export async function inTime<T>(clock: Clock, seconds: number, work: Promise<T>): Promise<T> {
   const over = new AbortController();
   const late = clock.sleep(seconds * 1000, over.signal).then(() => {
-    throw new TimedOut(`not done in ${seconds} s`);
+    throw new TimedOut(`timed out after ${seconds} s`);
   });
   late.catch(() => {});
   try {

@@ -41,7 +41,7 @@ export async function runJob(
       await begin();
       const now = await member.launcher.state(name);
       code = now.state === 'absent' ? 1 : now.code;
-      return now.state === 'running' ? `${job} is under way` : true;
+      return now.state === 'running' ? `${job} is in progress` : true;
     },
     { every: 1000, helps: (error) => error instanceof Unavailable || error instanceof TimedOut },
   );
@@ -83,5 +83,5 @@ async function demand(context: NodeContext, mayBegin: MayBegin): Promise<void> {
     if (error instanceof CliError) return error.message;
     throw error;
   });
-  if (answer !== true) throw new Paused(state, `not begun, because ${answer}`, { node: member.name });
+  if (answer !== true) throw new Paused(state, `not started, because ${answer}`, { node: member.name });
 }

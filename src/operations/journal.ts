@@ -50,7 +50,8 @@ export class Journal {
 
   /** Throws FileError. */
   write(event: RunEvent): void {
-    const way = 'Make room there, or mend it. The run is there already: go on with its sub-form resume.';
+    const way =
+      'Free up disk space or fix the file. The run has already started: continue it with the resume subcommand.';
     const append = () => {
       writeSync(this.#file, `${JSON.stringify(event)}\n`);
       fsyncSync(this.#file);

@@ -14,7 +14,7 @@ export function lazyPackages(name: PackageManager['name'], find: () => Promise<P
     return known;
   };
   const certain = (): PackageManager => {
-    if (known === undefined) throw new Defect('the package manager was not asked before it is used');
+    if (known === undefined) throw new Defect('the package manager was used before it was detected');
     return known;
   };
   return {

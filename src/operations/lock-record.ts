@@ -45,7 +45,7 @@ export function lockRecordOf(value: unknown, members: readonly string[]): LockRe
 export function whoHolds(record: LockRecord): string {
   const { owner, started, heartbeat, node, state, paused } = record;
   const place = node === undefined ? (state ?? 'the beginning') : `${node}: ${state}`;
-  return `${owner.user} on ${owner.host} (process ${owner.pid}), since ${started}, last seen ${heartbeat}, ${paused ? 'paused' : 'at work'} at ${place}`;
+  return `${owner.user} on ${owner.host} (process ${owner.pid}), since ${started}, last seen ${heartbeat}, ${paused ? 'paused' : 'running'} at ${place}`;
 }
 
 /** Where a run is, as its lock shows it. */

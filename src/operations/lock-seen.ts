@@ -43,7 +43,7 @@ export async function seeLock(cluster: Cluster, kind: RunKind): Promise<LockSeen
 function nobodyAnswers(error: unknown): never {
   if (!(error instanceof Unavailable)) throw error;
   const { message, hint, node, reached } = error;
-  const way = `If all nodes are down, start them. Then the same command again: ${commandToType('start-cluster')}`;
+  const way = `If all nodes are down, start them before you retry: ${commandToType('start-cluster')}`;
   throw new Unavailable(message, {
     ...{ hint: hint === undefined ? way : `${hint}\n${way}`, reached, cause: error },
     ...(node !== undefined && { node }),

@@ -44,12 +44,12 @@ function take(file: string, cluster: string): void {
   if (tryWrite(file)) return;
   const holder = readHolder(file);
   if (holder !== undefined && startOf(holder.pid) === holder.start) {
-    throw new Locked(`another rabbitctl of yours (process ${holder.pid}) works on ${cluster}`, {
-      hint: 'Wait for it, or end it and resume.',
+    throw new Locked(`another rabbitctl (your process ${holder.pid}) is working on ${cluster}`, {
+      hint: 'Wait for it to finish, or stop it and resume the run.',
     });
   }
   rmSync(file, { force: true });
-  if (!tryWrite(file)) throw new Locked(`another rabbitctl of yours has just begun to work on ${cluster}`);
+  if (!tryWrite(file)) throw new Locked(`another of your rabbitctl processes has just started working on ${cluster}`);
 }
 
 function tryWrite(file: string): boolean {

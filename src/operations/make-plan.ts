@@ -68,7 +68,7 @@ function withFullNames(members: readonly Member[], options: RunOptions): RunOpti
     if (name !== undefined) return name;
     const likely = nearest(word, names);
     throw new UsageError(`${word} is not a member of this cluster`, {
-      hint: likely === undefined ? `There are ${names.join(', ')}.` : `Did you mean ${likely}?`,
+      hint: likely === undefined ? `Members: ${names.join(', ')}.` : `Did you mean ${likely}?`,
     });
   });
   return { ...options, nodes };

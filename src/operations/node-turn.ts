@@ -71,7 +71,7 @@ async function take<Facts>(turn: Turn<Facts>, step: Step<Facts>, facts: Facts, c
   if (step.applies !== undefined && !(await step.applies(context))) return;
   engine.emit({ event: 'state', node: member.name, state });
   const untold = await engine.lock.announce(member.name, state);
-  if (untold !== undefined) context.warn(`the lock in the cluster is not up to date: ${untold}`);
+  if (untold !== undefined) context.warn(`the cluster lock could not be updated: ${untold}`);
   await step.perform(context);
   engine.emit({ event: 'state-done', node: member.name, state, ...seconds() });
 }
@@ -98,7 +98,7 @@ async function paused<Facts>(
   if (error instanceof Locked) return error;
   return new Paused(state, error.message, {
     node,
-    hint: [error.hint, `What is true now: ${truth}.`].filter((line) => line !== undefined).join('\n'),
+    hint: [error.hint, `Current state: ${truth}.`].filter((line) => line !== undefined).join('\n'),
     cause: error,
   });
 }

@@ -38,11 +38,14 @@ export interface AskedOfBroker {
 export async function startNode(asked: AskedOfBroker): Promise<Result> {
   const { member, probe } = await findBroker(asked, 'start');
   if (!isDown(probe)) {
-    if (await applicationRuns(member)) return outcome(asked, member, probe, 'runs', 'it ran already');
-    throw new CheckFailed(`the runtime of ${member.name} runs, and RabbitMQ in it is stopped or starting`, {
-      node: member.name,
-      hint: `If somebody stopped it: ${commandToType('start_app', [], { node: member.name })}`,
-    });
+    if (await applicationRuns(member)) return outcome(asked, member, probe, 'runs', 'already running');
+    throw new CheckFailed(
+      `the runtime of ${member.name} is running, but the RabbitMQ application is stopped or starting`,
+      {
+        node: member.name,
+        hint: `If it was stopped: ${commandToType('start_app', [], { node: member.name })}`,
+      },
+    );
   }
   try {
     await job(asked, member, 'start', member.service.startArgv);
@@ -50,30 +53,30 @@ export async function startNode(asked: AskedOfBroker): Promise<Result> {
     if (!(error instanceof CheckFailed)) throw error;
     const log = await lastWords(member.node);
     const reason = reasonInLog(log);
-    throw new CheckFailed(`the broker of ${member.name} does not start${reason === undefined ? '' : `: ${reason}`}`, {
+    throw new CheckFailed(`the broker of ${member.name} failed to start${reason === undefined ? '' : `: ${reason}`}`, {
       ...{ node: member.name, cause: error },
       hint: [error.hint, ...log.trim().split('\n').slice(-12)].filter(Boolean).join('\n'),
     });
   }
-  return outcome(asked, member, await member.service.probe(), 'runs', 'it is started');
+  return outcome(asked, member, await member.service.probe(), 'runs', 'started');
 }
 
 /** Stops the broker of one node, member or not. Other brokers on its machine keep running. */
 export async function stopNode(asked: AskedOfBroker): Promise<Result> {
   const { member, probe } = await findBroker(asked, 'stop');
-  if (isDown(probe)) return outcome(asked, member, probe, 'stopped', 'it was stopped already');
+  if (isDown(probe)) return outcome(asked, member, probe, 'stopped', 'already stopped');
   if (asked.flags['allow-unavailable-queues'] !== true) await demandSpare(member);
   if (!(await asked.confirm(`Stop ${member.name}, ${runnerOf(probe)} on ${member.node.host.name}?`))) {
-    throw new Interrupted('the answer was no: nothing was stopped');
+    throw new Interrupted('not confirmed: nothing was stopped');
   }
   await job(asked, member, 'stop', member.service.stopArgv);
   const now = await member.service.probe();
   if (now.processes > 0)
-    throw new CheckFailed(`${member.name} runs again`, {
+    throw new CheckFailed(`${member.name} is running again`, {
       node: member.name,
-      hint: 'Something on its machine starts it again.',
+      hint: 'Something on its machine restarted it.',
     });
-  return outcome(asked, member, { ...probe, ...now }, 'stopped', 'it is stopped');
+  return outcome(asked, member, { ...probe, ...now }, 'stopped', 'stopped');
 }
 
 /**
@@ -95,20 +98,20 @@ async function findBroker(
   const commands = command && { ...unused, [`${what}-command`]: command, 'commands-on': where };
   const options = runOptionsOf('restart-node', { ...nothingAsked, nodes: [name], ...commands });
   const [member] = await openOutsiders(cluster, [name], options);
-  if (member === undefined) throw new CheckFailed(`${name} is not to be found`);
+  if (member === undefined) throw new CheckFailed(`${name} was not found`);
   // A stopped cluster or an unclustered node shows no lock.
   const held = await seeLock(cluster, 'stop-cluster').then(
     (seen) => seen.held,
     (error: unknown) => {
       if (error instanceof Unavailable) return undefined;
       if (!(error instanceof NotPermitted)) throw error;
-      note(`Whether an operation is at work on the cluster is not known: ${error.message}`);
+      note(`Could not check whether an operation is running on the cluster: ${error.message}`);
       return undefined;
     },
   );
   if (held !== undefined && !(what === 'start' && mayStartBeside(held, name))) throw lockedBy(held);
   const probe = await member.service.probe();
-  const way = `Give the command that ${what}s it: ${what === 'start' ? commandToType('start-node', [name], { 'start-command': 'COMMAND' }) : commandToType('stop-node', [name], { 'stop-command': 'COMMAND' })}`;
+  const way = `Specify the command that ${what}s it: ${what === 'start' ? commandToType('start-node', [name], { 'start-command': 'COMMAND' }) : commandToType('stop-node', [name], { 'stop-command': 'COMMAND' })}`;
   const blocker = brokerFindings({ name, machine: member.node.host.name, probe }, options, way).find(
     ({ level }) => level === 'blocker',
   );
@@ -122,9 +125,9 @@ async function demandSpare(member: Member): Promise<void> {
   const critical = await quorumCriticalByTool(member);
   if (critical.length === 0) return;
   const names = listed(critical.map(({ vhost, name }) => queueName(vhost, name)));
-  throw new CheckFailed(`these are not available without ${member.name}: ${names}`, {
+  throw new CheckFailed(`these would be unavailable without ${member.name}: ${names}`, {
     node: member.name,
-    hint: `Wait until their other replicas are back, or accept it: ${commandToType('stop-node', [member.name], { 'allow-unavailable-queues': true })}`,
+    hint: `Wait until their other replicas are back, or stop it anyway: ${commandToType('stop-node', [member.name], { 'allow-unavailable-queues': true })}`,
   });
 }
 
@@ -154,12 +157,12 @@ async function job(
         hint:
           isOwnCommand && now.state === 'running'
             ? `The --${what}-command has not returned. It must not stay in the foreground.`
-            : `That goes on by itself.${what === 'start' ? ` It may be waiting for other members: ${commandToType('start-cluster')}` : ''}`,
+            : `This continues in the background.${what === 'start' ? ` It may be waiting for other members: ${commandToType('start-cluster')}` : ''}`,
       });
     }
     await systemClock.sleep(500, signal).catch((error: unknown) => {
       throw signal.aborted
-        ? new Interrupted(`interrupted: the ${what} of ${name} goes on by itself`, { cause: error })
+        ? new Interrupted(`interrupted: the ${what} of ${name} continues in the background`, { cause: error })
         : error;
     });
     now = await launcher.state(unit);
@@ -185,7 +188,7 @@ function startWatcher(member: Member): () => Promise<boolean> {
     if (systemClock.now() - absentSince < longestAbsence) return false;
     throw new CheckFailed(`${member.name} could not be started`, {
       node: member.name,
-      hint: 'The --start-command succeeded, but no broker of this name runs.',
+      hint: 'The --start-command succeeded, but no broker with this name is running.',
     });
   };
 }

@@ -38,7 +38,7 @@ export function fullName(word: string, known: readonly string[]): string {
   if (first !== undefined && /^[A-Za-z0-9._-]+$/.test(word)) {
     return isHead(word, known) ? `${word}@${hostOf(first)}` : `${headOf(first)}@${word}`;
   }
-  throw new UsageError(`${word} is no name of a node`, { hint: 'It is called like rabbit@mq4.' });
+  throw new UsageError(`${word} is not a valid node name`, { hint: 'A node name looks like rabbit@mq4.' });
 }
 
 /**
@@ -53,8 +53,8 @@ function isHead(word: string, known: readonly string[]): boolean {
 
 function aloneWith(names: readonly string[]): CheckFailed {
   const [name = ''] = names;
-  return new CheckFailed(`only ${names.join(' and ')} itself answers for this cluster`, {
+  return new CheckFailed(`this cluster has no members other than ${names.join(' and ')}`, {
     node: name,
-    hint: 'Name a node that is and stays a member, with -n, or first among the nodes of the config file. A cluster of one has nobody to stay.',
+    hint: 'Connect to a member that stays in the cluster: use -n, or list it first in the config file. A single-node cluster has no such member.',
   });
 }

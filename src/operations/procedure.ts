@@ -67,7 +67,7 @@ export interface Planned {
 }
 
 export interface Retreat {
-  /** `rabbit@mq2 is drained, and is revived`; undefined when there is nothing to be done. */
+  /** `rabbit@mq2 is drained and will be revived`; undefined when there is nothing to be done. */
   readonly words: string | undefined;
   /** Performs the rollback. If the lock is lost, throws Locked before the next action. */
   readonly go: () => Promise<void>;

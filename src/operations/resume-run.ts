@@ -100,23 +100,23 @@ export async function resumable(
 /** The hint when there is no run to resume. A new run detects the work already done. */
 const wayOn = (kind: RunKind): string =>
   mayBeStopped(kind)
-    ? `A stopped cluster has no place for it but the machine that it ran on. Begin anew: ${commandToType(kind)}`
+    ? `While a cluster is stopped, only the machine that started a run has a record of it. Start a new run: ${commandToType(kind)}`
     : kind === 'restore'
-      ? 'A restore of --data that was cut short is gone on with by the same command, not by resume. Past runs: the sub-form history.'
-      : 'Past runs: the sub-form history.';
+      ? 'To continue an interrupted restore with --data, repeat the command instead of using resume. The history subcommand lists past runs.'
+      : 'The history subcommand lists past runs.';
 
 /** The local journal is stale: the cluster may have changed a lot since that run. */
 function lockIsGone({ run, plan }: RecordedRun): CheckFailed {
   return new CheckFailed(`the lock of run ${run} is gone from the cluster`, {
-    hint: `Another account or machine ended the run, or somebody removed the lock. Begin anew. Only if you are certain that the run is not over: ${commandToType(commandOf[plan.options.kind], ['resume'], { 'take-over': true })}`,
+    hint: `Another account or machine ended the run, or the lock was removed. Start a new run. Only if you are certain that the run is unfinished: ${commandToType(commandOf[plan.options.kind], ['resume'], { 'take-over': true })}`,
   });
 }
 
 /** Throws CheckFailed if the run never wrote its plan: it can only be aborted. */
 function demandWritten({ run, plan }: Resumable, takeOver: boolean): void {
   if (!isUnwritten(plan)) return;
-  throw new CheckFailed(`run ${run} ended before it touched anything`, {
-    hint: `Give it up, and begin anew: ${commandToType(commandOf[plan.options.kind], ['abort'], { 'take-over': takeOver })}`,
+  throw new CheckFailed(`run ${run} ended before it changed anything`, {
+    hint: `Abort it before you start a new run: ${commandToType(commandOf[plan.options.kind], ['abort'], { 'take-over': takeOver })}`,
   });
 }
 
@@ -128,11 +128,11 @@ async function ownerIsGone(
 ): Promise<void> {
   if (held.paused || isDeadHere(held)) return;
   await clock.sleep(beatEvery * 2.5, signal).catch((error: unknown) => {
-    throw signal.aborted ? new Interrupted('interrupted: nothing was touched', { cause: error }) : error;
+    throw signal.aborted ? new Interrupted('interrupted: nothing was changed', { cause: error }) : error;
   });
   const now = lockRecordOf(await getGlobalParameter(cluster.api, lockParameter), names);
   if (now === undefined || now.beat === held.beat) return;
-  throw new Locked(`run ${held.run} is alive: ${held.owner.user} on ${held.owner.host} is at work`, {
-    hint: 'End that process first (it stops at a known place), then take over.',
+  throw new Locked(`run ${held.run} is still active: ${held.owner.user} on ${held.owner.host} is running it`, {
+    hint: 'Stop that process first (it pauses at a resumable point), then take over.',
   });
 }

@@ -10,7 +10,7 @@ import { goBack, type WayBack, wayBackOf } from './way-back.js';
 /** Plans the rollback that returns a half-done node to service as it was. */
 export async function rollingRetreat(engine: Engine, node: NodePlan): Promise<Retreat> {
   if (memberNamed(engine, node.name) === undefined) {
-    return { words: `${node.name} is not a member any more, and is left as it is`, go: async () => {} };
+    return { words: `${node.name} is no longer a member and will be left as it is`, go: async () => {} };
   }
   const way = await wayBackOf(engine, node);
   return { words: words(node, way), go: () => goBack(engine, node, way) };
@@ -18,10 +18,10 @@ export async function rollingRetreat(engine: Engine, node: NodePlan): Promise<Re
 
 function words({ name, packages }: NodePlan, way: WayBack): string | undefined {
   if (way === 'nothing') return undefined;
-  if (way === 'revive') return `${name} is drained, and is revived`;
-  if (way === 'start') return `${name} is down, and is started as it is`;
+  if (way === 'revive') return `${name} is drained and will be revived`;
+  if (way === 'start') return `${name} is down and will be started as it is`;
   const broker = packages.find((pack) => pack.name.includes('rabbitmq')) ?? packages[0];
-  return `${name} is down: the packages that it had are put back (${broker?.name} ${broker?.version} and ${packages.length - 1} more), and it is started`;
+  return `${name} is down: its previous packages will be restored (${broker?.name} ${broker?.version} and ${packages.length - 1} more), and it will be started`;
 }
 
 /**

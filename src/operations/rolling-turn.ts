@@ -53,7 +53,7 @@ async function reviveIfItRuns({ context, mark }: Stop<NodeFacts>): Promise<strin
     if (now.phase === 'drained') await revive(context);
     else if (now.phase !== 'untouched') return stateTruths[context.state];
     mark('to-do');
-    return now.phase === 'drained' ? 'the node was drained, and is back in service' : 'the node is in service';
+    return now.phase === 'drained' ? 'the node was drained and is back in service' : 'the node is in service';
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     context.warn(`${member.name} may still be drained, and could not be revived: ${error.message}`);

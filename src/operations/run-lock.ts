@@ -125,8 +125,8 @@ export class RunLock {
     const { run, owner } = this.#record;
     if (held?.run === run && held.owner.pid === owner.pid && held.owner.host === owner.host) return;
     if (held !== undefined) throw lockedBy(held);
-    throw new Locked('the lock of this run is gone from the cluster: somebody removed it', {
-      hint: 'Look who works on this cluster. Nobody does, and nodes are half-way: resume --take-over',
+    throw new Locked('the lock of this run was removed from the cluster', {
+      hint: 'Check whether anyone else is working on this cluster. If not, and nodes are half-way, use resume --take-over',
     });
   }
 
@@ -158,10 +158,10 @@ export function lockedBy(held: LockRecord): Locked {
   const command = commandOf[held.kind] ?? held.kind;
   const what = held.target === undefined ? command : `${command} to ${held.target}`;
   const takeOver = commandToType(command, ['resume'], { 'take-over': true });
-  return new Locked(`${what} ${held.run} has this cluster: ${whoHolds(held)}`, {
+  return new Locked(`${what} ${held.run} has locked this cluster: ${whoHolds(held)}`, {
     hint: held.paused
-      ? `It is paused. Its owner goes on with: ${commandToType(command, ['resume'])}\nFrom another machine: ${takeOver}`
-      : `Ask them. If that process is dead: ${takeOver}`,
+      ? `It is paused. Its owner can resume it with: ${commandToType(command, ['resume'])}\nFrom another machine: ${takeOver}`
+      : `Ask its owner. If that process is dead: ${takeOver}`,
     details: { run: held.run, owner: held.owner },
   });
 }

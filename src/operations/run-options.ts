@@ -4,22 +4,22 @@ import type { StateName } from './state-name.js';
 
 /** Blockers that the operator may override. Each has an `--allow-…` option and is written to the journal. */
 export const overrides = {
-  'unsupported-path': 'go on although RabbitMQ does not support this hop',
-  'unsupported-erlang': 'go on although RabbitMQ does not support that Erlang',
-  'flags-off': 'go on although feature flags are off that the target wants on',
-  'config-blockers': 'go on although settings or plugins are known to stop the target',
-  'unavailable-queues': 'go on although queues that have too few replicas will not be available for a while',
-  'deprecated-features': 'go on although features are in use that the target denies',
-  'no-way-back': 'go on although the data of nodes cannot be kept for a way back',
-  'small-disk': 'go on although the disk is said to be too small',
-  'low-capacity': 'go on although the other nodes may be too small for the load',
-  'node-cleanup': 'go on although peer discovery may remove a stopped node',
-  'ram-nodes': 'go on although the cluster has RAM nodes',
-  'data-loss': 'go on although queues of the node that joins are deleted',
-  'queue-loss': 'go on although queues are lost that are on the leaving node alone',
-  'unreached-node': 'go on although nobody can tell whether the node still runs',
-  'version-skew': 'go on although a node runs another series of RabbitMQ than it should',
-  'missing-queues': 'go on although queues are gone that were there before the run',
+  'unsupported-path': 'continue even if RabbitMQ does not support this upgrade path',
+  'unsupported-erlang': 'continue even if RabbitMQ does not support the Erlang version',
+  'flags-off': 'continue even if feature flags that the target requires are disabled',
+  'config-blockers': 'continue even if settings or plugins are known to break the target version',
+  'unavailable-queues': 'continue even if queues with too few replicas will be temporarily unavailable',
+  'deprecated-features': 'continue even if features that the target denies are in use',
+  'no-way-back': 'continue even if node data cannot be kept for a rollback',
+  'small-disk': 'continue even if the disk appears to be too small',
+  'low-capacity': 'continue even if the other nodes may be too small for the load',
+  'node-cleanup': 'continue even if peer discovery may remove a stopped node',
+  'ram-nodes': 'continue even if the cluster has RAM nodes',
+  'data-loss': 'continue even if queues on the joining node will be deleted',
+  'queue-loss': 'continue even if queues that exist only on the leaving node will be lost',
+  'unreached-node': 'continue even if the node is unreachable and may still be running',
+  'version-skew': 'continue even if a node runs a different RabbitMQ series than expected',
+  'missing-queues': 'continue even if queues that existed before the run are missing',
 } as const;
 
 export type Override = keyof typeof overrides;

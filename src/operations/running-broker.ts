@@ -27,9 +27,9 @@ export async function runningBroker(
     if (node.os_pid !== undefined) return told(node, node.os_pid);
     await sleep(pause);
   }
-  throw new Unavailable(`${name} runs, but the cluster tells no statistics of it, its process among them`, {
+  throw new Unavailable(`${name} is running, but the cluster reports no statistics or process id for it`, {
     node: name,
-    hint: 'A run with own commands tells one process of a broker from the next by them: are they turned off (management_agent.disable_metrics_collector)?',
+    hint: 'A run with custom commands needs statistics to detect a restart. Check whether they are disabled (management_agent.disable_metrics_collector).',
   });
 }
 

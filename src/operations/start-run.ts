@@ -64,7 +64,7 @@ export async function startRun(console: Console, options: RunOptions): Promise<n
   }
 }
 
-const declined: Ended = { outcome: 'aborted', message: 'the answer was no, and nothing was touched' };
+const declined: Ended = { outcome: 'aborted', message: 'not confirmed, so nothing was changed' };
 
 /** Returns the outcome if the run is blocked or has nothing to do. */
 function withoutTurns(plan: Plan, verdicts: readonly Verdict[]): Ended | undefined {

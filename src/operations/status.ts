@@ -25,7 +25,7 @@ export async function showStatus(console: Console, kind: RunKind, json: boolean)
   if (json) console.printJson(status === undefined ? { version: 1, run: null } : statusJson(status));
   else if (other !== undefined)
     console.print(`${lockedBy(other).message}\nIts status: ${commandToType(commandOf[other.kind], ['status'])}\n`);
-  else if (status === undefined) console.print(`No ${commandOf[kind]} of ${console.cluster.name} is under way.\n`);
+  else if (status === undefined) console.print(`No ${commandOf[kind]} of ${console.cluster.name} is in progress.\n`);
   else console.print(`${statusText(status, console.look.commands)}\n`);
   return 0;
 }
@@ -70,7 +70,7 @@ async function statusBy(
   const nodes = plan.nodes.map(async (node): Promise<NodeStatus> => {
     const { name } = node;
     const member = memberNamed(parties, name);
-    if (member === undefined) return { name, standing: 'half-way', problem: 'is not a member any more' };
+    if (member === undefined) return { name, standing: 'half-way', problem: 'is no longer a member' };
     const done = mine?.events.some((event) => event.event === 'node-done' && event.node === name) === true;
     const current = claim !== 'gone' && standing.node === name;
     return nodeStatus({ plan, run: held?.run ?? mine?.run ?? '', node, member, done, current, drained, seenBy });

@@ -77,11 +77,11 @@ export function compareBaseline(before: Baseline, after: Baseline): readonly Ver
   const blocker = (names: readonly string[], what: string): Verdict[] =>
     names.length === 0 ? [] : [{ check, level: 'blocker', message: `${what}: ${listed(names)}` }];
   const versions = [...new Set(Object.values(after.versions))];
-  const told = `${after.queues.length} durable queues (${before.queues.length} before), ${after.connections} connections (${before.connections}), leaders ${leadersText(after)} (${leadersText(before)}), ${versions.join(' and ')}. Messages by the statistics, which lag behind: ${after.messages} (${before.messages})`;
+  const told = `${after.queues.length} durable queues (${before.queues.length} before), ${after.connections} connections (${before.connections}), leaders ${leadersText(after)} (${leadersText(before)}), ${versions.join(' and ')}. Messages according to the statistics, which lag behind: ${after.messages} (${before.messages})`;
   return [
-    ...blocker(gone, 'queues that were there before are missing'),
-    ...blocker(leaderless, 'queues that had a leader before have none'),
-    ...blocker(members, 'members that were there before are missing'),
+    ...blocker(gone, 'queues that existed before are missing'),
+    ...blocker(leaderless, 'queues have lost their leader'),
+    ...blocker(members, 'previous members are missing'),
     ...fewerMessages(before, after),
     ...emptyMirrors(before, after),
     ...oneSided(before, after),
@@ -95,7 +95,7 @@ export function compareBaseline(before: Baseline, after: Baseline): readonly Ver
 /** A steep drop is only a warning: consumers keep taking messages, and statistics lag after a restart. */
 function fewerMessages(before: Baseline, after: Baseline): readonly Verdict[] {
   if (after.messages >= before.messages / 2) return [];
-  const message = `the statistics count ${after.messages} messages, and ${before.messages} before. They lag behind after a restart, and consumers take messages: look again in a minute (${commandToType('list_queues', ['name', 'messages'])})`;
+  const message = `the statistics count ${after.messages} messages, down from ${before.messages}. They lag behind after a restart, and consumers take messages: check again in a minute (${commandToType('list_queues', ['name', 'messages'])})`;
   return [{ check: 'verify', level: 'warning', message }];
 }
 
@@ -103,7 +103,7 @@ function fewerMessages(before: Baseline, after: Baseline): readonly Verdict[] {
 function emptyMirrors(before: Baseline, after: Baseline): readonly Verdict[] {
   const names = missing(after.unsynchronised ?? [], before.unsynchronised ?? []).map(nameOf);
   if (names.length === 0) return [];
-  const message = `not all mirrors are synchronised any more of ${listed(names)}. When nobody needs the queue for a while: ${commandToType('sync_queue', ['NAME'])}`;
+  const message = `some mirrors of ${listed(names)} are no longer synchronised. When the queue can be blocked for a while: ${commandToType('sync_queue', ['NAME'])}`;
   return [{ check: 'verify', level: 'warning', message }];
 }
 

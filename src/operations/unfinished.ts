@@ -14,6 +14,6 @@ export function unfinishedBefore(stateDirectory: string, plan: Plan): readonly V
   const wasFree = new Set(before.plan.nodes.filter(({ held }) => !held).map(({ name }) => name));
   const names = nodes.filter(({ name, held }) => held && wasFree.has(name)).map(({ name }) => name);
   if (names.length === 0) return [];
-  const message = `run ${before.run} never ended, and has left rabbitmq-server held on ${names.join(', ')}. This run leaves it held, too. To end that, there: apt-mark unhold rabbitmq-server, or dnf versionlock delete rabbitmq-server`;
+  const message = `run ${before.run} never finished and left rabbitmq-server held on ${names.join(', ')}. This run leaves it held, too. To release the hold, run there: apt-mark unhold rabbitmq-server, or dnf versionlock delete rabbitmq-server`;
   return [{ check: 'lock', level: 'warning', message }];
 }

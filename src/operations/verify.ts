@@ -69,9 +69,9 @@ async function isAccepted(engine: Engine, gone: readonly string[]): Promise<bool
   const names = listed(queues.map(({ vhost, name }) => queueName(vhost, name)));
   if (!engine.plan.options.overrides.includes('missing-queues')) {
     if (!engine.person) return false;
-    const question = `These queues were there before the run, and are gone: ${names}\nThey were deleted on purpose: accept that?`;
+    const question = `These queues existed before the run and are now missing: ${names}\nAccept them as deleted on purpose?`;
     if (!(await engine.confirm(question)))
-      throw new Paused('verify', `queues that were there before are missing: ${names}`, hintFor(engine, names));
+      throw new Paused('verify', `queues that existed before are missing: ${names}`, hintFor(engine, names));
   }
   const message = `accepted that these queues were deleted: ${names}`;
   engine.emit({ event: 'override', override: 'missing-queues', message, queues });
@@ -90,6 +90,6 @@ function hintFor({ plan }: Engine, missing: string | undefined): { readonly hint
 
 function notCompared({ plan }: Engine): string {
   return plan.options.kind === 'start-cluster'
-    ? 'not compared with how it was before: only stop-cluster remembers that, until the nodes are started again'
-    : 'how the cluster was before is known on another machine only: not compared';
+    ? 'not compared with the previous state: only stop-cluster records it, and only until the nodes are started again'
+    : 'not compared with the previous state: it is recorded only on another machine';
 }

@@ -39,7 +39,8 @@ export async function waitUntil(ask: () => Promise<true | string>, waiting: Wait
     if (inRow >= times) return;
     if (answer !== true) {
       report(answer);
-      if (clock.now() >= end) throw new TimedOut(`not in ${timeout} s: ${answer}`, hint === undefined ? {} : { hint });
+      if (clock.now() >= end)
+        throw new TimedOut(`timed out after ${timeout} s: ${answer}`, hint === undefined ? {} : { hint });
     }
     const begun = clock.now();
     await clock.sleep(pause, signal);

@@ -54,9 +54,9 @@ async function onceIdle(context: NodeContext): Promise<NodeFacts> {
   };
   await context.wait(ask, { timeout, every: 1000 }).catch((error: unknown) => {
     if (!(error instanceof TimedOut)) throw error;
-    throw new Paused('gate', `${member.name}: ${busy.what} just now`, {
+    throw new Paused('gate', `${member.name}: ${busy.what} right now`, {
       node: member.name,
-      hint: 'Wait until that has ended, then abort again.',
+      hint: 'Wait until that has finished, then abort again.',
     });
   });
   return facts;
@@ -79,10 +79,10 @@ async function demandOldData({ member, engine, plan }: NodeContext): Promise<voi
   if (await isOldDataThere(member, plan, engine)) return;
   throw new Paused(
     'start',
-    `${member.name} may have been up with the new version, and its data is not kept as it was`,
+    `${member.name} may have run the new version, and there is no usable copy of its old data`,
     {
       node: member.name,
-      hint: 'There is no way back for it but a backup of its data. Find out why it is down, start it, and resume.',
+      hint: 'It can only be rolled back from a backup of its data. Find out why it is down, start it, and resume.',
     },
   );
 }
@@ -156,7 +156,8 @@ async function begin(engine: Engine, node: NodePlan, state: NodeState): Promise<
 /** Stops systemd's restart loop for a broker that fails to boot. */
 async function stopTrying({ member, state }: NodeContext): Promise<void> {
   const { service } = await member.service.probe();
-  if (service === 'active') throw new Paused(state, `${member.name} is up after all`, { node: member.name });
+  if (service === 'active')
+    throw new Paused(state, `${member.name} has started in the meantime`, { node: member.name });
   if (service === 'activating') await runAsRoot(member.node.host, member.service.stopArgv, { deadline: 120_000 });
 }
 
@@ -168,6 +169,6 @@ async function hasOldPackages({ member, plan }: NodeContext): Promise<boolean> {
 
 function contextOf(engine: Engine, node: NodePlan, state: NodeState): NodeContext {
   const member = memberNamed(engine, node.name);
-  if (member === undefined) throw new Paused(state, `${node.name} is not a member any more`, { node: node.name });
+  if (member === undefined) throw new Paused(state, `${node.name} is no longer a member`, { node: node.name });
   return nodeContext(engine, member, node, state);
 }

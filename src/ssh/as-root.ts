@@ -48,15 +48,12 @@ exec sudo -n -- "$@"
 function refused(host: string, complaint: string, program: string): CliError {
   const said = complaint.slice(word.length).trim();
   if (said === 'sudo-missing') {
-    return new Unavailable(`${host} has no sudo, and this needs root`, {
+    return new Unavailable(`${host} has no sudo, but root access is required`, {
       hint: 'Log in as root (ssh.user), or install sudo there.',
     });
   }
   const password = /password|terminal/.test(said);
-  return new NotPermitted(
-    `sudo on ${host} ${password ? 'wants a password before it runs' : 'does not allow'} ${program}`,
-    {
-      hint: `${said}\nAllow it there, in /etc/sudoers.d: USER ALL=(ALL) NOPASSWD: ALL\nOr log in as root (ssh.user).`,
-    },
-  );
+  return new NotPermitted(`sudo on ${host} ${password ? 'requires a password to run' : 'does not allow'} ${program}`, {
+    hint: `${said}\nAllow it in /etc/sudoers.d on the host: USER ALL=(ALL) NOPASSWD: ALL\nOr log in as root (ssh.user).`,
+  });
 }

@@ -24,7 +24,7 @@ is_this_machine() {
   [ -d "/var/lib/rabbitmq/mnesia/$node" ]
 }
 
-# Whether a setting NODENAME, which may be empty, short or computed by a shell, means this node.
+# Whether a NODENAME setting refers to this node. It may be empty, short or a shell expression.
 means_node() {
   case $1 in
     "$node") return 0 ;;
@@ -45,12 +45,12 @@ is_node() {
   means_node "\${name:-$(name_in_settings)}"
 }
 
-# Sets service to the one whose main process is $1, or a shell above it, whose script may have any name. sshd is a service, too, and
-# may have started a broker; a transient service is gone once it is stopped; one that runs several brokers would stop them all.
+# Sets service to the unit whose main process is $1 or a parent shell of $1, whatever its script is called. Ignores sshd, which
+# may have started a broker; transient units, which vanish when stopped; and units with several brokers, which would all stop.
 find_service_of() {
   service=$(sed -n 's,.*/\\([^/]*\\.service\\)$,\\1,p' "/proc/$1/cgroup" 2>/dev/null | tail -1)
   [ -n "$service" ] || return
-  look_at_service
+  read_service_facts
   main=$(echo "$facts" | sed -n 's/^MainPID=//p') above=$1
   case $facts in *FragmentPath=*/transient/*) above=0 ;; esac
   while [ "\${above:-0}" -gt 1 ]; do
@@ -67,7 +67,7 @@ runs_alone() {
   done
 }
 
-look_at_service() { facts=$(systemctl show -p ActiveState -p Result -p MainPID -p FragmentPath "$service" 2>/dev/null); }
+read_service_facts() { facts=$(systemctl show -p ActiveState -p Result -p MainPID -p FragmentPath "$service" 2>/dev/null); }
 
 # Whether service $1 runs a broker whose open files name another node. Stopping it would stop that node, whatever its settings say.
 runs_other_node() {
@@ -77,14 +77,14 @@ runs_other_node() {
   return 1
 }
 
-# Prints the variables that $service sets, a line each. Those of its environment files come last, and win.
+# Prints the variables that $service sets, one per line. Environment files come last and take precedence.
 service_environment() {
   [ -n "$service" ] || return 0
   systemctl show -p Environment --value "$service" | tr ' ' '\\n' | sed 's/^"//'
   for file in $(systemctl show -p EnvironmentFiles --value "$service" | sed 's/ (ignore_errors=.*//'); do awk 1 "$file" 2>/dev/null; done
 }
 
-# The service that would start this node: by its own environment, else by the settings of the machine.
+# Prints the service that would start this node, based on its environment or else on rabbitmq-env.conf.
 service_for() {
   [ -d /run/systemd/system ] || return
   written=$(grep -ls rabbitmq-server /etc/systemd/system/*.service /run/systemd/system/*.service /usr/lib/systemd/system/*.service /lib/systemd/system/*.service | sed 's,.*/,,' | grep -v '@\\.service$')
@@ -97,22 +97,22 @@ service_for() {
   done
 }
 
-# Whether the service was started after file $1 was written: the node has become that service.
+# Whether the service was started after file $1 was written, which means that it now runs the node.
 ran_since() {
   [ -n "$service" ] || return
   started=$(systemctl show -p InactiveExitTimestamp --value "$service")
   [ -n "$started" ] && [ "$(date -d "$started" +%s)" -gt "$(stat -c %Y "$1")" ]
 }
 
-# The service that ran the node when it was stopped here. Its settings may not tell: its own script may name the node.
+# Prints the service that ran the node when rabbitctl stopped it. The node name may be in its script, not its settings.
 stopped_service() {
   [ -f "$record.service" ] && ! ran_since "$record.service" || return
   was=$(cat "$record.service")
   [ "$(systemctl show -p LoadState --value "$was")" = not-found ] || runs_other_node "$was" || echo "$was"
 }
 
-# Sets pid (of a running broker), service and its facts (of systemd), others (the names of other brokers that run here), and
-# runner: systemd, itself, container, or nothing where neither a process nor a service nor a record of its start is this node.
+# Sets pid (of a running broker), service, facts (its systemd properties), others (the names of other brokers that run here), and
+# runner: systemd, itself, container, or empty if no process, service or start record matches this node.
 find_broker() {
   pid='' service='' runner='' facts='' others='' other_pids=''
   for one in $(runtimes); do
@@ -128,7 +128,7 @@ find_broker() {
     if [ -f "$record" ] && ! ran_since "$record"; then service='' runner=itself
     else
       was=$(stopped_service) service=\${was:-$service}
-      [ -z "$service" ] || { runner=systemd; look_at_service; }
+      [ -z "$service" ] || { runner=systemd; read_service_facts; }
     fi
   fi
 }
@@ -168,7 +168,7 @@ quoted() { sed -z "s/'/'\\\\\\\\''/g; s/^/'/; s/\\$/'/" | tr '\\0' ' '; }
 
 lives() { grep -qs '^State:[^ZX]*$' "/proc/$pid/status"; }
 
-# Fails where the process is gone: its words are read last. A shell can export neither its own functions nor what it keeps to itself.
+# Reads the arguments last, and so fails if the process has exited. Skips functions and read-only variables, which a shell cannot export.
 write_record() {
   mkdir -p -m 700 ${recordDirectory} && (
     umask 077
@@ -187,7 +187,7 @@ write_record() {
   ) && mv -f "$record.new" "$record" && rm -f "$record.service"
 }
 
-# The words before a command that make it run as the broker's user.
+# Prints the prefix that runs a command as the broker's user.
 as_owner() {
   owner=$(sed -n '1s/.* by: //p' "$record")
   [ "$owner" = "$(id -un)" ] && return
@@ -195,7 +195,7 @@ as_owner() {
   else echo "setpriv --reuid=$owner --regid=$(id -g "$owner") --init-groups"; fi
 }
 
-in_its_place() { $(as_owner) sh -s -- "$@" <"$record"; }
+in_broker_env() { $(as_owner) sh -s -- "$@" <"$record"; }
 `;
 
 const cannot = `
@@ -212,12 +212,12 @@ case $runner in
     rm -f -- "$record"
     [ -z "$pid" ] || { mkdir -p -m 700 ${recordDirectory} && echo "$service" >"$record.service"; }
     exec systemctl stop "$service" ;;
-  container) cannot "$node is the main program of a container: the container must be stopped" ;;
-  '') cannot "no broker and no service of this machine is $node" ;;
+  container) cannot "$node is the main process of a container: stop the container instead" ;;
+  '') cannot "this machine has no broker or service for $node" ;;
 esac
 [ -n "$pid" ] || exit 0
-write_record || { lives || exit 0; cannot "how $node was started cannot be written to ${recordDirectory}"; }
-in_its_place rabbitmqctl -n "$node" stop || exit
+write_record || { lives || exit 0; cannot "cannot save the start command of $node in ${recordDirectory}"; }
+in_broker_env rabbitmqctl -n "$node" stop || exit
 while lives; do sleep 0.2; done
 `;
 
@@ -231,18 +231,18 @@ ${findBroker}${recordBroker}${cannot}
 find_broker
 case $runner in
   systemd) systemctl unmask --runtime "$service" && systemctl daemon-reload && systemctl reset-failed "$service"; exec systemctl start "$service" ;;
-  container) [ -n "$pid" ] && exit 0; cannot "$node is the main program of a container: the container must be started" ;;
-  '') cannot "no service of this machine is $node, and how it was started is not known" ;;
+  container) [ -n "$pid" ] && exit 0; cannot "$node is the main process of a container: start the container instead" ;;
+  '') cannot "this machine has no service for $node, and its start command is unknown" ;;
 esac
 [ -z "$pid" ] || exit 0
 program=$(sed -n "s/^exec '\\([^']*\\)'.*/\\1/p" "$record" | tail -1)
-[ -x "$program" ] || cannot "$node was run by $program, which is not there any more: start it once by hand"
-# In a scope of its own: it must not end with the connection or the job that starts it.
+[ -x "$program" ] || cannot "$node was started with $program, which no longer exists: start the node manually once"
+# Use a separate scope, so that the broker outlives the connection and the job that starts it.
 apart=; [ ! -d /run/systemd/system ] || apart='systemd-run --quiet --collect --scope'
 $apart setsid $(as_owner) sh -s <"$record" >"$record.output" 2>&1 &
 for wait in 1 2 3 4 5 6 7 8 9 10; do find_broker; [ -z "$pid" ] || break; sleep 0.5; done
 while [ -n "$pid" ] && lives; do
-  in_its_place rabbitmqctl -n "$node" await_startup --timeout 30 >/dev/null 2>&1 && exit 0
+  in_broker_env rabbitmqctl -n "$node" await_startup --timeout 30 >/dev/null 2>&1 && exit 0
   sleep 1
 done
 tail -n 40 "$record.output" >&2

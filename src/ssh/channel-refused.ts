@@ -13,8 +13,8 @@ export class ChannelRefused extends Error {
 
 /** The error for a host that opens no session at all. */
 export function sessionRefused(name: string, cause: ChannelRefused): NotPermitted {
-  return new NotPermitted(`${name} lets us log in but not run commands: ${cause.message}`, {
-    hint: 'Look at MaxSessions and ForceCommand in sshd_config there, and at the options of the key in authorized_keys.',
+  return new NotPermitted(`${name} accepts the login but refuses to run commands: ${cause.message}`, {
+    hint: 'Check MaxSessions and ForceCommand in sshd_config on the host, and the key options in authorized_keys.',
     cause,
   });
 }
@@ -23,12 +23,12 @@ export function sessionRefused(name: string, cause: ChannelRefused): NotPermitte
 export function tunnelRefused(name: string, target: string, cause: ChannelRefused): NotPermitted | Unavailable {
   if (cause.reason === 1) {
     return new NotPermitted(`${name} does not allow tunnels: ${cause.message}`, {
-      hint: 'AllowTcpForwarding and PermitOpen in sshd_config there must allow it.',
+      hint: 'Check AllowTcpForwarding and PermitOpen in sshd_config on the host.',
       cause,
     });
   }
   return new Unavailable(`${name} cannot reach ${target}: ${cause.message}`, {
-    hint: 'Is the service running there, and does it listen on that address?',
+    hint: 'Check that the service is running and listening on that address.',
     cause,
   });
 }

@@ -20,7 +20,7 @@ export async function clockOffset(host: Host): Promise<ClockOffset> {
   // BusyBox does not support nanoseconds.
   const seconds = Number(stdout.trim().replace(/\.%?N?$/, ''));
   if (code !== 0 || stdout.trim() === '' || Number.isNaN(seconds)) {
-    throw new CheckFailed(`date on ${host.name} does not tell the time`);
+    throw new CheckFailed(`date on ${host.name} did not print a valid time`);
   }
   return { offset: seconds - (begun + ended) / 2000, within: (ended - begun) / 2000 };
 }

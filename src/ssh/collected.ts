@@ -19,7 +19,7 @@ export class CollectedOutput {
   take(chunk: Uint8Array): void {
     this.#length += chunk.length;
     if (this.#length > mostOutput)
-      throw new Unavailable(`${this.#who} printed more than ${mostOutput / 1024 / 1024} MiB: it was ended`, {
+      throw new Unavailable(`${this.#who} printed more than ${mostOutput / 1024 / 1024} MiB and was terminated`, {
         reached: true,
       });
     this.#chunks.push(chunk);
@@ -57,7 +57,7 @@ export class CollectedComplaints {
   }
 
   get text(): string {
-    const gap = this.#leftOut === 0 ? [] : [Buffer.from(`\n… ${this.#leftOut} bytes left out …\n`)];
+    const gap = this.#leftOut === 0 ? [] : [Buffer.from(`\n… ${this.#leftOut} bytes omitted …\n`)];
     return Buffer.concat([...this.#first, ...gap, ...this.#last]).toString('utf8');
   }
 }

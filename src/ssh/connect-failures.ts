@@ -21,7 +21,7 @@ export function isTooManyTries(error: Error): boolean {
 
 /** Turns a connection error of Node or ssh2 into a user-facing error. Only its message is shown. */
 export function explainConnect(error: unknown, host: ResolvedHost): CliError {
-  if (error instanceof CliError) return error; // it says already what is wrong
+  if (error instanceof CliError) return error; // already explained
   const { code, message, level } = error as { code?: unknown; message: string; level?: string };
   const where = `${host.hostname}:${host.port}`;
   const fail = (text: string, hint: string) => new Unavailable(`${host.alias}: ${text}`, { hint, cause: error });
@@ -29,18 +29,18 @@ export function explainConnect(error: unknown, host: ResolvedHost): CliError {
     case 'ENOTFOUND':
     case 'EAI_AGAIN':
       return fail(
-        `no address is known for "${host.hostname}"`,
-        'Check the name, or give the address: --ssh, or HostName in ~/.ssh/config.',
+        `cannot resolve "${host.hostname}"`,
+        'Check the name, or set the address with --ssh or HostName in ~/.ssh/config.',
       );
     case 'ECONNREFUSED':
       return fail(
         `${where} refuses connections`,
-        'Does sshd run there, and on this port? (--ssh HOST:PORT, or Port in ~/.ssh/config)',
+        'Check that sshd is listening on this port (--ssh HOST:PORT, or Port in ~/.ssh/config).',
       );
     case 'EHOSTUNREACH':
     case 'ENETUNREACH':
       return fail(
-        `there is no way to ${where} from here`,
+        `no route to ${where}`,
         'Is the VPN up? Does it need a jump host (ssh.jump, or ProxyJump in ~/.ssh/config)?',
       );
     case 'ETIMEDOUT':
@@ -49,21 +49,21 @@ export function explainConnect(error: unknown, host: ResolvedHost): CliError {
     case 'EPIPE':
       return closedEarly(host, error);
   }
-  if (level === 'client-timeout') return fail(`${where} stopped answering`, 'The line went dead while logging in.');
+  if (level === 'client-timeout') return fail(`${where} stopped answering`, 'The connection was lost during login.');
   if (/Connection lost before handshake/.test(message)) return closedEarly(host, error);
   if (/identification string|greeting lines|header|Protocol version/i.test(message)) {
-    return fail(`what answers at ${where} is not an SSH server`, 'Check the port (--ssh HOST:PORT).');
+    return fail(`the service at ${where} is not an SSH server`, 'Check the port (--ssh HOST:PORT).');
   }
   if (/no matching .*(algorithm|format|MAC|cipher|compression|host key)/i.test(message)) {
-    return new NoCommonAlgorithm(`${host.alias}: we have no common algorithm with ${where}: ${message}`, {
-      hint: "The system's own ssh may know it; see sshd_config there (KexAlgorithms, Ciphers, HostKeyAlgorithms).",
+    return new NoCommonAlgorithm(`${host.alias}: no common algorithm with ${where}: ${message}`, {
+      hint: "The system's ssh may support one; see the host's sshd_config (KexAlgorithms, Ciphers, HostKeyAlgorithms).",
       cause: error,
     });
   }
   if (typeof code === 'number') {
     return isTooManyTries(error as Error)
       ? new NotPermitted(...tooManyKeys(host, error as Error))
-      : fail(`${where} ended the connection: ${message}`, 'What the log of sshd there says will tell more.');
+      : fail(`${where} closed the connection: ${message}`, 'See the sshd log on the host for details.');
   }
   return fail(`no SSH connection to ${where}: ${message}`, `Try: ssh -v ${host.alias}`);
 }
@@ -71,24 +71,24 @@ export function explainConnect(error: unknown, host: ResolvedHost): CliError {
 /** Error for no response within the connect deadline. */
 export function noAnswer(host: ResolvedHost): CliError {
   return new Unavailable(
-    `${host.alias}: ${host.hostname}:${host.port} does not answer within ${host.connectDeadline / 1000} seconds`,
+    `${host.alias}: ${host.hostname}:${host.port} did not answer within ${host.connectDeadline / 1000} seconds`,
     {
-      hint: 'Is the machine up, and does a firewall let us through? A jump host may be needed (ssh.jump, ProxyJump).',
+      hint: 'Check that the machine is up and no firewall blocks SSH. A jump host may be needed (ssh.jump, ProxyJump).',
     },
   );
 }
 
 /** Error for a Host that was closed during the login. */
 export function loginAborted(host: ResolvedHost): CliError {
-  return new Interrupted(`the login to ${host.alias} was given up`);
+  return new Interrupted(`the login to ${host.alias} was aborted`);
 }
 
 /** Error for a server that accepted the connection but closed it before the login finished. */
 export function closedEarly(host: ResolvedHost, cause?: unknown): CliError {
   return new Unavailable(
-    `${host.alias}: ${host.hostname}:${host.port} closed the connection before the login was done`,
+    `${host.alias}: ${host.hostname}:${host.port} closed the connection before the login completed`,
     {
-      hint: 'sshd may be overloaded (MaxStartups), still starting, or forbid our address (PerSourcePenalties, fail2ban, hosts.deny).',
+      hint: 'sshd may be overloaded (MaxStartups), still starting, or blocking your address (PerSourcePenalties, fail2ban, hosts.deny).',
       cause,
     },
   );
@@ -97,9 +97,9 @@ export function closedEarly(host: ResolvedHost, cause?: unknown): CliError {
 /** Error for a connection closed after the key exchange, so the server is not refusing all clients. */
 export function closedAtLogin(host: ResolvedHost): CliError {
   return new Unavailable(
-    `${host.alias}: ${host.hostname}:${host.port} closed the connection before the login was done`,
+    `${host.alias}: ${host.hostname}:${host.port} closed the connection before the login completed`,
     {
-      hint: 'The log of sshd there may tell why. It waits for its LoginGraceTime, mostly two minutes: was a question or an approval left open?',
+      hint: 'See the sshd log on the host. sshd disconnects after LoginGraceTime (usually two minutes): was a prompt or approval left unanswered?',
     },
   );
 }
@@ -109,7 +109,7 @@ export function loginHangs(host: ResolvedHost, time: number): CliError {
   return new Unavailable(
     `${host.alias}: ${host.hostname}:${host.port} answers, but did not finish the login within ${time / 1000} seconds`,
     {
-      hint: 'Something it needs there may hang (a directory service, DNS, a disk), or somebody has yet to approve the login.',
+      hint: 'sshd may be waiting for a directory service, DNS or a disk, or the login may still need approval.',
     },
   );
 }
@@ -134,7 +134,7 @@ export function loginRefused(host: ResolvedHost, { tried, usesKeys, accepted, lo
     return new ConfigError(
       `${host.alias}: the key ${locked.join(', ')} is encrypted, and there is no terminal to ask for its passphrase`,
       {
-        hint: `Put it into the agent first: ssh-add ${locked[0]}`,
+        hint: `Add it to the agent first: ssh-add ${locked[0]}`,
       },
     );
   }
@@ -142,13 +142,13 @@ export function loginRefused(host: ResolvedHost, { tried, usesKeys, accepted, lo
     tried.length > 0
       ? `Tried: ${tried.join('; ')}`
       : usesKeys
-        ? 'There was no key to try: neither in the agent (SSH_AUTH_SOCK) nor in a file.'
-        : 'No key was tried: ~/.ssh/config rules that out (PubkeyAuthentication, PreferredAuthentications).',
-    ...(skipped.length > 0 ? [`Passed over: ${skipped.join('; ')}`] : []),
-    ...(accepted.length > 0 ? [`The server takes: ${accepted.join(', ')}`] : []),
-    `Name a key (ssh.identity, or IdentityFile in ~/.ssh/config) or another user (ssh.user). Try: ssh ${host.alias}`,
+        ? 'No key was found in the agent (SSH_AUTH_SOCK) or in a key file.'
+        : 'No key was tried: ~/.ssh/config disables key authentication (PubkeyAuthentication, PreferredAuthentications).',
+    ...(skipped.length > 0 ? [`Skipped: ${skipped.join('; ')}`] : []),
+    ...(accepted.length > 0 ? [`The server accepts: ${accepted.join(', ')}`] : []),
+    `Specify a key (ssh.identity, or IdentityFile in ~/.ssh/config) or another user (ssh.user). Try: ssh ${host.alias}`,
   ];
-  return new NotPermitted(`${host.alias}: ${host.hostname} does not let ${host.user} log in`, {
+  return new NotPermitted(`${host.alias}: ${host.hostname} refused the login as ${host.user}`, {
     hint: hint.join('\n'),
   });
 }
@@ -159,4 +159,4 @@ function tooManyKeys({ alias }: ResolvedHost, cause: Error): [string, ErrorFacts
 
 /** Hint for a server that was offered too many keys. */
 export const nameTheKey =
-  'Name the one key to use: ssh.identity, or IdentityFile with IdentitiesOnly yes in ~/.ssh/config.';
+  'Specify which key to use: ssh.identity, or IdentityFile with IdentitiesOnly yes in ~/.ssh/config.';

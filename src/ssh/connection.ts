@@ -179,7 +179,7 @@ export async function logIn(
       client.connect({
         sock: route.socket,
         username: host.user,
-        readyTimeout: 0, // Patience keeps the time
+        readyTimeout: 0, // PausableDeadline handles the timeout
         keepaliveInterval: host.aliveInterval,
         keepaliveCountMax: host.aliveCount,
         algorithms: {
@@ -213,7 +213,7 @@ export async function logIn(
     debug(`logged in as ${host.user}`);
     return new Connection(client, host.alias);
   } catch (error) {
-    client.on('error', () => {}); // whatever still comes, the first error counts
+    client.on('error', () => {}); // only the first error is reported
     const explained = await withReason(error, route);
     route.socket.destroy();
     throw explainConnect(explained, host);

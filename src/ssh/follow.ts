@@ -73,14 +73,14 @@ function notEnded(error: unknown): unknown {
   if (error instanceof CliError && error.hint !== undefined) return error;
   const facts = {
     cause: error,
-    hint: 'It did not end when told to, and may still be running there. To end what runs as rabbitmq, sudo must allow /usr/bin/kill for it.',
+    hint: 'The command could not be stopped and may still be running. To stop a process owned by rabbitmq, sudo must allow /usr/bin/kill as that user.',
   };
   if (error instanceof TimedOut) return new TimedOut(error.message, facts);
   return error instanceof Interrupted ? new Interrupted(error.message, facts) : error;
 }
 
 function feed(stdin: Writable | null, input: string | Uint8Array | undefined): void {
-  stdin?.on('error', () => {}); // it may end without reading: its exit code says what matters
+  stdin?.on('error', () => {}); // the program may exit without reading stdin; its exit code decides
   stdin?.end(input ?? '');
 }
 

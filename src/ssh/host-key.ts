@@ -144,7 +144,7 @@ function changed(name: string, key: string, entry: KnownHost): CliError {
     hint: [
       `Known:   ${entry.type} ${fingerprint(entry.key)} (${entry.file}:${entry.line})`,
       `Offered: ${keyType(key)} ${fingerprint(key)}`,
-      'Somebody may be listening in, or the machine was installed anew. When you are sure that it was:',
+      'The connection may have been intercepted. If you are sure that the machine was reinstalled, run:',
       `  ssh-keygen -R '${name}' -f ${entry.file}`,
     ].join('\n'),
   });

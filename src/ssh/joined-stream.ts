@@ -29,7 +29,7 @@ export class JoinedStream extends Duplex {
     from.once('end', finish);
     from.once('close', finish);
     from.once('error', (error) => this.destroy(error));
-    to.on('error', () => {}); // the reading side says what happened
+    to.on('error', () => {}); // the readable side reports errors
     from.pause();
   }
 
@@ -39,7 +39,7 @@ export class JoinedStream extends Duplex {
 
   override _write(chunk: Buffer, encoding: BufferEncoding, done: (error?: Error | null) => void): void {
     if (this.#to.writable) this.#to.write(chunk, encoding, done);
-    else done(new Error('the far side takes no more'));
+    else done(new Error('the remote side no longer accepts data'));
   }
 
   override _final(done: (error?: Error | null) => void): void {
@@ -48,7 +48,7 @@ export class JoinedStream extends Duplex {
   }
 
   override _destroy(error: Error | null, done: (error?: Error | null) => void): void {
-    this.#from.resume(); // what nobody reads any more must not hold up the rest
+    this.#from.resume(); // unread data must not block the connection
     this.#close();
     done(error);
   }

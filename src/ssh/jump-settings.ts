@@ -29,7 +29,7 @@ export async function jumpHostOf(
   const found = await resolveHost(others, signal);
   // A ProxyJump under `Host *` also matches the jump host itself, which is reached directly.
   if (found.hostname === host.hostname && found.port === host.port) return undefined;
-  if (hops >= mostHops) throw new ConfigError(`${found.alias}: too many jump hosts; does one lead to itself?`);
+  if (hops >= mostHops) throw new ConfigError(`${found.alias}: too many jump hosts; check for a loop`);
   const identityFiles = [...identity.map((path) => expandPath(path, found)), ...found.identityFiles];
   return { settings: jump, host: { ...found, identityFiles } };
 }
@@ -57,6 +57,6 @@ function parseHop(hop: string): { user: string | undefined; name: string; port: 
     /^(?:ssh:\/\/)?(?:(.+)@)?(?:\[(.+)\]|([^:@]+))(?::(\d+))?\/?$/.exec(hop) ?? [];
   const name = bracketed ?? plain;
   if (name === undefined)
-    throw new ConfigError(`"${hop}" is no jump host`, { hint: 'Write it as [user@]host[:port].' });
+    throw new ConfigError(`"${hop}" is not a valid jump host`, { hint: 'Write it as [user@]host[:port].' });
   return { user, name, port: port === undefined ? undefined : Number(port) };
 }

@@ -32,12 +32,12 @@ export class LateStart {
     this.#timers = [
       setTimeout(() => {
         this.#warn?.(
-          `${this.#hostName}: logged in, but nothing has begun there for ${note / 1000} seconds.\n${hint(this.#hostName)}`,
+          `${this.#hostName}: logged in, but the command has not started after ${note / 1000} seconds.\n${hint(this.#hostName)}`,
         );
       }, note),
       setTimeout(() => {
         const facts = { hint: hint(this.#hostName), reached: true };
-        this.#limits.giveUp(new Unavailable(`${what} has not begun within ${end / 1000} seconds of the login`, facts));
+        this.#limits.giveUp(new Unavailable(`${what} did not start within ${end / 1000} seconds of the login`, facts));
       }, end),
     ];
   }
@@ -51,7 +51,7 @@ export class LateStart {
 }
 
 const hint = (hostName: string): string =>
-  `What the login shell of that user reads (~/.bashrc and the like) seems to hang. ${trySsh(hostName)}`;
+  `A startup file of the login shell (such as ~/.bashrc) seems to hang. ${trySsh(hostName)}`;
 
 /** Suggests an ssh call that shows what the login shell does before a command. */
 export const trySsh = (hostName: string): string => `Try: ssh ${hostName.replace(/:(\d+)$/, ' -p $1')} true`;

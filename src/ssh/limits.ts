@@ -29,7 +29,7 @@ export class Limits {
         reject(error);
       };
     });
-    this.#over.catch(() => {}); // nobody may be racing when it is rejected
+    this.#over.catch(() => {}); // avoids an unhandled rejection if no race is pending
     this.#signal = signal;
     this.#interrupt = () => this.#reject(this.#withReason(interruption(signal, what)));
     if (signal?.aborted) this.#interrupt();

@@ -27,7 +27,7 @@ class LocalHost implements Host {
     this.#debug(`${this.name}: ${redactedLine(argv)}`);
     const limits = new Limits(options.terminal ? withoutCtrlC(options) : options, commandName(argv));
     try {
-      limits.check(); // what was given up already is not to start
+      limits.check(); // do not start an aborted command
       options.onStart?.();
       return await follow(startLocal(argv, options), options, limits);
     } catch (error) {

@@ -49,7 +49,7 @@ export class Login {
       return { method: 'none' };
     }
     if (this.#accepted.includes('publickey') && !accepted.includes('publickey')) {
-      this.#tried.push(`${this.#tried.pop()} (accepted, but the server wants more)`);
+      this.#tried.push(`${this.#tried.pop()} (accepted, but the server requires another factor)`);
     }
     this.#accepted = accepted;
     for (const method of this.#methods.filter((name) => accepted.includes(name))) {

@@ -16,18 +16,18 @@ export async function needsOpenSsh(
   debug: (line: string) => void = () => {},
   signal?: AbortSignal,
 ): Promise<string | undefined> {
-  if (host.options.size === 0) return undefined; // ssh -G was not there to ask
+  if (host.options.size === 0) return undefined; // no ssh binary
   const option = (name: string) => host.options.get(name)?.[0] ?? 'none';
   if (host.certificateFiles.length > 0) return 'CertificateFile is set';
   if (option('pkcs11provider') !== 'none') return 'PKCS11Provider is set';
-  if (option('revokedhostkeys') !== 'none') return 'RevokedHostKeys is set'; // a list of its own format (KRL)
+  if (option('revokedhostkeys') !== 'none') return 'RevokedHostKeys is set'; // uses OpenSSH's KRL format
   if (option('knownhostscommand') !== 'none') return 'KnownHostsCommand is set';
   if (['true', 'yes'].includes(option('verifyhostkeydns'))) return 'VerifyHostKeyDNS is set';
   if (option('proxyusefdpass') === 'yes') return 'ProxyUseFdpass is set';
   if (option('gssapiauthentication') === 'yes' && (await hasTicket())) return 'there is a Kerberos ticket';
   return (
     (await specialKey(host, debug, signal)) ??
-    ((await hostKeyCheck(host, () => {})).trustsAuthority ? 'a @cert-authority is known for it' : undefined)
+    ((await hostKeyCheck(host, () => {})).trustsAuthority ? 'known_hosts has a @cert-authority for it' : undefined)
   );
 }
 
@@ -52,7 +52,7 @@ async function specialKey(
   const type = usable.map((key) => special(key.type)).find((found) => found !== undefined);
   if (type) return `the agent holds ${type}`;
   const unread = files.find((file) => isPkcs8(file) && !held.some((key) => file.blob?.equals(key.blob)));
-  return unread && `${unread.path} is in PKCS#8`;
+  return unread && `${unread.path} is in PKCS#8 format`;
 }
 
 /** A private key as openssl writes it: ssh2 has no reader for it. */

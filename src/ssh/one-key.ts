@@ -48,7 +48,7 @@ export class OneKey extends BaseAgent<ssh2.ParsedKey> {
     const signing =
       agent === undefined
         ? this.#privateKey().then((own) => own.sign(data, options.hash))
-        : this.#attended(() => whileSigning(agent, signatureOf(agent, key, data, options))); // it may ask somebody for each use of a key
+        : this.#attended(() => whileSigning(agent, signatureOf(agent, key, data, options))); // the agent may prompt for each use
     signing.then(
       (signature) => {
         this.#login.signed();

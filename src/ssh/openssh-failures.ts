@@ -5,7 +5,7 @@ import { mayHaveRun } from './session.js';
 /** Exit code of the system's ssh when ssh itself fails, not the command. */
 export const sshFailed = 255;
 
-/** Turns the stderr of a failed ssh login into an error. `asks` is true if ssh could prompt for a passphrase. */
+/** Turns the stderr of a failed ssh login into an error. `canPrompt` is true if ssh could prompt for a passphrase. */
 export function explainOpenSsh(host: string, stderr: string, asks: boolean): CliError {
   const said = stderr.trim();
   const facts = { hint: `${said}\nTry: ssh -v ${host}` };
@@ -20,12 +20,12 @@ export function explainOpenSsh(host: string, stderr: string, asks: boolean): Cli
   }
   const refused = /Permission denied(?: \(([^)]*)\))?/.exec(said);
   if (refused)
-    return new NotPermitted(`${host} does not let us log in`, {
-      hint: `${said}\nThe server takes: ${refused[1] ?? 'what it did not say'}${asks ? '' : nobodyAsked}`,
+    return new NotPermitted(`${host} refused the login`, {
+      hint: `${said}\nThe server accepts: ${refused[1] ?? '(not reported)'}${asks ? '' : nobodyAsked}`,
     });
   if (/Too many authentication failures/i.test(said))
     return new NotPermitted(`${host}: too many keys were tried`, { hint: `${said}\n${nameTheKey}` });
-  if (/Could not resolve hostname/i.test(said)) return new Unavailable(`no address is known for ${host}`, facts);
+  if (/Could not resolve hostname/i.test(said)) return new Unavailable(`cannot resolve ${host}`, facts);
   if (/Connection refused/i.test(said)) return new Unavailable(`${host} refuses connections`, facts);
   if (/timed out/i.test(said)) return new Unavailable(`${host} does not answer`, facts);
   return new Unavailable(`no SSH connection to ${host}`, facts);
@@ -39,5 +39,4 @@ export function lineWasCut(host: string, stderr: string): Unavailable {
   });
 }
 
-const nobodyAsked =
-  '\nThere is no terminal to ask for a passphrase: a key that has one must be in the agent (ssh-add).';
+const nobodyAsked = '\nThere is no terminal to ask for a passphrase: add encrypted keys to the agent (ssh-add).';

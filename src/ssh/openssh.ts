@@ -28,7 +28,7 @@ import { ourStream } from './terminal.js';
 /** Idle lifetime of the master in ms. rabbitctl may exit without closing it. */
 const persistence = 60_000;
 
-/** A Host that uses the system's ssh with one master connection, for features that ssh2 lacks (needs-openssh.ts). */
+/** A Host that uses the system's ssh with one master connection, for features that ssh2 lacks (`needsOpenSsh`). */
 export class OpenSshHost implements Host {
   readonly name: string;
   readonly #settings: SshSettings;
@@ -37,7 +37,7 @@ export class OpenSshHost implements Host {
   #master: Promise<Master> | undefined;
   #lastUse = 0;
   /** Aborted by `close`: ends a login under way. */
-  readonly #life = new AbortController();
+  readonly #lifetime = new AbortController();
 
   constructor(name: string, settings: SshSettings, resolved: ResolvedHost) {
     this.name = name;
@@ -46,7 +46,7 @@ export class OpenSshHost implements Host {
   }
 
   async run(argv: readonly string[], options: RunOptions = {}): Promise<Output> {
-    this.#settings.debug?.(`${this.name}: ${redactedLine(argv)} (by ssh)`);
+    this.#settings.debug?.(`${this.name}: ${redactedLine(argv)} (via ssh)`);
     const own = options.terminal ? undefined : new OwnOutput(this.name, this.#settings.debug);
     const line = commandLine(own?.argvFor(argv) ?? argv, options);
     const limits = new Limits(options, `${commandName(argv)} on ${this.name}`);
@@ -101,7 +101,7 @@ export class OpenSshHost implements Host {
   }
 
   async close(): Promise<void> {
-    this.#life.abort();
+    this.#lifetime.abort();
     const opening = this.#master;
     this.#master = undefined;
     const master = await opening?.catch(() => undefined);
@@ -124,7 +124,7 @@ export class OpenSshHost implements Host {
     const idle = Date.now() - this.#lastUse;
     this.#lastUse = Date.now();
     if (this.#master && idle > persistence / 2) await this.#isAlive(await this.#master);
-    const { signal } = this.#life;
+    const { signal } = this.#lifetime;
     const aborted = () => loginAborted(this.#resolved);
     this.#master ??= inLoginSlot(signal, aborted, () => this.#connect(signal));
     const master = this.#master;
@@ -168,7 +168,7 @@ export class OpenSshHost implements Host {
     if (code === 0) return { directory, options: [...options, '-o', 'ControlMaster=no'] };
     await rm(directory, { recursive: true, force: true });
     if (!signal.aborted) throw explainOpenSsh(this.name, said, this.#settings.askSecret !== undefined);
-    child.stderr.destroy(); // its ProxyCommand may still hold it, and is not to hold us
+    child.stderr.destroy(); // a ProxyCommand may hold the pipe open and keep this process alive
     throw loginAborted(this.#resolved);
   }
 

@@ -12,7 +12,7 @@ export class OwnOutput {
   /** `debug` receives the discarded text. */
   constructor(where: string, debug?: (line: string) => void) {
     const tell = (stream: string) => (when: string, text: string) =>
-      debug?.(`${where}: left out of ${stream}, from ${when}: ${JSON.stringify(redactText(text))}`);
+      debug?.(`${where}: discarded ${stream} from ${when}: ${JSON.stringify(redactText(text))}`);
     this.stdout = new MarkedStream(this.#mark, tell('stdout'));
     this.stderr = new MarkedStream(this.#mark, tell('stderr'));
   }
@@ -88,7 +88,7 @@ class MarkedStream extends Transform {
     const hadBegun = this.ids !== undefined;
     const own = this.#output.take(chunk);
     if (!hadBegun && this.ids !== undefined) {
-      this.#tell('before the command began', this.noiseBefore);
+      this.#tell('before the command started', this.noiseBefore);
       this.emit('begun');
     }
     done(null, own);

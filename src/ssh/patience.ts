@@ -2,28 +2,28 @@ import { onAbort } from '../on-abort.js';
 
 /** A deadline that pauses during user input. */
 export class Patience {
-  readonly #over: Promise<never>;
+  readonly #expired: Promise<never>;
   #reject: (error: Error) => void = () => {};
   #timer: NodeJS.Timeout | undefined;
   #left: number;
   #since = 0;
-  #holds = 0;
+  #pauses = 0;
   #settled = false;
-  #late: () => Error;
+  #makeError: () => Error;
 
-  /** `time` in ms; `late` makes the error. */
+  /** `time` in ms; `makeError` creates the timeout error. */
   constructor(time: number, late: () => Error) {
     this.#left = time;
-    this.#late = late;
-    this.#over = new Promise<never>((_resolve, reject) => {
+    this.#makeError = late;
+    this.#expired = new Promise<never>((_resolve, reject) => {
       this.#reject = reject;
     });
-    this.#over.catch(() => {});
+    this.#expired.catch(() => {});
     this.#start(time);
   }
 
   race<T>(work: Promise<T>): Promise<T> {
-    return Promise.race([this.#over, work]).finally(() => {
+    return Promise.race([this.#expired, work]).finally(() => {
       this.#settled = true;
       clearTimeout(this.#timer);
     });
@@ -33,19 +33,19 @@ export class Patience {
   renew(time: number, late: () => Error): void {
     clearTimeout(this.#timer);
     this.#left = time;
-    this.#late = late;
-    if (this.#holds === 0) this.#start(time);
+    this.#makeError = late;
+    if (this.#pauses === 0) this.#start(time);
   }
 
   /** Runs `work` with the deadline paused. Calls may nest. */
   async suspended<T>(work: () => Promise<T>): Promise<T> {
-    this.#holds += 1;
-    if (this.#holds === 1) this.#stop();
+    this.#pauses += 1;
+    if (this.#pauses === 1) this.#stop();
     try {
       return await work();
     } finally {
-      this.#holds -= 1;
-      if (this.#holds === 0) this.#start(Math.max(this.#left, 1000)); // what was typed still has to be sent
+      this.#pauses -= 1;
+      if (this.#pauses === 0) this.#start(Math.max(this.#left, 1000)); // leaves time to send the input
     }
   }
 
@@ -55,9 +55,9 @@ export class Patience {
   }
 
   #start(time: number): void {
-    if (this.#settled) return; // somebody was still being asked when it ended
+    if (this.#settled) return; // the race ended during a prompt
     this.#since = Date.now();
-    this.#timer = setTimeout(() => this.#reject(this.#late()), time);
+    this.#timer = setTimeout(() => this.#reject(this.#makeError()), time);
   }
 }
 

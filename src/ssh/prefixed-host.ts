@@ -45,7 +45,7 @@ class PrefixedHost implements Host {
   /** Discards the prefix's own output. Killing `docker exec` does not stop the process inside, so that is killed by its pid. */
   async #runInside(words: readonly string[], options: RunOptions): Promise<Output> {
     const limits = new Limits(options, `${commandName(words)} on ${this.name}`);
-    limits.check(); // what was given up already is not to start
+    limits.check(); // do not start an aborted command
     const own = new OwnOutput(this.name, this.#debug);
     const letGo = new AbortController();
     const [engine] = this.#prefix;
@@ -59,7 +59,7 @@ class PrefixedHost implements Host {
       onStart() {
         begun = true;
         limits.waitsFor = {
-          hint: `Nothing has begun inside: does ${engine} answer there?`,
+          hint: `The command has not started in the container. Is ${engine} responding on the host?`,
           since: Date.now(),
         };
         options.onStart?.();
@@ -68,12 +68,12 @@ class PrefixedHost implements Host {
     });
     const exited = running
       .then(({ code, stderr }) => {
-        if (stderr !== '') own.stderr.write(stderr); // the prefix is no program of this machine
+        if (stderr !== '') own.stderr.write(stderr); // the prefix program could not be started
         return code;
       })
       .finally(() => [own.stdout.end(), own.stderr.end()]);
     const end = async (signal: EndSignal) => {
-      if (!begun) return letGo.abort(); // still connecting: nothing is inside that would tell its id
+      if (!begun) return letGo.abort(); // still connecting: the container has no process to signal yet
       const ids = await own.announced();
       // The command has not started, and cannot start once its output is closed.
       if (ids === undefined) return letGo.abort();
@@ -82,7 +82,7 @@ class PrefixedHost implements Host {
     const streams = { stdin: null, stdout: own.stdout, stderr: own.stderr };
     try {
       const output = await follow({ streams, exited, end, abandon: () => letGo.abort() }, options, limits);
-      own.mustHaveBegun(this.name, `Does ${engine} answer there?`);
+      own.mustHaveBegun(this.name, `Is ${engine} responding on the host?`);
       return output;
     } finally {
       limits.dispose();

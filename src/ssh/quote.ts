@@ -16,7 +16,7 @@ export interface Surroundings {
  */
 export function commandLine(argv: readonly string[], { cwd, env }: Surroundings = {}): string {
   if (argv[0] === undefined || /^(-|$)/.test(argv[0]))
-    throw new DataError(`"${argv[0] ?? ''}" cannot be the name of a program`);
+    throw new DataError(`"${argv[0] ?? ''}" is not a valid program name`);
   const variables = Object.entries(env ?? {}).map(([name, value]) => `${checkedName(name)}=${value}`);
   const words = variables.length > 0 ? ['env', ...variables, ...argv] : argv;
   const line = `${cwd === undefined ? '' : `cd ${quoteWord(asOperand(cwd))} && `}exec ${quoteWords(words)}`;
@@ -31,7 +31,7 @@ export function quoteWords(argv: readonly string[]): string {
 
 /** One shell word that every sh, bash, dash, zsh, ksh and fish reads back as `text`. Throws DataError for a NUL byte. */
 export function quoteWord(text: string): string {
-  if (text.includes('\0')) throw new DataError('an argument holds a NUL byte, which no program can be given');
+  if (text.includes('\0')) throw new DataError('an argument contains a NUL byte, which cannot be passed to a program');
   if (/^[A-Za-z0-9_./:@%+-][A-Za-z0-9_./:@%+=,-]*$/.test(text)) return text;
   // Backslash and ! go outside the quotes: inside them, fish unescapes backslashes and csh expands !.
   return `'${text.replace(/['\\!]/g, (character) => `'\\${character}'`)}'`;
@@ -40,8 +40,8 @@ export function quoteWord(text: string): string {
 /** Returns the error for an argument list that is too long. `bytes` is its length. */
 export function tooLong(bytes: number | undefined): DataError {
   const size = bytes === undefined ? '' : ` (${bytes} bytes)`;
-  return new DataError(`the command line is too long for one program start${size}`, {
-    hint: `The far side takes at most ${longestArgument} bytes. Pass large values through a file or stdin.`,
+  return new DataError(`the command line is too long${size}`, {
+    hint: `The host accepts at most ${longestArgument} bytes. Pass large values through a file or stdin.`,
   });
 }
 
@@ -52,5 +52,5 @@ function asOperand(directory: string): string {
 
 function checkedName(name: string): string {
   if (/^[A-Za-z_][A-Za-z0-9_]*$/.test(name)) return name;
-  throw new DataError(`"${name}" cannot be the name of an environment variable`);
+  throw new DataError(`"${name}" is not a valid environment variable name`);
 }

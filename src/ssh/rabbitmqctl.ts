@@ -95,7 +95,7 @@ export async function toolJson(
   }
   const value = parseToolJson(output.stdout);
   if (value !== undefined) return value;
-  throw new Unavailable(`${command} on ${host.name} did not answer in JSON`, {
+  throw new Unavailable(`${command} on ${host.name} did not return JSON`, {
     reached: true,
     hint: said || output.stdout.slice(0, 500).trim(),
   });
@@ -147,14 +147,14 @@ function complaintIn(stderr: string, code: number): string | undefined {
 
 function notStarted(host: string, tool: string, complaint: string): CliError {
   const tags = /environment variable/.test(complaint) ? 'NOPASSWD:SETENV:' : 'NOPASSWD:';
-  const allow = `Allow it there, in /etc/sudoers.d: USER ALL=(rabbitmq) ${tags} /usr/lib/rabbitmq/bin/*, /usr/bin/kill\nOr log in as a user who may (ssh.user), or as rabbitmq itself.`;
+  const allow = `Allow it in /etc/sudoers.d on the host: USER ALL=(rabbitmq) ${tags} /usr/lib/rabbitmq/bin/*, /usr/bin/kill\nOr log in as a user with that permission (ssh.user), or as rabbitmq.`;
   switch (complaint) {
     case `${scriptWord} tool-missing`:
-      return new Unavailable(`${host} has no ${tool}: its RabbitMQ does not bring that tool`, {
-        hint: 'Older versions have fewer tools: rabbitmq-streams came with 3.9.',
+      return new Unavailable(`${host} has no ${tool}: its RabbitMQ version does not include that tool`, {
+        hint: 'Older versions have fewer tools: rabbitmq-streams was added in 3.9.',
       });
     case `${scriptWord} rabbitmq-missing`:
-      return new Unavailable(`${host} has no ${tool}: neither in /usr/lib/rabbitmq/bin nor in PATH`, {
+      return new Unavailable(`${host} has no ${tool}: not found in /usr/lib/rabbitmq/bin or in PATH`, {
         hint: 'Is RabbitMQ installed on that machine, or does it run in a container (exec = ["docker", "exec", "-i", NAME])?',
       });
     case `${scriptWord} sudo-missing`:
@@ -163,11 +163,11 @@ function notStarted(host: string, tool: string, complaint: string): CliError {
       });
     case `${scriptWord} no-password-beside-options`:
       return new Unavailable(`${tool} on ${host} reads a password from stdin only when it has no options`, {
-        hint: 'Leave out --quiet, --silent, --timeout and --formatter.',
+        hint: 'Omit --quiet, --silent, --timeout and --formatter.',
       });
   }
   if (/password|terminal/.test(complaint)) {
-    return new NotPermitted(`sudo on ${host} wants a password before it runs ${tool}`, {
+    return new NotPermitted(`sudo on ${host} requires a password to run ${tool}`, {
       hint: `${complaint}\n${allow}`,
     });
   }

@@ -35,7 +35,7 @@ export class RemoteHost implements Host {
   readonly #slots = new Slots(usualSessions);
   #connection: Promise<Connection> | undefined;
   /** Aborted by `close`: ends a login under way. */
-  readonly #life = new AbortController();
+  readonly #lifetime = new AbortController();
 
   constructor(
     name: string,
@@ -99,7 +99,7 @@ export class RemoteHost implements Host {
   }
 
   async close(): Promise<void> {
-    this.#life.abort();
+    this.#lifetime.abort();
     const opening = this.#connection;
     this.#connection = undefined;
     const connection = await opening?.catch(() => undefined);
@@ -109,7 +109,7 @@ export class RemoteHost implements Host {
   /** Returns the connection. Concurrent callers share one attempt. */
   connection(): Promise<Connection> {
     if (this.#connection) return this.#connection;
-    const opening = this.#open(this.#life.signal);
+    const opening = this.#open(this.#lifetime.signal);
     const forget = () => {
       if (this.#connection === opening) this.#connection = undefined;
     };
@@ -156,7 +156,7 @@ export class RemoteHost implements Host {
     for (let refusals = 0; ; ) {
       await this.#slots.enter();
       try {
-        limits.check(); // what was given up while it queued is not to start
+        limits.check(); // do not start a command that was aborted while queued
         onStart?.();
         if (own) late.asked();
         return await connection.execute(line, terminal);

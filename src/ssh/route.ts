@@ -78,7 +78,7 @@ export function openProxyCommand(host: ResolvedHost, command: string): Route {
   // The last stderr output and the exit code arrive shortly after stdout ends.
   const reason = async () => {
     await Promise.race([closed, new Promise((resolve) => setTimeout(resolve, 500).unref())]);
-    return complaint.trim() || (child.exitCode ? `it ended with code ${child.exitCode}` : undefined);
+    return complaint.trim() || (child.exitCode ? `it exited with code ${child.exitCode}` : undefined);
   };
   // Closing stdin lets the command exit and print a reason. Kill it if it does not exit.
   const close = () => {
@@ -111,7 +111,7 @@ export async function withReason(error: unknown, route: Route): Promise<unknown>
  * share the deadline.
  */
 function attemptDeadline(connectDeadline: number): number {
-  return Math.max(10, Math.min(3000, Math.floor(connectDeadline / 3))); // Node takes no less than 10
+  return Math.max(10, Math.min(3000, Math.floor(connectDeadline / 3))); // Node's minimum is 10
 }
 
 /** With several addresses, Node throws an AggregateError. Its first error is enough. */

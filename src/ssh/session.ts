@@ -40,7 +40,7 @@ export function startedOn({ channel, exited }: Session, facts: SessionFacts): St
   own?.readFrom(channel, channel.stderr);
   let letGo = () => {};
   const unheard = new Promise<never>((_resolve, reject) => {
-    letGo = () => reject(new Unavailable(`${facts.hostName}: the command did not begin`, { reached: true }));
+    letGo = () => reject(new Unavailable(`${facts.hostName}: the command did not start`, { reached: true }));
   });
   unheard.catch(() => {});
   return {
@@ -59,7 +59,7 @@ export function startedOn({ channel, exited }: Session, facts: SessionFacts): St
       try {
         await facts.beside(commandLine(endArgv(ids, signal)));
       } catch {
-        channel.signal(signal); // no second channel to be had; sshd since 7.9 does this itself, without sudo
+        channel.signal(signal); // no second channel is available; sshd since 7.9 does this itself, without sudo
       }
     },
     abandon() {
@@ -107,7 +107,7 @@ async function certainExit(exited: Promise<number | undefined>, { hostName, cut 
 }
 
 /** Hint for a connection lost during a command. */
-export const mayHaveRun = 'The command may have run, in part or to its end: look before you repeat it.';
+export const mayHaveRun = 'The command may have run partly or completely. Check before you retry.';
 
 /** Returns the number of a signal such as `SIGTERM`, or 0 if this system does not know the name. */
 function signalNumber(name: string | undefined): number {

@@ -122,7 +122,7 @@ async function askSsh(settings: SshSettings, signal?: AbortSignal): Promise<Map<
   } catch (error) {
     const { code, stderr } = error as { code?: unknown; stderr?: string };
     if (code === 'ENOENT') return new Map();
-    if (signal?.aborted) throw new Interrupted(`the login to ${settings.host} was given up`, { cause: error });
+    if (signal?.aborted) throw new Interrupted(`the login to ${settings.host} was aborted`, { cause: error });
     throw new ConfigError(`ssh cannot read its configuration for ${settings.host}`, {
       hint: stderr?.trim() || `Try: ssh -G ${settings.host}`,
       cause: error,
@@ -146,7 +146,7 @@ function checkUser(name: string): string {
 /** Names end up in argv and in the user's ProxyCommand, which a shell reads (CVE-2023-51385). */
 function checkName(name: string, what: string, suspect = name): string {
   if (suspect !== '' && !/^-|[\s'"`$\\;&<>|(){}\0]/.test(suspect)) return name;
-  throw new ConfigError(`"${name}" cannot be a ${what} for SSH`);
+  throw new ConfigError(`"${name}" is not a valid ${what} for SSH`);
 }
 
 function agentSocket(configured: string | undefined, expand: (path: string) => string): string | undefined {
@@ -159,7 +159,7 @@ function agentSocket(configured: string | undefined, expand: (path: string) => s
 const known = (value: string | undefined) => (value === 'none' || value === '' ? undefined : value);
 
 /**
- * Prefers ssh's own expansion of `~` (see askSsh), because userInfo() returns $HOME in Bun. Falls back if ssh leaves
+ * Prefers ssh's own expansion of `~` (see readSshConfig), because userInfo() returns $HOME in Bun. Falls back if ssh leaves
  * `~` unexpanded.
  */
 function homeOf(options: ReadonlyMap<string, readonly string[]>): string {
@@ -168,7 +168,7 @@ function homeOf(options: ReadonlyMap<string, readonly string[]>): string {
   try {
     return userInfo().homedir;
   } catch {
-    return homedir(); // an account without an entry
+    return homedir(); // the account has no passwd entry
   }
 }
 

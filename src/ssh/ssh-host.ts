@@ -21,7 +21,7 @@ class SshHost implements Host {
   #resolved: Promise<ResolvedHost> | undefined;
   #host: Promise<Host> | undefined;
   /** Aborted by `close`: cancels the choice of SSH client and its queries. */
-  readonly #life = new AbortController();
+  readonly #lifetime = new AbortController();
 
   constructor(settings: SshSettings) {
     this.#settings = settings;
@@ -35,26 +35,26 @@ class SshHost implements Host {
     // One deadline from the call on, whichever client is used.
     const limited = signal === undefined && deadline === undefined ? rest : { ...rest, signal: limits.signal };
     try {
-      return await this.#with((host) => host.run(argv, limited), limits);
+      return await this.#withClient((host) => host.run(argv, limited), limits);
     } finally {
       limits.dispose();
     }
   }
 
   async connect(host: string, port: number): Promise<Duplex> {
-    return this.#with((real) => real.connect(host, port), new Limits({}, this.name));
+    return this.#withClient((real) => real.connect(host, port), new Limits({}, this.name));
   }
 
   async close(): Promise<void> {
-    this.#life.abort();
+    this.#lifetime.abort();
     const choosing = this.#host;
     this.#host = undefined;
     const host = await choosing?.catch(() => undefined);
     await host?.close();
   }
 
-  async #with<T>(work: (host: Host) => Promise<T>, limits: Limits): Promise<T> {
-    const host = this.#real();
+  async #withClient<T>(work: (host: Host) => Promise<T>, limits: Limits): Promise<T> {
+    const host = this.#client();
     try {
       return await work(await limits.race(host));
     } catch (error) {
@@ -63,11 +63,11 @@ class SshHost implements Host {
       const mayGetIn = error instanceof NoCommonAlgorithm || error instanceof OneTryTooMany;
       if (!mayGetIn || !(await this.#hasOpenSsh())) throw error;
       if (this.#host === host) this.#host = this.#openSsh(error.message);
-      return work(await limits.race(this.#real()));
+      return work(await limits.race(this.#client()));
     }
   }
 
-  #real(): Promise<Host> {
+  #client(): Promise<Host> {
     if (this.#host) return this.#host;
     const choosing = this.#choose();
     this.#host = choosing;
@@ -78,7 +78,7 @@ class SshHost implements Host {
   }
 
   async #choose(): Promise<Host> {
-    const { signal } = this.#life;
+    const { signal } = this.#lifetime;
     const resolved = await this.#resolve();
     const looking = routeNeedsOpenSsh(this.#settings, resolved, signal);
     const reason = await untilAborted(looking, signal, () => loginAborted(resolved));
@@ -91,7 +91,7 @@ class SshHost implements Host {
   }
 
   async #openSsh(reason: string): Promise<Host> {
-    this.#debug(`${this.name}: by the system's ssh: ${reason}`);
+    this.#debug(`${this.name}: using the system's ssh: ${reason}`);
     const { OpenSshHost } = await import('./openssh.js');
     return new OpenSshHost(this.name, this.#settings, await this.#resolve());
   }
@@ -102,7 +102,7 @@ class SshHost implements Host {
 
   #resolve(): Promise<ResolvedHost> {
     if (this.#resolved) return this.#resolved;
-    const resolving = resolveHost(this.#settings, this.#life.signal);
+    const resolving = resolveHost(this.#settings, this.#lifetime.signal);
     this.#resolved = resolving;
     resolving.catch(() => {
       if (this.#resolved === resolving) this.#resolved = undefined;

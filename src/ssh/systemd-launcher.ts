@@ -63,7 +63,7 @@ function stateOf({ name }: Host, { stdout, stderr, code }: Output): JobState {
   if (facts.LoadState === undefined || facts.ActiveState === undefined) {
     // Without systemd there are no jobs.
     if (code === 127 || /not been booted with systemd/.test(stderr)) return { state: 'absent' };
-    const said = stderr.trim().split('\n').at(-1) || `code ${code}, and no word`;
+    const said = stderr.trim().split('\n').at(-1) || `exit code ${code}, no error message`;
     throw new Unavailable(`systemctl does not answer on ${name}: ${said}`);
   }
   const ended = Number(facts.ExecMainStatus ?? 0);

@@ -1,7 +1,7 @@
 import { becomeRabbitmq } from './become-rabbitmq.js';
 import { sudoMarks } from './sudo-output.js';
 
-/** Prefix of the script's stderr message if the tool cannot start. The exit code is then `scriptFailed`. */
+/** Prefix of the script's stderr message if the tool cannot start. The exit code is then `startFailureCode`. */
 export const scriptWord = 'rabbitctl-cannot:';
 export const scriptFailed = 69;
 
@@ -26,7 +26,7 @@ mode=$1 tool=$2; shift 2
 check=; [ "$mode" = "\${mode#check }" ] || check=1; mode=\${mode#check }
 cannot() { echo "${scriptWord} $*" >&2; exit ${scriptFailed}; }
 start() { [ -z "$check" ] || exit 0; exec "$@"; }
-ours() {
+is_rabbitctl() {
   real=$(readlink -f "$1")
   [ "$real" = "\${RABBITCTL_PROGRAM:-none}" ] && return
   case $real in */rabbitctl | */rabbitctl/bin/run.js) return ;; esac
@@ -37,12 +37,12 @@ RABBITCTL_ASKS=1; export RABBITCTL_ASKS
 unset LC_ALL LC_MESSAGES LANGUAGE
 LANG=C.UTF-8; export LANG
 path=/usr/lib/rabbitmq/bin/$tool
-if [ ! -x "$path" ] || ours "$path"; then
+if [ ! -x "$path" ] || is_rabbitctl "$path"; then
   PATH=$PATH:/usr/local/sbin:/usr/local/bin:/opt/rabbitmq/sbin:/opt/homebrew/sbin:/usr/local/opt/rabbitmq/sbin; export PATH
   [ -d /usr/lib/rabbitmq/bin ] && cannot tool-missing
   IFS=: path=; set -f
   for place in $PATH; do
-    [ -f "$place/$tool" ] && [ -x "$place/$tool" ] && ! ours "$place/$tool" && path=$place/$tool && break
+    [ -f "$place/$tool" ] && [ -x "$place/$tool" ] && ! is_rabbitctl "$place/$tool" && path=$place/$tool && break
   done
   unset IFS; set +f
   [ -n "$path" ] || cannot rabbitmq-missing

@@ -32,7 +32,7 @@ export class UnlockedKeys<Key> {
       if (!(key instanceof Error)) return key;
       if (!/bad (passphrase|decrypt)|integrity|malformed/i.test(key.message)) throw key;
     }
-    throw new Error('no passphrase that opens it was given');
+    throw new Error('no correct passphrase was entered');
   }
 
   #usable(key: Key | Error): Key {

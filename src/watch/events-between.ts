@@ -51,8 +51,8 @@ function memberEvents(before: Looked | undefined, after: Looked, event: Make): r
   const joined = after.nodes.filter((node) => !before.nodes.some(sameName(node)));
   const left = before.nodes.filter((node) => !after.nodes.some(sameName(node)));
   return [
-    ...joined.map(({ name }) => event('joined', name, `${name} is a member now`)),
-    ...left.map(({ name }) => event('left', name, `${name} is no member any more`)),
+    ...joined.map(({ name }) => event('joined', name, `${name} joined the cluster`)),
+    ...left.map(({ name }) => event('left', name, `${name} left the cluster`)),
   ];
 }
 
@@ -61,20 +61,20 @@ function nodeEvents(before: NodeRecord | undefined, after: NodeRecord, event: Ma
   const found: EventRecord[] = [];
   const add = (kind: EventKind, message: string) => found.push(event(kind, name, `${name} ${message}`));
   if (after.running === false && before?.running !== false) add('down', 'is down');
-  if (after.running === true && before?.running === false) add('up', 'runs again');
+  if (after.running === true && before?.running === false) add('up', 'is running again');
   else if (wasRestarted(before, after)) add('restarted', 'was restarted');
   const { http } = after;
   if (http?.answers === false && after.running !== false && before?.http?.answers !== false)
     add('silent', `does not answer over HTTP: ${http.problem ?? ''}`);
   if (http?.answers === true && before?.http?.answers === false) add('answers', 'answers over HTTP again');
   if (after.drained === true && before?.drained !== true) add('drained', 'is under maintenance');
-  if (after.drained === false && before?.drained === true) add('revived', 'is in service again');
+  if (after.drained === false && before?.drained === true) add('revived', 'is back in service');
   if (before?.version && after.version && before.version !== after.version)
-    add('version', `runs RabbitMQ ${after.version}, before ${before.version}`);
+    add('version', `runs RabbitMQ ${after.version}, previously ${before.version}`);
   const apart = (node: NodeRecord | undefined) => node?.partitions.join(', ') ?? '';
   if (apart(after) !== '' && apart(after) !== apart(before)) add('partition', `is partitioned from ${apart(after)}`);
   if (apart(after) === '' && apart(before) !== '' && after.running === true && after.uptime !== null)
-    add('partition_over', 'is partitioned from nobody any more');
+    add('partition_over', 'is no longer partitioned');
   return found;
 }
 
@@ -89,7 +89,7 @@ function alarmEvents(before: Looked | undefined, after: Looked, event: Make): re
   const over = (before?.alarms ?? []).filter((alarm) => !isIn(after.alarms, alarm));
   return [
     ...raised.map((alarm) => event('alarm', alarm.node, `${alarm.node} has a ${alarmWord(alarm)} alarm`)),
-    ...over.map((alarm) => event('alarm_over', alarm.node, `${alarm.node} has no ${alarmWord(alarm)} alarm any more`)),
+    ...over.map((alarm) => event('alarm_over', alarm.node, `${alarm.node} no longer has a ${alarmWord(alarm)} alarm`)),
   ];
 }
 

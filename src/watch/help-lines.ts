@@ -1,19 +1,19 @@
 import { type Line, segment } from './segments.js';
 
 const keys: readonly (readonly [string, string])[] = [
-  ['q, Ctrl-C', 'end'],
-  ['tab', 'the next list: queues, nodes, events; its title is marked'],
-  ['↑ ↓, PgUp PgDn, Home End', 'move in that list'],
-  ['← →, s', 'choose queues by messages, by ready, or by unacknowledged ones'],
-  ['space', 'stop the picture, and go on'],
-  ['Ctrl-L', 'draw all of it anew'],
-  ['?', 'this help, and back'],
+  ['q, Ctrl-C', 'quit'],
+  ['tab', 'select the next list: queues, nodes, events'],
+  ['↑ ↓, PgUp PgDn, Home End', 'scroll the selected (highlighted) list'],
+  ['← →, s', 'sort queues by total, ready or unacknowledged messages'],
+  ['space', 'pause or resume the display'],
+  ['Ctrl-L', 'redraw the screen'],
+  ['?', 'show or hide this help'],
 ];
 
 const words: readonly string[] = [
-  'Rates are those of the server: the mean of its last samples, some 5 s.',
-  'http: how long the node itself took for a small request; none: it did not answer.',
-  'A node is silent when the others see it run and it does not answer itself.',
+  'Rates come from the server: the mean of its latest samples, about 5 s.',
+  'http: response time of the node for a small request; none: no response.',
+  'A node is silent if its peers report it as running but it does not answer.',
 ];
 
 /** The keys and what they do. */

@@ -99,11 +99,11 @@ export class LiveView {
     const effect = pressed(key, this.#view, reach);
     if (effect === 'quit' || effect === 'interrupt') quit(effect);
     else if (effect === 'redraw') this.#frame.forget();
-    else if (effect === 'sort' || effect === 'sort-back') this.#sortOtherwise(effect, sort);
+    else if (effect === 'sort' || effect === 'sort-back') this.#cycleSort(effect, sort);
     else this.#view = effect;
   }
 
-  #sortOtherwise(effect: 'sort' | 'sort-back', sort: (by: QueueSort) => void): void {
+  #cycleSort(effect: 'sort' | 'sort-back', sort: (by: QueueSort) => void): void {
     const at = queueSorts.indexOf(this.#sort) + (effect === 'sort' ? 1 : queueSorts.length - 1);
     this.#sort = queueSorts[at % queueSorts.length] ?? 'messages';
     sort(this.#sort);

@@ -28,8 +28,8 @@ export function stateOf(
   if (node.running === false) return { text: 'down', tone: 'bad' };
   if (node.running === null)
     return answered_by === null
-      ? { text: node.http?.problem ?? 'asking …', tone: 'bad' }
-      : { text: 'no member', tone: 'warn' };
+      ? { text: node.http?.problem ?? 'loading …', tone: 'bad' }
+      : { text: 'non-member', tone: 'warn' };
   if (node.partitions.length > 0) return { text: 'partitioned', tone: 'bad' };
   if (own.length > 0) return { text: `alarm: ${own.join(', ')}`, tone: 'bad' };
   if (node.drained === true) return { text: 'drained', tone: 'warn' };

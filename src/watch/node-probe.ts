@@ -35,7 +35,8 @@ export class NodeProbe {
     const took = () => Math.round(elapsed());
     try {
       const { node, rabbitmq_version } = await getOverview(api, identity);
-      if (node !== undefined && name.includes('@') && node !== name) throw new Unavailable(`${node} answers there`);
+      if (node !== undefined && name.includes('@') && node !== name)
+        throw new Unavailable(`${node} answers at this address`);
       this.http = { answers: true, milliseconds: took(), problem: null };
       this.version = rabbitmq_version;
       this.error = undefined;

@@ -67,10 +67,10 @@ function parse(path: string, { text, number }: { readonly text: string; readonly
   const wrong = record?.version === 1 ? wrongInRecord(record) : 'version';
   if (wrong === undefined) return record as WatchRecord;
   const later = typeof record?.version === 'number' && record.version > 1;
-  throw new DataError(`--replay: line ${number} of ${path} is no record of rabbitctl watch`, {
+  throw new DataError(`--replay: line ${number} of ${path} is not a valid rabbitctl watch record`, {
     hint: later
-      ? `It is of version ${record.version}: a later rabbitctl made it.`
-      : `Its ${wrong} is not as watch --record FILE writes it.`,
+      ? `It has format version ${record.version}: a newer rabbitctl wrote it.`
+      : `The field ${wrong} does not match the format of watch --record FILE.`,
   });
 }
 

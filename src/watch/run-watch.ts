@@ -52,16 +52,16 @@ export function runWatch(asked: AskedWatch): Result {
 }
 
 class Watch {
-  readonly #asked: AskedWatch;
+  readonly #context: AskedWatch;
   readonly #stop = new AbortController();
   readonly #signal: AbortSignal;
   readonly #sampler: Sampler;
   #view: LiveView | undefined;
-  #isGone = false;
+  #terminalLost = false;
 
   constructor(asked: AskedWatch) {
     const { cluster, flags, signal } = asked;
-    this.#asked = asked;
+    this.#context = asked;
     this.#signal = AbortSignal.any([signal, this.#stop.signal]);
     const until = flags.for === undefined ? undefined : systemClock.now() + flags.for;
     this.#sampler = new Sampler(cluster, { interval: flags.interval, clock: systemClock, signal: this.#signal, until });
@@ -69,7 +69,7 @@ class Watch {
 
   /** Resolves to the exit code. Throws Interrupted after Ctrl-C; what was recorded until then is kept, and reported. */
   async run(sink: Sink): Promise<number> {
-    const { flags, signal, note } = this.#asked;
+    const { flags, signal, note } = this.#context;
     const recording = flags.record === undefined ? undefined : await Recording.open(flags.record);
     let report: ReportWriter | undefined;
     try {
@@ -80,7 +80,7 @@ class Watch {
       });
     } finally {
       await recording?.close();
-      if (await report?.write()) note(`The report is in ${flags.report}`);
+      if (await report?.write()) note(`Report written to ${flags.report}`);
     }
     if (signal.aborted || this.#stop.signal.reason === 'interrupt') throw new Interrupted('interrupted');
     return 0;
@@ -104,7 +104,7 @@ class Watch {
         if (view === undefined && !this.#onlyReport) await sink('stdout', Buffer.from(recordLine(got.value)));
       }
       // Keep the view open after the recording ends.
-      if (view !== undefined && canvas?.keyboard && !this.#isGone && this.#asked.flags.replay !== undefined) {
+      if (view !== undefined && canvas?.keyboard && !this.#terminalLost && this.#context.flags.replay !== undefined) {
         view.end();
         await untilAborted(new Promise<never>(() => {}), this.#signal);
       }
@@ -118,7 +118,7 @@ class Watch {
   }
 
   #records(): AsyncGenerator<WatchRecord, void> {
-    const { replay: file, speed } = this.#asked.flags;
+    const { replay: file, speed } = this.#context.flags;
     if (file === undefined) return this.#sampler.records();
     const options = { clock: systemClock, signal: this.#signal };
     return replay({ file, speed: this.#onlyReport ? 0 : (speed ?? 1), ...options });
@@ -126,12 +126,12 @@ class Watch {
 
   /** True when converting a recording to a report without --speed; nothing is displayed then. */
   get #onlyReport(): boolean {
-    const { replay: file, report, speed } = this.#asked.flags;
+    const { replay: file, report, speed } = this.#context.flags;
     return file !== undefined && report !== undefined && speed === undefined;
   }
 
   async #canvas(): Promise<Taken | undefined> {
-    const { face, flags, fullScreen } = this.#asked;
+    const { face, flags, fullScreen } = this.#context;
     if (face !== 'text' || this.#onlyReport) return undefined;
     const view = () => this.#view;
     return fullScreen({
@@ -139,14 +139,14 @@ class Watch {
       resized: () => view()?.resized(),
       // In another session (setsid), closing the terminal sends no signal. Continue only if there are files to write.
       gone: () => {
-        this.#isGone = true;
+        this.#terminalLost = true;
         if (flags.record === undefined && flags.report === undefined) this.#stop.abort('interrupt');
       },
     });
   }
 
   #open(canvas: Canvas): LiveView {
-    const { colour, flags } = this.#asked;
+    const { colour, flags } = this.#context;
     const { replay: file, speed } = flags;
     this.#view = new LiveView(canvas, {
       clock: systemClock,

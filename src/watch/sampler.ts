@@ -52,7 +52,7 @@ export class Sampler {
     const { clock, signal, interval, until = Number.POSITIVE_INFINITY } = this.#options;
     this.#probes = (await nodesToWatch(this.#cluster)).map((node) => new NodeProbe(node));
     for (let next = clock.now(); !signal.aborted; ) {
-      this.#last = await this.#look(new Date(clock.now()).toISOString());
+      this.#last = await this.#sample(new Date(clock.now()).toISOString());
       if (signal.aborted) return;
       yield this.#last;
       // Do not catch up on missed intervals.
@@ -62,24 +62,24 @@ export class Sampler {
     }
   }
 
-  async #look(time: string): Promise<WatchRecord> {
+  async #sample(time: string): Promise<WatchRecord> {
     const { interval } = this.#options;
     const expected = this.#probes.filter(({ http }) => http?.answers !== false);
     const probing = this.#probes.map((probe) => ({ probe, asking: probe.ask() }));
     if (this.#last === undefined) await firstAnswer(probing);
-    const { members, problem } = await this.#ask();
-    if (members !== undefined) await this.#follow(members);
-    const asking = [this.#askStatistics(time), this.#askQueues(time)];
+    const { members, problem } = await this.#fetchMembers();
+    if (members !== undefined) await this.#updateProbes(members);
+    const asking = [this.#fetchStatistics(time), this.#fetchQueues(time)];
     const rest = probing.filter(({ probe }) => expected.includes(probe)).map((one) => one.asking);
     // Wait longer for the first sample, so that the first screen has data.
     const grace = this.#last === undefined ? 2000 : Math.min(1000, interval / 2);
-    await this.#atMost(grace, Promise.all([...rest, ...asking]));
+    await this.#waitAtMost(grace, Promise.all([...rest, ...asking]));
     for (const { defect } of [this.#statistics, this.#queues, ...this.#probes]) if (defect !== undefined) throw defect;
     return this.#record(time, members, problem);
   }
 
   /** Waits at most `ms` for `work`, and cancels the timer so that it does not keep the process alive. */
-  async #atMost(ms: number, work: Promise<unknown>): Promise<void> {
+  async #waitAtMost(ms: number, work: Promise<unknown>): Promise<void> {
     const { clock, signal } = this.#options;
     const enough = new AbortController();
     const sleeping = clock.sleep(ms, AbortSignal.any([signal, enough.signal])).catch(() => {});
@@ -88,8 +88,8 @@ export class Sampler {
   }
 
   /** Fetches the members from the node that answered last, else from the next one not known to be unresponsive. */
-  async #ask(): Promise<{ readonly members?: readonly ClusterNode[]; readonly problem: string | null }> {
-    const able = this.#able();
+  async #fetchMembers(): Promise<{ readonly members?: readonly ClusterNode[]; readonly problem: string | null }> {
+    const able = this.#responsiveProbes();
     const failed: CliError[] = this.#probes
       .filter((probe) => !able.includes(probe))
       .flatMap(({ error }) => error ?? []);
@@ -110,13 +110,13 @@ export class Sampler {
     return { problem: [...new Set(failed.map(reason))].join(', ') || 'no node answers' };
   }
 
-  #able(): readonly NodeProbe[] {
+  #responsiveProbes(): readonly NodeProbe[] {
     const rank = (probe: NodeProbe) => (probe === this.#lead ? 0 : probe.http?.answers === true ? 1 : 2);
     return this.#probes.filter(({ http }) => http?.answers !== false).toSorted((a, b) => rank(a) - rank(b));
   }
 
   /** Updates the probes as members join and leave. Nodes of the config file are always probed. */
-  async #follow(rows: readonly ClusterNode[]): Promise<void> {
+  async #updateProbes(rows: readonly ClusterNode[]): Promise<void> {
     const names = rows.flatMap(({ name }) => name ?? []);
     const added = names.filter((name) => !this.#probes.some(({ node }) => node.name === name));
     const kept = this.#probes.filter(({ node }) => names.includes(node.name) || this.#cluster.nodes.includes(node));
@@ -125,15 +125,15 @@ export class Sampler {
   }
 
   /** Fetches statistics, from a different node if the last request failed. */
-  #askStatistics(time: string): Promise<void> {
-    const able = this.#able();
+  #fetchStatistics(time: string): Promise<void> {
+    const able = this.#responsiveProbes();
     const other = this.#statistics.failed ? able.find((probe) => probe !== this.#lead) : undefined;
     const probe = this.#lead === undefined ? undefined : (other ?? this.#lead);
     return this.#statistics.ask(time, 0, probe && (() => askStatistics(probe.node.api)));
   }
 
   /** Spends at most a tenth of the time on listing queues, however many there are. */
-  #askQueues(time: string): Promise<void> {
+  #fetchQueues(time: string): Promise<void> {
     const api = this.#lead?.node.api;
     return this.#queues.ask(time, 10, api && (() => askQueues(api, this.sort, time, 30_000)));
   }

@@ -68,14 +68,14 @@ function lists(state: ScreenState, columns: number, room: number): readonly Line
   };
   const chosen = (section: Section) => view.focus === section;
   return [
-    ...part('nodes', nodes.title(chosen('nodes')), nodes.rows, 'no node'),
+    ...part('nodes', nodes.title(chosen('nodes')), nodes.rows, 'no nodes'),
     ...part('queues', queues.title(chosen('queues')), queues.rows, noQueues(state)),
-    ...part('events', [segment('events', chosen('events') ? 'chosen' : 'title')], events, 'nothing has happened yet'),
+    ...part('events', [segment('events', chosen('events') ? 'chosen' : 'title')], events, 'no events yet'),
   ];
 }
 
 function noQueues({ record }: ScreenState): string {
-  if (record?.queues === null) return record.answered_by === null ? '' : 'asking …';
+  if (record?.queues === null) return record.answered_by === null ? '' : 'loading …';
   return 'all queues are empty';
 }
 

@@ -7,7 +7,7 @@ import { sparkline } from './sparkline.js';
 
 /** Renders the header: cluster, status, answering node and time. */
 export function headLine({ record, now, view, replay }: ScreenState, columns: number): Line {
-  if (record === undefined) return clipped([segment('asking …', 'title')], columns);
+  if (record === undefined) return clipped([segment('loading …', 'title')], columns);
   const left = [segment(record.cluster, 'title'), segment('  '), ...standing(record)];
   const late = replay === undefined && now - Date.parse(record.time) > Math.max(3000, record.interval * 3000);
   const every =
@@ -22,13 +22,13 @@ export function headLine({ record, now, view, replay }: ScreenState, columns: nu
 }
 
 function standing({ nodes, answered_by, alarms, problem, time, statistics_time }: WatchRecord): Line {
-  if (answered_by === null) return [segment(`nobody answers: ${problem ?? ''}`, 'bad')];
+  if (answered_by === null) return [segment(`no node answers: ${problem ?? ''}`, 'bad')];
   const running = nodes.filter((node) => node.running === true).length;
   const apart = nodes.filter(({ partitions }) => partitions.length > 0).length;
   const silent = nodes.filter(({ running: runs, http }) => runs === true && http?.answers === false).length;
   return [
     segment(
-      `${running} of ${nodes.length} node${nodes.length === 1 ? '' : 's'} run`,
+      `${running} of ${nodes.length} node${nodes.length === 1 ? '' : 's'} up`,
       running < nodes.length ? 'bad' : 'good',
     ),
     ...(alarms.length > 0 ? [segment(`, ${alarms.length} alarm${alarms.length === 1 ? '' : 's'}`, 'bad')] : []),

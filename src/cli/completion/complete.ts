@@ -25,7 +25,7 @@ export async function complete(
   if (name === 'help') {
     const { found } = commandNames(argv.map((word) => `${word} `).join(''), typed, table);
     const options = argv.length === 0 && 'options'.startsWith(typed);
-    return { found: options ? [...found, { word: 'options', description: 'what every command takes' }] : found };
+    return { found: options ? [...found, { word: 'options', description: 'global options' }] : found };
   }
   if (!table.names.includes(name)) return commandNames(`${name} `, typed, table);
   const command = await table.load(name);

@@ -8,18 +8,18 @@ const linked = tools.join(' ');
  * Completion of actual node tools is unaffected.
  */
 export const scripts = {
-  bash: `# bash completion of rabbitctl:  eval "$(rabbitctl completion bash)"
+  bash: `# bash completion for rabbitctl:  eval "$(rabbitctl completion bash)"
 _rabbitctl() {
   local candidate files='' program=\${1/#\\~\\//$HOME/}
   COMPREPLY=()
   if [[ \${program##*/} == rabbitmq* ]] && ! _rabbitctl_links_to "$program"; then
-    # The real tool by its path: bash took what completes our link of that name, which stays. Files are offered.
+    # The node tool, called by path: bash used the completion of the link of that name. Keep it, and offer files.
     [[ $program == */* ]] && return 0
-    # The link has gone since: whoever else completes this name is asked.
+    # The link was removed: let bash find another completion for this name.
     complete -r "$1"
     return 124
   fi
-  # Behind these stands a file, which readline completes.
+  # After a redirection, readline completes the file name.
   case \${COMP_WORDS[COMP_CWORD - 1]} in '<' | '>' | '>>' | '>|' | '&>' | '&>>') return ;; esac
   while IFS= read -r candidate; do
     case $candidate in
@@ -27,7 +27,7 @@ _rabbitctl() {
       *) COMPREPLY[\${#COMPREPLY[@]}]=$candidate ;;
     esac
   done < <("$program" __complete bash "\${COMP_LINE:0:COMP_POINT}" "$COMP_WORDBREAKS" 2>/dev/null </dev/null)
-  # bash 3.2 has no compopt, and offers files wherever there is nothing else. Its 127 would have our words thrown away.
+  # bash 3.2 has no compopt and always falls back to files. Returning its status 127 would discard the candidates.
   case $files in
     :directories) compopt +o default -o dirnames 2>/dev/null ;;
     :files)
@@ -57,7 +57,7 @@ _rabbitctl_register
 `,
 
   zsh: `#compdef rabbitctl -p rabbitmq*
-# zsh completion of rabbitctl:  source <(rabbitctl completion zsh), or as _rabbitctl in a folder of $fpath
+# zsh completion for rabbitctl:  source <(rabbitctl completion zsh), or as _rabbitctl in a directory of $fpath
 _rabbitctl() {
   local line files program="\${(Q)words[1]/#\\~\\//$HOME/}"
   local -a candidates before
@@ -73,7 +73,7 @@ _rabbitctl() {
     esac
   done < <("$program" __complete zsh "=\${(Q)PREFIX}" "\${before[@]}" 2>/dev/null </dev/null)
   (( $#candidates )) && _describe -t names rabbitctl candidates
-  # Of --config=FILE the file alone.
+  # In --config=FILE, complete only FILE.
   [[ -n $files && $PREFIX == --*=* ]] && compset -P 1 '*='
   case $files in
     (:files) _files ;;
@@ -87,7 +87,7 @@ else
 fi
 `,
 
-  fish: `# fish completion of rabbitctl:  rabbitctl completion fish | source
+  fish: `# fish completion for rabbitctl:  rabbitctl completion fish | source
 function __rabbitctl_complete
     set -l before (commandline -opc)
     set -l program (string replace -r '^~/' "$HOME/" -- $before[1])
@@ -104,7 +104,7 @@ function __rabbitctl_complete
         end
     end
 end
-# Of --config=FILE the file alone is looked for.
+# In --config=FILE, complete only FILE.
 function __rabbitctl_paths
     set -l option (string match -r '^--[^=]+=' -- $argv[2]; or echo '')
     for path in ($argv[1] (string replace -r '^--[^=]+=' '' -- $argv[2]))
@@ -120,26 +120,26 @@ complete -c rabbitctl -f -a '(__rabbitctl_complete)'
 complete${tools.map((tool) => ` -c ${tool}`).join('')} -n __rabbitctl_is_linked -f -a '(__rabbitctl_complete)'
 `,
 
-  powershell: `# PowerShell completion of rabbitctl:  rabbitctl completion powershell | Out-String | Invoke-Expression
+  powershell: `# PowerShell completion for rabbitctl:  rabbitctl completion powershell | Out-String | Invoke-Expression
 $rabbitctlNames = @('rabbitctl') + @(Get-Command -Name @('${tools.join("', '")}') -CommandType Application -ErrorAction Ignore |
     Where-Object { (Get-Item -LiteralPath $_.Source).Target -match '[\\\\/](rabbitctl|rabbitctl-linux-[^\\\\/]+|rabbitctl[\\\\/]bin[\\\\/]run\\.js)$' } |
     ForEach-Object { $_.Name })
 Register-ArgumentCompleter -Native -CommandName $rabbitctlNames -ScriptBlock {
     param($wordToComplete, $commandAst, $cursorPosition)
     $program = $commandAst.GetCommandName()
-    # PowerShell before 7.3 loses empty words on their way to a program, and splits those with double quotes.
+    # PowerShell before 7.3 drops empty arguments to a program and splits those with double quotes.
     $before = @($commandAst.CommandElements | Select-Object -Skip 1 | Where-Object { $_.Extent.EndOffset -lt $cursorPosition } | ForEach-Object {
         $word = if ($_ -is [System.Management.Automation.Language.StringConstantExpressionAst]) { $_.Value } else { $_.ToString() }
         if ($word) { $word -replace '"' } else { ' ' }
     })
-    # It comes with its quotes, of which the last may be missing.
+    # The word includes its quotes; the closing one may be missing.
     $current = $wordToComplete -replace '^[''"]|[''"]$' -replace "''", "'" -replace '\`(.)', '$1'
     $exitCode = $global:LASTEXITCODE
     $lines = @(& $program __complete powershell "=$current" @before 2>$null)
     $global:LASTEXITCODE = $exitCode
-    # Where nothing at all comes back, PowerShell offers files.
+    # If the completer returns nothing, PowerShell offers files.
     if ($lines.Count -eq 0) { return '' }
-    # Of --config=FILE the file alone is looked for.
+    # In --config=FILE, complete only FILE.
     $option = if ($wordToComplete -match '^--[^=]+=') { $Matches[0] } else { '' }
     $path = $wordToComplete.Substring($option.Length)
     foreach ($line in $lines) {
@@ -152,11 +152,11 @@ Register-ArgumentCompleter -Native -CommandName $rabbitctlNames -ScriptBlock {
             continue
         }
         $word, $description = $line -split "\`t", 2
-        # A CompletionResult takes no empty text.
+        # A CompletionResult cannot be empty.
         if (-not $word) { continue }
         if (-not $description) { $description = $word }
         $text = if ($word -cmatch '^[A-Za-z0-9_.:/=+-][A-Za-z0-9_@.:/=+-]*$') { $word } else {
-            # PowerShell takes typographic quotes for quotes, too.
+            # PowerShell also treats typographic quotes as quotes.
             "'" + [System.Management.Automation.Language.CodeGeneration]::EscapeSingleQuotedStringContent($word) + "'"
         }
         [System.Management.Automation.CompletionResult]::new($text, $word, 'ParameterValue', $description)

@@ -5,7 +5,7 @@ import type { Argument, Flag } from '../input.js';
 export type Source =
   | { readonly from: 'words'; readonly words: readonly string[] }
   | { readonly from: 'names'; readonly kind: NameKind | 'cluster' | 'node' }
-  /** With names: what may be either. */
+  /** `or` also offers names, for an argument that may be a file or a name. */
   | { readonly from: 'files'; readonly or?: 'cluster' }
   | { readonly from: 'directories' }
   | { readonly from: 'nowhere' };

@@ -19,7 +19,7 @@ export function fieldsText(fields: readonly FieldDifference[]): string {
   const secret = shown.some(({ field }) => isPassword(field));
   return [
     ...shown.filter(({ field }) => !isPassword(field)).map(fieldText),
-    ...(secret ? ['another password, or the same with another salt'] : []),
+    ...(secret ? ['different password or salt'] : []),
   ].join(', ');
 }
 

@@ -13,7 +13,7 @@ export async function explainFailedExport(api: ManagementApi, error: Unavailable
   if (/^[\x20-\x7e]*$/.test(name)) return error;
   return new Unavailable(`RabbitMQ's HTTP API cannot export definitions while the cluster is named "${name}"`, {
     reached: true,
-    hint: `It fails for every name that is not ASCII. The node's own tool can: leave out --api-only. Or rename the cluster: ${commandToType('set_cluster_name', ['NAME'])}`,
+    hint: `It fails for any non-ASCII name. Remove --api-only to use the node tool, or rename the cluster: ${commandToType('set_cluster_name', ['NAME'])}`,
     cause: error,
   });
 }
@@ -45,10 +45,10 @@ export async function exportByTool(
       });
     } catch (error) {
       if (!(error instanceof CliError) || signal?.aborted) throw error;
-      failures.push([`Own tool of ${name}: ${error.message}`, error.hint ?? []].flat().join('\n'));
+      failures.push([`Node tool on ${name}: ${error.message}`, error.hint ?? []].flat().join('\n'));
     }
   }
-  throw new Unavailable('no node exports its definitions, neither over HTTP nor through its own tool', {
+  throw new Unavailable('could not export the definitions from any node, over HTTP or with the node tool', {
     reached: true,
     hint: [`HTTP: ${overHttp.message}`, ...failures].join('\n'),
     cause: overHttp,

@@ -39,11 +39,11 @@ export function importOutlook(now: DefinedObjects, file: DefinedObjects): Import
 export function notImported(now: DefinedObjects, file: DefinedObjects): readonly string[] {
   return [...file].flatMap(([id, object]) => {
     const present = now.get(id);
-    if (present === undefined) return [`${objectText(object)} is not there after the import`];
+    if (present === undefined) return [`${objectText(object)} is missing after the import`];
     const fields = importedFields(present, object).filter(({ field }) => !isPassword(field) || isHash(object));
     if (fields.length === 0) return [];
-    const why = kinds[object.kind].kept ? 'was there already and is left as it was' : 'is not as in the file';
-    return [`${objectText(object)} ${why} (as it is → as in the file): ${fieldsText(fields)}`];
+    const why = kinds[object.kind].kept ? 'already existed and was not changed' : 'differs from the file';
+    return [`${objectText(object)} ${why} (cluster → file): ${fieldsText(fields)}`];
   });
 }
 
@@ -64,19 +64,19 @@ function importedFields(present: DefinedObject, object: DefinedObject): readonly
 const isHash = ({ fields }: DefinedObject): boolean => fields.password === undefined;
 const isWithPassword = ({ written }: DefinedObject): boolean => written.has('password');
 
-/** Formats the outlook as text: one line per object, then the totals. */
+/** Formats the preview as text: one line per object, then the totals. */
 export function outlookText({ added, changed, kept, same, left }: ImportOutlook): string {
   const lines = [
     ...added.map((object) => `+ ${objectText(object)}`),
     ...changed.map(({ object, fields }) => `~ ${objectText(object)}: ${fieldsText(fields)}`),
-    ...kept.map(({ object, fields }) => `! ${objectText(object)} would stay as it is: ${fieldsText(fields)}`),
+    ...kept.map(({ object, fields }) => `! ${objectText(object)} would not be changed: ${fieldsText(fields)}`),
   ];
-  const counts = `${added.length} to add, ${changed.length} to change, ${same} the same already`;
-  const conflicts = kept.length === 0 ? '' : `; ${kept.length} that the server would leave otherwise than in the file`;
-  return [...lines, `${counts}${conflicts}. ${left} more in the cluster are not in the file, and stay.`].join('\n');
+  const counts = `${added.length} to add, ${changed.length} to change, ${same} unchanged`;
+  const conflicts = kept.length === 0 ? '' : `; ${kept.length} would still differ from the file`;
+  return [...lines, `${counts}${conflicts}. ${left} found only in the cluster would be kept.`].join('\n');
 }
 
-/** Formats the outlook as JSON. */
+/** Formats the preview as JSON. */
 export function outlookJson({ added, changed, kept, same, left }: ImportOutlook): object {
   return {
     added: added.map((object) => differenceJson({ object, change: 'added', fields: [] })),

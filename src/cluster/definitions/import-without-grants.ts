@@ -37,7 +37,7 @@ export async function importWithoutGrants(
     await takeBack(api, { before, user, text: text(), warn });
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
-    if (!failed) warn(`${user} may have full permissions in virtual hosts that this made: ${error.message}`);
+    if (!failed) warn(`${user} may have full permissions in virtual hosts created by this import: ${error.message}`);
   }
   return imported;
 }
@@ -56,7 +56,7 @@ async function takeBack(api: ManagementApi, { before, user, text, warn }: Given)
     if (made.length === 0) return;
     const list = visible(made.slice(0, 20).join(', ')) + (made.length > 20 ? ', …' : '');
     warn(
-      `${user} has full permissions in the new virtual hosts, unless the file gives it others: ${list}. clear_permissions takes them away.`,
+      `${user} has full permissions in the new virtual hosts, unless the file sets others: ${list}. Use clear_permissions to revoke them.`,
     );
     return;
   }

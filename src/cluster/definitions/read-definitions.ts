@@ -49,15 +49,15 @@ function parsed(text: string, name: string): Readonly<Record<string, unknown>> {
     const whole = parseJson(text);
     if (typeof whole === 'object' && whole !== null && !Array.isArray(whole)) return asRecord(whole);
   } catch (cause) {
-    throw new DataError(`${name} is no JSON: ${(cause as Error).message}`, { cause });
+    throw new DataError(`${name} is not valid JSON: ${(cause as Error).message}`, { cause });
   }
-  throw new DataError(`${name} holds no definitions: they are a JSON object`);
+  throw new DataError(`${name} has no valid definitions: expected a JSON object`);
 }
 
 function listIn(whole: Readonly<Record<string, unknown>>, kind: ObjectKind, name: string): readonly object[] {
   const list = whole[kind] ?? [];
   if (Array.isArray(list)) return list.filter((item) => typeof item === 'object' && item !== null);
-  throw new DataError(`${name} holds no definitions: its ${kind} are no list`);
+  throw new DataError(`${name} has no valid definitions: "${kind}" must be a list`);
 }
 
 function objectOf(kind: ObjectKind, item: object, types: ReadonlyMap<string, string>): DefinedObject {

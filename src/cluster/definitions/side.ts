@@ -55,6 +55,6 @@ async function textOfFile(word: string): Promise<string> {
   try {
     return (await promisify(gunzip)(bytes)).toString();
   } catch (cause) {
-    throw new DataError(`${file} is no sound gzip file: ${(cause as Error).message}`, { cause });
+    throw new DataError(`${file} is not a valid gzip file: ${(cause as Error).message}`, { cause });
   }
 }

@@ -44,7 +44,7 @@ export function verification(
       const problems = await problemsOf(all, api, signal).catch((error: unknown) => {
         if (!(error instanceof CliError)) throw error;
         // The import may have changed the very login that the comparison needs.
-        const message = `imported, but not compared with what the server has: ${error.message}`;
+        const message = `imported, but the result could not be verified: ${error.message}`;
         const { hint, exitCode } = error;
         if (asked) throw new CheckFailed(message, { ...(hint !== undefined && { hint }), exitCode, cause: error });
         note(message);
@@ -63,7 +63,7 @@ async function problemsOf(text: string, api: ManagementApi, signal: AbortSignal)
 }
 
 function notTaken(problems: readonly string[]): CheckFailed {
-  const count = `${problems.length} of the objects in the file ${problems.length === 1 ? 'is' : 'are'} not as the file has them`;
+  const count = `${problems.length} ${problems.length === 1 ? 'object differs' : 'objects differ'} from the file`;
   return new CheckFailed(`imported, but ${count}`, {
     hint: [
       ...problems.slice(0, 20),

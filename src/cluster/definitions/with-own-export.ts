@@ -47,7 +47,7 @@ async function* exported(
     const { exportByTool, explainFailedExport } = await import('./export-by-tool.js');
     const explained = await explainFailedExport(api, error);
     if (nodes === undefined) throw explained;
-    warn(`Asking the node's own rabbitmqctl: ${explained.message}`);
+    warn(`Using rabbitmqctl on the node: ${explained.message}`);
     yield await exportByTool(await nodes(), explained, options);
   }
 }

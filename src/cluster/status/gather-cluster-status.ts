@@ -57,7 +57,7 @@ export async function gatherClusterStatus(node: Node, cluster: Cluster): Promise
       ),
       ...members
         .filter(({ cpuCores }) => cpuCores === undefined)
-        .map(({ name }) => `HTTP has no statistics of ${name} yet`),
+        .map(({ name }) => `HTTP has no statistics for ${name} yet`),
     ],
   };
 }
@@ -86,7 +86,7 @@ async function whoAnswers(node: Node): Promise<{ readonly api: ManagementApi; re
 async function hear(name: string, find: () => Promise<Node | undefined>): Promise<Heard> {
   try {
     const peer = await find();
-    if (peer === undefined) throw new Unavailable('it is no member any more');
+    if (peer === undefined) throw new Unavailable('it is no longer a member');
     const answer = await getOverview(peer.address, [...identity, 'product_name', 'product_version']);
     return [name, answer.node === name ? answer : await getOverview(peer.api)];
   } catch (error) {

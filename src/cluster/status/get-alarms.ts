@@ -22,7 +22,8 @@ export async function getAlarms(api: ManagementApi, { allowUnknown = false } = {
       ({ running, mem_alarm, disk_free_alarm }) => running && !(isTold(mem_alarm) && isTold(disk_free_alarm)),
     );
     // A node without statistics reports no alarms even if it has some.
-    if (silent !== undefined && !allowUnknown) throw new NotOverHttp(`${silent.name} does not tell HTTP of its alarms`);
+    if (silent !== undefined && !allowUnknown)
+      throw new NotOverHttp(`${silent.name} does not report its alarms over HTTP`);
     return nodes.flatMap(({ name = '', mem_alarm, disk_free_alarm }) => [
       ...(mem_alarm === true ? [{ node: name, resource: 'memory' as const }] : []),
       ...(disk_free_alarm === true ? [{ node: name, resource: 'disk' as const }] : []),

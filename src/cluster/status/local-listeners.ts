@@ -9,8 +9,9 @@ import type { Node } from '../cluster.js';
 export async function localListeners({ api, name }: Node): Promise<readonly Listener[]> {
   const listeners = (await getListeners(api)).filter(({ node }) => node === name);
   if (listeners.length > 0) return listeners;
-  if (await keepsNoStatistics(api)) throw new NotOverHttp(`${name} keeps no statistics: HTTP tells no listeners`);
-  throw new NotPermitted(`${name} tells none of its listeners`, { hint: 'The user needs the tag monitoring.' });
+  if (await keepsNoStatistics(api))
+    throw new NotOverHttp(`${name} has statistics disabled, so HTTP reports no listeners`);
+  throw new NotPermitted(`${name} does not report its listeners`, { hint: 'The user needs the tag monitoring.' });
 }
 
 /** Like `localListeners`, but returns [] if HTTP lists none. For optional detail in an error message. */

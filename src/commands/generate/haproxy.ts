@@ -4,7 +4,7 @@ import type { Result } from '../../format/result.js';
 
 export default class GenerateHaproxy extends BaseCommand<typeof GenerateHaproxy> {
   static override readonly section = 'whole_cluster';
-  static override summary = "Prints a configuration of HAProxy for the cluster's nodes and listeners";
+  static override summary = "Prints an HAProxy configuration for the cluster's nodes and listeners";
   static override flags = balancerFlags;
   static override examples = [
     'rabbitctl -C prod generate haproxy > haproxy.cfg',

@@ -4,7 +4,7 @@ import type { Result } from '../../format/result.js';
 
 export default class GenerateNginx extends BaseCommand<typeof GenerateNginx> {
   static override readonly section = 'whole_cluster';
-  static override summary = "Prints a stream block of nginx for the cluster's nodes and listeners";
+  static override summary = "Prints an nginx stream block for the cluster's nodes and listeners";
   static override flags = balancerFlags;
   static override examples = [
     'rabbitctl -C prod generate nginx > rabbitmq.conf',

@@ -8,13 +8,13 @@ const setting = (description: string, value: string) =>
 
 export default class GeneratePrometheus extends BaseCommand<typeof GeneratePrometheus> {
   static override readonly section = 'whole_cluster';
-  static override summary = 'Prints a configuration of Prometheus that asks every node for its metrics';
+  static override summary = 'Prints a Prometheus configuration that scrapes every node';
   static override flags = {
     job: setting('name of the job', 'rabbitmq'),
-    interval: duration('time between two questions: 30s, 1m; default 15s', 15_000),
-    path: setting('where the metrics are: /metrics/per-object, /metrics/detailed', '/metrics'),
-    tls: ours(flag('the TLS listeners, where there are both')),
-    'ca-file': ours(option("PEM file of the CA that signed the nodes' certificates, on Prometheus' machine")),
+    interval: duration('scrape interval: 30s, 1m; default 15s', 15_000),
+    path: setting('metrics path: /metrics/per-object, /metrics/detailed', '/metrics'),
+    tls: ours(flag('scrape the TLS listeners instead of the plain ones')),
+    'ca-file': ours(option("PEM file of the CA that signed the nodes' certificates, on the Prometheus host")),
   };
   static override examples = [
     'rabbitctl -C prod generate prometheus > prometheus.yml',

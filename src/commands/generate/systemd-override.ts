@@ -9,22 +9,21 @@ const number = <T extends number | undefined>(description: string, byDefault: T)
 
 export default class GenerateSystemdOverride extends BaseCommand<typeof GenerateSystemdOverride> {
   static override readonly section = 'whole_cluster';
-  static override summary =
-    'Prints a systemd drop-in with limits for rabbitmq-server.service, by what the nodes use now';
+  static override summary = 'Prints a systemd drop-in with limits for rabbitmq-server.service, based on current usage';
   static override flags = {
     'file-descriptors': number('LimitNOFILE; default twice what the busiest node has open, at least 65536', undefined),
     'memory-max': ours(
       parsedOption(
-        'MemoryMax: 12G, 90%; default none. The kernel ends a broker that wants more',
+        'MemoryMax: 12G, 90%; default none. The kernel kills a broker that exceeds it',
         (word: string, name: string): string | undefined => {
           if (/^([1-9]\d*[KMGT]?|[1-9]\d?%|infinity)$/.test(word)) return word;
           throw new UsageError(`--${name} takes an amount of memory such as 12G, 90% or infinity, not "${word}"`);
         },
       ),
     ),
-    tasks: number("TasksMax; default systemd's own", undefined),
-    'start-seconds': number('TimeoutStartSec; default 3600, for a node may wait for its peers', 3600),
-    'stop-seconds': number('TimeoutStopSec; default 600, for what is in memory is written first', 600),
+    tasks: number('TasksMax; default set by systemd', undefined),
+    'start-seconds': number('TimeoutStartSec; default 3600, because a node may wait for its peers', 3600),
+    'stop-seconds': number('TimeoutStopSec; default 600, because a node first writes its data to disk', 600),
     restart: ours(oneOf('Restart', ['on-failure', 'always', 'no'], 'on-failure')),
     'core-dumps': ours(flag('LimitCORE=infinity')),
   };

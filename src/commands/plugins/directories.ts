@@ -3,7 +3,7 @@ import { askedWhere, checkWhere } from '../../cli/plugins-input.js';
 
 export default class PluginsDirectories extends NodeToolCommand<typeof PluginsDirectories> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Shows where the node has its plugins, and the file of those that are enabled';
+  static override summary = 'Shows the plugin directories and the enabled plugins file of the node';
   static override readonly tool = 'rabbitmq-plugins';
   static override readonly about = 'node';
   static override allNodes = true;

@@ -4,16 +4,16 @@ import { changedWhere, checkWhere, checkWhich } from '../../cli/plugins-input.js
 
 export default class PluginsDisable extends NodeToolCommand<typeof PluginsDisable> {
   static override readonly section = 'plugin_management';
-  static override summary = 'Disables plugins on the node, and what needs them';
+  static override summary = 'Disables plugins on the node, and the plugins that depend on them';
   static override readonly tool = 'rabbitmq-plugins';
   static override readonly toolFormatter = 'plugins';
   static override readonly about = 'node';
   static override allNodes = true;
   static override changes = true;
-  static override args = { plugin: words('names of plugins; none with --all') };
+  static override args = { plugin: words('names of plugins; omit with --all') };
   static override flags = {
     ...changedWhere,
-    all: flag('every plugin'),
+    all: flag('disable all plugins'),
   };
   static override examples = ['rabbitctl -n rabbit@mq1 plugins disable rabbitmq_shovel'];
 

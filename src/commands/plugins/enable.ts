@@ -4,16 +4,16 @@ import { changedWhere, checkWhere, checkWhich } from '../../cli/plugins-input.js
 
 export default class PluginsEnable extends NodeToolCommand<typeof PluginsEnable> {
   static override readonly section = 'plugin_management';
-  static override summary = 'Enables plugins on the node, and what they need';
+  static override summary = 'Enables plugins and their dependencies on the node';
   static override readonly tool = 'rabbitmq-plugins';
   static override readonly toolFormatter = 'plugins';
   static override readonly about = 'node';
   static override allNodes = true;
   static override changes = true;
-  static override args = { plugin: words('names of plugins; none with --all') };
+  static override args = { plugin: words('names of plugins; omit with --all') };
   static override flags = {
     ...changedWhere,
-    all: flag('every plugin there is'),
+    all: flag('enable all available plugins'),
   };
   static override examples = ['rabbitctl -n rabbit@mq1 plugins enable rabbitmq_shovel'];
 

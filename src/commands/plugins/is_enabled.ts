@@ -8,7 +8,7 @@ export default class PluginsIsEnabled extends NodeToolCommand<typeof PluginsIsEn
   static override readonly tool = 'rabbitmq-plugins';
   static override readonly about = 'node';
   static override allNodes = true;
-  static override args = { plugin1: text('name of a plugin'), plugins: words('more of them') };
+  static override args = { plugin1: text('name of a plugin'), plugins: words('more plugin names') };
   static override flags = askedWhere;
   static override examples = ['rabbitctl -n rabbit@mq1 plugins is_enabled rabbitmq_management'];
 

@@ -9,12 +9,12 @@ export default class PluginsList extends NodeToolCommand<typeof PluginsList> {
   static override readonly toolFormatter = 'plugins';
   static override readonly about = 'node';
   static override allNodes = true;
-  static override args = { pattern: optional(text('part of their names, or a regular expression')) };
+  static override args = { pattern: optional(text('part of a plugin name, or a regular expression')) };
   static override flags = {
-    verbose: flag('everything that is known of each', 'v'),
-    minimal: flag('names alone', 'm'),
-    enabled: flag('only those enabled by name', 'E'),
-    'implicitly-enabled': flag('those that others need, too', 'e'),
+    verbose: flag('show all details', 'v'),
+    minimal: flag('show names only', 'm'),
+    enabled: flag('only explicitly enabled plugins', 'E'),
+    'implicitly-enabled': flag('include plugins enabled as dependencies', 'e'),
   };
   static override examples = ['rabbitctl -n rabbit@mq1 plugins list'];
 

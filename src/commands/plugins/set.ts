@@ -10,7 +10,7 @@ export default class PluginsSet extends NodeToolCommand<typeof PluginsSet> {
   static override readonly about = 'node';
   static override allNodes = true;
   static override changes = true;
-  static override args = { plugin: words('names of plugins; none disables all') };
+  static override args = { plugin: words('names of plugins; omit to disable all') };
   static override flags = changedWhere;
   static override examples = ['rabbitctl -n rabbit@mq1 plugins set rabbitmq_management rabbitmq_shovel'];
 

@@ -9,8 +9,8 @@ import type { TokenServer } from './token-server.js';
 /** Asks the user to log in with a browser on any machine, and waits for the login (RFC 8628). */
 export async function deviceLogin(server: TokenServer, { warn, askSecret, signal }: Surroundings): Promise<Granted> {
   if (askSecret === undefined) {
-    throw new UsageError('somebody must log in with a browser, and there is no terminal to say so on', {
-      hint: 'Run any command on a terminal first: the token is kept for those that follow. Scripts use flow = "client_credentials".',
+    throw new UsageError('a browser login is required, but there is no terminal to show the code on', {
+      hint: 'Run any command in a terminal first: the token is cached for later commands. In scripts, use flow = "client_credentials".',
     });
   }
   const { scopes, audience } = server.client;
@@ -21,8 +21,8 @@ export async function deviceLogin(server: TokenServer, { warn, askSecret, signal
   const { device_code: deviceCode, user_code: userCode } = asked;
   const address = asked.verification_uri ?? asked.verification_url;
   if (typeof deviceCode !== 'string' || typeof userCode !== 'string' || typeof address !== 'string') {
-    throw new NotPermitted('the server that gives tokens did not say where to log in', {
-      hint: 'is device_url, or issuer, right?',
+    throw new NotPermitted('the token server did not return a login URL and code', {
+      hint: 'check device_url or issuer',
     });
   }
   warn(`To log in, open ${plain(address)} and enter the code ${plain(userCode)}`);
@@ -39,7 +39,7 @@ async function poll(
   const end = Date.now() + lifetime * 1000;
   for (let pause = interval; Date.now() < end; ) {
     await sleep(pause * 1000, undefined, signal && { signal }).catch((cause: unknown) => {
-      throw new Interrupted('interrupted while somebody was to log in', { cause });
+      throw new Interrupted('interrupted while waiting for the browser login', { cause });
     });
     try {
       return await server.grant({ grant_type: deviceGrant, device_code: deviceCode });
@@ -51,8 +51,8 @@ async function poll(
       else if (error.error !== 'authorization_pending') throw error;
     }
   }
-  throw new NotPermitted('nobody logged in in time', {
-    hint: `the code was good for ${Math.round(lifetime / 60)} min`,
+  throw new NotPermitted('the browser login timed out', {
+    hint: `the code was valid for ${Math.round(lifetime / 60)} min`,
   });
 }
 

@@ -21,12 +21,12 @@ export class TokenCache {
     try {
       const text = await readPrivate(this.#file);
       if (text === undefined) {
-        this.#warn(`${this.#file} is not used: others could read or write it`);
+        this.#warn(`${this.#file} is ignored: other users can read or write it`);
         return undefined;
       }
       return granted(JSON.parse(text));
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') this.#warn(`${this.#file} is not used: ${reason(error)}`);
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') this.#warn(`${this.#file} is ignored: ${reason(error)}`);
       return undefined;
     }
   }
@@ -36,7 +36,7 @@ export class TokenCache {
     try {
       await writePrivate(this.#file, JSON.stringify(kept));
     } catch (error) {
-      this.#warn(`the token is not kept for the next run: ${reason(error)}`);
+      this.#warn(`the token could not be cached for the next run: ${reason(error)}`);
     }
   }
 }

@@ -34,7 +34,7 @@ export class TokenServer {
     const answer = await this.#post(url, form);
     const { access_token: accessToken, expires_in: lifetime, refresh_token: refreshToken } = answer;
     if (typeof accessToken !== 'string' || !isToken(accessToken)) {
-      throw new NotPermitted(`${url} gives no token`, { hint: 'is token_url, or issuer, right?' });
+      throw new NotPermitted(`${url} did not return a token`, { hint: 'check token_url or issuer' });
     }
     const seconds = Number(lifetime);
     return {
@@ -53,11 +53,11 @@ export class TokenServer {
     const { status, answer } = await this.#exchange(url, await this.#identified(form));
     if (status < 300) return answer;
     const said = [answer.error, answer.error_description].filter((word) => typeof word === 'string').join(': ');
-    const message = `${url} gives no token to client "${this.client.clientId}": ${said || `HTTP ${status}`}`;
+    const message = `${url} did not issue a token to client "${this.client.clientId}": ${said || `HTTP ${status}`}`;
     if (isTrouble(status)) throw new NoTokenNow(message);
     throw new OAuthRefused(message, {
       error: typeof answer.error === 'string' ? answer.error : '',
-      hint: `client, secret and scopes are those of ${this.#origin}`,
+      hint: `check the client, secret and scopes of ${this.#origin}`,
     });
   }
 
@@ -77,22 +77,22 @@ export class TokenServer {
     const address = this.#described[name];
     const setting = name === 'token_endpoint' ? 'token_url' : 'device_url';
     if (typeof address !== 'string' || !URL.canParse(address) || !/^https?:/.test(address)) {
-      throw new NotPermitted(`${url} names no ${name}`, {
-        hint: setting === 'token_url' ? 'token_url can stand in its place' : 'this server may not know device logins',
+      throw new NotPermitted(`${url} lists no ${name}`, {
+        hint: setting === 'token_url' ? 'set token_url instead' : 'this server may not support device logins',
       });
     }
     if (isSecure(address) || !isSecure(url)) return address;
-    throw new NotPermitted(`${url} names a ${name} without TLS, ${address}: nothing was sent there`, {
-      hint: `A server behind a proxy that ends TLS may not know its own address. Say the right one with ${setting}.`,
+    throw new NotPermitted(`${url} lists a ${name} without TLS, ${address}: nothing was sent there`, {
+      hint: `A server behind a TLS-terminating proxy may not know its own address. Set the correct URL with ${setting}.`,
     });
   }
 
   async #describe(url: string): Promise<WebAnswer['answer']> {
     const { status, answer } = await this.#exchange(url, {});
     if (status < 300) return answer;
-    const message = `${url} does not describe a server that gives tokens: HTTP ${status}`;
+    const message = `${url} did not return an OpenID configuration: HTTP ${status}`;
     if (isTrouble(status)) throw new NoTokenNow(message);
-    throw new NotPermitted(message, { hint: 'is issuer right? token_url and device_url can stand in its place' });
+    throw new NotPermitted(message, { hint: 'check issuer, or set token_url and device_url instead' });
   }
 
   #exchange(url: string, request: { readonly form?: Form; readonly authorization?: string }): Promise<WebAnswer> {

@@ -42,9 +42,9 @@ export function wordsOf(kind: BackupKind, words: readonly string[]): AskedWords 
   const forRun = action === undefined || action === 'plan' || action === 'run';
   const [directory, ...more] = action === undefined ? words : rest;
   const surplus = forRun || action === 'history' ? more : rest;
-  const usage = `${commandToType(commandOf[kind], ['DIRECTORY'])}, or first: ${commandToType(commandOf[kind], ['plan', 'DIRECTORY'])}. Of a run that is under way: status, resume, abort`;
+  const usage = `${commandToType(commandOf[kind], ['DIRECTORY'])}, or to preview: ${commandToType(commandOf[kind], ['plan', 'DIRECTORY'])}. For a run in progress: status, resume, abort`;
   if (surplus.length > 0) throw new UsageError(`too many arguments: ${surplus.join(' ')}`, { hint: usage });
-  if (forRun && directory === undefined) throw new UsageError('which directory?', { hint: usage });
+  if (forRun && directory === undefined) throw new UsageError('missing argument: DIRECTORY', { hint: usage });
   return { action: action ?? 'run', directory: forRun ? directory : undefined, run: forRun ? undefined : directory };
 }
 
@@ -62,14 +62,14 @@ const parts: readonly RestorePart[] = ['definitions', 'configuration', 'data'];
 export function restoreOptions({ args, flags }: BackupWords): RunOptions {
   const restores = parts.filter((part) => flags[part] === true);
   if (restores.length === 0) {
-    throw new UsageError('what of it?', {
-      hint: '--definitions and --configuration of a cluster that runs; --data of one whose nodes are all stopped.',
+    throw new UsageError('specify what to restore', {
+      hint: 'Use --definitions and --configuration on a running cluster, or --data when all nodes are stopped.',
     });
   }
   if (restores.includes('data') && (restores.length > 1 || flags.nodes !== undefined))
-    throw new UsageError('--data goes by itself: the data of all nodes, while none of them runs');
+    throw new UsageError('--data must be used alone: it restores all nodes while they are stopped');
   if (flags.nodes !== undefined && !restores.includes('configuration'))
-    throw new UsageError('--nodes needs --configuration: definitions are of the whole cluster');
+    throw new UsageError('--nodes needs --configuration: definitions apply to the whole cluster');
   return optionsOf('restore', args.directory, flags, { restores });
 }
 

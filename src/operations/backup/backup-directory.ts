@@ -31,11 +31,11 @@ export async function demandEmpty(directory: string): Promise<void> {
  */
 function wayOut(directory: string, entries: readonly string[]): string {
   if (entries.includes(unfinishedManifest))
-    return `It has a backup with --cold that was not finished: ${commandToType('backup', ['resume'])}`;
+    return `It contains an unfinished --cold backup. To continue: ${commandToType('backup', ['resume'])}`;
   const isCutShort = !entries.includes(manifestFile) && entries.every((name) => ours.test(name));
   return isCutShort
-    ? `It has a backup that was not finished: rm -r ${directory}, and the same command again.`
-    : 'Name a new directory: a backup is one by itself.';
+    ? `It contains an unfinished backup. Run rm -r ${directory}, then repeat the command.`
+    : 'Specify a new directory: each backup needs its own.';
 }
 
 /** Removes the files of a failed backup, and the directory if the backup created it. Then rethrows the error. */
@@ -44,7 +44,7 @@ export async function takeAway(directory: string, isNew: boolean, error: unknown
     if (isNew) await rm(directory, { recursive: true, force: true });
     else for (const name of await readdir(directory)) await removeOwn(directory, name);
   } catch {
-    // The next try says what is there, and what to do.
+    // The next attempt reports the leftover files and how to remove them.
   }
   throw error;
 }

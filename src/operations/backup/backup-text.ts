@@ -6,8 +6,8 @@ export function backupText(directory: string, { definitions, nodes }: Manifest):
   const rows = nodes.map((node) => {
     const parts = [
       `${node.name}: ${counted(node.files.length, 'file')}`,
-      ...(node.data === undefined ? [] : [`its data (${megabytes(node.data.bytes)})`]),
-      ...(node.leftOut.length === 0 ? [] : [`without ${node.leftOut.join(', ')}`]),
+      ...(node.data === undefined ? [] : [`data (${megabytes(node.data.bytes)})`]),
+      ...(node.leftOut.length === 0 ? [] : [`excluding ${node.leftOut.join(', ')}`]),
     ];
     return `  ${parts.join(', ')}`;
   });

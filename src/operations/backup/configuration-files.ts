@@ -47,7 +47,7 @@ export async function archiveOfFiles({ node, name }: AskedMember, paths: readonl
     },
   });
   if (code === 0) return Buffer.concat(pieces);
-  throw new CheckFailed(`the configuration of ${name} cannot be copied: tar ended with ${code}`, {
+  throw new CheckFailed(`the configuration of ${name} cannot be copied: tar exited with code ${code}`, {
     node: name,
     hint: said.trim(),
   });
@@ -58,7 +58,7 @@ export async function putFiles({ node, name }: AskedMember, archive: Uint8Array)
   const argv = ['sh', '-c', putScript];
   const { code, stderr } = await runAsRoot(node.host, argv, { deadline: 120_000, input: archive });
   if (code === 0) return;
-  throw new CheckFailed(`the configuration of ${name} cannot be written: tar ended with ${code}`, {
+  throw new CheckFailed(`the configuration of ${name} cannot be written: tar exited with code ${code}`, {
     node: name,
     hint: stderr.trim(),
   });
@@ -101,7 +101,7 @@ links=$(printf '%s\\n' "$files" | while IFS= read -r file; do
   file=\${file#.}
   if [ -L "$file" ] || ! enter "\${file%/*}"; then echo "$file"; fi
 done)
-[ -z "$links" ] || { echo "nothing was written, for these are links there now, or behind one: $links" >&2; exit 1; }
+[ -z "$links" ] || { echo "nothing was written, because these paths are now symlinks or under a symlink: $links" >&2; exit 1; }
 printf '%s\\n' "$files" | while IFS= read -r file; do
   file=\${file#.}
   enter "\${file%/*}" && cp -T --remove-destination --preserve=mode,ownership,timestamps "$new$file" "./\${file##*/}" || exit

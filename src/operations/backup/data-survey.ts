@@ -28,8 +28,8 @@ export async function surveyData(
 ): Promise<{ nodes: readonly DataNode[]; verdicts: readonly Verdict[] }> {
   const without = nodes.filter(({ data }) => data === undefined).map(({ name }) => name);
   if (without.length > 0) {
-    throw new DataError(`the backup has no data of ${without.join(', ')}`, {
-      hint: 'Data are in it when it was taken with --cold.',
+    throw new DataError(`the backup has no data for ${without.join(', ')}`, {
+      hint: 'Only a backup taken with --cold contains node data.',
     });
   }
   const members = await openOutsiders(
@@ -41,7 +41,7 @@ export async function surveyData(
   const looked = await Promise.all(
     nodes.map(async (node, index) => {
       const member = members[index];
-      if (member === undefined) throw new CheckFailed(`${node.name} is not to be found`);
+      if (member === undefined) throw new CheckFailed(`${node.name} was not found`);
       return { member, node, ...(await lookAtMachine(member, node)) };
     }),
   );
@@ -72,16 +72,18 @@ async function lookAtMachine(member: Member, { name, rabbitmq, data }: BackedUpN
       isDone,
       members,
       verdicts: [
-        ...(runs ? [blocker('down', 'its broker runs: stop every node first, and let none be started meanwhile')] : []),
+        ...(runs
+          ? [blocker('down', 'its broker is running: stop all nodes and keep them stopped during the restore')]
+          : []),
         ...(other
-          ? [blocker('versions', `it has RabbitMQ ${installed.rabbitmq}, and the data are of ${rabbitmq}`)]
+          ? [blocker('versions', `RabbitMQ ${installed.rabbitmq} is installed, but the data is from ${rabbitmq}`)]
           : []),
         ...(place === ''
           ? []
           : [
               blocker(
                 'place',
-                `its data are not where packages have them, and would be put where it does not look: ${place}`,
+                `its data is not in the default location, so the node would not find the restored data: ${place}`,
               ),
             ]),
       ],
@@ -99,6 +101,6 @@ export function membersSince(
 ): readonly Verdict[] {
   const since = [...new Set(members)].filter((name) => !nodes.some((node) => node.name === name));
   if (since.length === 0) return [];
-  const message = `not in the backup, and members now: ${since.join(', ')}. The others will not know them: stop them, and reset them before they join again`;
+  const message = `current members missing from the backup: ${since.join(', ')}. The restored nodes will not know them: stop and reset them before they rejoin`;
   return [{ check: 'names', level: 'warning', message }];
 }

@@ -76,17 +76,17 @@ export async function readManifest(directory: string, name = manifestFile): Prom
   const file = join(directory, name);
   const entries = await readingFile(directory, () => readdir(directory));
   if (!entries.includes(name)) {
-    throw new DataError(`${directory} is no backup: it has no ${name}`, {
+    throw new DataError(`${directory} is not a backup: it has no ${name}`, {
       hint: entries.includes(unfinishedManifest)
-        ? `The backup was not finished: ${commandToType('backup', ['resume'])}`
-        : 'It is the directory that was given to rabbitctl backup.',
+        ? `The backup is unfinished. To continue: ${commandToType('backup', ['resume'])}`
+        : 'Specify the directory that was passed to rabbitctl backup.',
     });
   }
   const manifest = parsed(await readingFile(file, () => readFile(file, 'utf8')), file);
   if (manifest.format !== 'rabbitctl-backup' || !Array.isArray(manifest.nodes))
-    throw new DataError(`${file} is no manifest of a backup`);
+    throw new DataError(`${file} is not a backup manifest`);
   if (manifest.version !== 1)
-    throw new DataError(`${file} has version ${manifest.version}, and this rabbitctl knows version 1 alone`);
+    throw new DataError(`${file} has version ${manifest.version}, but this rabbitctl supports only version 1`);
   return manifest as unknown as Manifest;
 }
 
@@ -94,7 +94,7 @@ function parsed(text: string, file: string): Readonly<Record<string, unknown>> {
   try {
     return asRecord(JSON.parse(text));
   } catch (cause) {
-    throw new DataError(`${file} is no JSON: ${(cause as Error).message}`, { cause });
+    throw new DataError(`${file} is not valid JSON: ${(cause as Error).message}`, { cause });
   }
 }
 
@@ -113,9 +113,7 @@ export async function damagedFiles(directory: string, files: readonly BackupFile
   const problems = await Promise.all(
     files.map(async ({ path, sha256 }) => {
       try {
-        return (await fileNow(directory, path)).sha256 === sha256
-          ? []
-          : [`${path} is not as it was when it was backed up`];
+        return (await fileNow(directory, path)).sha256 === sha256 ? [] : [`${path} has changed since it was backed up`];
       } catch (error) {
         if (!(error instanceof FileError)) throw error;
         return [error.message];

@@ -19,12 +19,12 @@ export async function proveConfiguration(archive: string, files: readonly Config
     return !there.has(inArchive) || (there.get(inArchive) ?? sha256) !== sha256;
   });
   if (other.length === 0) return;
-  throw new DataError(`${archive} does not have these as they were on the node: ${pathsOf(other)}`);
+  throw new DataError(`${archive} has missing or changed files: ${pathsOf(other)}`);
 }
 
 /** Verifies that the archive unpacks and contains node data. */
 export async function proveData(archive: string): Promise<void> {
-  if (!(await readData(archive))) throw new DataError(`${archive} has no data of RabbitMQ in it`);
+  if (!(await readData(archive))) throw new DataError(`${archive} contains no RabbitMQ data`);
 }
 
 /**
@@ -49,7 +49,7 @@ export function proveDefinitions(text: string, name: string): void {
     throw new DataError(`${name} is not JSON: ${(cause as Error).message}`, { cause });
   }
   if (!Array.isArray(whole.vhosts) || !Array.isArray(whole.users))
-    throw new DataError(`${name} has no definitions of a cluster in it`);
+    throw new DataError(`${name} contains no cluster-wide definitions`);
 }
 
 /** Converts a DataError about a new copy into an error that names the node and the next step. */
@@ -59,7 +59,7 @@ export const notSound =
     if (!(error instanceof DataError)) throw error;
     throw new CheckFailed(`the copy of ${node} was read back and is damaged: ${error.message}`, {
       ...{ node, cause: error },
-      hint: 'It does not count as a backup. Copy it again, by the same command or by resume.',
+      hint: 'It is not a valid backup. To copy it again, repeat the command or resume the run.',
     });
   };
 
@@ -89,13 +89,13 @@ export async function provenParts(directory: string, parts: Parts): Promise<read
       await prove(join(directory, file.path));
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
-      found.push(blocker('archives', `${error.message}. It was backed up like that: restore it from another backup`));
+      found.push(blocker('archives', `${error.message}. It was already damaged when backed up: use another backup`));
     }
   }
   if (found.length > 0) return found;
   return [
-    { check: 'checksums', level: 'ok', message: 'every file is as it was backed up' },
-    { check: 'archives', level: 'ok', message: 'every file was read as a whole, and can be restored' },
+    { check: 'checksums', level: 'ok', message: 'all files match their checksums' },
+    { check: 'archives', level: 'ok', message: 'all files were read in full and can be restored' },
   ];
 }
 

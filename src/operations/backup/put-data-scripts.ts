@@ -11,7 +11,7 @@ export const dataHome = '/var/lib/rabbitmq';
  */
 const alone = `
 exec 9>/run/rabbitctl-restore.lock || exit
-flock -w 30 9 || { echo 'an earlier try is still at work there' >&2; exit 75; }
+flock -w 30 9 || { echo 'an earlier attempt is still running on the machine' >&2; exit 75; }
 `;
 
 /** Writes stdin to archive $2 at offset $3. An interrupted chunk is rewritten from its start. */
@@ -40,13 +40,13 @@ export const sentScript = 'stat -c %s -- "$1/rabbitctl-$2.tar.gz" 2>/dev/null ||
 const unpack = rabbitmqRuns(`
 home=$1 sum=$3 file=$1/rabbitctl-$2.tar.gz new=$1/rabbitctl-$2.new
 cd "$home" || exit
-echo "$sum  $file" | sha256sum -c - >/dev/null 2>&1 || { rm -f -- "$file"; echo 'what arrived is not what was sent: it is sent anew next time' >&2; exit 1; }
+echo "$sum  $file" | sha256sum -c - >/dev/null 2>&1 || { rm -f -- "$file"; echo 'checksum mismatch after the upload: the next attempt uploads the archive again' >&2; exit 1; }
 rm -rf -- "$new"
 needs=$(( $(gzip -dc -- "$file" | wc -c) / 1024 )) free=$(df -Pk . | awk 'NR==2 { print $4 }')
 [ "$needs" -lt "$free" ] || { echo "$needs kB are needed in $home, $free kB are free" >&2; exit 1; }
 mkdir -m 700 -- "$new" && tar -C "$new" -xzpf "$file" || { rm -rf -- "$new"; exit 1; }
 data=$new/var/lib/rabbitmq/mnesia
-[ -d "$data" ] || { rm -rf -- "$new"; echo 'there is no data directory in it' >&2; exit 1; }
+[ -d "$data" ] || { rm -rf -- "$new"; echo 'the archive contains no data directory' >&2; exit 1; }
 : > "$data/rabbitctl-restored-$sum" && sync
 `);
 
@@ -90,7 +90,7 @@ if [ -n "$service" ]; then
     ;;
   esac
 fi
-if runs; then echo 'its broker was started meanwhile: nothing was moved' >&2; exit 69; fi
+if runs; then echo 'the broker was started during the restore: nothing was moved' >&2; exit 69; fi
 ${move}
 `;
 
@@ -117,7 +117,7 @@ find_broker
 [ -n "$service" ] || sed -n "s/^export \\(RABBITMQ_MNESIA_\\(BASE\\|DIR\\)=.*\\)/\\1/p" "${recordDirectory}/$2" 2>/dev/null
 grep -E '^ *(export +)?(RABBITMQ_)?MNESIA_(BASE|DIR)=' /etc/rabbitmq/rabbitmq-env.conf 2>/dev/null
 service_environment | grep -E '^RABBITMQ_MNESIA_(BASE|DIR)='
-if [ -L "$home/mnesia" ]; then echo "$home/mnesia is a link"; fi
+if [ -L "$home/mnesia" ]; then echo "$home/mnesia is a symlink"; fi
 if [ -d "$home/mnesia" ] && [ "$(stat -c %d "$home")" != "$(stat -c %d "$home/mnesia")" ]; then echo "$home/mnesia is a file system of its own"; fi
 exit 0
 `;

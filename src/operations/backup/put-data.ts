@@ -20,7 +20,7 @@ export interface DataArchive {
   readonly sha256: string;
 }
 
-/** Reports progress: `sent 512 of 2048 MB`, `is unpacked`. */
+/** Reports progress: `sent 512 of 2048 MB`, `unpacking and installing the data`. */
 export type Told = (progress: string) => void;
 
 /** Chunk size in bytes. Each chunk uses a separate remote command, so a dropped connection loses only one. */
@@ -47,12 +47,12 @@ export async function putData(
     await send(member, archive, signal, told);
     await launcher.begin(name, ['sh', '-c', putScript, 'rabbitctl', dataHome, short(sha256), sha256, node]);
   }
-  told('is unpacked and put in place there');
+  told('unpacking and installing the data');
   const begun = clock.now();
   let now = await launcher.state(name);
   while (now.state === 'running') {
     if (clock.now() - begun > limit)
-      throw new TimedOut(`the data of ${node} are still being unpacked; that goes on by itself`, { node });
+      throw new TimedOut(`the data of ${node} is still being unpacked; this continues in the background`, { node });
     await clock.sleep(1000, signal);
     now = await launcher.state(name);
   }
@@ -60,7 +60,7 @@ export async function putData(
   if (now.state !== 'absent') await launcher.clear(name);
   // A reboot loses the job's exit code.
   if (now.code === 0 || (await hasData(member, archive))) return;
-  throw new CheckFailed(`the data of ${node} cannot be put back`, { node, hint: said });
+  throw new CheckFailed(`the data of ${node} cannot be restored`, { node, hint: said });
 }
 
 /** True if the node's data came from this archive and no broker has changed it since. */

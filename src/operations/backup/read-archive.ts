@@ -31,7 +31,7 @@ export async function readArchive(
         }
       });
       tar.end();
-      if (gunzip.bytesWritten !== size) throw new Error('something follows its end');
+      if (gunzip.bytesWritten !== size) throw new Error('unexpected data after the end of the archive');
     } catch (error) {
       // An I/O error does not mean that the archive is damaged.
       if (error instanceof Error && 'syscall' in error) throw error;
@@ -80,7 +80,7 @@ class TarReader {
 
   /** Throws if the archive is truncated. */
   end(): void {
-    if (!this.#ended || this.#filled > 0) throw new Error('it breaks off before its end');
+    if (!this.#ended || this.#filled > 0) throw new Error('the archive is truncated');
   }
 
   #readHeader(part: Uint8Array): void {

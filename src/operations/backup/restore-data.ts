@@ -44,12 +44,10 @@ export async function restoreData(
     endEarlierTries(console, plan);
     const todo = nodes.filter(({ isDone }) => !isDone);
     if (todo.length === 0) {
-      console.print(
-        'Nothing to do: the data of every node are those of the backup, and no broker was at them since.\n',
-      );
+      console.print('Nothing to do: all nodes already have the backup data, and no broker has changed it since.\n');
       return exitCodeOf({ outcome: 'nothing-to-do' }, console.detailedExitCodes);
     }
-    const question = `Put the data of ${manifest.created} on ${todo.map(({ node }) => node.name).join(', ')}, in the place of what is there?`;
+    const question = `Restore the data from ${manifest.created} on ${todo.map(({ node }) => node.name).join(', ')}, replacing the current data?`;
     if (!(await console.confirm(question))) return exitCodeOf({ outcome: 'aborted' }, false);
     return await putAll(console, newRunId(clock.now()), plan, todo, directory);
   } finally {
@@ -64,7 +62,7 @@ function planOf({ cluster }: Console, { created }: Manifest, options: RunOptions
       ...{ name: node.name, standing: isDone ? 'done' : 'to-do', from: node.rabbitmq, installed: '', changes: [] },
       ...{ leaders: 0, packages: [], held: false },
     })),
-    details: [`The data of ${created}; what each node has now is kept beside them.`],
+    details: [`Restores the data from ${created}; each node's current data is kept next to it.`],
   };
 }
 
@@ -103,11 +101,11 @@ async function putAll(
       standing.set(node.name, 'done');
       emit({ event: 'node-done', node: node.name, seconds: (clock.now() - from) / 1000 });
       const kept = (await keptData(member, { sha256 })).join(', ');
-      const before = kept === '' ? 'there was nothing before' : `what was there is in ${kept}`;
-      console.print(`${node.name}: its data are those of the backup; ${before}\n`);
+      const before = kept === '' ? 'there was no previous data' : `the previous data is in ${kept}`;
+      console.print(`${node.name}: data restored from the backup; ${before}\n`);
     }
-    const message = 'the data of every node are those of the backup';
-    const hint = `Start all nodes, each soon after the other: ${commandToType('start-cluster')}`;
+    const message = 'the data of all nodes was restored from the backup';
+    const hint = `Start all nodes in quick succession: ${commandToType('start-cluster')}`;
     emit({ event: 'ended', outcome: 'done', message, hint, ...told(standing, begun, clock.now()) });
     console.print(`${message}\n${hint}\n`);
     return 0;
@@ -133,10 +131,10 @@ export function whatIsThere(standing: ReadonlyMap<string, NodeStanding>): string
   const line = (what: string, names: readonly string[]) =>
     names.length === 0 ? [] : [`${what}: ${names.join(', ')}.`];
   return [
-    ...line('With the data of the backup', those('done')),
-    ...line('With their own, or with those of the backup', those('half-way')),
-    ...line('With their own still', those('to-do')),
-    'Start none of them. The same command goes on with it.',
+    ...line('Restored', those('done')),
+    ...line('Possibly restored', those('half-way')),
+    ...line('Not restored yet', those('to-do')),
+    'Do not start any node. Repeat the command to continue.',
   ].join('\n');
 }
 
@@ -146,7 +144,7 @@ function endEarlierTries({ stateDirectory, cluster, clock }: Console, { members 
     if (!isDataRestore(plan) || events.some(({ event }) => event === 'ended')) continue;
     const journal = new Journal(stateDirectory, run, plan);
     const nodes = Object.fromEntries(members.map((name): [string, NodeStanding] => [name, 'half-way']));
-    const message = 'it was killed; another one went on with it';
+    const message = 'the process was killed; a later run continued the restore';
     const time = new Date(clock.now()).toISOString();
     journal.write({
       ...{ version: 1, time, run, event: 'ended', outcome: 'aborted', message, nodes, seconds: 0, waited: 0 },
@@ -158,5 +156,5 @@ function endEarlierTries({ stateDirectory, cluster, clock }: Console, { members 
 async function demandDown(member: Member): Promise<void> {
   const { processes, service } = await member.service.probe();
   if (processes === 0 && service !== 'active' && service !== 'activating') return;
-  throw new CheckFailed(`${member.name} was started meanwhile`, { node: member.name });
+  throw new CheckFailed(`${member.name} was started during the restore`, { node: member.name });
 }

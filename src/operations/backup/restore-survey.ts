@@ -61,8 +61,8 @@ export async function ownUserVerdicts({ api }: Cluster, { changed }: ImportOutlo
   const losesTag = own.object.written.has('tags') && !(Array.isArray(tags) && tags.includes('administrator'));
   const losesPassword = own.fields.some(({ field }) => isPassword(field));
   if (!losesTag && !losesPassword) return [];
-  const what = losesTag ? 'no tag administrator' : 'another password, or the same with another salt';
-  const message = `the backup gives ${name}, as whom we are logged in, ${what}: it would end half-way. Log in as another administrator, by --username`;
+  const what = losesTag ? 'no administrator tag' : 'a different password or salt';
+  const message = `the backup gives the logged-in user ${name} ${what}: the restore could not finish. Log in as another administrator with --username`;
   return [{ check: 'definitions', level: 'blocker', message }];
 }
 
@@ -76,7 +76,7 @@ export function definitionVerdicts({ changed, kept }: ImportOutlook): readonly V
     ...kept.map(
       ({ object, fields }): Verdict => ({
         ...{ check, level: 'warning' },
-        message: `${objectText(object)} is there already and stays as it is: ${fieldsText(fields)}`,
+        message: `${objectText(object)} already exists and will not be changed: ${fieldsText(fields)}`,
       }),
     ),
     ...(users.length === 0
@@ -84,7 +84,7 @@ export function definitionVerdicts({ changed, kept }: ImportOutlook): readonly V
       : [
           {
             ...{ check, level: 'warning' as const },
-            message: `these get the password that they had then: ${users.map(({ object }) => object.name).join(', ')}`,
+            message: `these users get their password from the backup: ${users.map(({ object }) => object.name).join(', ')}`,
           },
         ]),
   ];
@@ -98,13 +98,13 @@ export function outlookLines(outlook: ImportOutlook): readonly string[] {
     ...changed.map(({ object, fields }) => `  ~ ${objectText(object)}: ${fieldsText(fields)}`),
   ];
   const more = all.length > 30 ? [`  and ${all.length - 30} more`] : [];
-  const counts = `${added.length} to add, ${changed.length} to change, ${same + kept.length} there already`;
+  const counts = `${added.length} to add, ${changed.length} to change, ${same + kept.length} already present`;
   return [`Definitions: ${counts}.`, ...all.slice(0, 30), ...more, ...stayingText(outlook)];
 }
 
 /** Lists the first 20 objects, if any, that exist only in the cluster: a restore deletes nothing. */
 export function stayingText({ stays }: Pick<ImportOutlook, 'stays'>): readonly string[] {
   if (stays.length === 0) return [];
-  const more = stays.length > 20 ? ` and ${stays.length - 20} more (diff-definitions names all)` : '';
-  return [`Not in the backup, and stays in the cluster: ${stays.slice(0, 20).map(objectText).join(', ')}${more}.`];
+  const more = stays.length > 20 ? ` and ${stays.length - 20} more (diff-definitions lists all)` : '';
+  return [`Not in the backup, but kept in the cluster: ${stays.slice(0, 20).map(objectText).join(', ')}${more}.`];
 }

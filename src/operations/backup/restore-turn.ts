@@ -93,7 +93,9 @@ function puttingFiles(): Step<RestoreFacts> {
       await putFiles(member, await readingFile(archive, () => readFile(archive)));
       const others = await otherFiles(member, node);
       if (others.length === 0) return;
-      throw new Paused(state, `written, but not as in the backup: ${others.join(', ')}`, { node: member.name });
+      throw new Paused(state, `files were written but differ from the backup: ${others.join(', ')}`, {
+        node: member.name,
+      });
     },
   };
 }
@@ -113,5 +115,5 @@ async function keepAsTheyWere({ engine, member, note }: NodeContext): Promise<vo
     await proveConfiguration(`${file}.unfinished`, files).catch(notSound(member.name));
     await rename(`${file}.unfinished`, file);
   });
-  note(`its files as they were are in ${file}`);
+  note(`its previous files are saved in ${file}`);
 }

@@ -24,12 +24,12 @@ export async function backupVerdicts(
   const missing = nodes.filter(({ name }) => !members.some((member) => member.name === name)).map(({ name }) => name);
   const absent: Verdict = {
     ...{ check: 'names', level: 'warning' },
-    message: `the backup has nodes that are no members: ${missing.join(', ')}`,
+    message: `the backup has nodes that are not members: ${missing.join(', ')}`,
   };
   const fine = (check: string, message: string): Verdict => ({ check, level: 'ok', message });
   return [
     ...proven,
-    ...(missing.length > 0 ? [absent] : [fine('names', 'every node of the backup is a member')]),
+    ...(missing.length > 0 ? [absent] : [fine('names', 'every node in the backup is a member')]),
     ...(await versionVerdicts(manifest, members, chosen)),
   ];
 }
@@ -52,17 +52,19 @@ async function versionVerdicts(
       );
       if (now instanceof CliError) return [{ check, level: 'blocker', node: name, message: now.message }];
       if (then === '' || seriesOf(now) === seriesOf(then)) return [];
-      const runs = `runs ${now}, and the backup is of ${then}`;
+      const runs = `runs ${now}, but the backup is from ${then}`;
       if (chosen.some((member) => member.name === name)) {
-        const message = `${runs}: settings of one series may stop another one from starting`;
+        const message = `${runs}: settings from another release series may prevent it from starting`;
         return [{ check, level: 'blocker', node: name, message, override: 'version-skew' }];
       }
       // Definitions from an older series are fine: an upgrade by migration to a new cluster imports them too.
       return compareVersions(now, then) < 0
-        ? [{ check, level: 'warning', node: name, message: `${runs}: it may not know all that is defined there` }]
+        ? [{ check, level: 'warning', node: name, message: `${runs}: it may not support all of the definitions` }]
         : [];
     }),
   );
   const verdicts = found.flat();
-  return verdicts.length > 0 ? verdicts : [{ check, level: 'ok', message: 'all run what the backup is of' }];
+  return verdicts.length > 0
+    ? verdicts
+    : [{ check, level: 'ok', message: 'all node versions are compatible with the backup' }];
 }

@@ -51,13 +51,11 @@ export async function planBackup(console: Console, options: RunOptions, json: bo
     return 0;
   }
   const lines = nodes.map(({ name, files, leftOut }) => {
-    const left = leftOut.length === 0 ? '' : `; not ${leftOut.join(', ')} (--with-secrets)`;
+    const left = leftOut.length === 0 ? '' : `; excluding ${leftOut.join(', ')} (needs --with-secrets)`;
     return `  ${name}: ${files.map(({ path }) => path).join(', ') || 'no files'}${left}`;
   });
   console.print(
-    [`backup of ${cluster.name} to ${directory}: definitions of the cluster, and of each node`, ...lines, ''].join(
-      '\n',
-    ),
+    [`backup of ${cluster.name} to ${directory}: the cluster's definitions and these files`, ...lines, ''].join('\n'),
   );
   return 0;
 }

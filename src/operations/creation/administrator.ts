@@ -43,7 +43,7 @@ export async function makeAdministrator(
     await api.request('GET', path`whoami`, { login: { username: name, password: secret } });
   } catch (error) {
     if (!(error instanceof LoginRefused)) throw error;
-    throw new CheckFailed(`${name} was made, and cannot log in with its password`, { cause: error });
+    throw new CheckFailed(`user ${name} was created but cannot log in with its password`, { cause: error });
   }
 }
 

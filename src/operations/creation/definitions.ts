@@ -19,7 +19,7 @@ export async function readDefinitions(file: string): Promise<Definitions> {
   } catch (cause) {
     throw new DataError(`${file} cannot be read as definitions: ${(cause as Error).message}`, { cause });
   }
-  throw new DataError(`${file} is no file of definitions: these are a JSON object`);
+  throw new DataError(`${file} is not a definitions file: expected a JSON object`);
 }
 
 /** The fields that identify an object of each kind. */

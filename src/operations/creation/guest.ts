@@ -21,7 +21,7 @@ export async function dealWithGuest(member: AskedMember, wish: Wish, password: (
   else await demand(member, ['change_password', 'guest'], await password());
   if (!(await guestNeeds(member, wish))) return;
   throw new CheckFailed(
-    `guest is as it was, though ${member.name} said that it was ${wish === 'delete' ? 'deleted' : 'changed'}`,
+    `user guest is unchanged, although ${member.name} reported that it was ${wish === 'delete' ? 'deleted' : 'changed'}`,
     {
       node: member.name,
     },

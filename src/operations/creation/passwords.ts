@@ -26,7 +26,7 @@ async function passwordOf(file: string | undefined, prompt: string, ask: Engine[
   const password = text.split(/\r?\n/, 1)[0] ?? '';
   if (password !== '') return password;
   // RabbitMQ accepts an empty password but then refuses logins with it.
-  if (file === undefined) throw new UsageError('a password is not empty');
+  if (file === undefined) throw new UsageError('the password must not be empty');
   throw new ConfigError(`the password file ${file} is empty`);
 }
 

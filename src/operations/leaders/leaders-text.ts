@@ -29,14 +29,9 @@ export function previewText({ cluster, queues, nodes, most, moves, stuck }: Prev
     [title],
     table('leaders', 'expected', queues, after, nodes),
     moves.length === 0
-      ? ['Nothing is to be moved.']
-      : [
-          'The server itself chooses what it moves. By its rule, the shortest queues first, that would be:',
-          ...listed(moves),
-        ],
-    ...(stuck.length === 0
-      ? []
-      : [[`Not to be moved, for they have no replica on another node that runs: ${names(stuck)}`]]),
+      ? ['Nothing to move.']
+      : ['The server chooses which leaders to move, shortest queues first. Expected moves:', ...listed(moves)],
+    ...(stuck.length === 0 ? [] : [[`Cannot be moved (no replica on another running node): ${names(stuck)}`]]),
   ];
   return `${paragraphs.map((lines) => lines.join('\n')).join('\n\n')}\n`;
 }

@@ -57,12 +57,14 @@ export async function rebalance(
     last = now;
     const led = after.every(({ leader }) => leader !== undefined);
     const even = led && Math.max(0, ...leadersByNode(after, nodes).values()) <= most;
-    return even || waiting.clock.now() - since >= quiet || `leaders move: ${movesBetween(before, after).length} so far`;
+    return (
+      even || waiting.clock.now() - since >= quiet || `leaders are moving: ${movesBetween(before, after).length} so far`
+    );
   };
   await waitUntil(settled, { ...waiting, timeout: asked.wait, every: 1000 }).catch((error: unknown) => {
     if (!(error instanceof TimedOut)) throw error;
-    throw new TimedOut(`leaders still move after ${asked.wait} s: the server goes on by itself`, {
-      hint: `Look again: ${commandToType('rebalance-leaders', ['plan'])}`,
+    throw new TimedOut(`leaders are still moving after ${asked.wait} s: the server continues in the background`, {
+      hint: `Check again: ${commandToType('rebalance-leaders', ['plan'])}`,
       cause: error,
     });
   });
@@ -100,14 +102,14 @@ function pattern(asked: AskedRebalance, name: 'vhost-pattern' | 'queue-pattern')
 export function demandWell({ after, nodes }: Outcome, { most }: Preview): void {
   const without = after.filter(({ leader }) => leader === undefined);
   if (without.length > 0) {
-    throw new CheckFailed(`without a leader now: ${names(without)}`, {
-      hint: `More of it: ${commandToType('health')}`,
+    throw new CheckFailed(`these queues now have no leader: ${names(without)}`, {
+      hint: `For details: ${commandToType('health')}`,
     });
   }
   const { moves } = predictMoves(after, nodes);
   if (moves.length === 0) return;
   throw new CheckFailed(
-    `the server left ${moves.length} leader${moves.length === 1 ? '' : 's'} where they are that it could have moved: ${names(moves.map(({ queue }) => queue))}`,
-    { hint: `A node was to lead ${most} at most. Its log says why ("Error migrating"); a second try may do.` },
+    `the server did not move ${moves.length} leader${moves.length === 1 ? '' : 's'} that it could have moved: ${names(moves.map(({ queue }) => queue))}`,
+    { hint: `The target was at most ${most} per node. See "Error migrating" in the node's log; a retry may help.` },
   );
 }

@@ -48,7 +48,7 @@ export function runRebalance(asked: AskedOfCommand): Result {
 }
 
 const questionOf = ({ moves, cluster }: Preview): string =>
-  `Move about ${counted(moves.length, 'leader')} of ${cluster}? Clients of these queues wait for a moment.`;
+  `Move about ${counted(moves.length, 'leader')} of ${cluster}? Clients of these queues will pause briefly.`;
 
 /** Reports a reason only when it changes. */
 function changed(report: (reason: string) => void): (reason: string) => void {

@@ -30,8 +30,8 @@ export async function bothAreMembers(
   }
   const size = plan.members.length + 1;
   const message = [
-    `${fresh.name} is a member already: it cannot take the place of ${old.name}, and the cluster would have ${size} node${size === 1 ? '' : 's'}`,
-    'Name a node that is no member yet as the new one. Or, to have one node less:',
+    `${fresh.name} is already a member: it cannot replace ${old.name}, and the cluster would have ${size} node${size === 1 ? '' : 's'}`,
+    'Specify a new node that is not a member yet. Or, to shrink the cluster:',
     `  ${commandToType('remove-node', [old.name])}`,
   ];
   return [{ check: 'replacement', level: 'blocker', node: fresh.name, message: message.join('\n') }];

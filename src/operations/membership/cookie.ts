@@ -20,11 +20,11 @@ export async function putCookie(context: NodeContext): Promise<void> {
     await engine.lock.check();
     await runJob(context, 'stop', member.service.stopArgv);
     await copyCookie({ from, sha256: theirs.cookie }, member);
-    context.note(`has the Erlang cookie of ${from.name} now`);
+    context.note(`now has the Erlang cookie of ${from.name}`);
   }
   // Also covers an earlier attempt that ended between stop and start.
   if ((await member.service.probe()).service !== 'active') await runJob(context, 'start', member.service.startArgv);
-  await context.wait(async () => (await applicationRuns(member)) || 'RabbitMQ is starting there', { every: 1000 });
+  await context.wait(async () => (await applicationRuns(member)) || 'RabbitMQ is starting', { every: 1000 });
 }
 
 /**
@@ -37,13 +37,13 @@ export async function copyCookie(
 ): Promise<void> {
   const read = await runAsRabbitmq(from.node.host, ['cat', file], { deadline: 30_000 });
   if (read.code !== 0 || createHash('sha256').update(read.stdout).digest('hex') !== sha256) {
-    const hint = read.stderr.trim() || 'What was read is not what that machine has in its cookie file.';
+    const hint = read.stderr.trim() || 'The value received does not match the cookie file on that machine.';
     throw new CheckFailed(`the cookie of ${from.name} cannot be read`, { node: from.name, hint });
   }
   const argv = ['sh', '-c', putScript, 'rabbitctl', file];
   const put = await runAsRabbitmq(to.node.host, argv, { input: read.stdout, deadline: 30_000 });
   if (put.code !== 0) {
-    throw new CheckFailed(`the cookie cannot be put on the machine of ${to.name}`, {
+    throw new CheckFailed(`the cookie cannot be written on the machine of ${to.name}`, {
       node: to.name,
       hint: put.stderr.trim(),
     });

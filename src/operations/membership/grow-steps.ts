@@ -51,11 +51,11 @@ export async function awaitSync(context: NodeContext): Promise<void> {
   const ask = async (): Promise<true | string> => {
     const copies = (await engine.fromPeers(member, (peer) => copiesOn(member.name, peer))).filter(isReplicated);
     const out = copies.filter(({ online }) => !online.includes(member.name));
-    if (out.length > 0) return `the replica of ${out[0]?.name} is not up there yet`;
+    if (out.length > 0) return `the replica of ${out[0]?.name} is not online yet`;
     const behind = await engine.fromPeers(member, (peer) => lag.of(copies, peer));
     if (behind !== undefined) return behind;
     const { filling, left } = await engine.fromPeers(member, (peer) => mirrorsThere(member.name, peer));
-    if (filling.length > 0) return `mirrors of ${filling.join(', ')} are being filled`;
+    if (filling.length > 0) return `mirrors of ${filling.join(', ')} are synchronising`;
     if (left.length > 0) unsynchronised = left;
     return true;
   };
@@ -63,6 +63,6 @@ export async function awaitSync(context: NodeContext): Promise<void> {
   await context.wait(ask, { every: 2000, times: 2 });
   if (unsynchronised.length === 0) return;
   context.warn(
-    `mirrors there are not synchronised, and will not be by themselves: ${unsynchronised.join(', ')}. For each: ${commandToType('sync_queue', ['NAME'])}`,
+    `these mirrors on the node need manual synchronisation: ${unsynchronised.join(', ')}. For each: ${commandToType('sync_queue', ['NAME'])}`,
   );
 }

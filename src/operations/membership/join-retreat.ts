@@ -18,8 +18,8 @@ export async function joinRetreat(engine: Engine, node: NodePlan): Promise<Retre
   const { listed, runs } = await lookAtNewcomer(context);
   if (listed ? runs : await applicationRuns(context.member)) return { words: undefined, go: async () => {} };
   const words = listed
-    ? `${node.name} is a member, and its RabbitMQ is started`
-    : `${node.name} is no member; it is started by itself, without the data that it had if it was reset`;
+    ? `${node.name} is a member; RabbitMQ will be started on it`
+    : `${node.name} is not a member; it will be started standalone, without its old data if it was reset`;
   return { words, go: () => startAgain(context) };
 }
 
@@ -45,7 +45,7 @@ export async function joinStatus({ plan, node, member, done, seenBy }: StatusOf)
   if (listed && seen.running) return { name: node.name, standing: done ? 'done' : 'half-way', running: node.from };
   try {
     const runs = await applicationRuns(member);
-    const problem = listed ? 'a member, but not seen to run' : runs ? 'no member yet' : 'no member, and stopped';
+    const problem = listed ? 'a member, but not seen running' : runs ? 'not a member yet' : 'stopped, not a member';
     return { name: node.name, standing: listed || !runs ? 'half-way' : 'to-do', problem };
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
@@ -56,6 +56,6 @@ export async function joinStatus({ plan, node, member, done, seenBy }: StatusOf)
 /** Returns the joining node's context for a state. */
 export function newcomerContext(engine: Engine, node: NodePlan, state: NodeState = 'start-app'): NodeContext {
   const member = memberNamed(engine, node.name);
-  if (member === undefined) throw new Paused('gate', `${node.name} is not known`, { node: node.name });
+  if (member === undefined) throw new Paused('gate', `unknown node ${node.name}`, { node: node.name });
   return nodeContext(engine, member, node, state);
 }

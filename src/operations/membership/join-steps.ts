@@ -50,7 +50,7 @@ const reset: Step<JoinFacts> = {
     await tell(context, member, 'rabbitmqctl', 'stop_app');
     await engine.lock.check();
     if ((await lookAtNewcomer(context)).listed) {
-      throw new Paused('reset', `${member.name} was made a member meanwhile`, { node: member.name });
+      throw new Paused('reset', `${member.name} became a member in the meantime`, { node: member.name });
     }
     await tell(context, member, 'rabbitmqctl', 'reset');
   },
@@ -86,7 +86,7 @@ const startApp: Step<JoinFacts> = {
       if (!(error instanceof CheckFailed)) throw error;
       throw new CheckFailed(`${member.name} is a member, but does not start`, {
         ...{ node: member.name, cause: error },
-        hint: `${error.hint ?? error.message}\nThe members count it already. If it cannot be made to start, give this run up, then remove the node: ${commandToType('remove-node', [member.name])}`,
+        hint: `${error.hint ?? error.message}\nThe other members already list it. If you cannot start it, abort this run, then remove the node: ${commandToType('remove-node', [member.name])}`,
       });
     }
   },

@@ -20,18 +20,18 @@ export async function leaveRetreat(engine: Engine, node: NodePlan): Promise<Retr
   const context = leaverContext(engine, node, 'drain');
   const { name } = node;
   const { listed, runs, drained } = await lookAtLeaver(context);
-  const replicas = `the replicas that were taken from it do not come back by themselves. To give it all of them: ${allReplicasCommand(name)}`;
+  const replicas = `its removed replicas are not restored automatically. To add all replicas to it: ${allReplicasCommand(name)}`;
   if (listed && drained) {
-    return { words: `${name} is drained, and is revived; ${replicas}`, go: () => act(context, 'drain', revive) };
+    return { words: `${name} is drained and will be revived; ${replicas}`, go: () => act(context, 'drain', revive) };
   }
   // A running runtime means that this run stopped the node. If it was stopped earlier, the runtime is down too.
   if (listed && !runs && (await probeOf(context.member))?.service === 'active') {
     return {
-      words: `${name} is stopped, and is started; ${replicas}`,
+      words: `${name} is stopped and will be started; ${replicas}`,
       go: () => act(context, 'start-app', startAgain),
     };
   }
-  return { words: listed ? undefined : `${name} has left, and stays as it is`, go: async () => {} };
+  return { words: listed ? undefined : `${name} has left the cluster and stays as it is`, go: async () => {} };
 }
 
 /** The maintenance status may survive the stop. */
@@ -59,18 +59,18 @@ export async function leaveStatus({ node, done, drained, seenBy }: StatusOf): Pr
   const seen = seenBy?.find(({ name }) => name === node.name);
   if (seenBy === undefined) return { name: node.name, standing: 'half-way', problem: 'no other node answers' };
   if (seen === undefined)
-    return { name: node.name, standing: done ? 'done' : 'half-way', problem: 'is no member any more' };
+    return { name: node.name, standing: done ? 'done' : 'half-way', problem: 'no longer a member' };
   const isOut = drained?.has(node.name);
   return {
     ...{ name: node.name, standing: isOut || !seen.running ? 'half-way' : 'to-do' },
     ...(isOut !== undefined && { drained: isOut }),
-    ...(!seen.running && { problem: 'a member, and down' }),
+    ...(!seen.running && { problem: 'a member, but down' }),
   };
 }
 
 /** Returns the leaving node's context for a state. */
 export function leaverContext(engine: Engine, node: NodePlan, state: NodeState): NodeContext {
   const member = memberNamed(engine, node.name);
-  if (member === undefined) throw new Paused('gate', `${node.name} is not known`, { node: node.name });
+  if (member === undefined) throw new Paused('gate', `unknown node ${node.name}`, { node: node.name });
   return nodeContext(engine, member, node, state);
 }

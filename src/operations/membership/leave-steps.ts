@@ -87,7 +87,9 @@ async function removeAll(context: NodeContext, which: (of: Copies, node: string)
   // Queue members reported over HTTP are up to 5 s old.
   await context.wait(ask, { every: 3000, times: 2 });
   if (kept.size > 0)
-    context.warn(`of streams none is taken from a node that is down, before it is forgotten: ${[...kept].join(', ')}`);
+    context.warn(
+      `the node is down, so its stream replicas cannot be removed until it is forgotten: ${[...kept].join(', ')}`,
+    );
 }
 
 /**
@@ -124,11 +126,11 @@ const stopApp: Step<LeaveFacts> = {
       const only = copies.filter(({ online }) => online.every((name) => name === member.name));
       if (only.length > 0) {
         const names = only.map(titleOf).join(', ');
-        throw new Paused('stop-app', `these are on ${member.name} alone: ${names}`, { node: member.name });
+        throw new Paused('stop-app', `these queues are only on ${member.name}: ${names}`, { node: member.name });
       }
     }
     await tell(context, member, 'rabbitmqctl', 'stop_app');
-    await context.wait(async () => !(await lookAtLeaver(context)).runs || 'the others still see it run');
+    await context.wait(async () => !(await lookAtLeaver(context)).runs || 'the other nodes still see it running');
   },
 };
 
@@ -141,13 +143,13 @@ const leave: Step<LeaveFacts> = {
     const { engine, member } = context;
     await engine.lock.check();
     if ((await lookAtLeaver(context)).runs) {
-      throw new Paused('leave', `${member.name} runs again`, { node: member.name });
+      throw new Paused('leave', `${member.name} is running again`, { node: member.name });
     }
     try {
       await tell(context, member, 'rabbitmqctl', 'reset');
     } catch (error) {
       if (!(error instanceof CheckFailed)) throw error;
-      context.warn(`it does not leave by itself, and is made to by the others: ${error.hint ?? error.message}`);
+      context.warn(`it could not leave the cluster, so the other nodes will remove it: ${error.hint ?? error.message}`);
     }
   },
 };
@@ -165,7 +167,7 @@ const forget: Step<LeaveFacts> = {
     await context.wait(async () => {
       const answers = await Promise.all(peers.map(async (of) => ({ of: of.name, views: await viewFrom(of) })));
       const still = answers.find(({ views }) => views.some(({ name }) => name === member.name));
-      return still === undefined || `${still.of} still counts it as a member`;
+      return still === undefined || `${still.of} still lists it as a member`;
     });
   },
 };
@@ -178,15 +180,15 @@ const stop: Step<LeaveFacts> = {
     const { member } = context;
     const probe = await probeOf(member);
     if (probe === undefined) {
-      context.warn('its machine is not reached: its broker must not be started there again with the data that it has');
+      context.warn('its machine is unreachable: do not start its broker again with its current data');
       return;
     }
     if (probe.service === 'inactive' || probe.service === 'failed') return;
     const isOurs = context.engine.plan.options.packages !== 'command';
     if (isOurs && (probe.service === 'unknown' || probe.runner === 'container')) {
       const why =
-        probe.runner === 'container' ? 'it is the main program of a container' : 'its machine does not show it';
-      context.warn(`its broker is not stopped, because ${why}: it runs on as an empty node by itself`);
+        probe.runner === 'container' ? 'it is the main process of a container' : 'it was not found on its machine';
+      context.warn(`its broker was not stopped, because ${why}: it keeps running as an empty standalone node`);
       return;
     }
     await runJob(context, 'stop', member.service.stopArgv);

@@ -26,7 +26,7 @@ export async function machineView(
   const argv = ['sh', '-c', machineScript, 'rabbitctl', head, ...others];
   const { stdout, stderr, code } = await runAsRoot(member.node.host, argv, { deadline: 60_000 });
   if (code !== 0) {
-    throw new CheckFailed(`the machine of ${member.name} cannot be looked at`, {
+    throw new CheckFailed(`the machine of ${member.name} could not be checked`, {
       node: member.name,
       hint: stderr.trim(),
     });

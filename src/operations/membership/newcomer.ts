@@ -91,9 +91,12 @@ async function ownData(member: Member): Promise<OwnData> {
   const json = asRecord(parseToolJson(stdout));
   // Missing output does not mean that the node is empty.
   if (!Array.isArray(json.queues)) {
-    throw new CheckFailed(`${member.name} does not tell what it has: export_definitions names no queues`, {
-      node: member.name,
-    });
+    throw new CheckFailed(
+      `the data of ${member.name} could not be checked: export_definitions returned no queue list`,
+      {
+        node: member.name,
+      },
+    );
   }
   const rows = (key: string) => (Array.isArray(json[key]) ? json[key].map(asRecord) : []);
   return {

@@ -32,7 +32,7 @@ export async function nothingLeft(context: NodeContext): Promise<void> {
     if (streams.length === 0) throw new Paused('verify', error.message, { node: member.name, cause: error });
     // Observed on 3.10.8: the stream coordinator asks the removed node to stop the replica every 10 s, forever.
     context.warn(
-      `counted by RabbitMQ among the replicas of ${streams.join(', ')} until a broker of its name answers; the other replicas are not touched by that`,
+      `RabbitMQ lists it as a replica of ${streams.join(', ')} until a broker with its name answers; the other replicas are not affected`,
     );
   }
 }
@@ -43,12 +43,12 @@ async function leftOf({ member, peers }: NodeContext): Promise<Left | undefined>
   for (const peer of peers) {
     const [views, copies] = await Promise.all([viewFrom(peer), copiesOn(member.name, peer)]);
     if (views.some(({ name }) => name === member.name))
-      return { text: `${peer.name} still counts it as a member`, streams: [] };
+      return { text: `${peer.name} still lists it as a member`, streams: [] };
     const other = copies.find(({ type }) => type !== 'stream');
-    if (other !== undefined) return { text: `${peer.name} still knows a replica there, of ${other.name}`, streams: [] };
+    if (other !== undefined) return { text: `${peer.name} still lists it as a replica of ${other.name}`, streams: [] };
     for (const of of copies) streams.add(titleOf(of));
     const [first] = copies;
-    if (first !== undefined) text ??= `${peer.name} still knows a replica there, of ${first.name}`;
+    if (first !== undefined) text ??= `${peer.name} still lists it as a replica of ${first.name}`;
   }
   return text === undefined ? undefined : { text, streams: [...streams] };
 }

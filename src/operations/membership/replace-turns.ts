@@ -49,6 +49,6 @@ const standIn: Step<LeaveFacts> = {
 async function newOneRuns(engine: Engine, { member }: NodeContext, fresh: string): Promise<true | string> {
   const views = await engine.fromPeers(member, viewFrom);
   const seen = views.find(({ name }) => name === fresh);
-  if (seen === undefined) throw new Paused('grow', `${fresh} is no member any more`, { node: fresh });
-  return seen.running || `${fresh}, which takes its place, is down`;
+  if (seen === undefined) throw new Paused('grow', `${fresh} is no longer a member`, { node: fresh });
+  return seen.running || `its replacement ${fresh} is down`;
 }

@@ -22,16 +22,17 @@ export class ReplicaLag {
 
   /** Describes a lagging replica; undefined if none lags. Throws the node tool's errors. */
   async of(copies: readonly Copies[], via: AskedMember): Promise<string | undefined> {
-    if (await initialSyncPending(this.#member)) return 'replicas of quorum queues are still being filled';
+    if (await initialSyncPending(this.#member)) return 'quorum queue replicas are still synchronising';
     const tells = await runs(this.#member, '3.13.0');
     for (const one of copies.filter(({ type }) => type === 'stream' || !tells)) {
       const key = `${one.vhost}\0${one.name}`;
       if (this.#reached.has(key)) continue;
       const { goal, own } = placesIn(await statusOf(one, via), this.#member.name);
-      if (goal === undefined) return `nobody leads ${one.name}`;
+      if (goal === undefined) return `${one.name} has no leader`;
       const wanted = this.#goals.get(key) ?? goal;
       this.#goals.set(key, wanted);
-      if (own === undefined || own < wanted) return `${one.name} is at ${own ?? 'nothing'} there, of ${wanted}`;
+      if (own === undefined || own < wanted)
+        return `the replica of ${one.name} is at position ${own ?? '?'} of ${wanted}`;
       this.#reached.add(key);
     }
     return undefined;

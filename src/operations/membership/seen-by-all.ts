@@ -21,7 +21,7 @@ export async function seenByAll(context: NodeContext, inTheEnd = false): Promise
     }
     const { members, running, partitioned } = await ownView(member);
     if (members.filter((name) => !open.includes(name)).join() !== all.join()) {
-      return `${member.name} counts ${members.join(', ')} as members`;
+      return `${member.name} lists ${members.join(', ')} as members`;
     }
     const down = all.filter((name) => running[name] === undefined);
     if (down.length > 0) return `${member.name} sees ${down.join(', ')} down`;
@@ -32,7 +32,7 @@ export async function seenByAll(context: NodeContext, inTheEnd = false): Promise
 
 function problemIn(views: readonly NodeView[], all: readonly string[]): string | undefined {
   const names = views.map(({ name }) => name).toSorted();
-  if (names.join() !== all.join()) return `counts ${names.join(', ')} as members`;
+  if (names.join() !== all.join()) return `lists ${names.join(', ')} as members`;
   const out = views.find(({ running, drained, partitions }) => !running || drained === true || partitions.length > 0);
   if (out === undefined) return undefined;
   return `sees ${out.name} ${!out.running ? 'down' : out.drained === true ? 'drained' : 'partitioned'}`;

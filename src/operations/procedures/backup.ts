@@ -34,7 +34,7 @@ import { rollingEnd, rollingRetreat } from '../rolling-retreat.js';
 import { rollingStatus } from '../rolling-status.js';
 import { rollingTurn } from '../rolling-turn.js';
 
-/** A cold backup: each node is stopped in its turn as for a restart, and its data are copied meanwhile. */
+/** A cold backup: each node is stopped in its turn as for a restart, and its data is copied while it is down. */
 export const backup: Procedure = {
   plan: (cluster, { members }, options) =>
     makePlan(cluster, members, options, { checks: { ...rollingChecks, directory, place } }),
@@ -53,7 +53,7 @@ export const backup: Procedure = {
 const directory: Check = async (_, { backupDir = '' }) => {
   try {
     await demandEmpty(backupDir);
-    return [{ check: 'directory', level: 'ok', message: `${backupDir} is free` }];
+    return [{ check: 'directory', level: 'ok', message: `${backupDir} is new or empty` }];
   } catch (error) {
     if (!(error instanceof DataError || error instanceof FileError)) throw error;
     const { message, hint } = error;
@@ -69,11 +69,11 @@ const place: Check = async ({ members }) => {
       const others = probe === undefined ? '' : await otherPlace(member);
       // tar reads a mount point like any directory.
       const missed = others.split(', ').filter((line) => line !== '' && !line.endsWith('is a file system of its own'));
-      const message = `its data are not in /var/lib/rabbitmq/mnesia, and would not be copied: ${missed.join(', ')}. Take the backup without --cold`;
+      const message = `its data is not in /var/lib/rabbitmq/mnesia and would not be copied: ${missed.join(', ')}. Take the backup without --cold`;
       return missed.length === 0 ? [] : [{ level: 'blocker', node: member.name, message }];
     }),
   );
-  return findings('place', found.flat(), 'all data are where packages put them');
+  return findings('place', found.flat(), 'all data is in the default location');
 };
 
 /** Like a restart, except that a node restarted outside the run still needs its copy. */
@@ -89,9 +89,9 @@ function coldTurn(): Turn<NodeFacts> {
       // up.
       if (facts.phase === 'starting' && !isCopied) {
         const { name: node } = context.member;
-        throw new CheckFailed(`${node} is being started, and its data are not copied yet`, {
+        throw new CheckFailed(`${node} is starting, but its data has not been copied yet`, {
           node,
-          hint: 'Once it is up, go on with the run: it is stopped anew then.',
+          hint: 'Once it is up, resume the run: the node will be stopped again.',
         });
       }
       return facts.phase === 'replaced' && !isCopied
@@ -119,9 +119,9 @@ async function finish({ plan }: Engine): Promise<void> {
   const nodes: Manifest['nodes'][number][] = [];
   for (const node of manifest.nodes) {
     if (!existsSync(dataFile(backupDir, node.name))) {
-      throw new Paused('manifest', `the data of ${node.name} are not in ${backupDir} of this machine`, {
+      throw new Paused('manifest', `the data of ${node.name} is not in ${backupDir} on this machine`, {
         node: node.name,
-        hint: 'They are where this run was begun. Copy them here and go on, or give it up and begin anew.',
+        hint: 'It is on the machine that started this run. Copy it here and resume, or abort and start again.',
       });
     }
     const data = await fileNow(backupDir, join('nodes', node.name, 'data.tar.gz'));
@@ -130,7 +130,7 @@ async function finish({ plan }: Engine): Promise<void> {
       if (!(error instanceof DataError)) throw error;
       throw new Paused('manifest', error.message, {
         node: node.name,
-        hint: 'It was sound when it was copied: look at the disk of this machine. Then give this run up, and take another backup.',
+        hint: 'It was intact when it was copied: check the disk of this machine. Then abort this run and take another backup.',
       });
     });
     nodes.push({ ...node, data });

@@ -71,7 +71,7 @@ async function locksUsOut({ api }: Cluster, { definitions = '' }: RunOptions): P
     const { name = '' } = await getOwnUser(api);
     const { password_hash: hash } = await getUser(api, name);
     if (!changesPassword(await readDefinitions(definitions), name, hash)) return [];
-    const message = `${definitions} gives ${name}, as whom we are logged in, another password: take it out of the file, or log in as another administrator`;
+    const message = `${definitions} changes the password of the logged-in user ${name}: remove the user from the file, or log in as another administrator`;
     return [{ check: 'definitions', level: 'blocker', message }];
   } catch (error) {
     // A user from another auth backend has no password here. The checks report an unreachable cluster.
@@ -103,7 +103,7 @@ async function bringDefinitions({ cluster, emit }: Engine, file: string): Promis
   await importWithoutGrants(cluster.api, { chunks, text: () => text, warn });
   const lacking = lackingDefinitions(wanted, await definitionsOf(cluster));
   if (lacking.length === 0) return;
-  throw new CheckFailed(`definitions of ${file} are not in the cluster, or otherwise: ${listed(lacking)}`, {
-    hint: 'What is there already with other properties is left as it is by the server: delete it, or take it out of the file.',
+  throw new CheckFailed(`definitions from ${file} are missing or different in the cluster: ${listed(lacking)}`, {
+    hint: 'The server does not change an existing object with different properties: delete it, or remove it from the file.',
   });
 }

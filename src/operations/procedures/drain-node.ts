@@ -50,7 +50,7 @@ export const drainNode: Procedure = {
 const checks: Readonly<Record<string, Check>> = {
   reach: async (survey, options) => {
     const members = survey.members.map((of) => ({ ...of, probe: undefined, problems: problemsOf(of, options) }));
-    const fine = 'every node answers over HTTP, and the one to drain over SSH as well';
+    const fine = 'every node answers over HTTP, and the node to drain also over SSH';
     return (await reach({ ...survey, members }, options)).map((of) =>
       of.level === 'ok' ? { ...of, message: fine } : of,
     );

@@ -48,7 +48,7 @@ export const replaceNode: Procedure = {
       takeBaseline(cluster, members).catch(() => undefined),
     ]);
     if (!leaver.listed && joins !== 'done') {
-      throw new UsageError(`${old.name} is no member of ${cluster.name}`, {
+      throw new UsageError(`${old.name} is not a member of ${cluster.name}`, {
         hint: `To add ${fresh.name} without removing a node: ${commandToType('add-node', [fresh.name])}`,
       });
     }

@@ -55,7 +55,7 @@ export const restore: Procedure = {
         continue;
       }
       details.push(
-        `${member.name}: ${files.length === 0 ? 'its files are as in the backup' : `writes ${files.join(', ')}`}`,
+        `${member.name}: ${files.length === 0 ? 'its files match the backup' : `writes ${files.join(', ')}`}`,
       );
       if (files.length > 0) todo.add(member.name);
       if (since.length > 0) verdicts.push(stays(member.name, since));
@@ -97,8 +97,8 @@ function chosenMembers(members: readonly Member[], { nodes }: Manifest, options:
   const backedUp = nodes.map(({ name }) => name);
   const wrong = options.nodes?.find((name) => !backedUp.includes(name) || !members.some((of) => of.name === name));
   if (wrong !== undefined) {
-    throw new UsageError(`${wrong} is not both in the backup and in the cluster`, {
-      hint: `The backup has ${backedUp.join(', ')}; the cluster ${members.map(({ name }) => name).join(', ')}.`,
+    throw new UsageError(`${wrong} must be in both the backup and the cluster`, {
+      hint: `The backup has ${backedUp.join(', ')}; the cluster has ${members.map(({ name }) => name).join(', ')}.`,
     });
   }
   return members.filter(({ name }) => backedUp.includes(name) && (options.nodes?.includes(name) ?? true));
@@ -125,7 +125,7 @@ async function filesOf(member: Member, node: BackedUpNode) {
 /** A file added since the backup also applies at the next start. */
 const stays = (node: string, files: readonly string[]): Verdict => ({
   ...{ check: 'files', level: 'warning', node },
-  message: `not in the backup, stays as it is, and counts at the next start: ${files.join(', ')}`,
+  message: `files not in the backup are kept and apply at the next start: ${files.join(', ')}`,
 });
 
 const withNodes = (options: RunOptions, chosen: readonly Member[]): RunOptions =>
@@ -144,9 +144,9 @@ async function demandRestored(engine: Engine): Promise<void> {
     const member = engine.members.find(({ name }) => name === node.name);
     if (member === undefined) continue;
     const { imported, others } = await lookAtRestored(nodeContext(engine, member, node, 'gate'));
-    if (!imported) throw new Paused('verify', 'imported, but not all definitions are there as in the backup');
+    if (!imported) throw new Paused('verify', 'some definitions still differ from the backup after the import');
     if (others.length > 0)
-      throw new Paused('verify', `not as in the backup: ${others.join(', ')}`, { node: node.name });
+      throw new Paused('verify', `files differ from the backup: ${others.join(', ')}`, { node: node.name });
   }
   const { backupDir = '', restores = [] } = engine.plan.options;
   if (!restores.includes('definitions')) return;

@@ -72,7 +72,7 @@ async function verifyAll(engine: Engine, timeout: number): Promise<void> {
   if (left.length > 0) {
     engine.emit({
       event: 'warning',
-      message: `${left.join(', ')} ${left.length === 1 ? 'was' : 'were'} not reached, and not started`,
+      message: `${left.join(', ')} ${left.length === 1 ? 'was' : 'were'} unreachable and not started`,
     });
     return;
   }
@@ -80,7 +80,10 @@ async function verifyAll(engine: Engine, timeout: number): Promise<void> {
     await verify(engine, timeout);
   } catch (error) {
     if (error instanceof Paused || !(error instanceof CliError)) throw error;
-    engine.emit({ event: 'warning', message: `not compared with how it was before: ${error.message}` });
+    engine.emit({
+      event: 'warning',
+      message: `the cluster could not be compared with its state before the stop: ${error.message}`,
+    });
   }
 }
 

@@ -32,7 +32,7 @@ export const stopCluster: Procedure = {
     const ordered = nodes.toSorted((one, other) => rank(one) - rank(other));
     const details = nothing
       ? []
-      : [`Down afterwards: ${plan.members.join(', ')}. Until the start no queue can be used.`];
+      : [`Down afterwards: ${plan.members.join(', ')}. No queue is available until the cluster starts.`];
     return { plan: { ...plan, nodes: ordered, details }, verdicts: nothing ? [] : verdicts };
   },
   before: async (engine) => {

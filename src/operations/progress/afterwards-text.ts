@@ -12,10 +12,10 @@ export function afterwardsText(of: Afterwards, when: 'then' | 'now'): string {
 
 function lossText({ membersAfter, needsMajority, mayFail, noMajorityToSpare }: Afterwards, when: string) {
   if (mayFail === undefined || noMajorityToSpare === undefined) {
-    return [`What may fail ${when.toLowerCase()} is not known: the queues could not be listed.`];
+    return [`It is not known how many nodes may fail ${when.toLowerCase()}: the queues could not be listed.`];
   }
   if (mayFail > 0) {
-    return [`${when} ${counted(mayFail, 'node')} may fail, and the cluster and every replicated queue still serve.`];
+    return [`${when} ${counted(mayFail, 'node')} may fail, and the cluster and every replicated queue stay available.`];
   }
   const { count, names } = noMajorityToSpare;
   const size = membersAfter.length;
@@ -26,7 +26,7 @@ function lossText({ membersAfter, needsMajority, mayFail, noMajorityToSpare }: A
     ...(count === 0
       ? []
       : [
-          `${count === 1 ? '1 quorum queue or stream has' : `${count} quorum queues and streams have`} no majority to spare: ${shortened(names, count)}.`,
+          `${count === 1 ? '1 quorum queue or stream has' : `${count} quorum queues and streams have`} no replica to spare: ${shortened(names, count)}.`,
         ]),
   ];
 }

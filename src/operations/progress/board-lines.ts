@@ -38,7 +38,7 @@ interface Line {
 
 /** `abort` emits no `started` event. */
 function titleOf({ started, rows, run }: Board, now: number): string {
-  if (started === undefined) return `giving up run ${run}`;
+  if (started === undefined) return `aborting run ${run}`;
   const done = rows.filter(({ standing }) => standing === 'done').length;
   const time = stopwatch(now - Date.parse(started.time));
   return [runTitle(started), `${done} of ${rows.length} done`, time, `run ${run}`].join(' · ');
@@ -48,11 +48,11 @@ function rowLine(row: NodeRow, ended: Outcome | undefined, now: number): Line {
   const { name, standing, activity } = row;
   if (standing === 'done') {
     const time = row.seconds === undefined || row.already ? '' : stopwatch(row.seconds * 1000);
-    return { mark: '✓', name, state: 'done', time, words: row.already ? 'was done already' : '', tone: 'good' };
+    return { mark: '✓', name, state: 'done', time, words: row.already ? 'already done' : '', tone: 'good' };
   }
   if (activity !== undefined && standing !== 'to-do') return activeLine(name, activity, ended !== undefined, now);
   if (standing === 'stopped') return { mark: '✗', name, state: 'half-way', time: '', words: '', tone: 'bad' };
-  const state = ended === undefined ? 'to come' : ended === 'aborted' ? 'as before' : 'untouched';
+  const state = ended === undefined ? 'pending' : ended === 'aborted' ? 'as before' : 'untouched';
   return { mark: '·', name, state, time: '', words: '', tone: 'faint' };
 }
 
@@ -97,7 +97,7 @@ function countLine(rows: readonly NodeRow[]): Line {
   const texts = [
     [count('done'), 'done'],
     [count('active') + count('stopped'), 'half-way'],
-    [count('to-do'), 'to come'],
+    [count('to-do'), 'pending'],
   ] as const;
   const name = texts
     .filter(([number]) => number > 0)

@@ -26,7 +26,7 @@ const rolling = (act: 'Upgrade' | 'Restart'): Course => ({
     const count = nodes.filter(({ standing }) => standing !== 'done').length;
     return `${act} ${counted(count, 'node')} of ${cluster}, one by one?`;
   },
-  nothing: () => 'every node is at the target, and was started after it was installed',
+  nothing: () => 'every node has the target version and was started after its installation',
   done: () => ({ message: 'every node is done' }),
 });
 
@@ -35,29 +35,29 @@ const courses: Readonly<Record<RunKind, Course>> = {
   restart: rolling('Restart'),
   backup: {
     course: (options) =>
-      `First definitions and configuration of all nodes are copied. Then each node in turn: ${turnText(options)} In the end leaders are spread over all nodes, and all is compared with how it is now.`,
+      `First the definitions and configuration of all nodes are copied. Then each node in turn: ${turnText(options)} Finally, leaders are rebalanced and the cluster is compared with its current state.`,
     question: ({ nodes, cluster }) =>
-      `Stop ${counted(nodes.length, 'node')} of ${cluster}, one by one, and copy its data?`,
-    nothing: () => 'every node was copied already',
+      `Stop ${counted(nodes.length, 'node')} of ${cluster}, one by one, and copy the data?`,
+    nothing: () => 'every node has already been copied',
     done: ({ options }) => ({ message: `the backup is in ${options.backupDir}` }),
   },
   restore: {
     course: ({ restores = [] }) =>
       [
         ...(restores.includes('data')
-          ? ['The data of each node are put in the place of those that it has. None of them is started.']
+          ? ['The data of each node is replaced with the backup. No node is started.']
           : []),
         ...(restores.includes('definitions') ? ['Definitions are imported: nothing is deleted.'] : []),
         ...(restores.includes('configuration')
-          ? ['Files are written; no node is restarted, and they count from its next start.']
+          ? ['Files are written; they take effect at the next start. No node is restarted.']
           : []),
       ].join(' '),
     question: ({ options, cluster }) => `Restore ${(options.restores ?? []).join(' and ')} of ${cluster}?`,
-    nothing: () => 'everything in the backup is there already',
+    nothing: () => 'everything in the backup is already in place',
     done: ({ options }) => ({
-      message: `${(options.restores ?? []).join(' and ')}: everything in the backup is there`,
+      message: `${(options.restores ?? []).join(' and ')}: everything in the backup is in place`,
       ...(options.restores?.includes('configuration') && {
-        hint: `The files count from the next start of each node. To restart one after the other: ${commandToType('rolling-restart')}`,
+        hint: `The files take effect at the next start of each node. To restart the nodes one by one: ${commandToType('rolling-restart')}`,
       }),
     }),
   },
@@ -69,34 +69,34 @@ const courses: Readonly<Record<RunKind, Course>> = {
   },
   'drain-node': {
     course: () =>
-      'The node is checked and drained: its clients are sent away, leaders move to the other nodes. It goes on running, and stays drained until somebody revives it.',
+      'The node is checked and drained: its clients are disconnected and leaders move to the other nodes. It keeps running and stays drained until you revive it.',
     question: (plan) => `Drain ${nameOf(plan)} of ${plan.cluster}?`,
-    nothing: (plan) => `${nameOf(plan)} is drained already. ${backText(plan)}`,
-    done: (plan) => ({ message: `${nameOf(plan)} is drained, and every other node sees it so`, hint: backText(plan) }),
+    nothing: (plan) => `${nameOf(plan)} is already drained. ${backText(plan)}`,
+    done: (plan) => ({ message: `${nameOf(plan)} is drained, as confirmed by every other node`, hint: backText(plan) }),
   },
   'create-cluster': {
     course: (options) =>
-      `Each of these joins the first node, one after the other: ${options.syncCookie === true ? 'given its Erlang cookie, ' : ''}stopped, emptied, made a member, started, and then seen by all before it and seeing them.${giftsText(options)}`,
+      `These nodes join the first node one by one. Each is ${options.syncCookie === true ? 'given the Erlang cookie of the first, ' : ''}stopped, reset, joined and started; then it and all earlier members must see each other.${giftsText(options)}`,
     question: (plan) => {
       const coming = plan.nodes.filter(({ standing }) => standing !== 'done').map(({ name }) => name);
       const all = [...plan.members, ...plan.nodes.map(({ name }) => name)];
       if (coming.length === 0)
-        return `${all.join(', ')} are one cluster already. Do the rest: ${plan.toDo?.join(', ')}?`;
-      return `Make ${all.join(' and ')} one cluster, and delete what data ${coming.join(' and ')} has?`;
+        return `${all.join(', ')} already form a cluster. Run the remaining steps: ${plan.toDo?.join(', ')}?`;
+      return `Create a cluster of ${all.join(' and ')}, and delete all data on ${coming.join(' and ')}?`;
     },
     nothing: (plan) =>
-      `${plan.members.join(' and ')} and ${nameOf(plan)} are one cluster already, by the word of its members`,
+      `${plan.members.join(' and ')} and ${nameOf(plan)} already form a cluster, according to its members`,
     done: (plan, closing) => ({
-      message: `${[...plan.members, ...plan.nodes.map(({ name }) => name)].join(', ')} are one cluster, by the word of each`,
+      message: `${[...plan.members, ...plan.nodes.map(({ name }) => name)].join(', ')} form a cluster, as confirmed by each node`,
       ...(missingOf(closing).length > 0 && { hint: missingOf(closing).join('\n') }),
     }),
   },
   'stop-cluster': {
     course: () =>
-      'Each node in turn is stopped as its service is, and must be down by the word of its machine and of those that still run. In which order is left on every machine. No client can use the cluster until it is started again (start-cluster).',
+      'Each node in turn is stopped through its service; its machine and the running nodes must confirm that it is down. The stop order is recorded on every machine. No client can use the cluster until it is started again (start-cluster).',
     question: (plan) =>
-      `Stop all ${counted(plan.members.length, 'node')} of ${plan.cluster}? No client can use it then.`,
-    nothing: (plan) => `every node of ${plan.cluster} is stopped already. ${startText()}`,
+      `Stop all ${counted(plan.members.length, 'node')} of ${plan.cluster}? It will be unavailable to clients.`,
+    nothing: (plan) => `every node of ${plan.cluster} is already stopped. ${startText()}`,
     done: (plan) => ({
       message: `all ${counted(plan.members.length, 'node')} are stopped: ${plan.members.join(', ')}`,
       hint: `${startText()}\n${noForceText}`,
@@ -104,28 +104,28 @@ const courses: Readonly<Record<RunKind, Course>> = {
   },
   'start-cluster': {
     course: () =>
-      'Nodes that are down are started as their services are, and waited for. In the end every one by its own word must see all of them, and all is compared with how it was before the stop.',
+      'Nodes that are down are started through their services. Once they are up, every node must see all the others, and the cluster is compared with its state before the stop.',
     question: (plan) =>
       `Start ${counted(plan.nodes.filter(({ standing }) => standing !== 'done').length, 'node')} of ${plan.cluster}?`,
-    nothing: (plan) => `every node of ${plan.cluster} runs already`,
-    done: (plan) => ({ message: `${counted(plan.nodes.length, 'node')} run, and each sees all of them` }),
+    nothing: (plan) => `every node of ${plan.cluster} is already running`,
+    done: (plan) => ({ message: `${counted(plan.nodes.length, 'node')} running, and each sees all members` }),
   },
   'remove-node': {
     course: () =>
-      'Replicas of queues and streams are taken from the node, it is drained and stopped, leaves the cluster and is emptied; a dead one is forgotten by the others. In the end every other node must have nothing of it any more.',
-    question: (plan) => `Remove ${nameOf(plan)} from ${plan.cluster}, and delete what data it has?`,
-    nothing: (plan) => `${nameOf(plan)} is no member of ${plan.cluster}`,
-    done: (plan) => ({ message: `${nameOf(plan)} is no member any more, and no other node has anything of it` }),
+      'Replicas of queues and streams are removed from the node. It is drained and stopped, leaves the cluster and is reset; a dead node is forgotten by the others. Finally, no other node may still refer to it.',
+    question: (plan) => `Remove ${nameOf(plan)} from ${plan.cluster}, and delete all its data?`,
+    nothing: (plan) => `${nameOf(plan)} is not a member of ${plan.cluster}`,
+    done: (plan) => ({ message: `${nameOf(plan)} is no longer a member, and no other node refers to it` }),
   },
   'replace-node': {
     course: ({ syncCookie }, plan) =>
-      `${joinsFirst(plan) ? `The new node is ${syncCookie === true ? 'given the Erlang cookie of the cluster, ' : ''}stopped, emptied, made a member and started.` : 'The new node is a member already.'} It gets a replica of each quorum queue and stream that the old one has, and waits until these have everything. Only then the old node gives up its replicas, is drained and stopped, and leaves; if it is down, the others forget it.`,
+      `${joinsFirst(plan) ? `The new node is ${syncCookie === true ? 'given the Erlang cookie of the cluster, ' : ''}stopped, reset, joined to the cluster and started.` : 'The new node is already a member.'} It gets a replica of each quorum queue and stream on the old node. Once these are in sync, the old node loses its replicas, is drained and stopped, and leaves; if it is down, the others forget it.`,
     question: (plan) =>
-      `Replace ${plan.nodes[1]?.name} of ${plan.cluster} by ${plan.nodes[0]?.name}, and delete what data ${joinsFirst(plan) ? 'each of them' : plan.nodes[1]?.name} has?`,
-    nothing: (plan) => `${plan.nodes[0]?.name} is a member already, and ${plan.nodes[1]?.name} is none any more`,
+      `Replace ${plan.nodes[1]?.name} of ${plan.cluster} with ${plan.nodes[0]?.name}, and delete all data on ${joinsFirst(plan) ? 'both' : plan.nodes[1]?.name}?`,
+    nothing: (plan) => `${plan.nodes[0]?.name} is already a member, and ${plan.nodes[1]?.name} has already left`,
     done: (plan) => ({
-      message: `${plan.nodes[0]?.name} is a member with the replicas that ${plan.nodes[1]?.name} had, and no other node has anything of that one`,
-      hint: 'Clients are where they were: tell them of it. And so is what the settings of the other nodes say of the old one',
+      message: `${plan.nodes[0]?.name} is a member with the replicas that ${plan.nodes[1]?.name} had, and no other node refers to the old node`,
+      hint: 'Point your clients to the new node, and update any settings on the other nodes that name the old one',
     }),
   },
   'add-node': {
@@ -133,24 +133,24 @@ const courses: Readonly<Record<RunKind, Course>> = {
       [
         ...(joinsFirst(plan)
           ? [
-              `The node is ${syncCookie === true ? 'given the Erlang cookie of the cluster, ' : ''}stopped, emptied, made a member and started, and must then be seen by every member and see them all.`,
+              `The node is ${syncCookie === true ? 'given the Erlang cookie of the cluster, ' : ''}stopped, reset, joined to the cluster and started; then it and all members must see each other.`,
             ]
-          : ['The node is a member already, and goes on running.']),
+          : ['The node is already a member and keeps running.']),
         ...(withReplicas === true
           ? ['It gets a replica of each quorum queue and stream.']
           : plan.replicasMissing
             ? [
-                `It gets no replica of the quorum queues and streams (${plan.replicasMissing}) by itself: --with-replicas gives it all of them.`,
+                `It gets no replicas of the quorum queues and streams (${plan.replicasMissing}) automatically: --with-replicas adds all of them.`,
               ]
             : []),
       ].join(' '),
     question: (plan) =>
       joinsFirst(plan)
-        ? `Add ${nameOf(plan)} to ${plan.cluster}, and delete what data it has?`
+        ? `Add ${nameOf(plan)} to ${plan.cluster}, and delete all its data?`
         : `Give ${nameOf(plan)} the replicas that it lacks (${plan.replicasMissing})?`,
-    nothing: (plan) => `${nameOf(plan)} is a member already, and every other one sees it run`,
+    nothing: (plan) => `${nameOf(plan)} is already a member, and every other member sees it running`,
     done: (plan, closing) => ({
-      message: `${nameOf(plan)} is a member: it and every other one see the same cluster`,
+      message: `${nameOf(plan)} is a member: all members see the same cluster`,
       hint: [...missingOf(closing), `Clients do not know ${nameOf(plan)} yet: add it to their settings.`].join('\n'),
     }),
   },
@@ -164,20 +164,22 @@ const missingOf = (closing: Closing | undefined): readonly string[] => (closing?
 
 const startText = (): string => `To start it again, from any machine: ${commandToType('start-cluster')}`;
 
-const noForceText = 'Not by force_boot: start-cluster begins with the node that stopped last, and forces none.';
+const noForceText =
+  'Do not use force_boot: start-cluster begins with the node that stopped last and never forces a boot.';
 
 /** Describes the setup of a new cluster after its nodes have joined. */
 function giftsText({ clusterName, definitions, admin, guest = 'keep' }: RunOptions): string {
   const gifts = [
-    ...(clusterName === undefined ? [] : [`is called ${clusterName}`]),
-    ...(definitions === undefined ? [] : [`gets the definitions of ${definitions}`]),
+    ...(clusterName === undefined ? [] : [`is named ${clusterName}`]),
+    ...(definitions === undefined ? [] : [`gets the definitions from ${definitions}`]),
     ...(admin === undefined ? [] : [`gets the administrator ${admin}`]),
-    ...(guest === 'keep' ? [] : [guest === 'delete' ? 'has no user guest any more' : 'has another password for guest']),
+    ...(guest === 'keep' ? [] : [guest === 'delete' ? 'has its guest user deleted' : 'gets a new password for guest']),
   ];
   return gifts.length === 0 ? '' : ` Then the cluster ${gifts.join(', ')}.`;
 }
 
-const backText = (plan: Plan): string => `Back into service: ${commandToType('revive', [], { node: nameOf(plan) })}`;
+const backText = (plan: Plan): string =>
+  `To return it to service: ${commandToType('revive', [], { node: nameOf(plan) })}`;
 
 /** Describes a node's turn in one sentence. */
 function turnText({ kind, hookBefore, hookAfter, coldBackup, backupDir, soak, canary }: RunOptions): string {
@@ -189,25 +191,25 @@ function turnText({ kind, hookBefore, hookAfter, coldBackup, backupDir, soak, ca
     ...(coldBackup && backupDir !== undefined ? ['backed up'] : []),
     ...(kind === 'upgrade' ? ['upgraded'] : []),
     'started',
-    'waited for until its replicas have caught up',
+    'monitored until its replicas have caught up',
     ...(hookAfter === undefined ? [] : ['your hook']),
     ...(soak > 0 ? [`watched for ${soak} s`] : []),
   ];
-  const stop = canary === undefined ? '' : ` After ${counted(canary, 'node')} the run stops and asks.`;
+  const stop = canary === undefined ? '' : ` After ${counted(canary, 'node')} the run pauses for confirmation.`;
   return `${steps.join(', ')}.${stop}`;
 }
 
 function endText({ kind, featureFlags, khepri, hold }: RunOptions): string {
   const flags = {
-    ask: 'feature flags that are off are listed, and turned on if you say yes',
-    enable: 'feature flags that are off are turned on',
+    ask: 'disabled feature flags are listed, and enabled if you confirm',
+    enable: 'disabled feature flags are enabled',
     leave: 'feature flags are left as they are',
   }[featureFlags];
   const parts = [
     ...(kind === 'upgrade' ? [flags + (khepri ? ', khepri_db too' : '')] : []),
-    'leaders are spread over all nodes',
-    'all is compared with how it is now',
+    'leaders are rebalanced',
+    'the cluster is compared with its current state',
     ...(hold ? ['the package stays held'] : []),
   ];
-  return `In the end ${parts.join('; ')}.`;
+  return `Finally, ${parts.join('; ')}.`;
 }

@@ -27,14 +27,14 @@ function headline({ outcome, reason, node, message }: Ended): string {
   if (outcome !== 'paused') return `${outcomes[outcome]}: ${message}`;
   if (reason === 'interrupted') return message.charAt(0).toUpperCase() + message.slice(1);
   if (reason === 'canary') return `Paused: ${message}`;
-  if (reason === 'lock') return `Paused, because the lock is lost: ${message}`;
+  if (reason === 'lock') return `Paused because the lock was lost: ${message}`;
   return `Paused in ${reason ?? 'between'}${node === undefined ? '' : ` of ${node}`}: ${message}`;
 }
 
 const outcomes = {
   done: 'Done',
   'nothing-to-do': 'Nothing to do',
-  blocked: 'Blocked, and nothing was touched',
+  blocked: 'Blocked, and nothing was changed',
   aborted: 'Aborted',
 } as const;
 
@@ -75,11 +75,11 @@ const ending = (ended: Ended, commands: RunCommands): readonly string[] => [
 ];
 
 const next = ({ resume, status, abort }: RunCommands): string =>
-  [`To go on:        ${resume}`, `To look closer:  ${status}`, `To give up:      ${abort}`].join('\n');
+  [`To resume:   ${resume}`, `To inspect:  ${status}`, `To abort:    ${abort}`].join('\n');
 
 function times({ seconds, waited, asleep = 0 }: Ended): string {
   const slept = asleep === 0 ? '' : ` ${duration(asleep)} in which this machine was asleep or the process was stopped,`;
-  return `It took ${duration(seconds)}: ${duration(waited)} of waiting for the cluster,${slept} ${duration(Math.max(0, seconds - waited - asleep))} of our own.`;
+  return `It took ${duration(seconds)}: ${duration(waited)} waiting for the cluster,${slept} ${duration(Math.max(0, seconds - waited - asleep))} in rabbitctl.`;
 }
 
 const paragraphs = (first: readonly string[], rest: readonly string[]): string =>

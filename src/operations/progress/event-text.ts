@@ -29,7 +29,7 @@ export function eventText(event: RunEvent, before?: readonly Package[]): EventTe
       return say(`${event.state}: ${stateWords[event.state]}`);
     case 'state-done':
       return {
-        text: `${event.state}: ${event.already ? 'was so already' : `done in ${duration(event.seconds)}`}`,
+        text: `${event.state}: ${event.already ? 'already done' : `done in ${duration(event.seconds)}`}`,
         tone: 'faint',
       };
     case 'waiting':
@@ -47,7 +47,7 @@ export function eventText(event: RunEvent, before?: readonly Package[]): EventTe
             : `packages: ${changesText(packageChanges(before, event.packages))}`,
       );
     case 'node-done':
-      return { text: event.already ? 'was done already' : `node done in ${duration(event.seconds)}`, tone: 'good' };
+      return { text: event.already ? 'already done' : `node done in ${duration(event.seconds)}`, tone: 'good' };
     case 'override':
       return { text: `override: ${event.message}`, tone: 'active' };
     case 'ended':

@@ -18,14 +18,14 @@ import { runTitle } from './words.js';
 export function planText(plan: Plan, verdicts: readonly Verdict[]): string {
   const { kind, target } = plan.options;
   const [only] = plan.nodes;
-  const pace = plan.together === true ? 'side by side' : 'one at a time';
+  const pace = plan.together === true ? 'in parallel' : 'one at a time';
   const what = isAboutOne(kind) && only !== undefined ? only.name : `${counted(plan.nodes.length, 'node')}, ${pace}`;
   const named = runTitle({ kind, cluster: plan.cluster, target });
   const title = kind === 'restore' ? named : `${named}: ${what}`;
   // Membership changes and definitions affect all nodes.
   const others = changesMembers(kind) || kind === 'restore' ? 0 : plan.members.length - plan.nodes.length;
   const paragraphs = [
-    others > 0 ? `${title}; ${counted(others, 'other member')} not touched` : title,
+    others > 0 ? `${title}; ${counted(others, 'other member')} not affected` : title,
     nodesText(plan),
     changesOf(plan),
     plan.details?.join('\n') ?? '',
@@ -62,15 +62,15 @@ function versions({ from, installed, candidate, standing }: NodePlan, { kind }: 
 function standing({ name, standing, leaders, held }: NodePlan, { options, afterwards }: Plan): string {
   const { kind } = options;
   if (standing === 'done')
-    return kind === 'stop-cluster' ? 'is down already' : kind === 'start-cluster' ? 'runs already' : 'already done';
+    return kind === 'stop-cluster' ? 'already down' : kind === 'start-cluster' ? 'already running' : 'already done';
   if (kind === 'start-cluster') return '';
   if (kind === 'restore' || kind === 'add-node' || kind === 'create-cluster') return '';
   const leaves = kind === 'remove-node' || name === replacedNode(options);
   if (kind === 'replace-node' && !leaves)
-    return afterwards?.membersBefore.includes(name) ? 'is a member already' : 'takes its place';
-  if (leaves) return `${counted(leaders, 'queue')} with a copy there`;
+    return afterwards?.membersBefore.includes(name) ? 'already a member' : 'replacement';
+  if (leaves) return `${counted(leaders, 'queue')} with a replica on it`;
   const facts = [
-    ...(standing === 'half-way' && kind === 'upgrade' ? ['installed, not restarted since'] : []),
+    ...(standing === 'half-way' && kind === 'upgrade' ? ['installed, not yet restarted'] : []),
     counted(leaders, 'leader'),
     ...(held ? ['package held'] : []),
   ];

@@ -21,7 +21,7 @@ export function missingText({ node, queues }: Missing): string {
     ...(streams.length > eachUpTo ? [`and ${counted(streams.length - eachUpTo, 'more stream')}`] : []),
   ];
   return [
-    `${node} has no replica yet of ${kinds.join(' and ')}. To give it all of them:`,
+    `${node} has no replica yet of ${kinds.join(' and ')}. To add all of them:`,
     `  ${allReplicasCommand(node)}`,
     'Or one kind at a time:',
     ...lines.map((line) => `  ${line}`),

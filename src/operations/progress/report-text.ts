@@ -65,7 +65,7 @@ export function runReportText(report: RunReport): string {
   const paragraphs = [
     [`${report.title}, run ${report.run}`, ...report.sittings.map(sittingText)],
     ...report.nodes.map(nodeText),
-    ...(report.cluster.length > 0 ? [['the cluster as a whole', ...report.cluster.map(stateText)]] : []),
+    ...(report.cluster.length > 0 ? [['cluster-wide steps', ...report.cluster.map(stateText)]] : []),
     ...(report.warnings.length > 0 ? [['warnings', ...report.warnings.map((text) => `  ${text}`)]] : []),
   ];
   return paragraphs.map((lines) => lines.join('\n')).join('\n\n');
@@ -102,7 +102,7 @@ function sittingText({ started, ended, seconds }: Sitting): string {
 }
 
 function nodeText({ name, done, states, before, after }: NodeReport): readonly string[] {
-  if (states.length === 0) return [`${name}  ${done ? 'was done already' : 'untouched'}`];
+  if (states.length === 0) return [`${name}  ${done ? 'already done' : 'untouched'}`];
   return [
     `${name}  ${done ? 'done' : 'not done'}`,
     ...states.map(stateText),

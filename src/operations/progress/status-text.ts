@@ -72,8 +72,8 @@ const headline = (status: RunStatus): string => `${runTitle(status)}, run ${stat
 
 function owner({ started, owner, heartbeatAge }: RunStatus): readonly string[] {
   const by = owner === undefined ? '' : ` by ${owner.user} on ${owner.host} (process ${owner.pid})`;
-  const sign = heartbeatAge === undefined ? '' : `, last sign of life ${duration(heartbeatAge)} ago`;
-  return [`  begun ${localTime(started)}${by}${sign}`];
+  const sign = heartbeatAge === undefined ? '' : `, last heartbeat ${duration(heartbeatAge)} ago`;
+  return [`  started ${localTime(started)}${by}${sign}`];
 }
 
 function whatHappened({ standing, node, state, message, hint }: RunStatus): readonly string[] {
@@ -91,14 +91,14 @@ function whatHappened({ standing, node, state, message, hint }: RunStatus): read
 }
 
 const standingWords: Readonly<Record<RunStatus['standing'], string>> = {
-  'at-work': 'at work',
-  silent: 'whoever ran it has gone without a word',
+  'at-work': 'running',
+  silent: 'its process has died or stopped responding',
   paused: 'paused',
-  over: 'over: another account or machine ended it, or somebody removed its lock from the cluster',
+  over: 'ended: another account or machine ended it, or its lock was removed from the cluster',
 };
 
 function table({ nodes, node, state }: RunStatus): readonly string[] {
-  if (nodes.length === 0) return ['  No node was touched yet.'];
+  if (nodes.length === 0) return ['  No node has been changed yet.'];
   const rows = nodes.map((of) => [
     of.name,
     of.standing === 'half-way' && of.name === node && state !== undefined
@@ -107,7 +107,7 @@ function table({ nodes, node, state }: RunStatus): readonly string[] {
     ...[of.running ?? '-', of.installed ?? '-', of.service ?? '-'],
     ...[of.drained === undefined ? '-' : of.drained ? 'yes' : 'no', of.problem ?? ''],
   ]);
-  const all = [['node', 'standing', 'runs', 'package', 'service', 'drained', ''], ...rows];
+  const all = [['node', 'progress', 'version', 'package', 'service', 'drained', ''], ...rows];
   const widths = all[0]?.map((_, column) => Math.max(...all.map((row) => row[column]?.length ?? 0))) ?? [];
   return all.map((row) => `  ${row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  ')}`.trimEnd());
 }
@@ -116,7 +116,7 @@ const nodeWords: Readonly<Record<NodeStanding, string>> = { 'to-do': 'to do', 'h
 
 function wayBackText({ name, wayBack }: NodeStatus): readonly (readonly string[])[] {
   if (wayBack === undefined || wayBack.length === 0) return [];
-  const title = `The way back of ${name} to the packages that it had, as root on its machine:`;
+  const title = `To roll ${name} back to its previous packages, run as root on its machine:`;
   return [[title, ...wayBack.map((argv) => `  ${quoteWords(argv)}`)]];
 }
 
@@ -130,7 +130,7 @@ function nextText(status: RunStatus, { resume, abort }: RunCommands): readonly s
   }
   const more = claim === 'take-over' ? ' --take-over' : '';
   // A plan without nodes cannot be resumed.
-  return [...(nodes.length === 0 ? [] : [`To go on:    ${resume}${more}`]), `To give up:  ${abort}${more}`];
+  return [...(nodes.length === 0 ? [] : [`To resume:  ${resume}${more}`]), `To abort:   ${abort}${more}`];
 }
 
 /** Runs that take nodes out of service and back: a node that one of them left half-way is down or drained. */

@@ -11,7 +11,12 @@ export function verdictsText(verdicts: readonly Verdict[]): string {
   const fine = [...new Set(of('ok').map(({ check }) => check))];
   const sections = [
     ...(blockers.length > 0
-      ? [[`${counted(blockers.length, 'blocker')}: nothing is touched while there is one`, ...blockers.flatMap(lines)]]
+      ? [
+          [
+            `${counted(blockers.length, 'blocker')}: nothing is changed while a blocker remains`,
+            ...blockers.flatMap(lines),
+          ],
+        ]
       : []),
     ...(warnings.length > 0 ? [[counted(warnings.length, 'warning'), ...warnings.flatMap(lines)]] : []),
     ...(fine.length > 0 ? [[paragraph(`${counted(fine.length, 'check')} passed: ${fine.join(', ')}`)]] : []),
@@ -41,6 +46,6 @@ function lines({ said, nodes }: Grouped<Verdict>): readonly string[] {
 }
 
 const lastingWords = {
-  structural: 'Waiting does not help: it lies in how the cluster is built.',
+  structural: 'Waiting does not help: the cause is the layout of the cluster.',
   transient: 'Waiting may help.',
 } as const;

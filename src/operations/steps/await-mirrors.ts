@@ -46,13 +46,13 @@ export function mirrorFiller(context: NodeContext): (behind: readonly CriticalQu
     if (asked.length > 0) await engine.lock.check();
     for (const queue of asked) {
       begun.set(keyOf(queue), engine.clock.now());
-      context.note(`synchronises the mirrors of ${namesOf([queue])}`);
+      context.note(`synchronising the mirrors of ${namesOf([queue])}`);
       await synchroniseQueue(member.node.api, queue.vhost, queue.name);
     }
     const filled = behind.filter(isFilling);
     return filled.length > 0
-      ? `mirrors of ${namesOf(filled)} are being filled: nobody can use ${filled.length === 1 ? 'it' : 'them'} meanwhile`
-      : `no mirror of ${namesOf(behind)} is synchronised, and none will be before consumers have taken what is there, or somebody copies each one, which blocks it meanwhile: ${commandToType('sync_queue', ['NAME'])}`;
+      ? `mirrors of ${namesOf(filled)} are synchronising: clients cannot use ${filled.length === 1 ? 'it' : 'them'} meanwhile`
+      : `no mirror of ${namesOf(behind)} is synchronised. Wait until consumers have taken the existing messages, or synchronise each queue, which blocks it meanwhile: ${commandToType('sync_queue', ['NAME'])}`;
   };
 }
 

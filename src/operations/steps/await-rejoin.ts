@@ -27,7 +27,7 @@ export const awaitRejoin: Step = {
       drainedSince = problem?.drained === member.name ? (drainedSince ?? engine.clock.now()) : undefined;
       if (drainedSince === undefined || engine.clock.now() - drainedSince < stale) return problem?.message ?? true;
       await revive(context);
-      return 'it was still drained after its start, and is revived';
+      return 'it was still drained after starting and has been revived';
     };
     await context.wait(unlessEmpty(context, ask), { every: 1000, helps: waitingHelpsNewcomer });
   },
@@ -97,7 +97,7 @@ async function hasCaughtUp(context: NodeContext, whyBehind: ReturnType<typeof mi
   if (behind !== true) return behind;
   if (alarms.length > 0) return alarms.join(', ');
   if (without.length > 0) return `${listed(without)} ${without.length === 1 ? 'has' : 'have'} no leader`;
-  return syncing ? 'new replicas are still being filled' : true;
+  return syncing ? 'new replicas are still synchronising' : true;
 }
 
 /**
@@ -110,9 +110,9 @@ function notBack({ members }: Engine, critical: readonly (readonly CriticalQueue
   const stream = critical.flat().find(({ type }) => type === 'stream');
   const hint =
     stream === undefined
-      ? `Ask it again: ${commandToType('check_if_node_is_quorum_critical', [], { node: by })}`
-      : `Look at its replicas: ${commandToType('stream_status', [stream.name], { vhost: stream.vhost })}\nIf they all run, and ${by} goes on to say so: ${commandToType('restart_stream', [stream.name], { vhost: stream.vhost })}`;
-  return new CheckFailed(`replicas of ${listed(names)} are not back yet, says ${by}`, { node: by, hint });
+      ? `Check again: ${commandToType('check_if_node_is_quorum_critical', [], { node: by })}`
+      : `Check its replicas: ${commandToType('stream_status', [stream.name], { vhost: stream.vhost })}\nIf they are all running and ${by} still reports this: ${commandToType('restart_stream', [stream.name], { vhost: stream.vhost })}`;
+  return new CheckFailed(`replicas of ${listed(names)} are not back yet, according to ${by}`, { node: by, hint });
 }
 
 /** Returns the member's critical queues, except those with too few replicas, which waiting cannot help. */

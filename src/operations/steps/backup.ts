@@ -43,7 +43,7 @@ async function demandStillDown(context: NodeContext, undo = async () => {}): Pro
   if (gone === true) return;
   await undo();
   const node = context.member.name;
-  throw new CheckFailed(`${node} was started, and its data can only be copied while it is down: ${gone}`, { node });
+  throw new CheckFailed(`${node} was started, but its data can only be copied while it is down: ${gone}`, { node });
 }
 
 const wantsArchive = ({ engine }: NodeContext): boolean =>
@@ -82,7 +82,7 @@ async function archive(context: NodeContext): Promise<void> {
     await prove();
   } catch (error) {
     if (!(error instanceof DataError)) throw error;
-    context.warn(`${error.message}: copied again`);
+    context.warn(`${error.message}; copying again`);
     await copyTo(file, context);
     await prove().catch(notSound(member.name));
   }
@@ -94,7 +94,7 @@ async function archive(context: NodeContext): Promise<void> {
 async function proveCopy({ engine, member, warn }: NodeContext, file: string): Promise<void> {
   const hasData = await readData(file, engine.signal);
   if (hasData) return;
-  const message = `${file} has no data of RabbitMQ in it: ${member.name} keeps them elsewhere than in /var/lib/rabbitmq`;
+  const message = `${file} contains no RabbitMQ data: ${member.name} keeps its data outside /var/lib/rabbitmq`;
   if (engine.plan.options.kind === 'backup') throw new CheckFailed(message, { node: member.name });
   warn(message);
 }

@@ -58,8 +58,8 @@ async function stopped({ engine, member }: NodeContext): Promise<CameBackEmpty> 
   const { name: node, service } = member;
   await engine.lock.check();
   await runAsRoot(member.node.host, [...service.stopArgv], { deadline: 120_000 });
-  return new CameBackEmpty('await-boot', `${node} came back without its data: it runs, and knows no other member`, {
+  return new CameBackEmpty('await-boot', `${node} came back without its data: it started, but lists no other member`, {
     node,
-    hint: `It is stopped again, so that no client uses an empty broker. Is the disk with its data mounted? Once they are there, go on with the run.\nIf they are lost, its replicas live on the other nodes. Give up the run, then: ${commandToType('remove-node', [node])}\nand after that: ${commandToType('add-node', [node])}`,
+    hint: `It was stopped again so that no client uses an empty broker. Check that its data disk is mounted. Once the data is back, resume the run.\nIf the data is lost, the other nodes still have their replicas. Abort the run, then: ${commandToType('remove-node', [node])}\nand after that: ${commandToType('add-node', [node])}`,
   });
 }

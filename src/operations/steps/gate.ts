@@ -25,9 +25,9 @@ async function demandNoDowngrade({ member, plan, engine }: NodeContext): Promise
   if (engine.plan.options.kind !== 'upgrade' || plan.candidate === undefined) return;
   const { rabbitmq, version } = await member.packages.installed();
   if (compareVersions(rabbitmq, rabbitVersion(plan.candidate)) <= 0) return;
-  throw new CheckFailed(`${member.name} has ${version}, and this run would bring ${plan.candidate}: a downgrade`, {
+  throw new CheckFailed(`${member.name} has ${version}, and this run would install ${plan.candidate}: a downgrade`, {
     node: member.name,
-    hint: `The cluster has come further than this run. Give it up: ${commandToType('rolling-upgrade', ['abort'])}`,
+    hint: `The cluster is already past the target of this run. Abort the run: ${commandToType('rolling-upgrade', ['abort'])}`,
   });
 }
 

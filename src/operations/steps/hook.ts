@@ -34,7 +34,7 @@ async function runHook(context: NodeContext, hook: Hook | undefined): Promise<vo
   );
   for (const line of `${stdout}${stderr}`.split('\n').filter((text) => text.trim() !== '')) context.note(line);
   if (code !== 0)
-    throw new CheckFailed(`the hook ${hook.argv[0]} said no to ${member.name}, with code ${code}`, {
+    throw new CheckFailed(`the hook ${hook.argv[0]} failed for ${member.name} with code ${code}`, {
       node: member.name,
     });
 }

@@ -30,7 +30,7 @@ export const install: Step = {
     engine.emit({ event: 'packages', node: member.name, when: 'after', packages: after.packages });
     if (after.version === candidate) return;
     throw new CheckFailed(
-      `the package manager says that it is done, but ${member.name} has ${after.version}, not ${candidate}`,
+      `the package manager reported success, but ${member.name} has ${after.version}, not ${candidate}`,
       { node: member.name },
     );
   },

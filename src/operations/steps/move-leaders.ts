@@ -23,7 +23,9 @@ export const moveLeaders: Step = {
     for (const stream of streams) {
       engine.signal.throwIfAborted();
       if (engine.clock.now() >= end) {
-        context.warn(`not all leaders of streams were moved in ${context.timeout} s: theirs move when the node stops`);
+        context.warn(
+          `not all stream leaders were moved within ${context.timeout} s: the rest move when the node stops`,
+        );
         return;
       }
       await move(context, stream);
@@ -38,5 +40,5 @@ async function move(context: NodeContext, { name = '', vhost = '/', members = []
   const { code, stderr } = await context.engine.stopwatch.waiting(() =>
     askOwnTool(context.member, 'rabbitmq-streams', 'restart_stream', ...words),
   );
-  if (code !== 0) context.warn(`the leader of stream ${name} stays where it is: ${stderr.split('\n').at(-1)}`);
+  if (code !== 0) context.warn(`the leader of stream ${name} could not be moved: ${stderr.split('\n').at(-1)}`);
 }

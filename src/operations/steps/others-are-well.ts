@@ -23,7 +23,7 @@ export async function othersAreWell({ member, peers, engine }: NodeContext): Pro
     const drained = new Set([...told, ...views.filter((view) => view.drained).map(({ name }) => name)]);
     if (leaves !== undefined) drained.delete(leaves);
     const problem = problemIn(staying, drained, [member.name, ...outside], all);
-    if (problem !== undefined) return `${peer.name} says: ${problem}`;
+    if (problem !== undefined) return `${peer.name} reports: ${problem}`;
   }
   // Report failed requests last: the other nodes' view of an unreachable node is more informative.
   for (const [index, answer] of asked.entries()) {
@@ -39,13 +39,13 @@ export function silent(name: string, error: unknown, views: readonly NodeView[] 
   const runs = views?.some((view) => view.name === name && view.running) === true;
   const facts = { node: name, cause: error, reached: false };
   return runs
-    ? new Unavailable(`${name} runs, and its HTTP API does not answer: ${error.message}`, {
+    ? new Unavailable(`${name} is running, but its HTTP API does not answer: ${error.message}`, {
         ...facts,
         hint: `To enable it, ${commandOnMachine(name, ['rabbitmq-plugins', 'enable', 'rabbitmq_management'])}`,
       })
     : new Unavailable(`${name} does not answer over HTTP: ${error.message}`, {
         ...facts,
-        hint: `Does it run? ${commandToType('doctor', [name])}`,
+        hint: `Check that it is running: ${commandToType('doctor', [name])}`,
       });
 }
 
@@ -68,7 +68,7 @@ function problemIn(
   const out = [...drained].filter((name) => name !== mine);
   if (out.length > 0) {
     const lines = out.map((name) => commandToType('revive', [], { node: name })).join('; ');
-    return `${out.join(', ')} ${out.length === 1 ? 'is' : 'are'} drained. First take ${out.length === 1 ? 'it' : 'them'} back into service: ${lines}`;
+    return `${out.join(', ')} ${out.length === 1 ? 'is' : 'are'} drained. First put ${out.length === 1 ? 'it' : 'them'} back into service: ${lines}`;
   }
   const apart = views.flatMap(({ name, partitions }) =>
     name === mine ? [] : partitions.map((from) => `${name} and ${from}`),

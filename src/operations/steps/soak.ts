@@ -44,9 +44,12 @@ async function demandWell(context: NodeContext): Promise<void> {
     await context.wait(ask, { timeout: lasting, report });
   } catch (error) {
     if (!(error instanceof TimedOut)) throw error;
-    throw new CheckFailed(`all was well at first, but for ${lasting} s now ${problem}`, { node, cause: error });
+    throw new CheckFailed(`the cluster was healthy at first, but a problem has lasted ${lasting} s: ${problem}`, {
+      node,
+      cause: error,
+    });
   }
-  if (problem !== '') context.warn(`for a while not all was well: ${problem}`);
+  if (problem !== '') context.warn(`temporary problem: ${problem}`);
 }
 
 /** Detects a crash loop, in which a broker may be back within a minute. `uptimes` holds each node's last reported uptime. */
@@ -59,7 +62,7 @@ async function demandNoRestart({ member }: NodeContext, uptimes: Map<string, num
   for (const { name, uptime } of views) {
     if (uptime === undefined) continue;
     if (uptime < (uptimes.get(name) ?? 0)) {
-      throw new CheckFailed(`all was well at first, but ${name} was started anew meanwhile`, { node: member.name });
+      throw new CheckFailed(`the cluster was healthy at first, but ${name} has restarted since`, { node: member.name });
     }
     uptimes.set(name, uptime);
   }

@@ -53,11 +53,12 @@ async function hasBooted({ member, engine, peers }: NodeContext): Promise<true |
     if (error instanceof Unavailable && (await isSeenDrained(member, peers))) return undefined;
     throw error;
   });
-  if (answer === undefined) return `somebody drained it: ${commandToType('revive', [], { node: member.name })}`;
+  if (answer === undefined)
+    return `it has been drained; to revive it: ${commandToType('revive', [], { node: member.name })}`;
   const { node, rabbitmq_version: version } = answer;
-  if (node !== member.name) return `${node} answers in its place`;
+  if (node !== member.name) return `${node} answers instead`;
   // A node that booted without its data does not count as up: the data copy still allows a rollback.
-  if (peers.length > 0 && (await viewFrom(member)).length === 1) return 'it knows no other member';
+  if (peers.length > 0 && (await viewFrom(member)).length === 1) return 'it lists no other member';
   if (engine.plan.options.kind !== 'upgrade' || version === undefined) return true;
   const { rabbitmq } = await member.packages.installed();
   return version === rabbitmq ? true : `it still runs ${version}`;
@@ -98,10 +99,10 @@ async function startFailed(context: NodeContext, error: CheckFailed): Promise<Ch
   if ((await member.service.probe()).service === 'active') return undefined;
   await runAsRoot(member.node.host, [...member.service.stopArgv], { deadline: 120_000 });
   const reason = reasonInLog(log);
-  return new CheckFailed(`the broker of ${member.name} does not start${reason === undefined ? '' : `: ${reason}`}`, {
+  return new CheckFailed(`the broker of ${member.name} failed to start${reason === undefined ? '' : `: ${reason}`}`, {
     node: member.name,
     cause: error,
-    hint: `${log.trim().split('\n').slice(-12).join('\n')}\nIt is stopped now. The new version may have changed its data; with a new series they are kept as they were.`,
+    hint: `${log.trim().split('\n').slice(-12).join('\n')}\nIt is stopped now. The new version may have changed its data; an upgrade to a new series keeps a copy of the old data.`,
   });
 }
 
@@ -112,7 +113,7 @@ async function comesUpByItself(context: NodeContext): Promise<boolean> {
   let service = '';
   const settled = async () => {
     service = (await member.service.probe()).service;
-    return service === 'activating' ? 'its machine was rebooted, and is starting it' : true;
+    return service === 'activating' ? 'its machine was rebooted and is starting it' : true;
   };
   await context.wait(settled, { every: 1000, helps: (error) => error instanceof Unavailable });
   return service === 'active';

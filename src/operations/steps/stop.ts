@@ -33,8 +33,8 @@ export async function isGone({ member, engine, peers }: NodeContext): Promise<tr
   const views = peers.length === 0 ? [] : await engine.fromPeers(member, viewFrom).catch(inSilence([]));
   const { service, processes, registered } = await member.service.probe();
   if (service !== 'inactive' && service !== 'failed' && service !== 'unknown') return `its service is ${service}`;
-  if (processes > 0) return `${processes} of its processes ${processes === 1 ? 'is' : 'are'} still there`;
-  if (registered) return 'epmd still knows its name';
+  if (processes > 0) return `${processes} of its processes ${processes === 1 ? 'is' : 'are'} still running`;
+  if (registered) return 'it is still registered with epmd';
   return views.some(({ name, running }) => name === member.name && running)
     ? 'its peers still count it as running'
     : true;

@@ -44,5 +44,7 @@ async function asSeenFrom(peer: Member, { member }: NodeContext): Promise<true |
   const led = queues.filter(
     ({ type, node, members = [] }) => type === 'quorum' && node === member.name && members.length > 1,
   );
-  return led.length === 0 ? true : `${led.length} quorum queue${led.length === 1 ? ' is' : 's are'} still led there`;
+  return led.length === 0
+    ? true
+    : `${led.length} quorum queue${led.length === 1 ? ' is' : 's are'} still led by this node`;
 }

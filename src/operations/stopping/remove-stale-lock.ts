@@ -17,12 +17,12 @@ export async function removeStaleLock({ run, lock, cluster, members, emit }: Eng
     if (held.kind !== 'stop-cluster' && held.run !== run && !(await isRestoredLock(held, members))) return;
     await deleteGlobalParameter(cluster.api, lockParameter);
     await deleteGlobalParameter(cluster.api, planParameter);
-    emit({ event: 'note', message: `removed what was left of it: ${lockedBy(held).message}` });
+    emit({ event: 'note', message: `removed a stale lock: ${lockedBy(held).message}` });
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     emit({
       event: 'warning',
-      message: `whether a lock is left in the cluster could not be looked at: ${error.message}`,
+      message: `the cluster could not be checked for a stale lock: ${error.message}`,
     });
   }
 }

@@ -35,7 +35,7 @@ export const startTurn: Turn<StartFacts> = {
 };
 
 const hasBooted = async ({ member }: NodeContext): Promise<true | string> =>
-  (await applicationRuns(member)) || 'RabbitMQ is starting there';
+  (await applicationRuns(member)) || 'RabbitMQ is starting';
 
 /** Starts the service, which returns when the broker is up. If the nodes start in parallel, the job is already running. */
 async function start(context: NodeContext): Promise<void> {
@@ -44,13 +44,16 @@ async function start(context: NodeContext): Promise<void> {
   if (service === 'active') {
     // Starting an active service would do nothing. RabbitMQ may be about to boot.
     await context
-      .wait(async () => (await applicationRuns(member)) || 'RabbitMQ does not run there', { timeout: 60 })
+      .wait(async () => (await applicationRuns(member)) || 'RabbitMQ is not running', { timeout: 60 })
       .catch((error: unknown) => {
         if (!(error instanceof TimedOut)) throw error;
-        throw new CheckFailed(`the runtime of ${member.name} runs, and RabbitMQ in it was stopped by somebody`, {
-          node: member.name,
-          hint: `Find out who, then: ${commandToType('start_app', [], { node: member.name })}`,
-        });
+        throw new CheckFailed(
+          `the Erlang runtime of ${member.name} is running, but the RabbitMQ application was stopped`,
+          {
+            node: member.name,
+            hint: `Find out who stopped it, then run: ${commandToType('start_app', [], { node: member.name })}`,
+          },
+        );
       });
     return;
   }
@@ -72,7 +75,7 @@ async function whyNot({ member, plan, engine }: NodeContext, error: CheckFailed)
   const paused = await pausedAmong(engine.members.filter((other) => other !== member));
   return new CheckFailed(`the broker of ${member.name} does not start${reason === undefined ? '' : `: ${reason}`}`, {
     ...{ node: member.name, cause: error },
-    hint: `${log.trim().split('\n').slice(-12).join('\n')}\nIt is stopped now. ${paused.map(wayWithoutIt).join('')}${noForce(others)}`,
+    hint: `${log.trim().split('\n').slice(-12).join('\n')}\nThe broker is now stopped. ${paused.map(wayWithoutIt).join('')}${noForce(others)}`,
   });
 }
 
@@ -85,11 +88,11 @@ async function pausedAmong(members: readonly NodeContext['member'][]): Promise<r
 }
 
 const wayWithoutIt = (name: string): string =>
-  `${name} may be waiting for it (cluster_partition_handling): to bring that into service without it: ${commandToType('start_app', [], { node: name })}\n`;
+  `${name} may be waiting for it (cluster_partition_handling). To start ${name} without it: ${commandToType('start_app', [], { node: name })}\n`;
 
 /** The warning against force_boot, shown wherever a user might consider it. */
 export const noForce = (others: readonly string[]): string =>
-  `Do not help yourself with force_boot: a node that is forced does not wait for what ${others.join(' and ') || 'the others'} may know better, and that is lost. It is for nodes whose others are gone for good`;
+  `Do not use force_boot: a forced node does not wait for ${others.join(' and ') || 'the other nodes'}, so any newer data there is lost. It is only for nodes whose peers are permanently gone`;
 
 /**
  * Returns true if each started node reports the full member list, all started nodes running and no partition; otherwise
@@ -105,8 +108,8 @@ export async function allSeeAll(
       if (error instanceof CliError) return error.message;
       throw error;
     });
-    if (typeof view === 'string') return `${member.name} does not tell what it sees: ${view}`;
-    if (view.members.join() !== all.join()) return `${member.name} counts ${view.members.join(', ')} as members`;
+    if (typeof view === 'string') return `${member.name} does not report its cluster status: ${view}`;
+    if (view.members.join() !== all.join()) return `${member.name} lists ${view.members.join(', ')} as members`;
     const down = started.filter((name) => view.running[name] === undefined);
     if (down.length > 0) return `${member.name} sees ${down.join(', ')} down`;
     if (view.partitioned.length > 0) return `${member.name} sees a partition`;

@@ -26,7 +26,7 @@ export async function stopRetreat(engine: Engine, node: NodePlan): Promise<Retre
   if (wasDown(node) || !(isDown(probe) || isStopping)) return { words: undefined, go: forget };
   const go = async () => {
     // Let the stop finish first, or the start would be lost.
-    const ended = async () => isDown(await member.service.probe()) || 'it is still being stopped';
+    const ended = async () => isDown(await member.service.probe()) || 'it is still stopping';
     if (isStopping) await context.wait(ended, { every: 1000 });
     engine.emit({ event: 'state', node: node.name, state: 'start' });
     // With Khepri, no node boots until a majority is up.
@@ -39,7 +39,7 @@ export async function stopRetreat(engine: Engine, node: NodePlan): Promise<Retre
     await runJob(context, 'start', member.service.startArgv);
     await forget();
   };
-  return { words: `${node.name} is ${isStopping ? 'being ' : ''}stopped, and is started`, go };
+  return { words: `${node.name} is ${isStopping ? 'being ' : ''}stopped and will be started`, go };
 }
 
 /** Whether the node was down before the run. */
@@ -76,6 +76,6 @@ export async function stopStatus({ plan, node, member, done }: StatusOf): Promis
 
 export function contextOf(engine: Engine, node: NodePlan) {
   const member = memberNamed(engine, node.name);
-  if (member === undefined) throw new Paused('gate', `${node.name} is not known`, { node: node.name });
+  if (member === undefined) throw new Paused('gate', `unknown node ${node.name}`, { node: node.name });
   return nodeContext(engine, member, node, 'start');
 }

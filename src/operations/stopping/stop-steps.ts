@@ -64,7 +64,7 @@ async function isGone({ member, engine }: NodeContext): Promise<true | string> {
   for (const peer of engine.members.filter((other) => other !== member)) {
     const views = await viewFrom(peer).catch(unlessOurs);
     if (views?.some(({ name, running }) => name === member.name && running))
-      return `${peer.name} still counts it as running`;
+      return `${peer.name} still sees it running`;
   }
   return true;
 }

@@ -23,7 +23,8 @@ export interface StoppedMachine {
 export async function stoppedMachine({ name, node }: AskedMember): Promise<StoppedMachine> {
   const argv = ['sh', '-c', stoppedScript, 'rabbitctl', name, stopRecordFile];
   const { stdout, stderr, code } = await runAsRoot(node.host, argv, { deadline: 60_000 });
-  if (code !== 0) throw new CheckFailed(`the data of ${name} cannot be looked at`, { node: name, hint: stderr.trim() });
+  if (code !== 0)
+    throw new CheckFailed(`the data of ${name} could not be checked`, { node: name, hint: stderr.trim() });
   const line = (word: string) =>
     stdout
       .split('\n')
@@ -59,14 +60,14 @@ settings=$(cat "$conf" 2>/dev/null; echo; service_environment)
 set_in() { printf '%s\\n' "$settings" | sed -n "s/^ *\\\\(export \\\\)\\\\{0,1\\\\}\\\\(RABBITMQ_\\\\)\\\\{0,1\\\\}$1=//p" | tail -1 | tr -d "\\"'"; }
 base=$(set_in MNESIA_BASE) data=$(set_in MNESIA_DIR)
 data=\${data:-\${base:-/var/lib/rabbitmq/mnesia}/$1}
-told() { [ ! -r "$2" ] || echo "$1 $(tr -d '\\n' < "$2")"; }
-told members "$data/cluster_nodes.config"
-told ran "$data/nodes_running_at_shutdown"
-told flags "$data-feature_flags"
+report() { [ ! -r "$2" ] || echo "$1 $(tr -d '\\n' < "$2")"; }
+report members "$data/cluster_nodes.config"
+report ran "$data/nodes_running_at_shutdown"
+report flags "$data-feature_flags"
 [ ! -d "$data/coordination" ] || [ -e "$data/schema.DAT" ] || echo 'mnesia none'
-# A broker that was started since has written to its data.
+# Data newer than the stop record means that the broker has run since.
 if [ -r "$2" ] && [ -n "$(find "$data" -type f -newer "$2" -print 2>/dev/null | head -1)" ]; then echo 'started since'; fi
-told record "$2"
+report record "$2"
 for mark in /var/lib/rabbitmq/mnesia/rabbitctl-restored-*; do
   if [ -e "$mark" ]; then echo 'restored yes'; break; fi
 done

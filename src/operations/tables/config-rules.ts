@@ -19,13 +19,13 @@ export const configRules: readonly ConfigRule[] = [
   {
     ...{ since: '3.12.0', key: /^management\.(enable_uaa|uaa_(client_id|client_secret|location))$/, level: 'blocker' },
     ...{
-      says: 'is gone, and the broker does not boot with it: use management.oauth_*',
+      says: 'was removed, and the broker does not boot with it: use management.oauth_*',
       source: 'release notes 3.12.0',
     },
   },
   {
     ...{ since: '3.13.0', key: /^mqtt\.subscription_ttl$/, level: 'blocker' },
-    says: 'is gone, and the broker does not boot with it: use mqtt.max_session_expiry_interval_seconds, in seconds',
+    says: 'was removed, and the broker does not boot with it: use mqtt.max_session_expiry_interval_seconds, in seconds',
     source: 'release notes 3.13.0',
   },
   {
@@ -36,21 +36,24 @@ export const configRules: readonly ConfigRule[] = [
   {
     ...{ since: '3.13.0', level: 'warning', when: (value) => value === 'true' },
     key: /^(auth_ldap|rabbitmq_auth_backend_ldap)\.use_(ssl|starttls)$/,
-    says: 'is on: with Erlang 26 the certificate of the LDAP server is verified unless it is told not to',
+    says: 'is on: with Erlang 26 the certificate of the LDAP server is verified unless verification is disabled',
     source: 'release notes 3.13.0',
   },
   {
     ...{ since: '4.0.0', key: /^classic_queue\.default_version$/, level: 'blocker', when: (value) => value === '1' },
-    ...{ says: 'is 1, which is gone, and the broker does not boot with it', source: 'release notes 4.0.1' },
+    ...{
+      says: 'is 1, which is no longer supported, and the broker does not boot with it',
+      source: 'release notes 4.0.1',
+    },
   },
   {
     ...{ since: '4.0.0', key: /^cluster_formation\.randomized_startup_delay_range\./, level: 'blocker' },
-    ...{ says: 'is gone, and the broker does not boot with it', source: 'release notes 4.0.1' },
+    ...{ says: 'was removed, and the broker does not boot with it', source: 'release notes 4.0.1' },
   },
   {
     // The notes call them mqtt.default_password and rabbitmq_amqp1_0.default_vhost; these are the names in the schemas of 3.13.7.
     ...{ since: '4.0.0', key: /^(mqtt\.default_(user|pass)|amqp1_0\..+)$/, level: 'blocker' },
-    says: 'is gone, and the broker does not boot with it (anonymous clients: anonymous_login_user, anonymous_login_pass)',
+    says: 'was removed, and the broker does not boot with it (anonymous clients: anonymous_login_user, anonymous_login_pass)',
     source: 'release notes 4.0.1; schemas of v3.13.7 and v4.0.1',
   },
   {
@@ -66,27 +69,27 @@ export const configRules: readonly ConfigRule[] = [
   {
     ...{ since: '4.1.0', level: 'blocker' },
     key: /^cluster_formation\.etcd\.ssl_options\.(dh|dhfile|fail_if_no_peer_cert)$/,
-    ...{ says: 'is gone, and the broker does not boot with it', source: 'release notes 4.1.0' },
+    ...{ says: 'was removed, and the broker does not boot with it', source: 'release notes 4.1.0' },
   },
   {
     ...{ since: '4.2.0', key: /\.cacerts\.[^.]+$/, level: 'blocker' },
-    ...{ says: 'is gone, and the broker does not boot with it: use cacertfile', source: 'release notes 4.2.0' },
+    ...{ says: 'was removed, and the broker does not boot with it: use cacertfile', source: 'release notes 4.2.0' },
   },
   {
     ...{ since: '4.2.0', level: 'warning', when: (value) => !/^(rabbit_auth_backend_)?internal$/.test(value) },
     key: /^auth_backends\.\d+(\.auth[nz])?$/,
-    says: 'may be that of a plugin: it is dropped unless that plugin is enabled, and the broker does not boot with none left',
+    says: 'may name a plugin backend: it is dropped unless that plugin is enabled, and the broker does not boot if no backend is left',
     source: 'release notes 4.2.0; rabbit_access_control.erl of v4.2.0',
   },
   {
     ...{ since: '4.2.0', key: /^rabbit\.auth_backends$/, level: 'warning' },
     when: (value) => value !== '[rabbit_auth_backend_internal]',
-    says: 'may name plugins: those that are not enabled are dropped, and the broker does not boot with none left',
+    says: 'may name plugins: those that are not enabled are dropped, and the broker does not boot if no backend is left',
     source: 'release notes 4.2.0; rabbit_access_control.erl of v4.2.0',
   },
   {
     ...{ since: '4.3.0', key: /^(rabbit\.)?cluster_partition_handling(\.|$)/, level: 'warning' },
-    ...{ says: 'has no effect any more: Raft decides', source: 'release notes 4.3.0' },
+    ...{ says: 'has no effect any more: Raft handles partitions', source: 'release notes 4.3.0' },
   },
 ];
 

@@ -15,10 +15,10 @@ export function pluginFindings(plugins: readonly string[], from: string, to: str
   const foreign = plugins
     .filter((plugin) => !shipped.has(plugin) && !begun.some((change) => change.plugin === plugin))
     .map((plugin) => {
-      const says = `does not come with RabbitMQ: without one made for ${seriesOf(to)} the broker does not boot`;
+      const says = `does not ship with RabbitMQ: without a build for ${seriesOf(to)} the broker does not boot`;
       if (!passes('4.3.0')) return found('warning', plugin, says, 'docs/upgrade, docs/plugins');
       const source = 'docs/upgrade, docs/plugins, release notes 4.3.0';
-      return found('warning', plugin, `${says}, and one that uses Mnesia does not work`, source);
+      return found('warning', plugin, `${says}, and a plugin that uses Mnesia does not work`, source);
     });
   return [...changed, ...foreign];
 }
@@ -38,15 +38,15 @@ interface Change {
 const changes: readonly Change[] = [
   {
     ...{ plugin: 'rabbitmq_amqp1_0', since: '4.0.0', level: 'warning', source: 'release notes 4.0.1, 4.3.0' },
-    says: 'does nothing any more: AMQP 1.0 is part of the broker. Once rabbitmq_4.0.0 is on, restart every node before 4.3',
+    says: 'has no effect any more: AMQP 1.0 is part of the broker. Once rabbitmq_4.0.0 is enabled, restart every node before 4.3',
   },
   {
     ...{ plugin: 'rabbitmq_amqp1_0', since: '4.3.0', level: 'warning', source: 'release notes 4.3.0' },
-    says: 'was in use: if that was in 3.13 already, every node must have been restarted since rabbitmq_4.0.0 is on',
+    says: 'is enabled: if it was already used on 3.13, every node must have been restarted since rabbitmq_4.0.0 was enabled',
   },
   {
     ...{ plugin: 'rabbitmq_delayed_message_exchange', since: '4.3.0', level: 'blocker' },
-    ...{ says: 'keeps its messages in Mnesia, which is gone', source: 'release notes 4.3.0, server#11304' },
+    ...{ says: 'keeps its messages in Mnesia, which was removed', source: 'release notes 4.3.0, server#11304' },
   },
 ];
 

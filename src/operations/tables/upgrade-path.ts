@@ -53,14 +53,14 @@ export function judgePath(from: string, to: string, { khepri }: PathFacts): Path
   const chain = legalChain(from, to);
   if (hops[source] === undefined || hops[target] === undefined) {
     const unknown = hops[source] === undefined ? source : target;
-    return { kind: 'illegal', chain: [], reason: `this rabbitctl knows nothing of RabbitMQ ${unknown}` };
+    return { kind: 'illegal', chain: [], reason: `this version of rabbitctl does not know RabbitMQ ${unknown}` };
   }
   // Release notes 4.0.1: only blue-green.
   if (source === '3.13' && khepri) {
     return {
       kind: 'illegal',
       chain: [],
-      reason: 'khepri_db is on, and 3.13 with Khepri has no way to 4.x but a new cluster',
+      reason: 'khepri_db is enabled, and moving from 3.13 with Khepri to 4.x requires a new cluster',
     };
   }
   const least = leastPatch[source];
@@ -68,11 +68,11 @@ export function judgePath(from: string, to: string, { khepri }: PathFacts): Path
     return {
       kind: 'illegal',
       chain: [`${least} or a later ${source}`, ...chain.slice(1)],
-      reason: `${chain[1]} can be reached from ${least} on only`,
+      reason: `${chain[1]} requires upgrading from ${least} or later`,
     };
   }
   if (hops[source]?.includes(target)) return { kind: 'legal' };
-  return { kind: 'illegal', chain, reason: 'series are left out' };
+  return { kind: 'illegal', chain, reason: 'it skips a required release series' };
 }
 
 /** Returns the shortest upgrade path between two series, including both; empty if there is none. */
@@ -100,7 +100,7 @@ const before = (version: string, limit: string): boolean => compareVersions(vers
 const advices: readonly Advice[] = [
   {
     ...{ from: '3.12', to: '3.13', applies: (from, to) => !before(from, '3.12.14') && before(to, '3.13.4') },
-    message: 'from 3.12.14 take 3.13.4 or later (server#11380)',
+    message: 'from 3.12.14, upgrade to 3.13.4 or later (server#11380)',
   },
   {
     ...{ from: '4.1', to: '4.2', applies: (from, to) => before(from, '4.1.8') && before(to, '4.2.3') },
@@ -108,12 +108,12 @@ const advices: readonly Advice[] = [
   },
   {
     ...{ from: '4.2', to: '4.3', applies: (_, to) => before(to, '4.3.5') },
-    message: 'take 4.3.5 or later: it mends queries of quorum queues between 4.2 and 4.3',
+    message: 'use 4.3.5 or later: it fixes queries of quorum queues between 4.2 and 4.3',
   },
   {
     ...{ from: '3.13', to: '4', applies: () => true },
     message:
-      'quorum queues get a delivery limit of 20, beyond which messages are dead-lettered or dropped: see that they have a dead-letter exchange, or a policy with another delivery-limit (release notes 4.0.1)',
+      'quorum queues get a delivery limit of 20, beyond which messages are dead-lettered or dropped: make sure that they have a dead-letter exchange, or a policy with another delivery-limit (release notes 4.0.1)',
   },
 ];
 
@@ -130,11 +130,11 @@ export function pathWarnings(from: string, to: string): readonly string[] {
 function newestFirst(from: string, to: string): readonly string[] {
   const older = [from, to].flatMap((version) => {
     const newest = newestPatch[seriesOf(version)];
-    return newest !== undefined && before(version, newest) ? [`${version} (there is ${newest})`] : [];
+    return newest !== undefined && before(version, newest) ? [`${version} (${newest} is available)`] : [];
   });
   return older.length === 0
     ? []
-    : [`RabbitMQ advises the newest patch of either series, unlike ${older.join(' and ')}`];
+    : [`RabbitMQ recommends the newest patch of both series, rather than ${older.join(' and ')}`];
 }
 
 /** A release candidate comes before its release. */

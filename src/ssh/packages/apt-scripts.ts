@@ -5,13 +5,13 @@ import { nothingStarts } from './nothing-starts.js';
  * dpkg for none. stderr goes through a file, because a started service would keep a pipe open.
  */
 const patiently = `
-patiently() {
-  end=$(($(date +%s) + 300)); said=$(mktemp) || return
+retry_locked() {
+  end=$(($(date +%s) + 300)); errors=$(mktemp) || return
   while :; do
-    "$@" 2>"$said" && code=0 || code=$?
-    cat "$said" >&2
-    if [ $code = 0 ] || [ "$(date +%s)" -ge $end ] || ! grep -Eq '^(E:|dpkg: error:).*lock' "$said"; then
-      rm -f "$said"; return $code
+    "$@" 2>"$errors" && code=0 || code=$?
+    cat "$errors" >&2
+    if [ $code = 0 ] || [ "$(date +%s)" -ge $end ] || ! grep -Eq '^(E:|dpkg: error:).*lock' "$errors"; then
+      rm -f "$errors"; return $code
     fi
     sleep 5
   done
@@ -78,11 +78,11 @@ const install = `${patiently}${nothingStarts}${archived}
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
 install() {
   held=$(apt-mark showhold) && automatic=$(apt-mark showauto $names) || return
-  patiently dpkg --configure -a --force-confdef --force-confold
-  patiently apt-get --yes --quiet --no-install-recommends --allow-change-held-packages -o DPkg::Lock::Timeout=300 \\
+  retry_locked dpkg --configure -a --force-confdef --force-confold
+  retry_locked apt-get --yes --quiet --no-install-recommends --allow-change-held-packages -o DPkg::Lock::Timeout=300 \\
     -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold install "$@" && done=0 || done=$?
-  [ -z "$held" ] || patiently apt-mark hold $held >/dev/null
-  [ -z "$automatic" ] || patiently apt-mark auto $automatic >/dev/null
+  [ -z "$held" ] || retry_locked apt-mark hold $held >/dev/null
+  [ -z "$automatic" ] || retry_locked apt-mark auto $automatic >/dev/null
   return $done
 }
 `;
@@ -116,5 +116,5 @@ install --allow-downgrades "$@"
 
 /** $1 is `hold` or `unhold`, $2 the package. */
 export const holdScript = `${patiently}
-patiently apt-mark "$1" "$2"
+retry_locked apt-mark "$1" "$2"
 `;

@@ -12,7 +12,7 @@ export function installedIn(text: string, broker: string, host: string): Install
   const own = packages.find(({ name, status }) => name === broker && status !== 'config-files');
   if (own === undefined) {
     throw new CheckFailed(`${host} has no package ${broker}`, {
-      hint: 'For another way of installing it: --packages command.',
+      hint: 'If it was installed another way, use --packages command.',
     });
   }
   return {

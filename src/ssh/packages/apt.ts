@@ -28,20 +28,20 @@ export function aptPackages(host: Host): PackageManager {
     },
     candidate: async (target) => {
       const output = await host.run(['env', 'LC_ALL=C.UTF-8', 'apt-cache', 'policy', broker], limit);
-      if (output.code !== 0) throw failed(host, `cannot ask apt for the versions of ${broker}`, output);
+      if (output.code !== 0) throw failed(host, `cannot list the versions of ${broker}`, output);
       const versions = versionsIn(output.stdout);
       const found = findVersion(versions, target);
       if (found !== undefined) return found;
-      throw new DataError(`${host.name} knows no ${broker} ${target}`, {
-        hint: `Its package lists have ${versions.join(', ') || 'none'}. To look for newer ones: apt-get update, on ${host.name}.`,
+      throw new DataError(`${broker} ${target} is not available on ${host.name}`, {
+        hint: `Its package lists have ${versions.join(', ') || 'none'}. To refresh them, run apt-get update on ${host.name}.`,
       });
     },
     changes: async (version) => {
       const output = await host.run(['sh', '-c', simulateScript, 'rabbitctl', `${broker}=${version}`], limit);
       if (output.code !== 0) throw failed(host, `cannot install ${broker} ${version}`, output);
       if (/^The following packages will be DOWNGRADED:$/m.test(output.stdout)) {
-        throw new DataError(`${broker} ${version} is lower than what ${host.name} has`, {
-          hint: 'A rolling upgrade only goes forward; to give up one that is half-way: its sub-form abort.',
+        throw new DataError(`${broker} ${version} is older than the version on ${host.name}`, {
+          hint: 'A rolling upgrade cannot downgrade. To abort an unfinished one, use its abort subcommand.',
         });
       }
       return changesIn(output.stdout);

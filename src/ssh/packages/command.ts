@@ -23,7 +23,7 @@ export function commandPackages({ runner, node, templates }: CommandPlace): Pack
     if (/^\S+$/.test(said)) return said;
     throw new CheckFailed(`the version command of ${node} does not print a version`, {
       node,
-      hint: said === '' ? 'It prints nothing.' : `It prints:\n${said}\nIt is to print the version, and nothing else.`,
+      hint: said === '' ? 'It prints nothing.' : `It prints:\n${said}\nIt must print only the version.`,
     });
   };
   const install = (wanted: string) => filled(templates.install ?? [], node, wanted);

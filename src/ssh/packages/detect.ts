@@ -6,9 +6,12 @@ export async function detectPackages(host: Host): Promise<'apt' | 'dnf'> {
   const { stdout } = await host.run(['sh', '-c', script], { deadline: 60_000 });
   const found = stdout.trim();
   if (found === 'apt' || found === 'dnf') return found;
-  throw new CheckFailed(`no package manager of ${host.name} knows rabbitmq-server${found && ` (it is ${found})`}`, {
-    hint: 'For a tarball, a container or anything else: --packages command, with commands of your own.',
-  });
+  throw new CheckFailed(
+    `rabbitmq-server is not installed with apt or dnf on ${host.name}${found && ` (it is ${found})`}`,
+    {
+      hint: 'For a tarball, a container or another installation, use --packages command with your own commands.',
+    },
+  );
 }
 
 // A removed package may have left its configuration files.
@@ -18,5 +21,5 @@ case $(dpkg-query -W -f '\${db:Status-Status}' rabbitmq-server 2>/dev/null) in
 *) echo apt; exit ;;
 esac
 rpm -q rabbitmq-server >/dev/null 2>&1 || exit 0
-command -v dnf >/dev/null 2>&1 && echo dnf || echo 'of rpm, but there is no dnf'
+command -v dnf >/dev/null 2>&1 && echo dnf || echo 'an RPM, but dnf is missing'
 `;

@@ -68,11 +68,11 @@ const install = `${nothingStarts}${unlocked}
 install() {
   locks | grep -q '^rabbitmq-server-\\|"rabbitmq-server"' && locked=1 || locked=
   case $unlocked in --setopt*) unlocked=; dnf --quiet --cacheonly versionlock delete rabbitmq-server >/dev/null ;; esac
-  said=$(mktemp) || return
-  dnf --assumeyes $unlocked --setopt=keepcache=1 "$@" >"$said" 2>&1 && code=0 || code=$?
-  cat "$said"
-  if [ $code = 0 ] && grep -E '%(pre|prein|post|posttrans)\\(rabbitmq-server-[^)]*\\) scriptlet failed' "$said"; then code=1; fi
-  rm -f "$said"
+  log=$(mktemp) || return
+  dnf --assumeyes $unlocked --setopt=keepcache=1 "$@" >"$log" 2>&1 && code=0 || code=$?
+  cat "$log"
+  if [ $code = 0 ] && grep -E '%(pre|prein|post|posttrans)\\(rabbitmq-server-[^)]*\\) scriptlet failed' "$log"; then code=1; fi
+  rm -f "$log"
   if [ -n "$locked" ]; then
     locks | grep -q '^rabbitmq-server-\\|"rabbitmq-server"' && dnf --quiet --cacheonly versionlock delete rabbitmq-server >/dev/null
     dnf --quiet --cacheonly versionlock add rabbitmq-server >/dev/null

@@ -15,7 +15,7 @@ export function installedIn(text: string, broker: string, host: string): Install
   const [first] = own;
   if (first === undefined) {
     throw new CheckFailed(`${host} has no package ${broker}`, {
-      hint: 'For another way of installing it: --packages command.',
+      hint: 'If it was installed another way, use --packages command.',
     });
   }
   return {

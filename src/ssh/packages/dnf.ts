@@ -26,7 +26,7 @@ export function dnfPackages(host: Host): PackageManager {
     name: 'dnf',
     installed: async () => {
       const output = await host.run(['sh', '-c', installedScript, 'rabbitctl', broker], { deadline: 120_000 });
-      if (output.code !== 0) throw failed(host, 'cannot ask rpm what is installed', output);
+      if (output.code !== 0) throw failed(host, 'cannot list installed packages with rpm', output);
       return installedIn(output.stdout, broker, host.name);
     },
     candidate: async (target) => {
@@ -39,8 +39,8 @@ export function dnfPackages(host: Host): PackageManager {
       const found = findVersion(versions, target);
       if (found !== undefined) return found;
       if (output.code !== 0 || notReached(output)) throw notHad(host, `the versions of ${broker}`, output);
-      throw new DataError(`${host.name} knows no ${broker} ${target}`, {
-        hint: `Its repositories have ${versions.join(', ') || 'none'}. To look for newer ones: dnf makecache --refresh, on ${host.name}.`,
+      throw new DataError(`${broker} ${target} is not available on ${host.name}`, {
+        hint: `Its repositories have ${versions.join(', ') || 'none'}. To check for newer versions, run dnf makecache --refresh on ${host.name}.`,
       });
     },
     changes: async (version) => {
@@ -67,7 +67,7 @@ export function dnfPackages(host: Host): PackageManager {
       const output = await asRoot(holdScript, [word, broker]);
       if (output.code === 0) return;
       if (!/No such command/.test(output.stderr)) throw failed(host, `cannot ${word} ${broker}`, output);
-      throw new CheckFailed(`dnf on ${host.name} cannot ${word} ${broker}: it has no versionlock`, {
+      throw new CheckFailed(`dnf on ${host.name} cannot ${word} ${broker}: the versionlock plugin is missing`, {
         hint: `Install it on ${host.name}: dnf install 'dnf-command(versionlock)'`,
       });
     },

@@ -7,7 +7,7 @@ export const nothingStarts = `
 nothing_starts() {
   keep_down "$1" || return
   case $(systemctl show -p ActiveState --value "$1") in
-  active | activating | deactivating) echo "$1 runs: it must be stopped first" >&2; systemctl unmask --runtime "$1"; return 1 ;;
+  active | activating | deactivating) echo "$1 is running: stop it first" >&2; systemctl unmask --runtime "$1"; return 1 ;;
   esac
 }
 keep_down() {

@@ -37,7 +37,7 @@ export function chartFigure({ title, lines, unit, top }: Chart, span: Span): str
   );
   const legend = lines.map(({ label, values }, at) => {
     const last = values.findLast((value) => value !== null);
-    const said = last === undefined || last === null ? 'not known' : `${unit(last)}, at most ${unit(peakOf(values))}`;
+    const said = last === undefined || last === null ? 'unknown' : `${unit(last)}, peak ${unit(peakOf(values))}`;
     return `<li><i class="c${at % 8}${at >= 8 ? ' dashed' : ''}"></i>${escaped(label)} <small>${escaped(said)}</small></li>`;
   });
   return `<figure><figcaption>${escaped(title)}</figcaption>

@@ -12,7 +12,7 @@ export async function reportFile(
 ): Promise<string> {
   for (const [name, recording] of Object.entries({ record, replay }))
     if (recording !== undefined && (await isSameFile(path, recording)))
-      throw new UsageError(`--report would write over the file of --${name}`);
+      throw new UsageError(`--report would overwrite the --${name} file`);
   try {
     await (await open(path, 'a')).close();
     return path;

@@ -22,7 +22,7 @@ export class Slots {
     public width: number,
   ) {
     // With NaN, the search for a slot would never end.
-    if (!(Number.isFinite(start) && width > 0)) throw new Defect(`slots from ${start}, of ${width} ms`);
+    if (!(Number.isFinite(start) && width > 0)) throw new Defect(`invalid slots: start ${start}, width ${width} ms`);
   }
 
   get count(): number {
