@@ -4,7 +4,7 @@ import { quoteWords } from './ssh/quote.js';
  * The options that selected the target of this invocation. Every suggested command repeats them, so that it reaches the
  * same cluster from the same shell.
  */
-export interface Route {
+export interface AdviceRoute {
   /** Options that apply to every node of the cluster: `-C prod`, `--config FILE`. */
   readonly cluster: readonly string[];
   /** Login options: `--username ops`. Omitted if the suggested command names another user. */
@@ -17,29 +17,30 @@ export interface Route {
   readonly userFrom?: string | undefined;
 }
 
-const direct: Route = { cluster: [], login: [], node: [], otherNode: [] };
-let route = direct;
+const emptyRoute: AdviceRoute = { cluster: [], login: [], node: [], otherNode: [] };
+let route = emptyRoute;
 
 /** Sets the route for all later advice. Without a route, advice names no cluster. */
-export function adviseAlong(taken: Route = direct): void {
-  route = taken;
+export function setAdviceRoute(newRoute: AdviceRoute = emptyRoute): void {
+  route = newRoute;
 }
 
 /** Returns where the login user is configured, or undefined if none is. */
-export const userFrom = (): string | undefined => route.userFrom;
+export const usernameOrigin = (): string | undefined => route.userFrom;
 
 /** Options by long name: `{ node: 'rabbit@mq1', to: '4.0.9', 'take-over': true }`. Undefined and false values are omitted. */
-export type Options = Readonly<Record<string, string | boolean | undefined>>;
+export type AdviceOptions = Readonly<Record<string, string | boolean | undefined>>;
 
 /**
  * Builds a ready-to-run command line: `commandToType('forget_cluster_node', ['rabbit@mq3'], { node: 'rabbit@mq1' })`
  * returns `rabbitctl -n rabbit@mq1 forget_cluster_node rabbit@mq3`. Write placeholders in capitals: `NAME`.
  * test/surface/advice.test.ts extracts the calls from the sources and parses each line as its command would.
  */
-export function commandToType(command: string, words: readonly string[] = [], options: Options = {}): string {
+export function commandToType(command: string, words: readonly string[] = [], options: AdviceOptions = {}): string {
   const { node, vhost, ...others } = options;
-  const there = typeof node !== 'string' || route.node.includes(node) ? route.node : [...route.otherNode, '-n', node];
-  const own = Object.entries(others).flatMap(([name, value]) => {
+  const nodeArgs =
+    typeof node !== 'string' || route.node.includes(node) ? route.node : [...route.otherNode, '-n', node];
+  const optionArgs = Object.entries(others).flatMap(([name, value]) => {
     if (value === undefined || value === false) return [];
     if (value === true) return [`--${name}`];
     return value.startsWith('-') ? [`--${name}=${value}`] : [`--${name}`, value];
@@ -49,11 +50,11 @@ export function commandToType(command: string, words: readonly string[] = [], op
       'rabbitctl',
       ...route.cluster,
       ...(options.username === undefined ? route.login : []),
-      ...there,
+      ...nodeArgs,
       ...command.split(' '),
     ],
     ...(typeof vhost === 'string' && vhost !== '/' ? ['-p', vhost] : []),
-    ...own,
+    ...optionArgs,
     // A queue may be called --all.
     ...(words.some((word) => word.startsWith('-')) ? ['--'] : []),
     ...words,

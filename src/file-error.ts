@@ -23,8 +23,8 @@ export function fileError(cause: unknown, file: string, use: FileUse): unknown {
   if (cause instanceof CliError || !(cause instanceof Error) || code === undefined || !/^E[A-Z0-9]+$/.test(code))
     return cause;
   const [reason, hint] = reasons[code] ?? [cause.message, undefined];
-  const does = use === 'read' ? 'read' : 'written';
-  return new FileError(`${file} cannot be ${does}: ${reason}${reasons[code] === undefined ? '' : ` (${code})`}`, {
+  const verb = use === 'read' ? 'read' : 'written';
+  return new FileError(`${file} cannot be ${verb}: ${reason}${reasons[code] === undefined ? '' : ` (${code})`}`, {
     exitCode: exitCodeOf(code, use),
     ...(hint !== undefined && { hint: hint[use] }),
     cause,
@@ -32,31 +32,31 @@ export function fileError(cause: unknown, file: string, use: FileUse): unknown {
 }
 
 /** Converts an unhandled file system error that has a path to a FileError. Returns undefined for other errors. */
-export function untoldFileError(error: unknown): FileError | undefined {
+export function unhandledFileError(error: unknown): FileError | undefined {
   const { path, syscall = '' } = (error ?? {}) as NodeJS.ErrnoException;
-  const use = usesOf[syscall];
+  const use = useBySyscall[syscall];
   if (path === undefined || use === undefined) return undefined;
-  const told = fileError(error, path, use);
-  return told instanceof FileError ? told : undefined;
+  const converted = fileError(error, path, use);
+  return converted instanceof FileError ? converted : undefined;
 }
 
 /** Returns the sysexits code: no input, cannot create, or I/O error. */
 function exitCodeOf(code: string, use: FileUse): number {
-  if (ofTheDisk.has(code)) return 74;
+  if (ioErrorCodes.has(code)) return 74;
   return use === 'read' ? 66 : 73;
 }
 
-const ofTheDisk: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EFBIG', 'EIO', 'ENXIO', 'EMFILE', 'ENFILE']);
+const ioErrorCodes: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EFBIG', 'EIO', 'ENXIO', 'EMFILE', 'ENFILE']);
 
-const usesOf: Readonly<Record<string, FileUse>> = {
+const useBySyscall: Readonly<Record<string, FileUse>> = {
   ...{ open: 'read', read: 'read', stat: 'read', lstat: 'read', scandir: 'read', realpath: 'read', readlink: 'read' },
   ...{ mkdir: 'write', mkdtemp: 'write', write: 'write', rename: 'write', copyfile: 'write', chmod: 'write' },
   ...{ rm: 'write', rmdir: 'write', unlink: 'write', symlink: 'write', fsync: 'write' },
 };
 
-const another = { read: 'Use another path.', write: 'Use another path.' };
-const room = 'Free up space or use a path on another disk, then run the command again.';
-const full = { read: room, write: room };
+const otherPathHints = { read: 'Use another path.', write: 'Use another path.' };
+const freeSpaceHint = 'Free up space or use a path on another disk, then run the command again.';
+const diskFullHints = { read: freeSpaceHint, write: freeSpaceHint };
 
 const reasons: Readonly<Record<string, readonly [string, Readonly<Record<FileUse, string>>]>> = {
   ENOENT: ['no such file or directory', { read: 'Check the path.', write: 'Create the parent directory.' }],
@@ -75,12 +75,12 @@ const reasons: Readonly<Record<string, readonly [string, Readonly<Record<FileUse
     },
   ],
   EISDIR: ['it is a directory', { read: 'Specify a file.', write: 'Specify a file.' }],
-  ENOTDIR: ['a part of its path is a file, not a directory', another],
-  EEXIST: ['it already exists', another],
-  ENAMETOOLONG: ['its name is too long', another],
-  ELOOP: ['too many levels of symbolic links', another],
-  EROFS: ['the file system is read-only', another],
-  ENOSPC: ['no space is left on the disk', full],
-  EDQUOT: ['the disk quota is exceeded', full],
-  EFBIG: ['it would exceed the maximum file size', full],
+  ENOTDIR: ['a part of its path is a file, not a directory', otherPathHints],
+  EEXIST: ['it already exists', otherPathHints],
+  ENAMETOOLONG: ['its name is too long', otherPathHints],
+  ELOOP: ['too many levels of symbolic links', otherPathHints],
+  EROFS: ['the file system is read-only', otherPathHints],
+  ENOSPC: ['no space is left on the disk', diskFullHints],
+  EDQUOT: ['the disk quota is exceeded', diskFullHints],
+  EFBIG: ['it would exceed the maximum file size', diskFullHints],
 };

@@ -2,22 +2,22 @@
 export type Items<Item> = AsyncIterable<readonly Item[]>;
 
 /** Collects all batches into one array. */
-export async function collected<Item>(items: Items<Item>): Promise<readonly Item[]> {
+export async function collectItems<Item>(items: Items<Item>): Promise<readonly Item[]> {
   const all: (readonly Item[])[] = [];
-  for await (const some of items) all.push(some);
+  for await (const batch of items) all.push(batch);
   return all.flat();
 }
 
 /** Maps each batch as it arrives. */
-export async function* mapped<Item, Made>(
+export async function* mapBatches<Item, Made>(
   items: Items<Item>,
-  make: (some: readonly Item[]) => readonly Made[],
+  transform: (batch: readonly Item[]) => readonly Made[],
 ): AsyncGenerator<readonly Made[], void> {
-  for await (const some of items) yield make(some);
+  for await (const batch of items) yield transform(batch);
 }
 
 /** Prefetches the first batch, so that an immediate failure is thrown here and not during printing. */
-export async function begun<Item>(items: Items<Item>): Promise<Items<Item>> {
+export async function prefetchFirstBatch<Item>(items: Items<Item>): Promise<Items<Item>> {
   const rest = items[Symbol.asyncIterator]();
   const first = await rest.next();
   return (async function* () {

@@ -6,16 +6,16 @@ import { dirname } from 'node:path';
  * because Node's recursive mkdir never returns under a directory such as /proc. Throws file system errors, including
  * EEXIST if the path is not a directory.
  */
-export function makeFolder(folder: string, withAbove = true): boolean {
+export function makePrivateDirectory(directory: string, withParents = true): boolean {
   try {
-    mkdirSync(folder, { mode: 0o700 });
+    mkdirSync(directory, { mode: 0o700 });
     return true;
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     // The directory already existed, or another process just created it.
-    if (code === 'EEXIST' && statSync(folder).isDirectory()) return false;
-    if (code !== 'ENOENT' || !withAbove) throw error;
-    makeFolder(dirname(folder));
-    return makeFolder(folder, false);
+    if (code === 'EEXIST' && statSync(directory).isDirectory()) return false;
+    if (code !== 'ENOENT' || !withParents) throw error;
+    makePrivateDirectory(dirname(directory));
+    return makePrivateDirectory(directory, false);
   }
 }

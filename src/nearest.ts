@@ -5,19 +5,19 @@
  */
 export function nearest(word: string, candidates: Iterable<string>): string | undefined {
   let best: string | undefined;
-  let bestLikeness = 0.77;
+  let bestSimilarity = 0.77;
   for (const candidate of candidates) {
-    const likeness = jaro(word, candidate) + (isOneSlip(word, candidate) ? 1 : 0);
-    if (likeness > bestLikeness || (best === undefined && likeness === bestLikeness)) {
+    const similarity = jaro(word, candidate) + (isOneEditApart(word, candidate) ? 1 : 0);
+    if (similarity > bestSimilarity || (best === undefined && similarity === bestSimilarity)) {
       best = candidate;
-      bestLikeness = likeness;
+      bestSimilarity = similarity;
     }
   }
   return best;
 }
 
 /** Edit distance 1, two neighbours swapped counted as one edit (optimal string alignment). */
-export function isOneSlip(one: string, other: string): boolean {
+export function isOneEditApart(one: string, other: string): boolean {
   let begin = 0;
   while (begin < one.length && one[begin] === other[begin]) begin++;
   let end = 0;
@@ -28,15 +28,15 @@ export function isOneSlip(one: string, other: string): boolean {
 }
 
 /** Returns the edit distance: insertions, deletions, substitutions and adjacent transpositions (optimal string alignment). */
-export function slips(one: string, other: string): number {
+export function editDistance(one: string, other: string): number {
   let [before, last]: number[][] = [[], Array.from({ length: other.length + 1 }, (_, column) => column)];
   for (let row = 1; row <= one.length; row++) {
     const line = [row];
     for (let column = 1; column <= other.length; column++) {
       const isSame = one[row - 1] === other[column - 1];
       const isSwap = one[row - 1] === other[column - 2] && one[row - 2] === other[column - 1];
-      const ways = [at(last, column) + 1, at(line, column - 1) + 1, at(last, column - 1) + (isSame ? 0 : 1)];
-      line.push(Math.min(...ways, ...(isSwap ? [at(before, column - 2) + 1] : [])));
+      const costs = [at(last, column) + 1, at(line, column - 1) + 1, at(last, column - 1) + (isSame ? 0 : 1)];
+      line.push(Math.min(...costs, ...(isSwap ? [at(before, column - 2) + 1] : [])));
     }
     [before, last] = [last, line];
   }
@@ -46,7 +46,7 @@ export function slips(one: string, other: string): number {
 const at = (line: readonly number[] | undefined, column: number): number => line?.[column] ?? Number.POSITIVE_INFINITY;
 
 /** All candidates, those most like `word` first. */
-export function byLikeness(word: string, candidates: Iterable<string>): string[] {
+export function sortBySimilarity(word: string, candidates: Iterable<string>): string[] {
   return [...candidates].toSorted((one, other) => jaro(word, other) - jaro(word, one) || one.localeCompare(other));
 }
 
@@ -55,22 +55,22 @@ export function jaro(left: string, right: string): number {
   if (left === right) return 1;
   const [one, other] = [[...left], [...right]];
   const [shorter, longer] = one.length < other.length ? [one, other] : [other, one];
-  const places = matches(shorter, longer);
-  if (places.length === 0) return 0;
-  const back = places.filter((place, index) => place < (places[index - 1] ?? 0)).length;
-  const found = places.length;
-  return (found / one.length + found / other.length + (found - back) / found) / 3;
+  const positions = matches(shorter, longer);
+  if (positions.length === 0) return 0;
+  const transpositions = positions.filter((position, index) => position < (positions[index - 1] ?? 0)).length;
+  const found = positions.length;
+  return (found / one.length + found / other.length + (found - transpositions) / found) / 3;
 }
 
 /** Returns the positions of the shorter word's letters in the longer word, each used at most once. */
 function matches(shorter: readonly string[], longer: readonly string[]): readonly number[] {
-  const reach = Math.floor(longer.length / 2) - 1;
+  const maxDistance = Math.floor(longer.length / 2) - 1;
   const used = new Set<number>();
   for (const [index, letter] of shorter.entries()) {
-    const place = longer.findIndex(
-      (candidate, at) => candidate === letter && Math.abs(at - index) <= reach && !used.has(at),
+    const position = longer.findIndex(
+      (candidate, at) => candidate === letter && Math.abs(at - index) <= maxDistance && !used.has(at),
     );
-    if (place !== -1) used.add(place);
+    if (position !== -1) used.add(position);
   }
   return [...used];
 }

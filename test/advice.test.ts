@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { adviseAlong, commandOnMachine, commandToType } from '../src/advice.js';
+import { commandOnMachine, commandToType, setAdviceRoute } from '../src/advice.js';
 import { adviceRoute } from '../src/cli/advice-route.js';
 import type { GlobalFlags } from '../src/cli/global-flags.js';
 import { globalFlags } from '../src/cli/global-flags.js';
@@ -7,7 +7,7 @@ import { emptyConfig } from '../src/config/config.js';
 import { emptyLayer } from '../src/config/layer.js';
 import { resolveSettings } from '../src/config/settings.js';
 
-afterEach(() => adviseAlong());
+afterEach(() => setAdviceRoute());
 
 describe('a command to type', () => {
   it('has its node, its options and its words, quoted for a shell', () => {
@@ -41,7 +41,7 @@ describe('the cluster that was named', () => {
 
   function adviceAfter(typed: Partial<GlobalFlags>): { readonly whole: string; readonly other: string } {
     const flags = { ...missing, ...typed } as GlobalFlags;
-    adviseAlong(
+    setAdviceRoute(
       adviceRoute(flags, resolveSettings({ flags: { ...flags, nodes: undefined }, env: {}, config, machine })),
     );
     return { whole: commandToType('health'), other: commandToType('ping', [], { node: 'rabbit@mq3' }) };

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { DataError } from '../src/errors.js';
-import { readingFile, untoldFileError, writingFile } from '../src/file-error.js';
+import { readingFile, unhandledFileError, writingFile } from '../src/file-error.js';
 
 it.each([
   ['/nowhere/a.json', 66, 'there is no such file', 'path is right'],
@@ -44,9 +44,9 @@ it('one that nobody has put into words is told nevertheless, and a bug is not', 
   const place = await mkdtemp(join(tmpdir(), 'rabbitctl-file-error-'));
   const thrown = (work: () => unknown) => {
     try {
-      return untoldFileError(work());
+      return unhandledFileError(work());
     } catch (error) {
-      return untoldFileError(error);
+      return unhandledFileError(error);
     }
   };
   expect(thrown(() => readFileSync(join(place, 'gone')))).toMatchObject({ exitCode: 66 });

@@ -1,12 +1,12 @@
 import { once } from 'node:events';
 import { expect, it } from 'vitest';
 import { onAbort } from '../src/on-abort.js';
-import { Limits } from '../src/ssh/limits.js';
+import { CommandLimits } from '../src/ssh/limits.js';
 
 it('hundreds of commands end with one signal, and Node warns of nothing', async () => {
   const controller = new AbortController();
   const warned = once(process, 'warning').then(([warning]) => warning.name);
-  const all = Array.from({ length: 300 }, () => new Limits({ signal: controller.signal }, 'status'));
+  const all = Array.from({ length: 300 }, () => new CommandLimits({ signal: controller.signal }, 'status'));
   let ended = 0;
   onAbort(controller.signal, () => {
     ended += 1;

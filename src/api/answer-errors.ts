@@ -1,12 +1,19 @@
 import { commandOnMachine } from '../advice.js';
 import { DataError, NotFound, NotOverHttp, NotPermitted } from '../errors.js';
-import { AccessRefused, ApiRefused, ApiUnavailable, LoginRefused, TagNeeded, type WhyUnavailable } from './errors.js';
-import { beginning } from './exchange-errors.js';
+import {
+  AccessRefused,
+  ApiRefused,
+  ApiUnavailable,
+  LoginRefused,
+  TagNeeded,
+  type UnavailableReason,
+} from './errors.js';
+import { responseExcerpt } from './exchange-errors.js';
 import { parseJson, printJson } from './json.js';
-import { proxyWantsLogin } from './proxy.js';
+import { proxyAuthError } from './proxy.js';
 
 /** Details of a refused request, for the error message. */
-export interface Refusal {
+export interface RefusedRequest {
   readonly status: number;
   readonly text: string;
   readonly location: string | undefined;
@@ -21,45 +28,48 @@ export interface Refusal {
 }
 
 /** Returns the error for a non-2xx response. */
-export function explainRefusal(refusal: Refusal): Error {
+export function explainRefusal(refusal: RefusedRequest): Error {
   const { status, where, request } = refusal;
-  const answer = parsed(refusal.text);
-  const reason = reasonIn(answer);
-  const unavailable = (why: WhyUnavailable, message: string, hint?: string) =>
+  const answer = parseErrorBody(refusal.text);
+  const reason = extractReason(answer);
+  const unavailable = (why: UnavailableReason, message: string, hint?: string) =>
     new ApiUnavailable(why, message, { reached: true, ...(hint !== undefined && { hint }) });
 
   if (status >= 300 && status < 400) {
-    const target = withoutSecrets(refusal.location);
+    const target = redactLocation(refusal.location);
     return unavailable(
       'not-management',
       `${where} redirects ${request}${target && ` to ${target}`}`,
       'redirects are not followed because they could leak the password: set url to the correct address',
     );
   }
-  if (status === 401) return loginOrRights(refusal, reason, answer);
+  if (status === 401) return explainUnauthorized(refusal, reason, answer);
   if (status === 403) return new NotPermitted(`${where} does not allow ${request}: ${reason ?? 'forbidden'}`);
   if (status === 404) {
-    if (isRabbitsNotFound(answer) && !alwaysThere.has(refusal.path)) return new NotFound(reason ?? 'Not Found');
+    if (isRabbitsNotFound(answer) && !universalPaths.has(refusal.path)) return new NotFound(reason ?? 'Not Found');
     return unavailable(
       'not-management',
       `${where} has no Management HTTP API at this address`,
       `check the URL’s path prefix and that rabbitmq_management is enabled. To enable it, ${commandOnMachine(where.replace(/:\d+$/, ''), ['rabbitmq-plugins', 'enable', 'rabbitmq_management'])}`,
     );
   }
-  if (status === 407) return proxyWantsLogin(`in front of ${where}`);
+  if (status === 407) return proxyAuthError(`in front of ${where}`);
   if (status === 408) return unavailable('timeout', `${where} did not receive the request in time`);
   if (status === 429) return unavailable('busy', `${where} is receiving too many requests`, 'try again later');
   if (status === 503 && answer?.status !== 'failed' && !(refusesWith503.test(refusal.path) && reason !== undefined)) {
-    return unavailable('server', `${where} is not available: ${reason ?? (beginning(refusal.text) || 'HTTP 503')}`);
+    return unavailable(
+      'server',
+      `${where} is not available: ${reason ?? (responseExcerpt(refusal.text) || 'HTTP 503')}`,
+    );
   }
   if (status === 500 && failsWith500.test(refusal.path) && reason !== undefined) {
     return new ApiRefused(reason, { status, answer: { status: 'failed', reason } });
   }
   if (status >= 500 && status !== 503) {
-    const said = reason ?? beginning(refusal.text);
+    const detail = reason ?? responseExcerpt(refusal.text);
     return unavailable(
       'server',
-      `${where} failed to answer ${request}: HTTP ${status}${said && `, ${said}`}`,
+      `${where} failed to answer ${request}: HTTP ${status}${detail && `, ${detail}`}`,
       'see the node’s log for details',
     );
   }
@@ -69,7 +79,7 @@ export function explainRefusal(refusal: Refusal): Error {
   if (answer === undefined && refusal.text.trim() !== '') {
     return unavailable(
       'not-management',
-      `${where} does not look like RabbitMQ's management API: HTTP ${status}, ${beginning(refusal.text)}`,
+      `${where} does not look like RabbitMQ's management API: HTTP ${status}, ${responseExcerpt(refusal.text)}`,
       /https port/i.test(refusal.text) ? `url = "https://${where}"` : 'check the URL',
     );
   }
@@ -91,7 +101,7 @@ export function explainRefusal(refusal: Refusal): Error {
  * Returns the tag that the request needs, or undefined if the refusal is not about a tag. The server names only the
  * first tag it checked (management for a user without tags), and none on endpoints open to policymakers.
  */
-function tagNeeded(request: string, path: string, reason: string): string | undefined {
+function requiredTag(request: string, path: string, reason: string): string | undefined {
   // Any user who can log in can list policies.
   const onlyLists = request.startsWith('GET ') && /^policies(\/[^/]+)?$/.test(path);
   if (/^(policies|parameters|global-parameters)(\/|$)/.test(path) && !onlyLists) return 'policymaker';
@@ -103,11 +113,11 @@ function tagNeeded(request: string, path: string, reason: string): string | unde
   if (!/^not \w+ user$/i.test(reason)) return restarts ? 'administrator' : undefined;
   if (/administrator/i.test(reason)) return 'administrator';
   if (/monitor/i.test(reason)) return 'monitoring';
-  if (forAdministrators.test(path)) return 'administrator';
+  if (administratorPaths.test(path)) return 'administrator';
   return /^nodes(\/|$)/.test(path) ? 'monitoring' : 'management';
 }
 
-const forAdministrators =
+const administratorPaths =
   /^(users|permissions|topic-permissions|definitions|cluster-name|operator-policies\/[^/]+\/[^/]+|vhosts\/.+)(\/|$)/;
 
 /** Paths where 503 rejects only this request: no such queue, no such node. */
@@ -117,30 +127,44 @@ const refusesWith503 = /^queues\/quorum\//;
 const failsWith500 = /^healthchecks\/node\//;
 
 /** Endpoints that every version has, so a 404 cannot mean a missing object. */
-const alwaysThere = new Set(['overview', 'whoami', 'nodes', 'queues', 'vhosts', 'users', 'permissions', 'definitions']);
+const universalPaths = new Set([
+  'overview',
+  'whoami',
+  'nodes',
+  'queues',
+  'vhosts',
+  'users',
+  'permissions',
+  'definitions',
+]);
 
-type Answer = Readonly<Record<string, unknown>>;
+type ErrorBody = Readonly<Record<string, unknown>>;
 
 /** Gateways also send 404 with a JSON body. That must not be mistaken for an empty list or a deleted object. */
-function isRabbitsNotFound(answer: Answer | undefined): boolean {
-  return answer?.reason !== undefined && typeof answer.error === 'string' && notFoundWords.has(answer.error);
+function isRabbitsNotFound(answer: ErrorBody | undefined): boolean {
+  return answer?.reason !== undefined && typeof answer.error === 'string' && notFoundErrors.has(answer.error);
 }
 
 /**
  * The `error` values for a missing object or route (Erlang's phrase and the standard one), and for another missing
  * object that the request depends on.
  */
-const notFoundWords = new Set(['Object Not Found', 'Not Found', 'not_found']);
+const notFoundErrors = new Set(['Object Not Found', 'Not Found', 'not_found']);
 
-function loginOrRights(refusal: Refusal, reason: string | undefined, answer: Answer | undefined): Error {
+function explainUnauthorized(
+  refusal: RefusedRequest,
+  reason: string | undefined,
+  answer: ErrorBody | undefined,
+): Error {
   const { where, username, credentialsGiven, request, path } = refusal;
   const user = username === undefined ? 'the user of the token' : `user "${username}"`;
   if (answer?.error !== 'not_authorized' && reason !== undefined && !/login failed|localhost/i.test(reason)) {
     const message = `${user} is not allowed to ${request} on ${where}: ${reason}`;
-    const tag = tagNeeded(request, path, reason);
+    const tag = requiredTag(request, path, reason);
     if (tag === undefined) return accessRefused(message, username);
-    const what = tag === 'policymaker' ? `${tag} and permissions in the virtual host, or the tag administrator` : tag;
-    return new TagNeeded(message, { tag: what, username });
+    const requirement =
+      tag === 'policymaker' ? `${tag} and permissions in the virtual host, or the tag administrator` : tag;
+    return new TagNeeded(message, { tag: requirement, username });
   }
   if (!credentialsGiven) {
     return new LoginRefused(`${where} does not accept guest with the default password`, {
@@ -169,25 +193,25 @@ function loginOrRights(refusal: Refusal, reason: string | undefined, answer: Ans
 const accessRefused = (message: string, username: string | undefined): AccessRefused =>
   new AccessRefused(message, { username, hint: 'over HTTP, the user’s permissions in the virtual host apply' });
 
-function parsed(text: string): Answer | undefined {
+function parseErrorBody(text: string): ErrorBody | undefined {
   try {
     const answer = parseJson(text);
-    return typeof answer === 'object' && answer !== null && !Array.isArray(answer) ? (answer as Answer) : undefined;
+    return typeof answer === 'object' && answer !== null && !Array.isArray(answer) ? (answer as ErrorBody) : undefined;
   } catch {
     return undefined;
   }
 }
 
-function reasonIn(answer: Answer | undefined): string | undefined {
+function extractReason(answer: ErrorBody | undefined): string | undefined {
   const reason = answer?.reason ?? answer?.error;
-  return reason === undefined || reason === null ? undefined : spoken(reason);
+  return reason === undefined || reason === null ? undefined : decodeReason(reason);
 }
 
 /** RabbitMQ escapes its reasons for HTML, and writes Erlang tuples as lists and Erlang strings as lists of codes. */
-function spoken(reason: unknown): string {
+function decodeReason(reason: unknown): string {
   if (Array.isArray(reason)) {
     const isText = reason.length > 0 && reason.every((item) => Number.isInteger(item) && item >= 32 && item < 0x110000);
-    return isText ? spoken(String.fromCodePoint(...reason)) : reason.map(spoken).join(', ');
+    return isText ? decodeReason(String.fromCodePoint(...reason)) : reason.map(decodeReason).join(', ');
   }
   if (typeof reason !== 'string') return printJson(reason);
   const text = reason
@@ -204,9 +228,11 @@ function spoken(reason: unknown): string {
 /** Some reasons are a binary as Erlang prints it: `<<"…\\n…">>`. */
 function withoutErlangQuotes(text: string): string {
   const inner = /^<<"(.*)">>$/s.exec(text)?.[1];
-  return inner === undefined ? text : inner.replace(/\\(.)/gs, (_all, sign) => (sign === 'n' ? '\n' : sign));
+  return inner === undefined
+    ? text
+    : inner.replace(/\\(.)/gs, (_all, character) => (character === 'n' ? '\n' : character));
 }
 
-function withoutSecrets(location: string | undefined): string {
-  return location === undefined ? '' : beginning(location.replace(/[^/@]*@/, '').replace(/[?#].*/, ''));
+function redactLocation(location: string | undefined): string {
+  return location === undefined ? '' : responseExcerpt(location.replace(/[^/@]*@/, '').replace(/[?#].*/, ''));
 }

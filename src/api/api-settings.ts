@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 
 /** Connection settings for a node or a token server. */
-export interface LineSettings {
+export interface HttpConnectionSettings {
   /** PEM files. */
   readonly ca?: string;
   readonly cert?: string;
@@ -22,7 +22,7 @@ export const tlsVersions = ['TLSv1.2', 'TLSv1.3'] as const;
 export type TlsVersion = (typeof tlsVersions)[number];
 
 /** Settings for one node's Management HTTP API. */
-export interface ApiSettings extends LineSettings {
+export interface ApiSettings extends HttpConnectionSettings {
   /** `https://mq1:15671` or `http://localhost:15672/prefix`, never with credentials in it. */
   readonly url: string;
   readonly username: string;

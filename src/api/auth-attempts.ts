@@ -1,5 +1,5 @@
 import { type ManagementApi, path } from './management-api.js';
-import { listOf } from './shapes.js';
+import { expectList } from './shapes.js';
 
 /** A node's login counters for one protocol and, if listed by source, for one address and user. */
 export interface AuthAttempts {
@@ -17,8 +17,8 @@ export async function listAuthAttempts(
   node: string,
   bySource: boolean,
 ): Promise<readonly AuthAttempts[]> {
-  const counted = bySource ? path`auth/attempts/${node}/source` : path`auth/attempts/${node}`;
-  return listOf(api, await api.request('GET', counted));
+  const target = bySource ? path`auth/attempts/${node}/source` : path`auth/attempts/${node}`;
+  return expectList(api, await api.request('GET', target));
 }
 
 /** Resets the counters, including those by source. Throws NotFound before 3.8.10. */

@@ -18,10 +18,10 @@ export class Authorization {
   async renewed(refused: string): Promise<boolean> {
     const { token } = this.#settings;
     if (token === undefined) return false;
-    const known = this.#current;
+    const cached = this.#current;
     // Another refused request may already have renewed the token.
-    const isOld = known === undefined || (await known) === refused;
-    if (isOld && this.#current === known) this.#keep(token(bare(refused)).then(bearer));
+    const isStale = cached === undefined || (await cached) === refused;
+    if (isStale && this.#current === cached) this.#keep(token(extractToken(refused)).then(bearerHeader));
     return (await this.header()) !== refused;
   }
 
@@ -36,13 +36,13 @@ export class Authorization {
 
   async #first(): Promise<string> {
     const { token, username, password } = this.#settings;
-    return token === undefined ? basic(username, await password()) : bearer(await token());
+    return token === undefined ? basicAuthHeader(username, await password()) : bearerHeader(await token());
   }
 }
 
 /** Builds the header for Basic authentication. */
-export const basic = (username: string, password: string): string =>
+export const basicAuthHeader = (username: string, password: string): string =>
   `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`;
 
-const bearer = (token: string): string => `Bearer ${token}`;
-const bare = (header: string): string => header.replace(/^Bearer /, '');
+const bearerHeader = (token: string): string => `Bearer ${token}`;
+const extractToken = (header: string): string => header.replace(/^Bearer /, '');

@@ -1,6 +1,6 @@
 import { pipeline } from 'node:stream';
 import { createBrotliDecompress, createGunzip, createInflate } from 'node:zlib';
-import { type HttpAnswer, header } from './http-message.js';
+import { getHeader, type HttpResponse } from './http-message.js';
 
 const decoders = new Map([
   ['gzip', createGunzip],
@@ -10,11 +10,11 @@ const decoders = new Map([
 ]);
 
 /** Returns the decompressed body. The stream fails if the body or its compressed data is truncated. */
-export function decompressed(answer: HttpAnswer): AsyncIterable<Uint8Array> {
-  const createDecoder = decoders.get(header(answer, 'content-encoding')?.trim().toLowerCase() ?? '');
-  if (createDecoder === undefined || header(answer, 'content-length') === '0') return answer.body;
+export function decompressBody(response: HttpResponse): AsyncIterable<Uint8Array> {
+  const createDecoder = decoders.get(getHeader(response, 'content-encoding')?.trim().toLowerCase() ?? '');
+  if (createDecoder === undefined || getHeader(response, 'content-length') === '0') return response.body;
   // Errors of both streams reach the decoder's reader; the callback only prevents a second throw.
-  return pipeline(answer.body, createDecoder({ chunkSize: 64 * 1024 }), () => {});
+  return pipeline(response.body, createDecoder({ chunkSize: 64 * 1024 }), () => {});
 }
 
 /** Reads the body as text, stopping once `limit` bytes have arrived. */

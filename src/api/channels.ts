@@ -1,5 +1,5 @@
 import type { Items } from '../items.js';
-import { itemsOf } from './items.js';
+import { streamItems } from './items.js';
 import { type ManagementApi, path } from './management-api.js';
 import { columnList } from './shapes.js';
 
@@ -15,5 +15,5 @@ export interface Channel {
 
 /** Streams the channels of all virtual hosts visible to the user. The data is up to 5 s old. */
 export function channelItems(api: ManagementApi, columns?: readonly string[]): Items<Channel> {
-  return itemsOf(api, path`channels`, { columns: columnList(columns) });
+  return streamItems(api, path`channels`, { columns: columnList(columns) });
 }

@@ -1,6 +1,6 @@
 import { NotPermitted } from '../errors.js';
 import { LoginRefused } from './errors.js';
-import { orNotFound } from './is-found.js';
+import { mapNotFound } from './is-found.js';
 import type { ManagementApi } from './management-api.js';
 import { noSuchVhost } from './no-such-vhost.js';
 import { getVhost, listVhosts } from './vhosts.js';
@@ -11,10 +11,10 @@ import { getVhost, listVhosts } from './vhosts.js';
  */
 export async function checkVhost(api: ManagementApi, vhost: string): Promise<void> {
   try {
-    await orNotFound(getVhost(api, vhost), noSuchVhost(vhost));
+    await mapNotFound(getVhost(api, vhost), noSuchVhost(vhost));
   } catch (error) {
     if (!(error instanceof NotPermitted) || error instanceof LoginRefused) throw error;
-    const seen = await listVhosts(api, ['name']);
-    if (!seen.some(({ name }) => name === vhost)) throw error;
+    const visibleVhosts = await listVhosts(api, ['name']);
+    if (!visibleVhosts.some(({ name }) => name === vhost)) throw error;
   }
 }

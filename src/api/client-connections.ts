@@ -1,7 +1,7 @@
 import { NotOverHttp } from '../errors.js';
 import { isFound } from './is-found.js';
 import { type ManagementApi, path } from './management-api.js';
-import { listOf } from './shapes.js';
+import { expectList } from './shapes.js';
 
 /** A client's connection, of any protocol. */
 export interface ClientConnection {
@@ -18,29 +18,29 @@ export interface ClientConnection {
  * current up to 4.0; in 4.3 a new connection appears after a few seconds.
  */
 export async function listClientConnections(api: ManagementApi): Promise<readonly ClientConnection[]> {
-  return listOf(api, await api.request('GET', path`connections`, { query: ofThisMoment }));
+  return expectList(api, await api.request('GET', path`connections`, { query: bypassStatistics }));
 }
 
 /** Lists a user's connections. The list is current in every version since 3.10.8. Throws NotFound on older versions. */
-export async function listConnectionsOf(api: ManagementApi, user: string): Promise<readonly ClientConnection[]> {
-  return listOf(api, await api.request('GET', path`connections/username/${user}`));
+export async function listUserConnections(api: ManagementApi, user: string): Promise<readonly ClientConnection[]> {
+  return expectList(api, await api.request('GET', path`connections/username/${user}`));
 }
 
 /**
  * Throws NotOverHttp if a header cannot carry the close reason unchanged. 3.10.8 reads non-ASCII headers as UTF-8,
  * 4.0.5 as Latin-1.
  */
-export function checkReason(explanation: string): void {
+export function checkCloseReason(explanation: string): void {
   if (/[^ -~]|^\s|\s$/.test(explanation))
     throw new NotOverHttp('HTTP cannot send this explanation to the clients unchanged');
 }
 
-/** Closes a connection; returns false if it does not exist. `reason` is sent to the client and must pass `checkReason`. */
+/** Closes a connection; returns false if it does not exist. `reason` is sent to the client and must pass `checkCloseReason`. */
 export function closeClientConnection(api: ManagementApi, name: string, reason: string): Promise<boolean> {
   return isFound(
-    api.request('DELETE', path`connections/${name}`, { query: ofThisMoment, headers: { 'x-reason': reason } }),
+    api.request('DELETE', path`connections/${name}`, { query: bypassStatistics, headers: { 'x-reason': reason } }),
   );
 }
 
 /** Bypasses the statistics, which neither list nor find a connection during its first seconds. */
-const ofThisMoment = { disable_stats: true };
+const bypassStatistics = { disable_stats: true };

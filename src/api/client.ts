@@ -2,19 +2,19 @@ import { CliError, ConfigError, Interrupted } from '../errors.js';
 import { stopwatch } from '../stopwatch.js';
 import { explainRefusal } from './answer-errors.js';
 import type { ApiSettings } from './api-settings.js';
-import { Authorization, basic } from './authorization.js';
-import { decompressed, readText } from './body.js';
-import { type Limit, limitTo, notEvenConnected } from './deadline.js';
-import { address, type Endpoint, parseEndpoint } from './endpoint.js';
+import { Authorization, basicAuthHeader } from './authorization.js';
+import { decompressBody, readText } from './body.js';
+import { type RequestDeadline, startDeadline, toConnectTimeout } from './deadline.js';
+import { type Endpoint, hostAndPort, parseEndpoint } from './endpoint.js';
 import { ApiUnavailable, LoginRefused } from './errors.js';
-import { cutShort, explainBody, explainExchange, notJson } from './exchange-errors.js';
-import { type HttpAnswer, type HttpRequest, header } from './http-message.js';
+import { explainBodyError, explainRequestError, notJsonError, truncatedError } from './exchange-errors.js';
+import { getHeader, type HttpRequest, type HttpResponse } from './http-message.js';
 import { parseJson, printJson } from './json.js';
-import { listItems } from './list-items.js';
+import { streamJsonArray } from './list-items.js';
 import type { ManagementApi, Method, Path, RequestOptions } from './management-api.js';
 import { checkPath, queryString } from './request-target.js';
 import type { Transport } from './transport.js';
-import { type Faults, wholeObject } from './whole-object.js';
+import { type JsonBodyErrors, streamJsonObject } from './whole-object.js';
 
 /**
  * Creates a client for the Management HTTP API at `settings.url`. It connects on the first request; `close` aborts
@@ -34,9 +34,9 @@ class Client implements ManagementApi {
   #hasAnswered = false;
   /** True once a connection was established, so a request may have been sent. */
   #connected = false;
-  #tellOpened: () => void = () => {};
+  #resolveOpened: () => void = () => {};
   readonly #opened = new Promise<void>((resolve) => {
-    this.#tellOpened = resolve;
+    this.#resolveOpened = resolve;
   });
 
   constructor(settings: ApiSettings) {
@@ -58,16 +58,16 @@ class Client implements ManagementApi {
     try {
       return parseJson(text);
     } catch {
-      throw this.#faults(method, path, options).notJson(text.trim());
+      throw this.#bodyErrors(method, path, options).notJson(text.trim());
     }
   }
 
   stream(method: Method, path: Path, options: RequestOptions = {}): AsyncGenerator<Uint8Array, void> {
-    return wholeObject(this.#receive(method, path, options), this.#faults(method, path, options));
+    return streamJsonObject(this.#receive(method, path, options), this.#bodyErrors(method, path, options));
   }
 
   items(path: Path, options: RequestOptions = {}): AsyncGenerator<readonly unknown[], void> {
-    return listItems(this.#receive('GET', path, options), this.#faults('GET', path, options));
+    return streamJsonArray(this.#receive('GET', path, options), this.#bodyErrors('GET', path, options));
   }
 
   async close(): Promise<void> {
@@ -79,51 +79,54 @@ class Client implements ManagementApi {
   async *#receive(method: Method, path: Path, options: RequestOptions): AsyncGenerator<Uint8Array, void> {
     checkPath(path);
     const { login } = options;
-    const header = login === undefined ? await this.#authorization.header() : basic(login.username, login.password);
+    const header =
+      login === undefined ? await this.#authorization.header() : basicAuthHeader(login.username, login.password);
     try {
-      yield* this.#exchange(method, path, options, header);
+      yield* this.#attempt(method, path, options, header);
     } catch (error) {
       // The token may have expired. Retrying is safe: the refused request had no effect and yielded no data.
-      const other = error instanceof LoginRefused && login === undefined && (await this.#authorization.renewed(header));
-      if (!other) throw error;
-      yield* this.#exchange(method, path, options, await this.#authorization.header());
+      const renewed =
+        error instanceof LoginRefused && login === undefined && (await this.#authorization.renewed(header));
+      if (!renewed) throw error;
+      yield* this.#attempt(method, path, options, await this.#authorization.header());
     }
   }
 
-  async *#exchange(
+  async *#attempt(
     method: Method,
     path: Path,
     options: RequestOptions,
     authorization: string,
   ): AsyncGenerator<Uint8Array, void> {
-    const shown = `${method} ${this.#shown(path, options)}`;
+    const label = `${method} ${this.#redactedPath(path, options)}`;
     const request = this.#prepare(method, path, options, authorization);
     // Load undici before the timeout starts.
     this.#transport ??= this.#open();
     const transport = await this.#transport;
     const elapsed = stopwatch();
-    const what = `${shown} at ${address(this.#endpoint)}`;
-    const limit = limitTo(options.deadline ?? this.#settings.deadline, options.signal, what);
-    const stopWaiting = this.#waitFor(method, options, limit);
-    let answer: HttpAnswer | undefined;
+    const description = `${label} at ${hostAndPort(this.#endpoint)}`;
+    const limit = startDeadline(options.deadline ?? this.#settings.deadline, options.signal, description);
+    const stopWaiting = this.#startFailoverTimer(method, options, limit);
+    let response: HttpResponse | undefined;
     let outcome = 'aborted';
     try {
-      answer = await this.#send(transport, { ...request, signal: limit.signal });
+      response = await this.#send(transport, { ...request, signal: limit.signal });
       this.#hasAnswered = true;
       stopWaiting();
-      outcome = String(answer.status);
-      const body = decompressed(answer);
-      if (answer.status >= 300) throw await this.#refusal(answer, await readText(body, 65_536), path, shown, options);
+      outcome = String(response.status);
+      const body = decompressBody(response);
+      if (response.status >= 300)
+        throw await this.#refusal(response, await readText(body, 65_536), path, label, options);
       yield* body;
     } catch (error) {
-      const explained = this.#explain(error, limit, answer);
-      outcome = answer === undefined ? explained.message : outcome;
+      const explained = this.#explain(error, limit, response);
+      outcome = response === undefined ? explained.message : outcome;
       throw explained;
     } finally {
       stopWaiting();
       limit.end();
-      answer?.body.destroy();
-      this.#settings.debug?.(`${shown} -> ${outcome} (${Math.round(elapsed())} ms)`);
+      response?.body.destroy();
+      this.#settings.debug?.(`${label} -> ${outcome} (${Math.round(elapsed())} ms)`);
     }
   }
 
@@ -149,13 +152,13 @@ class Client implements ManagementApi {
     };
   }
 
-  async #send(transport: Transport, request: HttpRequest): Promise<HttpAnswer> {
+  async #send(transport: Transport, request: HttpRequest): Promise<HttpResponse> {
     if (this.#closed) throw new Error('closed');
     try {
       return await transport.send(request);
     } catch (error) {
-      const mayRepeat = request.method === 'GET' && this.#hasAnswered && !request.signal.aborted;
-      if (!mayRepeat || error instanceof CliError) throw error;
+      const canRetry = request.method === 'GET' && this.#hasAnswered && !request.signal.aborted;
+      if (!canRetry || error instanceof CliError) throw error;
       // A kept-alive connection may have died unnoticed. Only reads are safe to retry.
       return await transport.send(request);
     }
@@ -165,7 +168,7 @@ class Client implements ManagementApi {
     const { Transport } = await import('./transport.js');
     return new Transport(this.#endpoint, this.#settings, () => {
       this.#connected = true;
-      this.#tellOpened();
+      this.#resolveOpened();
     });
   }
 
@@ -173,7 +176,11 @@ class Client implements ManagementApi {
    * Aborts the request if the server stays silent, and returns a function that cancels the timer. With a tunnel and no
    * deadline, the timer starts once the tunnel is open: the user may be typing a passphrase.
    */
-  #waitFor(method: Method, { patience: ms, deadline }: RequestOptions, limit: Limit): () => void {
+  #startFailoverTimer(
+    method: Method,
+    { failoverTimeout: ms, deadline }: RequestOptions,
+    limit: RequestDeadline,
+  ): () => void {
     if (ms === undefined) return () => {};
     let timer: NodeJS.Timeout | undefined;
     let stopped = false;
@@ -182,8 +189,8 @@ class Client implements ManagementApi {
       timer = setTimeout(() => {
         const reached = this.#connected;
         if (reached && method !== 'GET') return;
-        const message = `no ${reached ? 'answer from' : 'connection to'} ${address(this.#endpoint)} within ${ms / 1000} s`;
-        limit.giveUp(new ApiUnavailable('timeout', message, { reached }));
+        const message = `no ${reached ? 'answer from' : 'connection to'} ${hostAndPort(this.#endpoint)} within ${ms / 1000} s`;
+        limit.abort(new ApiUnavailable('timeout', message, { reached }));
       }, ms);
     };
     if (this.#settings.connect !== undefined && deadline === undefined) this.#opened.then(start);
@@ -194,31 +201,40 @@ class Client implements ManagementApi {
     };
   }
 
-  #explain(error: unknown, limit: Limit, answer: HttpAnswer | undefined): Error {
-    if (limit.signal.aborted) return this.#connected ? limit.signal.reason : notEvenConnected(limit.signal.reason);
+  #explain(error: unknown, limit: RequestDeadline, response: HttpResponse | undefined): Error {
+    if (limit.signal.aborted) return this.#connected ? limit.signal.reason : toConnectTimeout(limit.signal.reason);
     if (this.#closed) return new Interrupted(`${this.url} was closed while a request was in progress`);
-    return answer === undefined
-      ? explainExchange(error, this.#endpoint, this.#settings)
-      : explainBody(error, this.#endpoint);
+    return response === undefined
+      ? explainRequestError(error, this.#endpoint, this.#settings)
+      : explainBodyError(error, this.#endpoint);
   }
 
-  async #refusal(answer: HttpAnswer, text: string, path: Path, request: string, { login }: RequestOptions) {
+  async #refusal(response: HttpResponse, text: string, path: Path, request: string, { login }: RequestOptions) {
     const { credentialsGiven } = login ? { credentialsGiven: true } : this.#settings;
     const username = login?.username ?? (this.#settings.token ? undefined : this.#settings.username);
-    const where = address(this.#endpoint);
-    const location = header(answer, 'location');
-    return explainRefusal({ status: answer.status, text, location, where, request, path, username, credentialsGiven });
+    const where = hostAndPort(this.#endpoint);
+    const location = getHeader(response, 'location');
+    return explainRefusal({
+      status: response.status,
+      text,
+      location,
+      where,
+      request,
+      path,
+      username,
+      credentialsGiven,
+    });
   }
 
-  #faults(method: Method, path: Path, options: RequestOptions): Faults {
+  #bodyErrors(method: Method, path: Path, options: RequestOptions): JsonBodyErrors {
     return {
-      notJson: (text) => notJson(this.#endpoint, text, `${method} ${this.#shown(path, options)}`),
-      cutShort: () => cutShort(this.#endpoint),
+      notJson: (text) => notJsonError(this.#endpoint, text, `${method} ${this.#redactedPath(path, options)}`),
+      cutShort: () => truncatedError(this.#endpoint),
     };
   }
 
   /** Returns the path for messages, redacted: one endpoint carries a password in its path. */
-  #shown(path: Path, { query }: RequestOptions): string {
+  #redactedPath(path: Path, { query }: RequestOptions): string {
     return `${this.#endpoint.prefix}/api/${path.replace(/^(auth\/hash_password\/).*/, '$1…')}${queryString(query)}`;
   }
 }

@@ -1,17 +1,17 @@
 import { commandOnMachine } from '../advice.js';
 import { CliError } from '../errors.js';
-import type { LineSettings } from './api-settings.js';
-import { address, type Endpoint } from './endpoint.js';
-import { ApiUnavailable, type WhyUnavailable } from './errors.js';
+import type { HttpConnectionSettings } from './api-settings.js';
+import { type Endpoint, hostAndPort } from './endpoint.js';
+import { ApiUnavailable, type UnavailableReason } from './errors.js';
 
 /** Turns a connection failure into an actionable error. A CliError, such as the tunnel's, passes unchanged. */
-export function explainConnection(error: unknown, endpoint: Endpoint, settings: LineSettings): Error {
+export function explainConnectError(error: unknown, endpoint: Endpoint, settings: HttpConnectionSettings): Error {
   if (error instanceof CliError) return error;
-  const { code, message } = facts(error);
-  const unavailable = (why: WhyUnavailable, text: string, hint: string) =>
+  const { code, message } = errorDetails(error);
+  const unavailable = (why: UnavailableReason, text: string, hint: string) =>
     new ApiUnavailable(why, text, { reached: false, hint, cause: error });
 
-  const where = address(endpoint);
+  const where = hostAndPort(endpoint);
   if (code === 'ECONNREFUSED') {
     return unavailable(
       'refused',
@@ -19,18 +19,18 @@ export function explainConnection(error: unknown, endpoint: Endpoint, settings: 
       `is the node running with rabbitmq_management? To enable it, ${commandOnMachine(endpoint.host, ['rabbitmq-plugins', 'enable', 'rabbitmq_management'])}`,
     );
   }
-  if (nameFailures.has(code)) {
-    const later = code === 'EAI_AGAIN' ? ' (the name server did not answer)' : '';
+  if (dnsErrorCodes.has(code)) {
+    const detail = code === 'EAI_AGAIN' ? ' (the name server did not answer)' : '';
     return unavailable(
       'name',
-      `the name ${endpoint.host} does not resolve${later}`,
+      `the name ${endpoint.host} does not resolve${detail}`,
       'check the spelling, DNS or /etc/hosts, or set url = "https://ADDRESS:PORT" in the config file',
     );
   }
   if (code === 'ETIMEDOUT') {
     return unavailable('timeout', `no answer from ${where}`, 'the machine is down, or a firewall drops the packets');
   }
-  if (unreachable.has(code)) {
+  if (unreachableCodes.has(code)) {
     return unavailable('unreachable', `no route to ${where} (${code})`, 'check the network, the VPN and the firewall');
   }
   if (!endpoint.secure) {
@@ -41,9 +41,13 @@ export function explainConnection(error: unknown, endpoint: Endpoint, settings: 
 }
 
 /** Describes a TLS failure and how to fix it. */
-export function tlsProblem(error: unknown, endpoint: Endpoint, settings: LineSettings): { text: string; hint: string } {
-  const { code, message, certificate } = facts(error);
-  const where = address(endpoint);
+export function tlsProblem(
+  error: unknown,
+  endpoint: Endpoint,
+  settings: HttpConnectionSettings,
+): { text: string; hint: string } {
+  const { code, message, certificate } = errorDetails(error);
+  const where = hostAndPort(endpoint);
   if (code === 'CERT_HAS_EXPIRED') {
     return {
       text: `the certificate of ${where} has expired${certificate ? ` (valid until ${certificate.valid_to})` : ''}`,
@@ -57,13 +61,13 @@ export function tlsProblem(error: unknown, endpoint: Endpoint, settings: LineSet
     };
   }
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
-    const names = namesIn(certificate);
+    const names = certificateNames(certificate);
     return {
       text: `the certificate of ${where} is for ${names.join(', ') || 'no name'}, not for ${settings.serverName ?? endpoint.host}`,
       hint: `if this is the right machine: server_name = "${names[0] ?? 'NAME'}"`,
     };
   }
-  if (unknownAuthority.has(code)) {
+  if (unknownCaCodes.has(code)) {
     return settings.ca === undefined
       ? {
           text: `the certificate of ${where} is signed by an unknown CA (${message})`,
@@ -98,8 +102,8 @@ export function tlsProblem(error: unknown, endpoint: Endpoint, settings: LineSet
   return { text: `TLS with ${where} failed: ${message}`, hint: 'is this the HTTPS port of the management plugin?' };
 }
 
-const nameFailures = new Set(['ENOTFOUND', 'EAI_AGAIN', 'EAI_NODATA', 'EAI_NONAME', 'EAI_FAIL', 'ENODATA']);
-const unreachable = new Set([
+const dnsErrorCodes = new Set(['ENOTFOUND', 'EAI_AGAIN', 'EAI_NODATA', 'EAI_NONAME', 'EAI_FAIL', 'ENODATA']);
+const unreachableCodes = new Set([
   'EHOSTUNREACH',
   'ENETUNREACH',
   'EHOSTDOWN',
@@ -108,7 +112,7 @@ const unreachable = new Set([
   'EACCES',
   'EPERM',
 ]);
-const unknownAuthority = new Set([
+const unknownCaCodes = new Set([
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
   'UNABLE_TO_GET_ISSUER_CERT',
   'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
@@ -126,7 +130,7 @@ interface Certificate {
   readonly valid_to?: string;
 }
 
-function facts(error: unknown): { code: string; message: string; certificate: Certificate | undefined } {
+function errorDetails(error: unknown): { code: string; message: string; certificate: Certificate | undefined } {
   const { code, message, reason, cert, certificate } = (error ?? {}) as Record<string, unknown>;
   return {
     code: typeof code === 'string' ? code : '',
@@ -137,7 +141,7 @@ function facts(error: unknown): { code: string; message: string; certificate: Ce
   };
 }
 
-function namesIn(certificate: Certificate | undefined): string[] {
+function certificateNames(certificate: Certificate | undefined): string[] {
   const alternatives = (certificate?.subjectaltname ?? '').split(', ').map((name) => name.replace(/^[^:]*:/, ''));
   const names = alternatives.filter((name) => name !== '');
   return names.length > 0 || certificate?.subject?.CN === undefined ? names : [certificate.subject.CN];

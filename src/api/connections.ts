@@ -1,5 +1,5 @@
-import { collected, type Items } from '../items.js';
-import { itemsOf } from './items.js';
+import { collectItems, type Items } from '../items.js';
+import { streamItems } from './items.js';
 import { type ManagementApi, path } from './management-api.js';
 import { columnList } from './shapes.js';
 
@@ -19,10 +19,10 @@ export interface Connection {
 }
 
 /** Lists the connections of all virtual hosts visible to the user. The data is up to 5 s old. */
-export const listConnections = (...asked: Parameters<typeof connectionItems>): Promise<readonly Connection[]> =>
-  collected(connectionItems(...asked));
+export const listConnections = (...args: Parameters<typeof connectionItems>): Promise<readonly Connection[]> =>
+  collectItems(connectionItems(...args));
 
 /** Streaming version of `listConnections`. */
 export function connectionItems(api: ManagementApi, columns?: readonly string[]): Items<Connection> {
-  return itemsOf(api, path`connections`, { columns: columnList(columns) });
+  return streamItems(api, path`connections`, { columns: columnList(columns) });
 }

@@ -1,5 +1,5 @@
 import type { Items } from '../items.js';
-import { itemsOf } from './items.js';
+import { streamItems } from './items.js';
 import { type ManagementApi, path } from './management-api.js';
 import { columnList } from './shapes.js';
 
@@ -31,5 +31,5 @@ export interface Consumer {
  */
 export function consumerItems(api: ManagementApi, vhost?: string, columns?: readonly string[]): Items<Consumer> {
   const target = vhost === undefined ? path`consumers` : path`consumers/${vhost}`;
-  return itemsOf(api, target, { columns: columnList(columns) });
+  return streamItems(api, target, { columns: columnList(columns) });
 }

@@ -3,34 +3,38 @@ import { onAbort } from '../on-abort.js';
 import { NoConnectionInTime } from './errors.js';
 
 /** A time limit that ends at its deadline or when the caller aborts. */
-export interface Limit {
+export interface RequestDeadline {
   /** The abort reason is a CliError. */
   readonly signal: AbortSignal;
   /** Aborts before the deadline. */
-  giveUp(reason: CliError): void;
+  abort(reason: CliError): void;
   /** Stops the timer. Must always be called. */
   end(): void;
 }
 
-/** Starts the timer. `deadline` is in ms; `what` names the request in the TimedOut message. */
-export function limitTo(deadline: number | undefined, outer: AbortSignal | undefined, what: string): Limit {
+/** Starts the timer. `deadline` is in ms; `label` names the request in the TimedOut message. */
+export function startDeadline(
+  deadline: number | undefined,
+  outer: AbortSignal | undefined,
+  label: string,
+): RequestDeadline {
   const controller = new AbortController();
   const { signal } = controller;
   const timer =
     deadline === undefined
       ? undefined
-      : setTimeout(() => controller.abort(new TimedOut(`no answer to ${what} within ${deadline / 1000} s`)), deadline);
+      : setTimeout(() => controller.abort(new TimedOut(`no answer to ${label} within ${deadline / 1000} s`)), deadline);
   // An abandoned response (for example on a full disk) must not keep the process alive until the deadline.
   timer?.unref();
-  const pass = () => controller.abort(ours(outer?.reason, what));
-  onAbort(outer, pass);
-  if (outer?.aborted) pass();
+  const forwardAbort = () => controller.abort(toCliError(outer?.reason, label));
+  onAbort(outer, forwardAbort);
+  if (outer?.aborted) forwardAbort();
   return {
     signal,
-    giveUp: (reason) => controller.abort(reason),
+    abort: (reason) => controller.abort(reason),
     end() {
       clearTimeout(timer);
-      outer?.removeEventListener('abort', pass);
+      outer?.removeEventListener('abort', forwardAbort);
     },
   };
 }
@@ -39,16 +43,16 @@ export function limitTo(deadline: number | undefined, outer: AbortSignal | undef
  * Converts TimedOut to NoConnectionInTime, for a request that never connected: the network may be at fault rather than
  * the broker.
  */
-export function notEvenConnected(reason: Error): Error {
+export function toConnectTimeout(reason: Error): Error {
   if (!(reason instanceof TimedOut)) return reason;
   const hint = 'the machine is down, or a firewall drops the packets';
   return new NoConnectionInTime(reason.message.replace(/^no answer/, 'no connection, so no answer'), { hint });
 }
 
-function ours(reason: unknown, what: string): CliError {
+function toCliError(reason: unknown, label: string): CliError {
   if (reason instanceof CliError) return reason;
   const timedOut = reason instanceof Error && reason.name === 'TimeoutError';
   return timedOut
-    ? new TimedOut(`no answer to ${what} in time`, { cause: reason })
-    : new Interrupted(`aborted: ${what}`, { cause: reason });
+    ? new TimedOut(`no answer to ${label} in time`, { cause: reason })
+    : new Interrupted(`aborted: ${label}`, { cause: reason });
 }

@@ -1,6 +1,6 @@
 import { type ManagementApi, type Path, path, type RequestOptions } from './management-api.js';
 
-type Waiting = Pick<RequestOptions, 'signal' | 'deadline'>;
+type WaitOptions = Pick<RequestOptions, 'signal' | 'deadline'>;
 
 /**
  * Streams the definitions (everything except messages) of the cluster or one virtual host as the server's raw JSON.
@@ -10,9 +10,9 @@ type Waiting = Pick<RequestOptions, 'signal' | 'deadline'>;
 export function exportDefinitions(
   api: ManagementApi,
   vhost?: string,
-  waiting: Waiting = {},
+  options: WaitOptions = {},
 ): AsyncIterable<Uint8Array> {
-  return api.stream('GET', definitions(vhost), waiting);
+  return api.stream('GET', definitionsPath(vhost), options);
 }
 
 /**
@@ -23,11 +23,11 @@ export function exportDefinitions(
 export async function importDefinitions(
   api: ManagementApi,
   chunks: () => AsyncIterable<Uint8Array>,
-  waiting: Waiting = {},
+  options: WaitOptions = {},
 ): Promise<void> {
-  await api.request('POST', definitions(undefined), { chunks, ...waiting });
+  await api.request('POST', definitionsPath(undefined), { chunks, ...options });
 }
 
-function definitions(vhost: string | undefined): Path {
+function definitionsPath(vhost: string | undefined): Path {
   return vhost === undefined ? path`definitions` : path`definitions/${vhost}`;
 }

@@ -1,6 +1,6 @@
 import { NotFound } from '../errors.js';
 import { type ManagementApi, type Path, path } from './management-api.js';
-import { listOf } from './shapes.js';
+import { expectList } from './shapes.js';
 
 export interface DeprecatedFeature {
   readonly name?: string;
@@ -14,14 +14,14 @@ export interface DeprecatedFeature {
 }
 
 /** Lists the deprecated features in use; undefined before 3.13, which cannot report them. */
-export const listUsedDeprecatedFeatures = (api: ManagementApi) => list(api, path`deprecated-features/used`);
+export const listUsedDeprecatedFeatures = (api: ManagementApi) => listIfSupported(api, path`deprecated-features/used`);
 
 /** Lists all deprecated features; undefined before 3.13. */
-export const listDeprecatedFeatures = (api: ManagementApi) => list(api, path`deprecated-features`);
+export const listDeprecatedFeatures = (api: ManagementApi) => listIfSupported(api, path`deprecated-features`);
 
-async function list(api: ManagementApi, where: Path): Promise<readonly DeprecatedFeature[] | undefined> {
+async function listIfSupported(api: ManagementApi, target: Path): Promise<readonly DeprecatedFeature[] | undefined> {
   try {
-    return listOf(api, await api.request('GET', where));
+    return expectList(api, await api.request('GET', target));
   } catch (error) {
     if (error instanceof NotFound) return undefined;
     throw error;

@@ -1,5 +1,5 @@
 import { ConfigError } from '../errors.js';
-import { withoutLogin } from './without-login.js';
+import { redactUrlCredentials } from './without-login.js';
 
 /** The address of an HTTP server. */
 export interface Endpoint {
@@ -19,20 +19,20 @@ export function parseEndpoint(text: string): Endpoint {
   try {
     url = new URL(text);
   } catch {
-    throw notAnAddress(text);
+    throw invalidUrlError(text);
   }
   if (url.username !== '' || url.password !== '') {
     throw new ConfigError(`the URL of ${url.host} must not contain a user name or password`, {
       hint: 'set them with username and password_file, password_env or password_command',
     });
   }
-  if (url.protocol !== 'http:' && url.protocol !== 'https:') throw notAnAddress(text);
+  if (url.protocol !== 'http:' && url.protocol !== 'https:') throw invalidUrlError(text);
   // URLs pasted from a browser or script may end in `/` or `/api`.
-  return { ...serverOf(url), prefix: url.pathname.replace(/\/+$/, '').replace(/\/api$/, '') };
+  return { ...endpointFromUrl(url), prefix: url.pathname.replace(/\/+$/, '').replace(/\/api$/, '') };
 }
 
 /** The server that the URL names, without its path. */
-export function serverOf(url: URL): Endpoint {
+export function endpointFromUrl(url: URL): Endpoint {
   const secure = url.protocol === 'https:';
   return {
     secure,
@@ -44,12 +44,12 @@ export function serverOf(url: URL): Endpoint {
 }
 
 /** `mq1:15671`, with brackets around an IPv6 address. */
-export function address(endpoint: Endpoint): string {
+export function hostAndPort(endpoint: Endpoint): string {
   return `${endpoint.host.includes(':') ? `[${endpoint.host}]` : endpoint.host}:${endpoint.port}`;
 }
 
-function notAnAddress(text: string): ConfigError {
-  return new ConfigError(`"${withoutLogin(text)}" is not the URL of a Management HTTP API`, {
+function invalidUrlError(text: string): ConfigError {
+  return new ConfigError(`"${redactUrlCredentials(text)}" is not the URL of a Management HTTP API`, {
     hint: 'use a URL such as https://mq1:15671 or http://mq1:15672',
   });
 }

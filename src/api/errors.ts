@@ -1,4 +1,4 @@
-import { commandToType, userFrom } from '../advice.js';
+import { commandToType, usernameOrigin } from '../advice.js';
 import { CheckFailed, type ErrorFacts, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 
 /**
@@ -13,7 +13,7 @@ import { CheckFailed, type ErrorFacts, NotPermitted, TimedOut, Unavailable } fro
  * - `server`: HTTP 5xx
  * - `busy`: HTTP 429
  */
-export type WhyUnavailable =
+export type UnavailableReason =
   | 'refused'
   | 'unreachable'
   | 'name'
@@ -26,9 +26,9 @@ export type WhyUnavailable =
   | 'busy';
 
 export class ApiUnavailable extends Unavailable {
-  readonly why: WhyUnavailable;
+  readonly why: UnavailableReason;
 
-  constructor(why: WhyUnavailable, message: string, facts: ErrorFacts & { readonly reached: boolean }) {
+  constructor(why: UnavailableReason, message: string, facts: ErrorFacts & { readonly reached: boolean }) {
     super(message, facts);
     this.why = why;
   }
@@ -87,14 +87,15 @@ export class TagNeeded extends NotPermitted {
 
 /** Returns a hint on how to continue as a user with the tag. `username` is undefined with a token. */
 export function tagHint(tag: string, username: string | undefined): string {
-  const [word = tag] = tag.split(' ');
-  if (username === undefined) return `the user needs the tag ${tag}: a scope such as rabbitmq.tag:${word} in the token`;
-  const place = userFrom();
-  const give = commandToType('set_user_tags', [username, word], { username: 'ADMINISTRATOR' });
+  const [tagName = tag] = tag.split(' ');
+  if (username === undefined)
+    return `the user needs the tag ${tag}: a scope such as rabbitmq.tag:${tagName} in the token`;
+  const origin = usernameOrigin();
+  const grantCommand = commandToType('set_user_tags', [username, tagName], { username: 'ADMINISTRATOR' });
   return [
     `the user needs the tag ${tag}`,
-    `log in as a user with that tag: use --username${place === undefined ? '' : ` or replace "${username}" where it is set: ${place}`}`,
-    `or have an administrator give "${username}" that tag (this replaces its current tags): ${give}`,
+    `log in as a user with that tag: use --username${origin === undefined ? '' : ` or replace "${username}" where it is set: ${origin}`}`,
+    `or have an administrator give "${username}" that tag (this replaces its current tags): ${grantCommand}`,
   ].join('\n');
 }
 

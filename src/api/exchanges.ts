@@ -1,5 +1,5 @@
 import type { Items } from '../items.js';
-import { itemsOf } from './items.js';
+import { streamItems } from './items.js';
 import { type ManagementApi, path } from './management-api.js';
 import { columnList } from './shapes.js';
 
@@ -18,5 +18,5 @@ export interface Exchange {
 
 /** Streams the exchanges of a virtual host, without statistics. Throws NotFound if the virtual host does not exist. */
 export function exchangeItems(api: ManagementApi, vhost: string, columns?: readonly string[]): Items<Exchange> {
-  return itemsOf(api, path`exchanges/${vhost}`, { columns: columnList(columns), disable_stats: true });
+  return streamItems(api, path`exchanges/${vhost}`, { columns: columnList(columns), disable_stats: true });
 }

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Unavailable } from '../errors.js';
-import { wasCut } from './cut.js';
+import { isConnectionLost } from './cut.js';
 import { type ManagementApi, path, type RequestOptions } from './management-api.js';
-import { listOf } from './shapes.js';
+import { expectList } from './shapes.js';
 
-type Waiting = Pick<RequestOptions, 'signal' | 'deadline'>;
+type WaitOptions = Pick<RequestOptions, 'signal' | 'deadline'>;
 
 export interface FeatureFlag {
   readonly name?: string;
@@ -19,7 +19,7 @@ export interface FeatureFlag {
 
 /** Needs the tag administrator in 3.10. */
 export async function listFeatureFlags(api: ManagementApi): Promise<readonly FeatureFlag[]> {
-  return listOf(api, await api.request('GET', path`feature-flags`));
+  return expectList(api, await api.request('GET', path`feature-flags`));
 }
 
 /**
@@ -27,17 +27,17 @@ export async function listFeatureFlags(api: ManagementApi): Promise<readonly Fea
  * once the flag is enabled, which may take minutes. Needs the tag administrator. Throws DataError with the server's
  * reason.
  */
-export async function enableFeatureFlag(api: ManagementApi, name: string, waiting: Waiting = {}): Promise<void> {
+export async function enableFeatureFlag(api: ManagementApi, name: string, options: WaitOptions = {}): Promise<void> {
   try {
-    await api.request('PUT', path`feature-flags/${name}/enable`, { body: { name }, ...waiting });
+    await api.request('PUT', path`feature-flags/${name}/enable`, { body: { name }, ...options });
   } catch (error) {
     // The server continues to enable the flag after closing the connection.
-    if (!wasCut(error) || !(await becomesEnabled(api, name, waiting))) throw error;
+    if (!isConnectionLost(error) || !(await becomesEnabled(api, name, options))) throw error;
   }
 }
 
 /** Polls until the flag stops changing. Also returns false if its state is unknown. */
-async function becomesEnabled(api: ManagementApi, name: string, { signal, deadline }: Waiting): Promise<boolean> {
+async function becomesEnabled(api: ManagementApi, name: string, { signal, deadline }: WaitOptions): Promise<boolean> {
   const end = Date.now() + (deadline ?? Number.POSITIVE_INFINITY);
   while (Date.now() < end) {
     const flags = await listFeatureFlags(api).catch((error: unknown) => {

@@ -1,5 +1,5 @@
 import { type ManagementApi, path } from './management-api.js';
-import { listOf } from './shapes.js';
+import { expectList } from './shapes.js';
 
 /** A federation link and the node that runs it. */
 export interface FederationLink {
@@ -12,7 +12,7 @@ export interface FederationLink {
 
 /** Lists all links of the cluster. Throws NotFound if rabbitmq_federation_management is disabled. */
 export async function listFederationLinks(api: ManagementApi): Promise<readonly FederationLink[]> {
-  return listOf(api, await api.request('GET', path`federation-links`));
+  return expectList(api, await api.request('GET', path`federation-links`));
 }
 
 /** Throws NotFound if the node has no such link. */

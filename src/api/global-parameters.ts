@@ -1,7 +1,7 @@
 import { NotFound } from '../errors.js';
 import { isFound } from './is-found.js';
 import { type ManagementApi, path } from './management-api.js';
-import { asRecord, listOf } from './shapes.js';
+import { asRecord, expectList } from './shapes.js';
 
 /** The value of a global parameter; undefined when there is none. Throws what ManagementApi.request throws. */
 export async function getGlobalParameter(api: ManagementApi, name: string): Promise<unknown> {
@@ -27,5 +27,5 @@ export async function deleteGlobalParameter(api: ManagementApi, name: string): P
 export async function listGlobalParameters(
   api: ManagementApi,
 ): Promise<readonly { readonly name?: string | null; readonly value?: unknown }[]> {
-  return listOf(api, await api.request('GET', path`global-parameters`));
+  return expectList(api, await api.request('GET', path`global-parameters`));
 }

@@ -1,7 +1,7 @@
 import { CheckFailed, DataError, NotFound } from '../errors.js';
 import { ApiRefused, ApiUnavailable } from './errors.js';
 import { type ManagementApi, type Path, path } from './management-api.js';
-import { asRecord, objectOf } from './shapes.js';
+import { asRecord, expectObject } from './shapes.js';
 
 /** A resource alarm as the server reports it. Both fields should be names but are not validated. */
 export interface RaisedAlarm {
@@ -10,7 +10,7 @@ export interface RaisedAlarm {
 }
 
 /** The result of a check, with the server's details on failure. */
-export interface Verdict {
+export interface HealthCheckResponse {
   readonly ok: boolean;
   readonly answer: Readonly<Record<string, unknown>>;
 }
@@ -19,9 +19,9 @@ export interface Verdict {
  * Runs a health check on the node behind `api`. Throws NotFound if its version lacks the check, which says nothing
  * about its health. Throws ApiUnavailable if something else answers, such as an overloaded proxy with 503.
  */
-export async function healthCheck(api: ManagementApi, check: Path): Promise<Verdict> {
+export async function healthCheck(api: ManagementApi, check: Path): Promise<HealthCheckResponse> {
   try {
-    const answer = objectOf<Readonly<Record<string, unknown>>>(api, await api.request('GET', check));
+    const answer = expectObject<Readonly<Record<string, unknown>>>(api, await api.request('GET', check));
     if (answer.status === 'ok') return { ok: true, answer };
   } catch (error) {
     if (!(error instanceof ApiRefused) || error.answer.status !== 'failed') throw error;
@@ -49,7 +49,10 @@ export async function checkAlarms(api: ManagementApi): Promise<readonly RaisedAl
  * Returns the verdict, or undefined if this version lacks the check. The server then answers 404, or 400 from its
  * static page handler if the path contains %2F (seen on 4.0.5).
  */
-export async function healthCheckIfAny(api: ManagementApi, check: Path): Promise<Verdict | undefined> {
+export async function healthCheckIfSupported(
+  api: ManagementApi,
+  check: Path,
+): Promise<HealthCheckResponse | undefined> {
   try {
     return await healthCheck(api, check);
   } catch (error) {

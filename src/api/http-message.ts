@@ -11,7 +11,7 @@ export interface HttpRequest {
   readonly signal: AbortSignal;
 }
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number;
   /** Names in lower case. */
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
@@ -20,7 +20,7 @@ export interface HttpAnswer {
 }
 
 /** The header's value, the first one if it came more than once. */
-export function header(answer: HttpAnswer, name: string): string | undefined {
-  const value = answer.headers[name];
+export function getHeader(response: HttpResponse, name: string): string | undefined {
+  const value = response.headers[name];
   return typeof value === 'string' ? value : value?.[0];
 }

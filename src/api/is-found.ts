@@ -14,7 +14,7 @@ export async function isFound(request: Promise<unknown>): Promise<boolean> {
 }
 
 /** Replaces NotFound with rabbitmqctl's error, which `explain` builds. */
-export async function orNotFound<T>(request: Promise<T>, explain: (cause: NotFound) => Error): Promise<T> {
+export async function mapNotFound<T>(request: Promise<T>, explain: (cause: NotFound) => Error): Promise<T> {
   try {
     return await request;
   } catch (error) {
@@ -26,7 +26,7 @@ export async function orNotFound<T>(request: Promise<T>, explain: (cause: NotFou
  * Returns an empty list if the virtual host does not exist. RabbitMQ also answers 404 for a wrong path prefix or port,
  * so this verifies that the API is there and throws ApiUnavailable if not.
  */
-export async function orNone<T>(api: ManagementApi, request: Promise<readonly T[]>): Promise<readonly T[]> {
+export async function emptyIfNotFound<T>(api: ManagementApi, request: Promise<readonly T[]>): Promise<readonly T[]> {
   if (await isFound(request)) return request;
   await whoAmI(api);
   return [];

@@ -1,26 +1,26 @@
-import { begun, type Items, mapped } from '../items.js';
+import { type Items, mapBatches, prefetchFirstBatch } from '../items.js';
 import { isFound } from './is-found.js';
 import type { ManagementApi, Path, RequestOptions } from './management-api.js';
-import { objectsIn } from './shapes.js';
+import { filterObjects } from './shapes.js';
 import { whoAmI } from './who-am-i.js';
 
 /** Streams the elements of a list, skipping non-objects. */
-export async function* itemsOf<Item extends object>(
+export async function* streamItems<Item extends object>(
   api: ManagementApi,
   path: Path,
   query?: RequestOptions['query'],
 ): AsyncGenerator<readonly Item[], void> {
   const answer = api.items(path, query === undefined ? {} : { query });
-  yield* mapped(answer, objectsIn<Item>);
+  yield* mapBatches(answer, filterObjects<Item>);
 }
 
 /**
  * Yields nothing if the virtual host does not exist. RabbitMQ also answers 404 for a wrong path prefix or port, so this
  * verifies that the API is there and throws ApiUnavailable if not.
  */
-export async function begunOrNone<Item>(api: ManagementApi, items: Items<Item>): Promise<Items<Item>> {
-  const beginning = begun(items);
-  if (await isFound(beginning)) return beginning;
+export async function prefetchOrEmpty<Item>(api: ManagementApi, items: Items<Item>): Promise<Items<Item>> {
+  const prefetched = prefetchFirstBatch(items);
+  if (await isFound(prefetched)) return prefetched;
   await whoAmI(api);
   return (async function* () {})();
 }

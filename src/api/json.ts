@@ -27,9 +27,9 @@ export class JsonFloat extends Number {
  */
 export function parseJson(text: string, floats = false): unknown {
   const plain: unknown = JSON.parse(text);
-  if (!(floats || /\d{16}/.test(text) || typedObject.test(text)) || !perhapsInexact.test(text)) return plain;
+  if (!(floats || /\d{16}/.test(text) || typedObjectPattern.test(text)) || !inexactPattern.test(text)) return plain;
   const quoted = quoteInexact(text);
-  return quoted === text ? plain : restored(plain, JSON.parse(quoted), floats);
+  return quoted === text ? plain : restoreNumbers(plain, JSON.parse(quoted), floats);
 }
 
 /** Like JSON.stringify, but prints bigint and JsonFloat as exact numbers. */
@@ -43,12 +43,12 @@ export function printJson(value: unknown): string {
 }
 
 /** Responses without such an object skip the slow path, although statistics are full of whole floats. */
-const typedObject = /"(?:arguments|definition)"\s*:\s*\{\s*"|"value"\s*:/;
+const typedObjectPattern = /"(?:arguments|definition)"\s*:\s*\{\s*"|"value"\s*:/;
 const typedKeys = new Set(['arguments', 'definition', 'value']);
 
 /** May also match inside a string. Avoids repeated groups, which use stack space on long input. */
-const perhapsInexact = /(?:^|[:,[])\s*-?(?:\d{16}|\d+\.0*(?!\d)|\d+(?:\.\d+)?[eE])/;
-const number = /-?\d+(\.\d+)?([eE][+-]?\d+)?/y;
+const inexactPattern = /(?:^|[:,[])\s*-?(?:\d{16}|\d+\.0*(?!\d)|\d+(?:\.\d+)?[eE])/;
+const numberPattern = /-?\d+(\.\d+)?([eE][+-]?\d+)?/y;
 
 /** Quotes the numbers that JSON.parse would alter. In Node 20, a reviver cannot see a number's source text. */
 function quoteInexact(text: string): string {
@@ -58,8 +58,8 @@ function quoteInexact(text: string): string {
     const character = text.charCodeAt(at);
     if (character === quote) at = endOfString(text, at);
     else if (character === minus || (character >= zero && character <= nine)) {
-      number.lastIndex = at;
-      const [token = '', fraction, exponent] = number.exec(text) ?? [];
+      numberPattern.lastIndex = at;
+      const [token = '', fraction, exponent] = numberPattern.exec(text) ?? [];
       if (isInexact(token, fraction !== undefined || exponent !== undefined)) {
         parts.push(text.slice(copied, at), `"${token}"`);
         copied = at + token.length;
@@ -87,7 +87,7 @@ function isInexact(token: string, float: boolean): boolean {
  * Restores exact numbers in `plain`, in place. A value was quoted if it is a number in `plain` and a string in
  * `quoted`, so original strings never match.
  */
-function restored(plain: unknown, quoted: unknown, floats: boolean): unknown {
+function restoreNumbers(plain: unknown, quoted: unknown, floats: boolean): unknown {
   if (typeof plain === 'number' && typeof quoted === 'string') {
     if (!/[.eE]/.test(quoted)) return BigInt(quoted);
     return floats ? new JsonFloat(quoted) : plain;
@@ -95,7 +95,7 @@ function restored(plain: unknown, quoted: unknown, floats: boolean): unknown {
   if (!isContainer(plain) || !isContainer(quoted)) return plain;
   for (const key of Object.keys(plain)) {
     const typed = floats || typedKeys.has(key);
-    plain[key] = restored(plain[key], quoted[key], typed);
+    plain[key] = restoreNumbers(plain[key], quoted[key], typed);
   }
   return plain;
 }

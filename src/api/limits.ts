@@ -1,18 +1,18 @@
 import { type ManagementApi, path } from './management-api.js';
-import { listOf } from './shapes.js';
+import { expectList } from './shapes.js';
 
 /** Limit values by name: `max-connections`, `max-channels`, `max-queues` … */
-export type Limits = Readonly<Record<string, unknown>>;
+export type LimitValues = Readonly<Record<string, unknown>>;
 
-export interface Limited {
+export interface LimitEntry {
   readonly user?: string;
   readonly vhost?: string;
-  readonly value?: Limits | null;
+  readonly value?: LimitValues | null;
 }
 
 /** Lists the limits of one user or all users. Needs the tag administrator. Throws NotFound. */
-export async function listUserLimits(api: ManagementApi, user?: string): Promise<readonly Limited[]> {
-  return listOf(api, await api.request('GET', user === undefined ? path`user-limits` : path`user-limits/${user}`));
+export async function listUserLimits(api: ManagementApi, user?: string): Promise<readonly LimitEntry[]> {
+  return expectList(api, await api.request('GET', user === undefined ? path`user-limits` : path`user-limits/${user}`));
 }
 
 /** Sets one limit and keeps the others. Throws DataError if the server rejects it. */
@@ -26,12 +26,15 @@ export async function deleteUserLimit(api: ManagementApi, user: string, limit: s
 }
 
 /** Lists the limits of one virtual host or of all. */
-export async function listVhostLimits(api: ManagementApi, vhost?: string): Promise<readonly Limited[]> {
-  return listOf(api, await api.request('GET', vhost === undefined ? path`vhost-limits` : path`vhost-limits/${vhost}`));
+export async function listVhostLimits(api: ManagementApi, vhost?: string): Promise<readonly LimitEntry[]> {
+  return expectList(
+    api,
+    await api.request('GET', vhost === undefined ? path`vhost-limits` : path`vhost-limits/${vhost}`),
+  );
 }
 
 /** Replaces all limits of a virtual host. Throws NotFound, or DataError if the server rejects them. */
-export async function putVhostLimits(api: ManagementApi, vhost: string, limits: Limits): Promise<void> {
+export async function putVhostLimits(api: ManagementApi, vhost: string, limits: LimitValues): Promise<void> {
   const body = { component: 'vhost-limits', vhost, name: 'limits', value: limits };
   await api.request('PUT', path`parameters/vhost-limits/${vhost}/limits`, { body });
 }

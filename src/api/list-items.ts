@@ -1,37 +1,37 @@
 import { parseJson } from './json.js';
-import { Nesting, openBracket, visibleText } from './nesting.js';
-import { type Faults, whole } from './whole-object.js';
+import { NestingScanner, openBracket, trimmedText } from './nesting.js';
+import { type JsonBodyErrors, streamJsonValue } from './whole-object.js';
 
 /**
  * Parses a JSON array incrementally and yields its elements in batches. Buffers only one chunk and one element. Throws
  * like `wholeObject`.
  */
-export async function* listItems(
+export async function* streamJsonArray(
   chunks: AsyncIterable<Uint8Array>,
-  faults: Faults,
+  errors: JsonBodyErrors,
 ): AsyncGenerator<readonly unknown[], void> {
-  const nesting = new Nesting();
-  let held: Uint8Array[] = [];
-  for await (const chunk of whole(chunks, openBracket, nesting, faults)) {
+  const nesting = new NestingScanner();
+  let pending: Uint8Array[] = [];
+  for await (const chunk of streamJsonValue(chunks, openBracket, nesting, errors)) {
     if (nesting.comma === -1) {
-      held.push(chunk);
+      pending.push(chunk);
       continue;
     }
-    yield parse(`${textOf([...held, chunk.subarray(0, nesting.comma)])}]`, faults);
+    yield parseBatch(`${decodeChunks([...pending, chunk.subarray(0, nesting.comma)])}]`, errors);
     // Parse the remainder as a new array.
-    held = [openingBracket, chunk.subarray(nesting.comma + 1)];
+    pending = [openingBracket, chunk.subarray(nesting.comma + 1)];
   }
-  yield parse(textOf(held), faults);
+  yield parseBatch(decodeChunks(pending), errors);
 }
 
 const openingBracket = Buffer.from('[');
 
-const textOf = (chunks: readonly Uint8Array[]): string => Buffer.concat(chunks).toString('utf8');
+const decodeChunks = (chunks: readonly Uint8Array[]): string => Buffer.concat(chunks).toString('utf8');
 
-function parse(text: string, faults: Faults): readonly unknown[] {
+function parseBatch(text: string, errors: JsonBodyErrors): readonly unknown[] {
   try {
     return parseJson(text) as readonly unknown[];
   } catch {
-    throw faults.notJson(visibleText(Buffer.from(text)));
+    throw errors.notJson(trimmedText(Buffer.from(text)));
   }
 }

@@ -4,9 +4,9 @@ export type Method = 'GET' | 'PUT' | 'POST' | 'DELETE';
 export type Path = string & { readonly __path: unique symbol };
 
 /** path`queues/${vhost}` with vhost `/` is `queues/%2F`. */
-export function path(literals: TemplateStringsArray, ...holes: readonly string[]): Path {
+export function path(literals: TemplateStringsArray, ...values: readonly string[]): Path {
   return literals.reduce(
-    (whole, literal, index) => whole + encodeURIComponent(holes[index - 1] ?? '') + literal,
+    (joined, literal, index) => joined + encodeURIComponent(values[index - 1] ?? '') + literal,
   ) as Path;
 }
 
@@ -30,7 +30,7 @@ export interface RequestOptions {
    * Failover timeout in ms. Without a response by then, throws ApiUnavailable (`timeout`), with `reached` only if
    * connected. Once connected, non-GET requests wait until `deadline`, because the server may be executing them.
    */
-  readonly patience?: number;
+  readonly failoverTimeout?: number;
 }
 
 /**

@@ -1,15 +1,15 @@
 import { type ManagementApi, path } from './management-api.js';
-import { orNamesRights } from './rights.js';
-import { asRecord, listOf, objectOf } from './shapes.js';
-import { orUnspoken } from './unspoken.js';
+import { withPermissionHint } from './rights.js';
+import { asRecord, expectList, expectObject } from './shapes.js';
+import { explainUnencodableError } from './unspoken.js';
 
-export type Properties = Readonly<Record<string, unknown>>;
+export type MessageProperties = Readonly<Record<string, unknown>>;
 
-export interface Outgoing {
+export interface OutgoingMessage {
   readonly exchange: string;
   readonly routing_key: string;
   readonly payload: Uint8Array;
-  readonly properties: Properties;
+  readonly properties: MessageProperties;
 }
 
 /** A message that was taken from a queue. */
@@ -24,7 +24,7 @@ export interface Message {
   readonly payload_encoding?: string;
   readonly redelivered?: boolean;
   /** An empty list if there are no properties. */
-  readonly properties?: Properties | readonly never[];
+  readonly properties?: MessageProperties | readonly never[];
 }
 
 /** Whether fetched messages are requeued or removed. */
@@ -41,7 +41,7 @@ export type AckMode = (typeof ackModes)[number];
  * exchange. Throws NotFound (`exchange_not_found`, `vhost_not_found`), DataError with the server's reason, or
  * AccessRefused.
  */
-export async function publish(api: ManagementApi, vhost: string, message: Outgoing): Promise<boolean> {
+export async function publish(api: ManagementApi, vhost: string, message: OutgoingMessage): Promise<boolean> {
   const { exchange: name, routing_key, payload, properties } = message;
   const body = {
     ...{ routing_key, properties },
@@ -50,11 +50,11 @@ export async function publish(api: ManagementApi, vhost: string, message: Outgoi
   };
   const target = path`exchanges/${vhost}/${name === '' ? 'amq.default' : name}/publish`;
   const request = api.request('POST', target, { body });
-  const post = orNamesRights(request, vhost, [{ right: 'write', of: 'exchange', name }]);
-  const answer = await orUnspoken(post, [vhost, name], async () => {
+  const post = withPermissionHint(request, vhost, [{ right: 'write', kind: 'exchange', name }]);
+  const answer = await explainUnencodableError(post, [vhost, name], async () => {
     return `exchange "${name}" refused the message: the write permission may be missing, or a property is invalid`;
   });
-  return objectOf<{ readonly routed?: boolean }>(api, answer).routed === true;
+  return expectObject<{ readonly routed?: boolean }>(api, answer).routed === true;
 }
 
 /** Fetches messages from the head of a queue. Throws NotFound, DataError (streams do not support this) or AccessRefused. */
@@ -62,14 +62,14 @@ export async function getMessages(
   api: ManagementApi,
   vhost: string,
   queue: string,
-  wanted: { readonly count: number; readonly ackmode: AckMode; readonly truncate: number | undefined },
+  options: { readonly count: number; readonly ackmode: AckMode; readonly truncate: number | undefined },
 ): Promise<readonly Message[]> {
-  const body = { ...wanted, encoding: 'auto' };
+  const body = { ...options, encoding: 'auto' };
   const request = api.request('POST', path`queues/${vhost}/${queue}/get`, { body });
-  const post = orNamesRights(request, vhost, [{ right: 'read', of: 'queue', name: queue }]);
-  const answer = orUnspoken(post, [vhost, queue], async () => {
+  const post = withPermissionHint(request, vhost, [{ right: 'read', kind: 'queue', name: queue }]);
+  const answer = explainUnencodableError(post, [vhost, queue], async () => {
     const { type } = asRecord(await api.request('GET', path`queues/${vhost}/${queue}`, { query: { columns: 'type' } }));
     return type === 'stream' ? `queue "${queue}" is a stream, which cannot be read this way` : undefined;
   });
-  return listOf(api, await answer);
+  return expectList(api, await answer);
 }

@@ -1,4 +1,4 @@
-import { orNotFound } from './is-found.js';
+import { mapNotFound } from './is-found.js';
 import type { ManagementApi } from './management-api.js';
 import { noSuchUser } from './no-such-user.js';
 import { noSuchVhost } from './no-such-vhost.js';
@@ -6,10 +6,10 @@ import { getUser } from './users.js';
 import { getVhost } from './vhosts.js';
 
 /** Throws rabbitmqctl's error if the permission's user (exit 67) or virtual host (exit 69) does not exist. */
-export async function missingForPermission(
+export async function checkUserAndVhost(
   api: ManagementApi,
   { user, vhost }: { readonly user: string; readonly vhost: string },
 ): Promise<void> {
-  await orNotFound(getUser(api, user), noSuchUser(user));
-  await orNotFound(getVhost(api, vhost), noSuchVhost(vhost, 69));
+  await mapNotFound(getUser(api, user), noSuchUser(user));
+  await mapNotFound(getVhost(api, vhost), noSuchVhost(vhost, 69));
 }

@@ -2,7 +2,7 @@
  * Tracks the bracket depth of one JSON object or array, ignoring strings. Scanning bytes is safe: the delimiters are
  * ASCII and never part of a multi-byte character.
  */
-export class Nesting {
+export class NestingScanner {
   ended = false;
   /** Offset of the last top-level comma in the latest chunk, or -1. */
   comma = -1;
@@ -34,8 +34,8 @@ export class Nesting {
 
 export const [openBrace, openBracket] = Buffer.from('{[');
 const [quote, backslash, closeBrace, closeBracket, commaByte] = Buffer.from('"\\}],');
-const blanks = Buffer.from(' \t\r\n');
+const whitespace = Buffer.from(' \t\r\n');
 
-export const isVisible = (byte: number): boolean => !blanks.includes(byte);
+export const isNonWhitespace = (byte: number): boolean => !whitespace.includes(byte);
 
-export const visibleText = (chunk: Uint8Array): string => Buffer.from(chunk).toString('utf8').trim();
+export const trimmedText = (chunk: Uint8Array): string => Buffer.from(chunk).toString('utf8').trim();

@@ -1,5 +1,5 @@
 import { type ManagementApi, path } from './management-api.js';
-import { columnList, listOf, objectOf } from './shapes.js';
+import { columnList, expectList, expectObject } from './shapes.js';
 
 /** A member of the cluster. One that is down has only `name`, `type` and `running`. */
 export interface ClusterNode {
@@ -45,7 +45,7 @@ export async function listNodes(api: ManagementApi, columns?: readonly string[])
   // Names need no statistics, so the response is immediate.
   const onlyNames = columns?.every((column) => column === 'name') === true;
   const query = { columns: columnList(columns), ...(onlyNames && { disable_stats: true }) };
-  return listOf(api, await api.request('GET', path`nodes`, { query }));
+  return expectList(api, await api.request('GET', path`nodes`, { query }));
 }
 
 /**
@@ -53,5 +53,5 @@ export async function listNodes(api: ManagementApi, columns?: readonly string[])
  * Throws NotFound; up to 3.x, ApiUnavailable (HTTP 500).
  */
 export async function getNodeWithMemory(api: ManagementApi, name: string): Promise<ClusterNode> {
-  return objectOf(api, await api.request('GET', path`nodes/${name}`, { query: { memory: true } }));
+  return expectObject(api, await api.request('GET', path`nodes/${name}`, { query: { memory: true } }));
 }

@@ -1,5 +1,5 @@
 import { type ManagementApi, path } from './management-api.js';
-import { asRecord, columnList, objectOf } from './shapes.js';
+import { asRecord, columnList, expectObject } from './shapes.js';
 
 /** A node's summary of itself and its cluster. Any management user may read it. */
 export interface Overview {
@@ -52,15 +52,15 @@ export interface Listener {
  */
 export async function getOverview(api: ManagementApi, columns?: readonly string[]): Promise<Overview> {
   const query = { disable_stats: true, columns: columnList(columns) };
-  return objectOf(api, await api.request('GET', path`overview`, { query }));
+  return expectObject(api, await api.request('GET', path`overview`, { query }));
 }
 
 /** The columns that identify the answering node and its versions. */
-export const identity: readonly string[] = ['node', 'rabbitmq_version', 'erlang_version'];
+export const identityColumns: readonly string[] = ['node', 'rabbitmq_version', 'erlang_version'];
 
 /** Fetches the full overview, with statistics. */
-export async function getWholeOverview(api: ManagementApi): Promise<Overview> {
-  return objectOf(api, await api.request('GET', path`overview`));
+export async function getFullOverview(api: ManagementApi): Promise<Overview> {
+  return expectObject(api, await api.request('GET', path`overview`));
 }
 
 /** Every listener that the cluster knows of; empty for users without the monitoring tag. Throws like `getOverview`. */
@@ -74,7 +74,7 @@ export async function getListeners(api: ManagementApi): Promise<readonly Listene
  * `management_agent.disable_metrics_collector`). Lists then silently omit data derived from them. Throws like
  * `getOverview`.
  */
-export async function keepsNoStatistics(api: ManagementApi): Promise<boolean> {
+export async function hasStatisticsDisabled(api: ManagementApi): Promise<boolean> {
   const answer = await api.request('GET', path`overview`, { query: { columns: 'disable_stats' } });
-  return objectOf<Overview>(api, answer).disable_stats === true;
+  return expectObject<Overview>(api, answer).disable_stats === true;
 }

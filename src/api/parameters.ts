@@ -1,5 +1,5 @@
 import { type ManagementApi, path } from './management-api.js';
-import { listOf } from './shapes.js';
+import { expectList } from './shapes.js';
 
 /** A runtime parameter of a virtual host. */
 export interface Parameter {
@@ -12,7 +12,7 @@ export interface Parameter {
 
 /** Lists the parameters of all virtual hosts visible to the user, including operator policies. Needs the tag policymaker. */
 export async function listParameters(api: ManagementApi): Promise<readonly Parameter[]> {
-  return listOf(api, await api.request('GET', path`parameters`));
+  return expectList(api, await api.request('GET', path`parameters`));
 }
 
 /**

@@ -1,7 +1,7 @@
 import { DataError } from '../errors.js';
 
 /** Like rabbitmqctl, exits with 69 if the broker's credential validator rejects the password. */
-export async function orAgainstRules(put: Promise<void>): Promise<void> {
+export async function explainRejectedPassword(put: Promise<void>): Promise<void> {
   try {
     await put;
   } catch (error) {

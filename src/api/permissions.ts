@@ -1,5 +1,5 @@
 import { type ManagementApi, path } from './management-api.js';
-import { listOf } from './shapes.js';
+import { expectList } from './shapes.js';
 
 /** A user's permissions in a virtual host: regular expressions for queue and exchange names. */
 export interface Permission {
@@ -12,12 +12,12 @@ export interface Permission {
 
 /** Needs the tag administrator, like all calls in this file. Throws NotFound. */
 export async function listVhostPermissions(api: ManagementApi, vhost: string): Promise<readonly Permission[]> {
-  return listOf(api, await api.request('GET', path`vhosts/${vhost}/permissions`));
+  return expectList(api, await api.request('GET', path`vhosts/${vhost}/permissions`));
 }
 
 /** Lists a user's permissions in all virtual hosts. Throws NotFound. */
 export async function listUserPermissions(api: ManagementApi, user: string): Promise<readonly Permission[]> {
-  return listOf(api, await api.request('GET', path`users/${user}/permissions`));
+  return expectList(api, await api.request('GET', path`users/${user}/permissions`));
 }
 
 /** Throws DataError when there is no such virtual host or user, or an expression is bad. */

@@ -2,7 +2,7 @@ import { CheckFailed, NotFound } from '../errors.js';
 import { ApiRefused, ApiUnavailable } from './errors.js';
 import { isFound } from './is-found.js';
 import { type ManagementApi, path } from './management-api.js';
-import { listOf } from './shapes.js';
+import { expectList } from './shapes.js';
 import { getVhost } from './vhosts.js';
 
 /** User policies, or the operator policies that limit them. */
@@ -35,7 +35,7 @@ export async function listPolicies(
   vhost?: string,
   kind: PolicyKind = 'policies',
 ): Promise<readonly Policy[]> {
-  return listOf(api, await api.request('GET', vhost === undefined ? path`${kind}` : path`${kind}/${vhost}`));
+  return expectList(api, await api.request('GET', vhost === undefined ? path`${kind}` : path`${kind}/${vhost}`));
 }
 
 /**
@@ -49,7 +49,7 @@ export async function putPolicy(
   policy: PolicyDefinition,
   kind: PolicyKind = 'policies',
 ): Promise<void> {
-  await change(api, vhost, api.request('PUT', path`${kind}/${vhost}/${name}`, { body: policy }), kind);
+  await explainPolicyError(api, vhost, api.request('PUT', path`${kind}/${vhost}/${name}`, { body: policy }), kind);
 }
 
 /** Throws NotFound when there is no such policy or virtual host. */
@@ -59,11 +59,16 @@ export async function deletePolicy(
   name: string,
   kind: PolicyKind = 'policies',
 ): Promise<void> {
-  await change(api, vhost, api.request('DELETE', path`${kind}/${vhost}/${name}`), kind);
+  await explainPolicyError(api, vhost, api.request('DELETE', path`${kind}/${vhost}/${name}`), kind);
 }
 
 /** Translates the errors that are specific to operator policies. */
-async function change(api: ManagementApi, vhost: string, request: Promise<unknown>, kind: PolicyKind): Promise<void> {
+async function explainPolicyError(
+  api: ManagementApi,
+  vhost: string,
+  request: Promise<unknown>,
+  kind: PolicyKind,
+): Promise<void> {
   try {
     await request;
   } catch (cause) {

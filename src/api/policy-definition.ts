@@ -1,10 +1,10 @@
 import type { PolicyDefinition } from './policies.js';
-import { type Typed, typedObject } from './typed-object.js';
+import { type JsonCommandArgument, parseObjectArgument } from './typed-object.js';
 
-interface TypedPolicy {
+interface PolicyCommandLine {
   readonly args: {
     readonly pattern: string;
-    readonly definition: Typed;
+    readonly definition: JsonCommandArgument;
   };
   readonly flags: { readonly priority: number; readonly 'apply-to': string | undefined };
 }
@@ -13,9 +13,9 @@ interface TypedPolicy {
  * Builds the policy from the command line. Throws DataError (69) if the definition is not a JSON object; rabbitmqctl
  * crashes on other JSON.
  */
-export function typedPolicy({ args: { pattern, definition }, flags }: TypedPolicy): PolicyDefinition {
+export function parsePolicy({ args: { pattern, definition }, flags }: PolicyCommandLine): PolicyDefinition {
   return {
-    ...{ pattern, definition: typedObject(definition, 'definition') },
+    ...{ pattern, definition: parseObjectArgument(definition, 'definition') },
     ...{ priority: flags.priority, 'apply-to': flags['apply-to'] ?? 'all' },
   };
 }

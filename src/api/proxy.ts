@@ -1,8 +1,8 @@
 import { ConfigError } from '../errors.js';
-import { basic } from './authorization.js';
-import { address, type Endpoint, serverOf } from './endpoint.js';
+import { basicAuthHeader } from './authorization.js';
+import { type Endpoint, endpointFromUrl, hostAndPort } from './endpoint.js';
 import { ApiUnavailable } from './errors.js';
-import { withoutLogin } from './without-login.js';
+import { redactUrlCredentials } from './without-login.js';
 
 /** An HTTP forward proxy. */
 export interface HttpProxy {
@@ -15,32 +15,33 @@ export interface HttpProxy {
 export function parseProxy(text: string): HttpProxy {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   // With an unescaped / in the password, the text before it would parse as host and port, and the rest as a path.
-  const isCut = /[/?#].*@/s.test(text.replace(/^[a-z][a-z0-9+.-]*:\/\//i, ''));
-  if (url === undefined || isCut || (url.protocol !== 'http:' && url.protocol !== 'https:')) {
-    throw new ConfigError(`"${withoutLogin(text)}" is not the URL of an HTTP proxy`, {
-      hint: isCut
+  const hasUnescapedDelimiter = /[/?#].*@/s.test(text.replace(/^[a-z][a-z0-9+.-]*:\/\//i, ''));
+  if (url === undefined || hasUnescapedDelimiter || (url.protocol !== 'http:' && url.protocol !== 'https:')) {
+    throw new ConfigError(`"${redactUrlCredentials(text)}" is not the URL of an HTTP proxy`, {
+      hint: hasUnescapedDelimiter
         ? 'in the user name and password, write / as %2F, ? as %3F and # as %23'
         : 'use a URL such as http://proxy:3128; SOCKS is not supported, but --tunnel connects through SSH',
     });
   }
   return {
-    endpoint: serverOf(url),
-    authorization: url.username === '' ? undefined : basic(decoded(url.username), decoded(url.password)),
+    endpoint: endpointFromUrl(url),
+    authorization:
+      url.username === '' ? undefined : basicAuthHeader(percentDecode(url.username), percentDecode(url.password)),
   };
 }
 
 /** Decodes like curl: a percent sign that starts no valid escape is literal. */
-const decoded = (text: string): string =>
-  text.replace(/(?:%[0-9a-f]{2})+/gi, (signs) => {
+const percentDecode = (text: string): string =>
+  text.replace(/(?:%[0-9a-f]{2})+/gi, (escapes) => {
     try {
-      return decodeURIComponent(signs);
+      return decodeURIComponent(escapes);
     } catch {
-      return signs;
+      return escapes;
     }
   });
 
 /** The error for a proxy that requires authentication (407). */
-export function proxyWantsLogin(proxy: string): ApiUnavailable {
+export function proxyAuthError(proxy: string): ApiUnavailable {
   return new ApiUnavailable('unreachable', `the proxy ${proxy} requires credentials, or refused the ones given`, {
     reached: false,
     hint: 'put the user name and password in the proxy URL: http://USER:PASSWORD@PROXY:PORT',
@@ -48,24 +49,24 @@ export function proxyWantsLogin(proxy: string): ApiUnavailable {
 }
 
 /** The error for a proxy that cannot be reached itself. */
-export function noProxy(proxy: Endpoint, target: Endpoint, cause: unknown): ApiUnavailable {
+export function proxyUnreachableError(proxy: Endpoint, target: Endpoint, cause: unknown): ApiUnavailable {
   const reason =
     cause instanceof Error ? cause.message || String((cause as NodeJS.ErrnoException).code) : String(cause);
-  return new ApiUnavailable('unreachable', `no connection to the proxy ${address(proxy)}: ${reason}`, {
+  return new ApiUnavailable('unreachable', `no connection to the proxy ${hostAndPort(proxy)}: ${reason}`, {
     reached: false,
-    hint: aroundIt(target.host),
+    hint: bypassHint(target.host),
     cause,
   });
 }
 
 /** The error for a proxy that refuses CONNECT; `status` is undefined when its answer is not HTTP. */
-export function proxyRefused(proxy: Endpoint, where: string, status: number | undefined): ApiUnavailable {
-  if (status === 407) return proxyWantsLogin(address(proxy));
-  const how = status === undefined ? 'it does not speak HTTP' : `HTTP ${status}`;
-  return new ApiUnavailable('unreachable', `the proxy ${address(proxy)} did not connect to ${where}: ${how}`, {
+export function proxyRefusedError(proxy: Endpoint, where: string, status: number | undefined): ApiUnavailable {
+  if (status === 407) return proxyAuthError(hostAndPort(proxy));
+  const reason = status === undefined ? 'it does not speak HTTP' : `HTTP ${status}`;
+  return new ApiUnavailable('unreachable', `the proxy ${hostAndPort(proxy)} did not connect to ${where}: ${reason}`, {
     reached: false,
-    hint: aroundIt(where.replace(/:\d+$/, '')),
+    hint: bypassHint(where.replace(/:\d+$/, '')),
   });
 }
 
-const aroundIt = (host: string): string => `to bypass the proxy, set NO_PROXY=${host} or use --tunnel`;
+const bypassHint = (host: string): string => `to bypass the proxy, set NO_PROXY=${host} or use --tunnel`;

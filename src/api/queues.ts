@@ -1,9 +1,9 @@
 import { TimedOut } from '../errors.js';
-import { collected, type Items } from '../items.js';
-import { checkExact } from './exact-name.js';
-import { itemsOf } from './items.js';
+import { collectItems, type Items } from '../items.js';
+import { checkDeletableName } from './exact-name.js';
+import { streamItems } from './items.js';
 import { type ManagementApi, path, type RequestOptions } from './management-api.js';
-import { columnList, listOf, objectOf } from './shapes.js';
+import { columnList, expectList, expectObject } from './shapes.js';
 
 /** A queue. The fields present depend on the requested columns, the version, and whether statistics are available yet. */
 export interface Queue {
@@ -40,16 +40,16 @@ export interface Queue {
  * absent if there is none. Other columns are up to 5 s old, and absent for a new queue. Throws NotFound if the virtual
  * host does not exist.
  */
-export const listQueues = (...asked: Parameters<typeof queueItems>): Promise<readonly Queue[]> =>
-  collected(queueItems(...asked));
+export const listQueues = (...args: Parameters<typeof queueItems>): Promise<readonly Queue[]> =>
+  collectItems(queueItems(...args));
 
 /** Streaming version of `listQueues`. */
 export function queueItems(api: ManagementApi, vhost: string | undefined, columns?: readonly string[]): Items<Queue> {
   const query = {
     columns: columnList(columns && [...new Set(['vhost', 'name', ...columns])]),
-    ...cheapestWay(columns),
+    ...cheapestQuery(columns),
   };
-  return itemsOf(api, vhost === undefined ? path`queues` : path`queues/${vhost}`, query);
+  return streamItems(api, vhost === undefined ? path`queues` : path`queues/${vhost}`, query);
 }
 
 /**
@@ -58,27 +58,27 @@ export function queueItems(api: ManagementApi, vhost: string | undefined, column
  */
 export async function getQueue(api: ManagementApi, vhost: string, name: string): Promise<Queue> {
   const query = { disable_stats: true, enable_queue_totals: true };
-  return objectOf(api, await api.request('GET', path`queues/${vhost}/${name}`, { query }));
+  return expectObject(api, await api.request('GET', path`queues/${vhost}/${name}`, { query }));
 }
 
 /**
  * Returns the current number of ready messages in a classic queue. Up to 3.x only the list of all queues has it, and
  * one hung queue blocks that list forever. After 5 s, falls back to the statistics, which may be a few seconds old.
  */
-export async function readyMessages(api: ManagementApi, vhost: string, name: string): Promise<number> {
+export async function countReadyMessages(api: ManagementApi, vhost: string, name: string): Promise<number> {
   const columns = { columns: 'name,messages_ready' };
   const query = { ...columns, disable_stats: true, enable_queue_totals: true };
   try {
-    const queues = listOf<Queue>(api, await api.request('GET', path`queues/${vhost}`, { query, deadline: 5000 }));
+    const queues = expectList<Queue>(api, await api.request('GET', path`queues/${vhost}`, { query, deadline: 5000 }));
     return queues.find((queue) => queue.name === name)?.messages_ready ?? 0;
   } catch (error) {
     if (!(error instanceof TimedOut)) throw error;
-    const queue: Queue = objectOf(api, await api.request('GET', path`queues/${vhost}/${name}`, { query: columns }));
+    const queue: Queue = expectObject(api, await api.request('GET', path`queues/${vhost}/${name}`, { query: columns }));
     return queue.messages_ready ?? 0;
   }
 }
 
-export interface Conditions {
+export interface DeleteConditions {
   readonly ifEmpty?: boolean;
   readonly ifUnused?: boolean;
 }
@@ -91,9 +91,9 @@ export async function deleteQueue(
   api: ManagementApi,
   vhost: string,
   name: string,
-  { ifEmpty, ifUnused }: Conditions = {},
+  { ifEmpty, ifUnused }: DeleteConditions = {},
 ): Promise<void> {
-  checkExact('queue', name);
+  checkDeletableName('queue', name);
   const query = { 'if-empty': ifEmpty ? true : undefined, 'if-unused': ifUnused ? true : undefined };
   await api.request('DELETE', path`queues/${vhost}/${name}`, { query });
 }
@@ -109,9 +109,10 @@ export async function synchroniseQueue(api: ManagementApi, vhost: string, name: 
 }
 
 /** True if the column comes from statistics, which a node may have disabled. */
-export const areStatistics = (column: string): boolean => !definitionColumns.has(column) && !totalsColumns.has(column);
+export const isStatisticsColumn = (column: string): boolean =>
+  !definitionColumns.has(column) && !totalsColumns.has(column);
 
-function cheapestWay(columns: readonly string[] | undefined): RequestOptions['query'] {
+function cheapestQuery(columns: readonly string[] | undefined): RequestOptions['query'] {
   if (columns === undefined || columns.length === 0) return {};
   if (columns.every((column) => definitionColumns.has(column))) return { disable_stats: true };
   const inTotals = (column: string) => definitionColumns.has(column) || totalsColumns.has(column);

@@ -1,6 +1,6 @@
 import { DataError } from '../errors.js';
 import { type ManagementApi, path } from './management-api.js';
-import { listOf } from './shapes.js';
+import { expectList } from './shapes.js';
 
 export interface QuorumQueue {
   readonly vhost: string;
@@ -33,10 +33,10 @@ export async function quorumStatus(
   api: ManagementApi,
   { vhost, queue }: QuorumQueue,
 ): Promise<readonly Readonly<Record<string, unknown>>[]> {
-  return listOf(api, await api.request('GET', path`queues/quorum/${vhost}/${queue}/status`));
+  return expectList(api, await api.request('GET', path`queues/quorum/${vhost}/${queue}/status`));
 }
 
-export interface Growth {
+export interface GrowOptions {
   readonly strategy: string;
   /** Name patterns; the default matches all. */
   readonly vhosts?: string | undefined;
@@ -48,18 +48,18 @@ export interface Growth {
  * Adds members on a node (since 3.12.1). The server reports no per-queue results. Throws NotFound if the node is not
  * running, ApiRefused if the configuration forbids it.
  */
-export async function growOn(
+export async function growOnNode(
   api: ManagementApi,
   node: string,
-  { strategy, vhosts = '.*', queues = '.*', membership }: Growth,
+  { strategy, vhosts = '.*', queues = '.*', membership }: GrowOptions,
 ): Promise<void> {
   await api.request('POST', path`queues/quorum/replicas/on/${node}/grow`, {
     body: { strategy, vhost_pattern: vhosts, queue_pattern: queues, ...(membership !== undefined && { membership }) },
   });
 }
 
-/** Removes all members from a node; otherwise like `growOn`. */
-export async function shrinkOn(api: ManagementApi, node: string): Promise<void> {
+/** Removes all members from a node; otherwise like `growOnNode`. */
+export async function shrinkOnNode(api: ManagementApi, node: string): Promise<void> {
   await api.request('DELETE', path`queues/quorum/replicas/on/${node}/shrink`);
 }
 
@@ -68,7 +68,7 @@ export async function rebalanceLeaders(api: ManagementApi): Promise<void> {
   await api.request('POST', path`rebalance/queues`);
 }
 
-/** Explains a NotFound from `growOn` or `shrinkOn`. */
+/** Explains a NotFound from `growOnNode` or `shrinkOnNode`. */
 export const noSuchMember =
   (node: string) =>
   (cause: Error): DataError =>

@@ -9,7 +9,7 @@ import { getUser } from './users.js';
  * Translates a rejected permission into rabbitmqctl's error. HTTP does not say whether the user or the virtual host is
  * missing.
  */
-export async function refusedPermission(
+export async function explainRejectedPermission(
   api: ManagementApi,
   put: Promise<void>,
   { user, vhost }: { readonly user: string; readonly vhost: string },

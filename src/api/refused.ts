@@ -4,7 +4,7 @@ import { DataError } from '../errors.js';
  * Maps a server refusal (HTTP 400) to exit code 69, like rabbitmqctl; other bad data is 65. An error with a cause is
  * already translated.
  */
-export async function orRefused<T>(request: Promise<T>): Promise<T> {
+export async function withRefusalExitCode<T>(request: Promise<T>): Promise<T> {
   try {
     return await request;
   } catch (error) {

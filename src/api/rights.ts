@@ -2,31 +2,38 @@ import { commandToType } from '../advice.js';
 import { AccessRefused } from './errors.js';
 
 /** A permission that a request needs on a queue or exchange. */
-export interface Right {
+export interface RequiredPermission {
   readonly right: 'configure' | 'write' | 'read';
-  readonly of: 'queue' | 'exchange';
+  readonly kind: 'queue' | 'exchange';
   readonly name: string;
 }
 
 /** Adds the required permissions to an AccessRefused error, because the server does not name them. */
-export async function orNamesRights<T>(request: Promise<T>, vhost: string, rights: readonly Right[]): Promise<T> {
+export async function withPermissionHint<T>(
+  request: Promise<T>,
+  vhost: string,
+  rights: readonly RequiredPermission[],
+): Promise<T> {
   try {
     return await request;
   } catch (error) {
     if (!(error instanceof AccessRefused)) throw error;
     const { username, message } = error;
-    throw new AccessRefused(message, { username, hint: hintOf(username, vhost, rights), cause: error });
+    throw new AccessRefused(message, { username, hint: permissionHint(username, vhost, rights), cause: error });
   }
 }
 
-function hintOf(username: string | undefined, vhost: string, rights: readonly Right[]): string {
-  const own = rights.find(({ right, name }) => right === 'configure' && isServers(name));
-  if (own !== undefined) return `${own.of} "${own.name}" is reserved for the server and cannot be changed`;
+function permissionHint(username: string | undefined, vhost: string, rights: readonly RequiredPermission[]): string {
+  const reserved = rights.find(({ right, name }) => right === 'configure' && isReservedName(name));
+  if (reserved !== undefined)
+    return `${reserved.kind} "${reserved.name}" is reserved for the server and cannot be changed`;
   if (username === undefined) {
     const scopes = rights.map(({ right, name }) => `rabbitmq.${right}:${vhost}/${name === '' ? 'amq.default' : name}`);
     return `the token needs a scope such as ${scopes.join(' and ')}`;
   }
-  const needed = rights.map(({ right, of, name }) => `${right} for ${of} ${name === '' ? 'amq.default' : `"${name}"`}`);
+  const needed = rights.map(
+    ({ right, kind: of, name }) => `${right} for ${of} ${name === '' ? 'amq.default' : `"${name}"`}`,
+  );
   return [
     `user "${username}" needs the permission ${needed.join(' and ')} in virtual host "${vhost}"`,
     `to list permissions: ${commandToType('list_user_permissions', [username])}`,
@@ -34,4 +41,4 @@ function hintOf(username: string | undefined, vhost: string, rights: readonly Ri
   ].join('\n');
 }
 
-const isServers = (name: string): boolean => name === '' || name.startsWith('amq.');
+const isReservedName = (name: string): boolean => name === '' || name.startsWith('amq.');

@@ -5,18 +5,19 @@ import type { ManagementApi } from './management-api.js';
  * Returns the response as a list of objects, or throws ApiUnavailable if it is not a list. Checks only the outer shape:
  * fields vary in presence and type by version, state and response, so the API types make them all optional.
  */
-export function listOf<Item extends object>(api: ManagementApi, answer: unknown): readonly Item[] {
-  if (!Array.isArray(answer)) throw unexpected(api, 'a list');
-  return objectsIn(answer);
+export function expectList<Item extends object>(api: ManagementApi, answer: unknown): readonly Item[] {
+  if (!Array.isArray(answer)) throw unexpectedResponse(api, 'a list');
+  return filterObjects(answer);
 }
 
 /** Drops elements that are not objects. */
-export const objectsIn = <Item extends object>(items: readonly unknown[]): readonly Item[] =>
+export const filterObjects = <Item extends object>(items: readonly unknown[]): readonly Item[] =>
   items.filter((item): item is Item => typeof item === 'object' && item !== null).map(withoutNulls<Item>);
 
 /** Returns the response as an object. Throws ApiUnavailable if it is not one. */
-export function objectOf<Item extends object>(api: ManagementApi, answer: unknown): Item {
-  if (typeof answer !== 'object' || answer === null || Array.isArray(answer)) throw unexpected(api, 'an object');
+export function expectObject<Item extends object>(api: ManagementApi, answer: unknown): Item {
+  if (typeof answer !== 'object' || answer === null || Array.isArray(answer))
+    throw unexpectedResponse(api, 'an object');
   return withoutNulls(answer as Item);
 }
 
@@ -39,8 +40,8 @@ export function columnList(columns: readonly string[] | undefined): string | und
   return columns === undefined || columns.length === 0 ? undefined : columns.join(',');
 }
 
-function unexpected(api: ManagementApi, what: string): ApiUnavailable {
-  return new ApiUnavailable('not-management', `${api.url} sent an unexpected response: expected ${what}`, {
+function unexpectedResponse(api: ManagementApi, expected: string): ApiUnavailable {
+  return new ApiUnavailable('not-management', `${api.url} sent an unexpected response: expected ${expected}`, {
     reached: true,
     hint: 'check the URL',
   });

@@ -1,5 +1,5 @@
 import { type ManagementApi, path } from './management-api.js';
-import { listOf } from './shapes.js';
+import { expectList } from './shapes.js';
 
 /** A shovel as one node reports it. The fields present depend on its state. */
 export interface Shovel {
@@ -16,7 +16,7 @@ export interface Shovel {
 
 /** Lists all shovels of the cluster. Throws NotFound if rabbitmq_shovel_management is disabled. */
 export async function listShovels(api: ManagementApi): Promise<readonly Shovel[]> {
-  return listOf(api, await api.request('GET', path`shovels`));
+  return expectList(api, await api.request('GET', path`shovels`));
 }
 
 /** Throws NotFound if the shovel does not exist or rabbitmq_shovel_management is disabled. */

@@ -1,6 +1,6 @@
 import { DataError, NotFound } from '../errors.js';
 import { type ManagementApi, type Path, path } from './management-api.js';
-import { listOf, objectOf } from './shapes.js';
+import { expectList, expectObject } from './shapes.js';
 
 /** A stream consumer or publisher; their counter fields differ. Up to 5 s old. */
 export interface StreamClient {
@@ -24,12 +24,12 @@ export async function listStreamClients(
   kind: 'consumers' | 'publishers',
   vhost: string,
 ): Promise<readonly StreamClient[]> {
-  return listOf(api, await ask(api, path`stream/${kind}/${vhost}`));
+  return expectList(api, await getFromPlugin(api, path`stream/${kind}/${vhost}`));
 }
 
 /** Throws NotFound if the stream does not exist, the version is below 3.13, or rabbitmq_stream_management is disabled. */
 export async function getStreamTracking(api: ManagementApi, vhost: string, stream: string): Promise<StreamTracking> {
-  return objectOf(api, await ask(api, path`stream/${vhost}/${stream}/tracking`));
+  return expectObject(api, await getFromPlugin(api, path`stream/${vhost}/${stream}/tracking`));
 }
 
 /** A super stream's definition: a partition count or comma-separated binding keys, and the arguments for its streams. */
@@ -53,9 +53,9 @@ export async function addSuperStream(
 }
 
 /** Maps 400 to NotFound: with the plugin disabled, the static page handler rejects a path with %2F. */
-async function ask(api: ManagementApi, where: Path): Promise<unknown> {
+async function getFromPlugin(api: ManagementApi, target: Path): Promise<unknown> {
   try {
-    return await api.request('GET', where);
+    return await api.request('GET', target);
   } catch (cause) {
     throw cause instanceof DataError ? new NotFound('Not Found', { cause }) : cause;
   }

@@ -10,51 +10,51 @@ import {
   type SecureContext,
 } from 'node:tls';
 import { ConfigError } from '../errors.js';
-import type { LineSettings } from './api-settings.js';
-import { established } from './connection.js';
+import type { HttpConnectionSettings } from './api-settings.js';
+import { waitUntilConnected } from './connection.js';
 import type { Endpoint } from './endpoint.js';
 
 /** On failure, closes the connection and rejects with the node:tls error, with the server's certificate as `certificate`. */
-export type Securing = (line: Duplex, signal: AbortSignal) => Promise<Duplex>;
+export type TlsUpgrade = (connection: Duplex, signal: AbortSignal) => Promise<Duplex>;
 
 /**
  * Reads the PEM files and returns a function that immediately starts TLS on an open connection. Always verifies the
  * server, regardless of NODE_TLS_REJECT_UNAUTHORIZED. Throws ConfigError (PEM files).
  */
-export async function securing(endpoint: Endpoint, settings: LineSettings): Promise<Securing> {
+export async function prepareTls(endpoint: Endpoint, settings: HttpConnectionSettings): Promise<TlsUpgrade> {
   const name = settings.serverName ?? endpoint.host;
   const options = {
-    secureContext: await secureContext(settings),
+    secureContext: await loadSecureContext(settings),
     // An IP address is verified, but not allowed as server name indication.
     servername: isIP(name) ? '' : name,
     checkServerIdentity: (_host: string, certificate: PeerCertificate) => checkServerIdentity(name, certificate),
     rejectUnauthorized: true,
     ALPNProtocols: ['http/1.1'],
   };
-  return (line, signal) => secured(line, options, signal);
+  return (connection, signal) => startTls(connection, options, signal);
 }
 
-async function secured(line: Duplex, options: ConnectionOptions, signal: AbortSignal): Promise<Duplex> {
-  const socket = connect({ ...options, socket: line });
+async function startTls(connection: Duplex, options: ConnectionOptions, signal: AbortSignal): Promise<Duplex> {
+  const socket = connect({ ...options, socket: connection });
   let certificate: PeerCertificate | undefined;
   // Last chance to read a certificate before it is rejected.
   socket.prependOnceListener('secure', () => {
     certificate = socket.getPeerCertificate();
   });
   try {
-    await established(socket, 'secureConnect', signal);
+    await waitUntilConnected(socket, 'secureConnect', signal);
     return socket;
   } catch (error) {
-    line.destroy();
+    connection.destroy();
     throw error instanceof Error ? Object.assign(error, { certificate }) : error;
   }
 }
 
-async function secureContext(settings: LineSettings): Promise<SecureContext> {
+async function loadSecureContext(settings: HttpConnectionSettings): Promise<SecureContext> {
   const [ca, cert, key] = await Promise.all([
-    pem('CA certificate', settings.ca),
-    pem('client certificate', settings.cert),
-    pem('client key', settings.key),
+    readPem('CA certificate', settings.ca),
+    readPem('client certificate', settings.cert),
+    readPem('client key', settings.key),
   ]);
   try {
     return createSecureContext({
@@ -72,7 +72,7 @@ async function secureContext(settings: LineSettings): Promise<SecureContext> {
   }
 }
 
-async function pem(kind: string, file: string | undefined): Promise<string | undefined> {
+async function readPem(kind: string, file: string | undefined): Promise<string | undefined> {
   if (file === undefined) return undefined;
   let text: string;
   try {

@@ -1,5 +1,5 @@
 import { type ManagementApi, path } from './management-api.js';
-import { listOf } from './shapes.js';
+import { expectList } from './shapes.js';
 
 /** Regular expressions for the routing keys that a user may publish and bind with on a topic exchange. */
 export interface TopicPermission {
@@ -15,12 +15,12 @@ export async function listVhostTopicPermissions(
   api: ManagementApi,
   vhost: string,
 ): Promise<readonly TopicPermission[]> {
-  return listOf(api, await api.request('GET', path`vhosts/${vhost}/topic-permissions`));
+  return expectList(api, await api.request('GET', path`vhosts/${vhost}/topic-permissions`));
 }
 
 /** Lists a user's topic permissions in all virtual hosts. Throws NotFound. */
 export async function listUserTopicPermissions(api: ManagementApi, user: string): Promise<readonly TopicPermission[]> {
-  return listOf(api, await api.request('GET', path`users/${user}/topic-permissions`));
+  return expectList(api, await api.request('GET', path`users/${user}/topic-permissions`));
 }
 
 /** Throws DataError when there is no such virtual host or user, or an expression is bad. */

@@ -1,17 +1,17 @@
-import { checkExact } from './exact-name.js';
-import { isFound, orNotFound } from './is-found.js';
+import { checkDeletableName } from './exact-name.js';
+import { isFound, mapNotFound } from './is-found.js';
 import { type ManagementApi, type Path, path } from './management-api.js';
 import { noSuchVhost } from './no-such-vhost.js';
-import { orNamesRights, type Right } from './rights.js';
-import { listOf } from './shapes.js';
-import { orUnspoken } from './unspoken.js';
+import { type RequiredPermission, withPermissionHint } from './rights.js';
+import { expectList } from './shapes.js';
+import { explainUnencodableError } from './unspoken.js';
 
-export type Arguments = Readonly<Record<string, unknown>>;
+export type DeclareArguments = Readonly<Record<string, unknown>>;
 
 export interface QueueDefinition {
   readonly durable: boolean;
   readonly auto_delete: boolean;
-  readonly arguments: Arguments;
+  readonly arguments: DeclareArguments;
 }
 
 export interface ExchangeDefinition extends QueueDefinition {
@@ -20,7 +20,7 @@ export interface ExchangeDefinition extends QueueDefinition {
 }
 
 /** An entry in a list of exchanges. */
-export interface Exchange {
+export interface NamedExchange {
   readonly name?: string;
 }
 
@@ -34,10 +34,10 @@ export async function declareQueue(
   name: string,
   body: QueueDefinition,
 ): Promise<void> {
-  const rights: Right[] = [{ right: 'configure', of: 'queue', name }];
-  const letters = body.arguments['x-dead-letter-exchange'];
-  if (typeof letters === 'string') {
-    rights.push({ right: 'read', of: 'queue', name }, { right: 'write', of: 'exchange', name: letters });
+  const rights: RequiredPermission[] = [{ right: 'configure', kind: 'queue', name }];
+  const deadLetterExchange = body.arguments['x-dead-letter-exchange'];
+  if (typeof deadLetterExchange === 'string') {
+    rights.push({ right: 'read', kind: 'queue', name }, { right: 'write', kind: 'exchange', name: deadLetterExchange });
   }
   const place = path`queues/${vhost}/${name}`;
   await declare(api, vhost, { place, name, what: 'queue' }, body, rights);
@@ -50,16 +50,16 @@ export async function declareExchange(
   name: string,
   body: ExchangeDefinition,
 ): Promise<void> {
-  const rights: Right[] = [{ right: 'configure', of: 'exchange', name }];
+  const rights: RequiredPermission[] = [{ right: 'configure', kind: 'exchange', name }];
   const alternate = body.arguments['alternate-exchange'];
   if (typeof alternate === 'string') {
-    rights.push({ right: 'read', of: 'exchange', name }, { right: 'write', of: 'exchange', name: alternate });
+    rights.push({ right: 'read', kind: 'exchange', name }, { right: 'write', kind: 'exchange', name: alternate });
   }
   const place = path`exchanges/${vhost}/${name}`;
   await declare(api, vhost, { place, name, what: 'exchange' }, body, rights);
 }
 
-interface Declared {
+interface DeclareTarget {
   readonly place: Path;
   readonly name: string;
   readonly what: 'queue' | 'exchange';
@@ -68,28 +68,28 @@ interface Declared {
 async function declare(
   api: ManagementApi,
   vhost: string,
-  { place, name, what }: Declared,
+  { place, name, what }: DeclareTarget,
   body: QueueDefinition,
-  rights: readonly Right[],
+  rights: readonly RequiredPermission[],
 ): Promise<void> {
-  const put = orNamesRights(orNotFound(api.request('PUT', place, { body }), noSuchVhost(vhost)), vhost, rights);
-  await orUnspoken(put, [vhost, name], async () => {
-    const there = await isFound(api.request('GET', place));
-    return `${what} "${name}" ${there ? 'already exists with different properties' : 'was refused'}`;
+  const put = withPermissionHint(mapNotFound(api.request('PUT', place, { body }), noSuchVhost(vhost)), vhost, rights);
+  await explainUnencodableError(put, [vhost, name], async () => {
+    const exists = await isFound(api.request('GET', place));
+    return `${what} "${name}" ${exists ? 'already exists with different properties' : 'was refused'}`;
   });
 }
 
 /** Throws NotFound for a missing exchange or virtual host, AccessRefused, or DataError if HTTP cannot address the name. */
 export async function deleteExchange(api: ManagementApi, vhost: string, name: string): Promise<void> {
-  checkExact('exchange', name);
+  checkDeletableName('exchange', name);
   const request = api.request('DELETE', path`exchanges/${vhost}/${name}`);
-  await orNamesRights(request, vhost, [{ right: 'configure', of: 'exchange', name }]);
+  await withPermissionHint(request, vhost, [{ right: 'configure', kind: 'exchange', name }]);
 }
 
 /** Throws NotFound when there is no such virtual host. */
 export async function listExchangeNames(api: ManagementApi, vhost: string): Promise<readonly string[]> {
   const query = { columns: 'name', disable_stats: true };
-  const exchanges = listOf<Exchange>(api, await api.request('GET', path`exchanges/${vhost}`, { query }));
+  const exchanges = expectList<NamedExchange>(api, await api.request('GET', path`exchanges/${vhost}`, { query }));
   return exchanges.map(({ name = '' }) => name);
 }
 

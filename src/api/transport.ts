@@ -3,22 +3,22 @@ import { type Duplex, Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { type buildConnector, type Dispatcher, Pool } from 'undici';
 import { onAbort } from '../on-abort.js';
-import type { LineSettings } from './api-settings.js';
-import { connector } from './connection.js';
+import type { HttpConnectionSettings } from './api-settings.js';
+import { createConnector } from './connection.js';
 import type { Endpoint } from './endpoint.js';
-import type { HttpAnswer, HttpRequest } from './http-message.js';
+import type { HttpRequest, HttpResponse } from './http-message.js';
 import { type HttpProxy, parseProxy } from './proxy.js';
 
 /** Enough for a command's parallel requests, few enough for a busy node. */
-export const connectionsAtOnce = 8;
+export const maxConnections = 8;
 
 /** Idle timeout in ms. Far below RabbitMQ's 60 s, so a request rarely hits a closing connection. */
-const idleConnectionLife = 4_000;
+const idleTimeout = 4_000;
 
 const poolOptions: Pool.Options = {
-  connections: connectionsAtOnce,
-  keepAliveTimeout: idleConnectionLife,
-  keepAliveMaxTimeout: idleConnectionLife,
+  connections: maxConnections,
+  keepAliveTimeout: idleTimeout,
+  keepAliveMaxTimeout: idleTimeout,
   keepAliveTimeoutThreshold: 1_000,
   maxHeaderSize: 16 * 1024,
   // The signal of each request carries its deadline.
@@ -36,10 +36,10 @@ export class Transport {
   readonly #sockets = new Set<Duplex>();
 
   /** Calls `onConnect` for each new connection, before sending a request on it. */
-  constructor(endpoint: Endpoint, settings: LineSettings, onConnect?: () => void) {
+  constructor(endpoint: Endpoint, settings: HttpConnectionSettings, onConnect?: () => void) {
     this.#origin = endpoint.origin;
     this.#forwardProxy = endpoint.secure || !settings.proxy ? undefined : parseProxy(settings.proxy);
-    const open = connector(endpoint, settings, this.#closing.signal);
+    const open = createConnector(endpoint, settings, this.#closing.signal);
     const connect: buildConnector.connector = (_options, done) => {
       open().then(
         (socket) => {
@@ -55,12 +55,12 @@ export class Transport {
   }
 
   /** Rejects with the reason of the signal, an error of the connector, or an error of undici. */
-  async send(request: HttpRequest): Promise<HttpAnswer> {
+  async send(request: HttpRequest): Promise<HttpResponse> {
     // undici frees a connection one turn of the event loop after an answer. An earlier request would open a second one.
     await setImmediate();
     request.signal.throwIfAborted();
     return new Promise((resolve, reject) => {
-      this.#pool.dispatch(this.#options(request), answerHandler(request.signal, resolve, reject));
+      this.#pool.dispatch(this.#options(request), responseHandler(request.signal, resolve, reject));
     });
   }
 
@@ -78,7 +78,7 @@ export class Transport {
     const bytes = typeof body === 'string' ? Buffer.from(body) : undefined;
     // Only with an iterable body does undici notice a response that arrives before the upload ends, and drop that
     // connection.
-    const pieces: unknown = bytes ? [bytes] : body;
+    const chunks: unknown = bytes ? [bytes] : body;
     return {
       method,
       path: proxy ? this.#origin + target : target,
@@ -88,7 +88,7 @@ export class Transport {
         ...(proxy?.authorization && { 'proxy-authorization': proxy.authorization }),
       },
       // undici documents iterables as bodies, but its types omit them.
-      body: (pieces ?? null) as Readable | null,
+      body: (chunks ?? null) as Readable | null,
     };
   }
 }
@@ -97,9 +97,9 @@ export class Transport {
  * Turns undici's events into a response with a streamed body. undici's own `request()` pauses even after the last byte;
  * if the server then closes the idle connection, a slow reader gets an error instead of the complete response.
  */
-function answerHandler(
+function responseHandler(
   signal: AbortSignal,
-  resolve: (answer: HttpAnswer) => void,
+  resolve: (answer: HttpResponse) => void,
   reject: (error: Error) => void,
 ): Dispatcher.DispatchHandler {
   let running: Dispatcher.DispatchController | undefined;

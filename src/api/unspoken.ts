@@ -5,7 +5,7 @@ import { ApiUnavailable } from './errors.js';
  * Recovers a refusal that 4.0.5 cannot encode: with a non-ASCII name it answers HTTP 500 instead. `explain` returns the
  * actual reason, or undefined.
  */
-export async function orUnspoken<T>(
+export async function explainUnencodableError<T>(
   request: Promise<T>,
   names: readonly string[],
   explain: () => Promise<string | undefined>,

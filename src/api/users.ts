@@ -1,5 +1,5 @@
 import { type ManagementApi, path } from './management-api.js';
-import { listOf, objectOf } from './shapes.js';
+import { expectList, expectObject } from './shapes.js';
 
 export interface User {
   readonly name?: string;
@@ -18,12 +18,12 @@ export type UserDefinition = { readonly tags: string | readonly string[] } & (
 
 /** Needs the tag administrator, like all calls in this file. */
 export async function listUsers(api: ManagementApi): Promise<readonly User[]> {
-  return listOf(api, await api.request('GET', path`users`));
+  return expectList(api, await api.request('GET', path`users`));
 }
 
 /** Throws NotFound. */
 export async function getUser(api: ManagementApi, name: string): Promise<User> {
-  return objectOf(api, await api.request('GET', path`users/${name}`));
+  return expectObject(api, await api.request('GET', path`users/${name}`));
 }
 
 /** Creates or replaces a user. To keep an existing password, send the hash from `getUser`. */
@@ -37,7 +37,7 @@ export async function deleteUser(api: ManagementApi, name: string): Promise<void
 }
 
 /** Returns the PUT fields that preserve the password. */
-export function keptPassword({ password_hash = '', hashing_algorithm }: User) {
+export function existingPasswordFields({ password_hash = '', hashing_algorithm }: User) {
   return { password_hash, ...(hashing_algorithm === undefined ? {} : { hashing_algorithm }) };
 }
 

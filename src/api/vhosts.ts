@@ -1,8 +1,8 @@
 import { Unavailable } from '../errors.js';
-import { wasCut } from './cut.js';
+import { isConnectionLost } from './cut.js';
 import { isFound } from './is-found.js';
 import { type ManagementApi, path } from './management-api.js';
-import { columnList, listOf, objectOf } from './shapes.js';
+import { columnList, expectList, expectObject } from './shapes.js';
 
 export interface Vhost {
   readonly name?: string;
@@ -34,12 +34,12 @@ export interface VhostDefinition {
 /** Lists the virtual hosts visible to the user. */
 export async function listVhosts(api: ManagementApi, columns?: readonly string[]): Promise<readonly Vhost[]> {
   const query = { columns: columnList(columns), disable_stats: true };
-  return listOf(api, await api.request('GET', path`vhosts`, { query }));
+  return expectList(api, await api.request('GET', path`vhosts`, { query }));
 }
 
 /** Throws NotFound. */
 export async function getVhost(api: ManagementApi, name: string): Promise<Vhost> {
-  return objectOf(api, await api.request('GET', path`vhosts/${name}`));
+  return expectObject(api, await api.request('GET', path`vhosts/${name}`));
 }
 
 /** Creates or updates a virtual host. The user that `api` logs in as gets full permissions on a new one. */
@@ -60,23 +60,23 @@ export async function startVhost(api: ManagementApi, name: string, node: string)
 /** Deletes a virtual host and its contents. Throws NotFound, or ApiRefused (412) if it is protected from deletion. */
 export async function deleteVhost(api: ManagementApi, name: string): Promise<void> {
   for (;;) {
-    const began = Date.now();
+    const startedAt = Date.now();
     try {
       await api.request('DELETE', path`vhosts/${name}`);
       return;
     } catch (error) {
       // The server stops deleting when it closes the connection, and resumes on the next request.
-      if (!wasCut(error) || Date.now() - began < shortestCut) throw error;
-      if (!(await isThere(api, name, error))) return;
+      if (!isConnectionLost(error) || Date.now() - startedAt < minSlowDeletionMs) throw error;
+      if (!(await vhostExists(api, name, error))) return;
     }
   }
 }
 
 /** In ms. An earlier disconnect is not caused by a slow deletion. */
-const shortestCut = 1000;
+const minSlowDeletionMs = 1000;
 
 /** Checks whether the virtual host exists. Throws the original `failure` if the API is unavailable. */
-async function isThere(api: ManagementApi, name: string, failure: Error): Promise<boolean> {
+async function vhostExists(api: ManagementApi, name: string, failure: Error): Promise<boolean> {
   try {
     return await isFound(getVhost(api, name));
   } catch (error) {

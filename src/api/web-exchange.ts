@@ -1,15 +1,15 @@
 import { Interrupted, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 import { stopwatch } from '../stopwatch.js';
-import type { LineSettings } from './api-settings.js';
-import { decompressed, readText } from './body.js';
-import { limitTo } from './deadline.js';
-import { serverOf } from './endpoint.js';
+import type { HttpConnectionSettings } from './api-settings.js';
+import { decompressBody, readText } from './body.js';
+import { startDeadline } from './deadline.js';
+import { endpointFromUrl } from './endpoint.js';
 import { NoTokenNow } from './errors.js';
-import { explainBody, explainExchange } from './exchange-errors.js';
+import { explainBodyError, explainRequestError } from './exchange-errors.js';
 import { parseJson } from './json.js';
 
 /** A request to a server other than a broker: a form to POST or a document to GET. */
-export interface WebRequest extends LineSettings {
+export interface WebRequest extends HttpConnectionSettings {
   readonly url: string;
   readonly form?: Readonly<Record<string, string>>;
   readonly authorization?: string;
@@ -17,7 +17,7 @@ export interface WebRequest extends LineSettings {
   readonly debug?: ((line: string) => void) | undefined;
 }
 
-export interface WebAnswer {
+export interface WebResponse {
   readonly status: number;
   /** The parsed body; empty if it is not a JSON object. */
   readonly answer: Readonly<Record<string, unknown>>;
@@ -27,43 +27,43 @@ export interface WebAnswer {
  * Sends the request. Login depends on this server, so a failure throws NotPermitted, or NoTokenNow if it may be
  * temporary. Throws Interrupted when `signal` aborts.
  */
-export async function webExchange(request: WebRequest): Promise<WebAnswer> {
+export async function sendWebRequest(request: WebRequest): Promise<WebResponse> {
   const { url, form, debug } = request;
   const method = form === undefined ? 'GET' : 'POST';
   // Show neither the query nor the form: both may contain secrets.
-  const shown = `${method} ${url.replace(/\?.*/, '?…')}`;
+  const label = `${method} ${url.replace(/\?.*/, '?…')}`;
   const elapsed = stopwatch();
   try {
-    const found = await exchange(request, method, shown);
-    debug?.(`${shown} -> ${found.status} (${Math.round(elapsed())} ms)`);
-    return found;
+    const response = await send(request, method, label);
+    debug?.(`${label} -> ${response.status} (${Math.round(elapsed())} ms)`);
+    return response;
   } catch (cause) {
     if (cause instanceof Interrupted) throw cause;
     const reason = cause instanceof Error ? cause.message : String(cause);
-    debug?.(`${shown} -> ${reason}`);
-    const isAway = cause instanceof Unavailable || cause instanceof TimedOut;
-    throw new (isAway ? NoTokenNow : NotPermitted)(`could not get a login token: ${reason}`, {
-      hint: `the request was ${shown}`,
+    debug?.(`${label} -> ${reason}`);
+    const isTemporary = cause instanceof Unavailable || cause instanceof TimedOut;
+    throw new (isTemporary ? NoTokenNow : NotPermitted)(`could not get a login token: ${reason}`, {
+      hint: `the request was ${label}`,
       cause,
     });
   }
 }
 
-async function exchange(request: WebRequest, method: 'GET' | 'POST', shown: string): Promise<WebAnswer> {
-  const endpoint = serverOf(new URL(request.url));
+async function send(request: WebRequest, method: 'GET' | 'POST', label: string): Promise<WebResponse> {
+  const endpoint = endpointFromUrl(new URL(request.url));
   const { Transport } = await import('./transport.js');
   const transport = new Transport(endpoint, request);
-  const limit = limitTo(30_000, request.signal, shown);
+  const limit = startDeadline(30_000, request.signal, label);
   try {
     const answer = await transport
       .send({ ...prepare(request), method, signal: limit.signal })
       .catch((error: unknown) => {
-        throw limit.signal.aborted ? limit.signal.reason : explainExchange(error, endpoint, request);
+        throw limit.signal.aborted ? limit.signal.reason : explainRequestError(error, endpoint, request);
       });
-    const text = await readText(decompressed(answer), 1 << 20).catch((error: unknown) => {
-      throw limit.signal.aborted ? limit.signal.reason : explainBody(error, endpoint);
+    const text = await readText(decompressBody(answer), 1 << 20).catch((error: unknown) => {
+      throw limit.signal.aborted ? limit.signal.reason : explainBodyError(error, endpoint);
     });
-    return { status: answer.status, answer: objectIn(text) };
+    return { status: answer.status, answer: parseObject(text) };
   } finally {
     limit.end();
     await transport.close();
@@ -83,10 +83,10 @@ function prepare({ url, form, authorization }: WebRequest) {
   };
 }
 
-function objectIn(text: string): Readonly<Record<string, unknown>> {
+function parseObject(text: string): Readonly<Record<string, unknown>> {
   try {
-    const found = parseJson(text);
-    return typeof found === 'object' && found !== null && !Array.isArray(found) ? { ...found } : {};
+    const parsed = parseJson(text);
+    return typeof parsed === 'object' && parsed !== null && !Array.isArray(parsed) ? { ...parsed } : {};
   } catch {
     // A gateway's error page; the status is enough.
     return {};

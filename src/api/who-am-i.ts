@@ -1,20 +1,20 @@
 import { type ManagementApi, path } from './management-api.js';
-import { objectOf } from './shapes.js';
+import { expectObject } from './shapes.js';
 
 /** The name of the user that `api` logs in as, as the broker knows it. */
 export async function whoAmI(api: ManagementApi): Promise<string> {
-  return (await getOwnUser(api)).name;
+  return (await getCurrentUser(api)).name;
 }
 
-export interface User {
+export interface CurrentUser {
   readonly name: string;
   /** `administrator`, `monitoring`, … */
   readonly tags: readonly string[];
 }
 
 /** The user that `api` logs in as. */
-export async function getOwnUser(api: ManagementApi): Promise<User> {
-  const { name = '', tags = [] } = objectOf<{ readonly name?: string; readonly tags?: string | readonly string[] }>(
+export async function getCurrentUser(api: ManagementApi): Promise<CurrentUser> {
+  const { name = '', tags = [] } = expectObject<{ readonly name?: string; readonly tags?: string | readonly string[] }>(
     api,
     await api.request('GET', path`whoami`),
   );

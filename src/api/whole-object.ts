@@ -1,7 +1,7 @@
-import { isVisible, Nesting, openBrace, visibleText } from './nesting.js';
+import { isNonWhitespace, NestingScanner, openBrace, trimmedText } from './nesting.js';
 
 /** The caller's error factories for a malformed body. */
-export interface Faults {
+export interface JsonBodyErrors {
   /** `text` is the unexpected content. */
   notJson(text: string): Error;
   cutShort(): Error;
@@ -11,27 +11,30 @@ export interface Faults {
  * Streams a body that must be one JSON object. Throws before the first chunk if it starts with anything else, and after
  * the last if the object is unclosed: a proxy may end a body cleanly but too early.
  */
-export function wholeObject(chunks: AsyncIterable<Uint8Array>, faults: Faults): AsyncGenerator<Uint8Array, void> {
-  return whole(chunks, openBrace, new Nesting(), faults);
+export function streamJsonObject(
+  chunks: AsyncIterable<Uint8Array>,
+  errors: JsonBodyErrors,
+): AsyncGenerator<Uint8Array, void> {
+  return streamJsonValue(chunks, openBrace, new NestingScanner(), errors);
 }
 
 /** Streams a body that must be one JSON value starting with `opening`. Yields each chunk after `nesting` has scanned it. */
-export async function* whole(
+export async function* streamJsonValue(
   chunks: AsyncIterable<Uint8Array>,
   opening: number | undefined,
-  nesting: Nesting,
-  faults: Faults,
+  nesting: NestingScanner,
+  errors: JsonBodyErrors,
 ): AsyncGenerator<Uint8Array, void> {
-  let begun = false;
+  let started = false;
   for await (const chunk of chunks) {
-    const first = chunk.find(isVisible);
-    if (!begun && first === undefined) continue;
-    if (!begun && first !== opening) throw faults.notJson(visibleText(chunk));
-    begun = true;
-    const beyond = nesting.read(chunk);
-    if (beyond.some(isVisible)) throw faults.notJson(visibleText(beyond));
+    const first = chunk.find(isNonWhitespace);
+    if (!started && first === undefined) continue;
+    if (!started && first !== opening) throw errors.notJson(trimmedText(chunk));
+    started = true;
+    const trailing = nesting.read(chunk);
+    if (trailing.some(isNonWhitespace)) throw errors.notJson(trimmedText(trailing));
     yield chunk;
   }
-  if (!begun) throw faults.notJson('');
-  if (!nesting.ended) throw faults.cutShort();
+  if (!started) throw errors.notJson('');
+  if (!nesting.ended) throw errors.cutShort();
 }

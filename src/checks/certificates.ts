@@ -1,13 +1,13 @@
 import { commandToType } from '../advice.js';
 import { ApiUnavailable } from '../api/errors.js';
-import { healthCheckIfAny } from '../api/health.js';
+import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
 import type { Node } from '../cluster/cluster.js';
 import { CheckFailed } from '../errors.js';
 import { eachNode } from './each-node.js';
 import { type HealthFinding, type Outcome, outcome } from './finding.js';
-import { askOwnTool } from './node-queries.js';
+import { askNodeTool } from './node-queries.js';
 import type { AnsweringNode, Snapshot } from './snapshot.js';
 import { levelOf, type Thresholds } from './thresholds.js';
 
@@ -31,7 +31,7 @@ async function expiringOn({ node, name }: AnsweringNode, days: number): Promise<
 /** Returns undefined before 3.8.10 and on a server error, which a listener without cacertfile causes up to 4.0.5. */
 async function overHttp({ api }: Node, days: number): Promise<Readonly<Record<string, unknown>> | undefined> {
   try {
-    return (await healthCheckIfAny(api, path`health/checks/certificate-expiration/${String(days)}/days`))?.answer;
+    return (await healthCheckIfSupported(api, path`health/checks/certificate-expiration/${String(days)}/days`))?.answer;
   } catch (error) {
     if (error instanceof ApiUnavailable && error.why === 'server') return undefined;
     throw error;
@@ -43,7 +43,7 @@ async function viaNodeTool(
   days: number,
 ): Promise<Readonly<Record<string, unknown>>> {
   const words = ['check_certificate_expiration', '--within', String(days), '--unit', 'days'];
-  const { code, json, stderr } = await askOwnTool(member, 'rabbitmq-diagnostics', ...words);
+  const { code, json, stderr } = await askNodeTool(member, 'rabbitmq-diagnostics', ...words);
   if (code === 0 || Array.isArray(json.expired)) return json;
   throw new CheckFailed(`rabbitmq-diagnostics ${words[0]} failed on ${member.name} with code ${code}`, {
     hint: stderr,

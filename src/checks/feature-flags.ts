@@ -2,7 +2,7 @@ import { commandToType } from '../advice.js';
 import { type FeatureFlag, listFeatureFlags } from '../api/feature-flags.js';
 import { firstNode } from './each-node.js';
 import { type HealthFinding, type Outcome, outcome } from './finding.js';
-import { listed } from './message-parts.js';
+import { joinNames } from './message-parts.js';
 import { answering, type Snapshot } from './snapshot.js';
 
 /** Finds disabled stable feature flags. `versions` are the RabbitMQ versions that the nodes run. */
@@ -15,7 +15,7 @@ export function checkStableFlags(
   const disabled = flags.filter(({ state, stability }) => state === 'disabled' && stability === 'stable');
   const names = disabled.flatMap(({ name }) => name ?? []);
   if (names.length === 0) return [];
-  const message = `stable feature flags are off: ${listed(names)}`;
+  const message = `stable feature flags are off: ${joinNames(names)}`;
   return [{ check: 'feature-flags', level: 'warning', names, message, advice: enableFlagsText(disabled) }];
 }
 

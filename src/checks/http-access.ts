@@ -1,8 +1,8 @@
 import { lookup } from 'node:dns/promises';
 import { connect } from 'node:net';
 import { ApiUnavailable, tagHint } from '../api/errors.js';
-import { getOverview, identity } from '../api/overview.js';
-import { getOwnUser } from '../api/who-am-i.js';
+import { getOverview, identityColumns } from '../api/overview.js';
+import { getCurrentUser } from '../api/who-am-i.js';
 import type { Node } from '../cluster/cluster.js';
 import type { NodeSettings } from '../config/settings.js';
 import { type CliError, NotPermitted, Unavailable } from '../errors.js';
@@ -20,12 +20,12 @@ export async function checkHttpAccess({ api }: Node, settings: NodeSettings): Pr
   if (connection.some(({ level }) => level === 'failed')) return { title, items: connection };
   const answered = await attempt(
     'HTTP',
-    () => getOverview(api, identity),
+    () => getOverview(api, identityColumns),
     ({ node, rabbitmq_version: version }) => ok('HTTP', `${node} answers, RabbitMQ ${version}`),
   );
   if (answered.error !== undefined)
     return { title, items: [...connection, ...classifyFailure(answered.item, answered.error)] };
-  const user = await attempt('user', () => getOwnUser(api), checkUserTags);
+  const user = await attempt('user', () => getCurrentUser(api), checkUserTags);
   return { title, items: [...connection, answered.item, user.item] };
 }
 

@@ -4,19 +4,19 @@ import { path } from '../api/management-api.js';
 import { listQueues, type Queue } from '../api/queues.js';
 import { NotFound } from '../errors.js';
 import type { HealthFinding } from './finding.js';
-import { listed } from './message-parts.js';
+import { joinNames } from './message-parts.js';
 import type { NamedNode } from './node-queries.js';
 import { type CriticalQueue, queuesInAnswer } from './quorum.js';
 
 /** Describes queues that are down or have no leader. */
 export const leaderlessFinding = (names: readonly string[]): HealthFinding => ({
   ...{ check: 'leaders', level: 'critical', names },
-  message: `queues without a leader, or down: ${listed(names)}`,
+  message: `queues without a leader, or down: ${joinNames(names)}`,
   advice: `Start the nodes that have their replicas. List those nodes: ${commandToType('list_queues', ['name', 'type', 'state', 'members'])}`,
 });
 
 /** Returns the queues and streams that have no leader or are not running, as `VHOST NAME`. Throws API errors. */
-export async function leaderless(via: NamedNode): Promise<readonly string[]> {
+export async function listLeaderlessQueues(via: NamedNode): Promise<readonly string[]> {
   const queues = await listQueues(via.node.api, undefined, ['type', 'state', 'leader', 'node']);
   return queues.filter(isLeaderless).map(({ vhost, name }) => `${vhost} ${name}`);
 }

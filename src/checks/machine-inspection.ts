@@ -54,7 +54,7 @@ export async function inspectMachine({ host, name }: Node, apiOnly: boolean): Pr
       runAsRoot(host, ['sh', '-c', factsScript], { deadline: 30_000 }).then(({ stdout }) => parseFacts(stdout)),
     ),
     unlessFailed(clockOffset(host)),
-    unlessFailed(lastWords({ host, name })),
+    unlessFailed(readLogTail({ host, name })),
   ]);
   return {
     items: [login.item, root.item],
@@ -116,7 +116,7 @@ function parsePackage({
 }
 
 /** Returns the tail of a broker's output: the systemd journal, then its newest log files. Throws the errors of `runAsRoot`. */
-export async function lastWords({ host, name }: Pick<Node, 'host' | 'name'>): Promise<string> {
+export async function readLogTail({ host, name }: Pick<Node, 'host' | 'name'>): Promise<string> {
   return (await runAsRoot(host, ['sh', '-c', logScript, 'rabbitctl', name], { deadline: 30_000 })).stdout;
 }
 

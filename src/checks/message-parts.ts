@@ -2,7 +2,7 @@ import type { Queue } from '../api/queues.js';
 import type { CliError } from '../errors.js';
 
 /** Lists the first five names and counts the rest. */
-export const listed = (names: readonly string[]): string =>
+export const joinNames = (names: readonly string[]): string =>
   names.slice(0, 5).join(', ') + (names.length > 5 ? ` and ${names.length - 5} more` : '');
 
 /** Returns `orders in /shop`, or just the name if the virtual host is the default or absent. */

@@ -2,7 +2,7 @@ import { commandToType } from '../advice.js';
 import { path } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
 import type { HealthFinding } from './finding.js';
-import { demandOfOwnTool, failedServerCheck, type NamedNode } from './node-queries.js';
+import { askNodeToolOrThrow, failedServerCheck, type NamedNode } from './node-queries.js';
 
 /** Checks that this node's metadata store exists and has data (reported since 4.0.6). */
 export async function checkMetadataStore({ node, name }: NamedNode): Promise<readonly HealthFinding[]> {
@@ -33,7 +33,7 @@ export async function metadataStoreProblem(member: NamedNode): Promise<string | 
  * every member. Throws the node tool's errors (`rabbitmq-diagnostics metadata_store_status`).
  */
 export async function metadataGroupProblem(via: NamedNode, members: readonly string[]): Promise<string | undefined> {
-  const { json } = await demandOfOwnTool(via, 'rabbitmq-diagnostics', 'metadata_store_status');
+  const { json } = await askNodeToolOrThrow(via, 'rabbitmq-diagnostics', 'metadata_store_status');
   const rows = Object.values(json).map(asRecord);
   const states = new Map(rows.map((row) => [String(row['Node Name']), String(row['Raft State'])]));
   const leaders = [...states.values()].filter((state) => state === 'leader').length;

@@ -2,20 +2,20 @@ import { commandToType } from '../advice.js';
 import { listQueues, type Queue } from '../api/queues.js';
 import { asRecord } from '../api/shapes.js';
 import type { HealthFinding } from './finding.js';
-import { listed } from './message-parts.js';
-import { type NamedNode, runs } from './node-queries.js';
+import { joinNames } from './message-parts.js';
+import { type NamedNode, runsAtLeast } from './node-queries.js';
 import { type CriticalQueue, criticalQueues } from './quorum.js';
 
 /** Describes queues with unsynchronised mirrors. */
 export const staleMirrorsFinding = (names: readonly string[]): HealthFinding => ({
   ...{ check: 'mirrors', level: 'warning', names },
-  message: `mirrored queues have mirrors that are not synchronised: ${listed(names)}`,
+  message: `mirrored queues have mirrors that are not synchronised: ${joinNames(names)}`,
   advice: `Wait until consumers have emptied them, or synchronise each queue, which blocks it meanwhile: ${commandToType('sync_queue', ['NAME'])}`,
 });
 
 /** Classic queues whose mirrors are not synchronised; none from 4.0 on, which has no mirrors. */
 export async function mirrorCritical(member: NamedNode): Promise<readonly CriticalQueue[]> {
-  if (await runs(member, '4.0.0')) return [];
+  if (await runsAtLeast(member, '4.0.0')) return [];
   return criticalQueues(member, 'node-is-mirror-sync-critical', 'check_if_node_is_mirror_sync_critical');
 }
 
@@ -23,7 +23,7 @@ export async function mirrorCritical(member: NamedNode): Promise<readonly Critic
  * True if new mirrors of a classic queue (before 4.0) synchronise automatically. By default they lack the older
  * messages until those are consumed or the queue is synchronised manually.
  */
-export const isFilledByItself = ({ effective_policy_definition: policy }: Queue): boolean =>
+export const syncsAutomatically = ({ effective_policy_definition: policy }: Queue): boolean =>
   asRecord(policy)['ha-sync-mode'] === 'automatic';
 
 /** True if the queue has an unsynchronised mirror. */
@@ -31,13 +31,13 @@ export const hasStaleMirror = ({ slave_nodes: all, synchronised_slave_nodes: syn
   Array.isArray(all) && all.length > (Array.isArray(synchronised) ? synchronised.length : 0);
 
 /** True if the queue's mirrors are synchronising, or were 5 s ago. Needs the columns state and sync_messages. */
-export const isInFilling = ({ state = '', sync_messages: sent }: Queue): boolean =>
+export const isSyncing = ({ state = '', sync_messages: sent }: Queue): boolean =>
   // 3.13 reports "running" even during synchronisation.
   state.includes('syncing') || sent !== undefined;
 
 /** Returns the queues whose mirrors are synchronising or will do so automatically, as `VHOST\0NAME`. Throws API errors. */
-export async function queuesInFilling({ node }: NamedNode): Promise<ReadonlySet<string>> {
+export async function listSyncingQueues({ node }: NamedNode): Promise<ReadonlySet<string>> {
   const queues = await listQueues(node.api, undefined, ['state', 'sync_messages', 'effective_policy_definition']);
-  const filling = queues.filter((queue) => isInFilling(queue) || isFilledByItself(queue));
+  const filling = queues.filter((queue) => isSyncing(queue) || syncsAutomatically(queue));
   return new Set(filling.map(({ vhost, name }) => `${vhost}\0${name}`));
 }

@@ -1,6 +1,6 @@
 import { ApiRefused } from '../api/errors.js';
 import type { Path } from '../api/management-api.js';
-import { getOverview, identity } from '../api/overview.js';
+import { getOverview, identityColumns } from '../api/overview.js';
 import { asRecord } from '../api/shapes.js';
 import { compareVersions } from '../cluster/capabilities.js';
 import type { Node } from '../cluster/cluster.js';
@@ -24,7 +24,7 @@ export interface ToolAnswer {
  * Runs the node tool with JSON output. Accepts any exit code, because health checks answer with it. Throws the errors
  * of `Node.tool`.
  */
-export async function askOwnTool({ node }: NamedNode, tool: string, ...words: readonly string[]): Promise<ToolAnswer> {
+export async function askNodeTool({ node }: NamedNode, tool: string, ...words: readonly string[]): Promise<ToolAnswer> {
   const { code, stdout, stderr } = await node.tool(tool, [...words, '--formatter', 'json'], {
     quiet: true,
     deadline: 120_000,
@@ -33,13 +33,13 @@ export async function askOwnTool({ node }: NamedNode, tool: string, ...words: re
   return { code, json: asRecord(parseToolJson(stdout) ?? parseToolJson(stderr)), stderr: stderr.trim() };
 }
 
-/** Like `askOwnTool`, but throws CheckFailed with the node tool's output on a non-zero exit code. */
-export async function demandOfOwnTool(
+/** Like `askNodeTool`, but throws CheckFailed with the node tool's output on a non-zero exit code. */
+export async function askNodeToolOrThrow(
   member: NamedNode,
   tool: string,
   ...words: readonly string[]
 ): Promise<ToolAnswer> {
-  const answer = await askOwnTool(member, tool, ...words);
+  const answer = await askNodeTool(member, tool, ...words);
   if (answer.code === 0) return answer;
   throw new CheckFailed(`${tool} ${words[0] ?? ''} failed on ${member.name} with code ${answer.code}`, {
     node: member.name,
@@ -52,11 +52,11 @@ export async function demandOfOwnTool(
  * errors.
  */
 export async function runningVersion({ node }: NamedNode): Promise<string> {
-  return (await getOverview(node.api, identity)).rabbitmq_version ?? '';
+  return (await getOverview(node.api, identityColumns)).rabbitmq_version ?? '';
 }
 
 /** Whether the member runs this version or a newer one. */
-export async function runs(member: NamedNode, version: string): Promise<boolean> {
+export async function runsAtLeast(member: NamedNode, version: string): Promise<boolean> {
   return compareVersions(await runningVersion(member), version) >= 0;
 }
 

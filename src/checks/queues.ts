@@ -3,7 +3,7 @@ import { type Queue, queueItems } from '../api/queues.js';
 import { firstNode } from './each-node.js';
 import { type HealthFinding, mergeOutcomes, type Outcome } from './finding.js';
 import { isLeaderless, leaderlessFinding, withoutElectedLeader } from './leaders.js';
-import { listed, queueName, queueNames } from './message-parts.js';
+import { joinNames, queueName, queueNames } from './message-parts.js';
 import { hasStaleMirror, staleMirrorsFinding } from './mirrors.js';
 import type { Snapshot } from './snapshot.js';
 import { formatNumber, levelOf, type Thresholds, thresholdText } from './thresholds.js';
@@ -73,7 +73,7 @@ function thresholdFindings(
   const level = levelOf(check, most, limits);
   if (level === 'ok' || most === undefined) return [];
   const names = sorted.map(({ name }) => name);
-  const shown = listed(sorted.map(({ name, count }) => `${name} (${formatNumber(count)})`));
+  const shown = joinNames(sorted.map(({ name, count }) => `${name} (${formatNumber(count)})`));
   const what = check === 'queue-length' ? 'messages' : 'unacknowledged messages';
   const threshold = thresholdText(check, sorted.length > 1 ? 'warning' : level, limits);
   return [

@@ -4,8 +4,8 @@ import { listQueues, type Queue } from '../api/queues.js';
 import { asRecord } from '../api/shapes.js';
 import { CheckFailed, NotFound } from '../errors.js';
 import type { HealthFinding } from './finding.js';
-import { listed, queueNames } from './message-parts.js';
-import { askOwnTool, type NamedNode, runs } from './node-queries.js';
+import { joinNames, queueNames } from './message-parts.js';
+import { askNodeTool, type NamedNode, runsAtLeast } from './node-queries.js';
 import { replicaAdvice, withMembers } from './replica-commands.js';
 
 /**
@@ -26,12 +26,12 @@ export async function checkQuorum(
   const finding = { check: 'quorum', level: 'warning', node: member.name } as const;
   const found: HealthFinding[] = [];
   if (tooFew.length > 0) {
-    const message = `queues have too few replicas to stay available without this node: ${listed(tooFew)}`;
+    const message = `queues have too few replicas to stay available without this node: ${joinNames(tooFew)}`;
     const advice = replicaAdvice(withMembers(structural, queues, members), members).join('\n');
     found.push({ ...finding, lasting: 'structural', names: tooFew, message, advice });
   }
   if (degraded.length > 0) {
-    const message = `queues would lose their majority without this node: ${listed(degraded)}`;
+    const message = `queues would lose their majority without this node: ${joinNames(degraded)}`;
     const advice = 'Their other replicas are down or behind: bring those back, and stop no other node until then.';
     found.push({ ...finding, lasting: 'transient', names: degraded, message, advice });
   }
@@ -77,7 +77,7 @@ export async function criticalQueues(
 }
 
 async function viaNodeTool(member: NamedNode, command: string): Promise<readonly CriticalQueue[]> {
-  const { code, json, stderr } = await askOwnTool(member, 'rabbitmq-queues', command);
+  const { code, json, stderr } = await askNodeTool(member, 'rabbitmq-queues', command);
   if (code === 0) return [];
   if (code !== 69 || !Array.isArray(json.queues)) {
     throw new CheckFailed(`rabbitmq-queues ${command} failed on ${member.name} with code ${code}`, {
@@ -106,7 +106,7 @@ export function queuesInAnswer(answer: Readonly<Record<string, unknown>>, reason
  * forgotten nodes, and with RabbitMQ's internal Raft components in a two-node cluster. `nodes` are the cluster's
  * members. Throws API errors.
  */
-export async function structuralOf(
+export async function findUnderReplicated(
   critical: readonly CriticalQueue[],
   via: NamedNode,
   nodes: readonly string[],
@@ -115,7 +115,7 @@ export async function structuralOf(
   return underReplicated(critical, await listQueues(via.node.api, undefined, ['type', 'members']), nodes);
 }
 
-/** Like `structuralOf`, with the queues and their members already fetched. */
+/** Like `findUnderReplicated`, with the queues and their members already fetched. */
 export function underReplicated(
   critical: readonly CriticalQueue[],
   queues: readonly Queue[],
@@ -133,7 +133,7 @@ export function underReplicated(
  * Throws the node tool's errors.
  */
 export async function initialSyncPending(member: NamedNode): Promise<boolean> {
-  if (!(await runs(member, '3.13.0'))) return false;
+  if (!(await runsAtLeast(member, '3.13.0'))) return false;
   const check = 'check_if_new_quorum_queue_replicas_have_finished_initial_sync';
-  return (await askOwnTool(member, 'rabbitmq-queues', check)).code !== 0;
+  return (await askNodeTool(member, 'rabbitmq-queues', check)).code !== 0;
 }

@@ -2,7 +2,7 @@ import { commandOnMachine, commandToType } from '../advice.js';
 import { ApiUnavailable, NoConnectionInTime } from '../api/errors.js';
 import { NotPermitted, TimedOut } from '../errors.js';
 import { type HealthFinding, type Outcome, outcome } from './finding.js';
-import { listed } from './message-parts.js';
+import { joinNames } from './message-parts.js';
 import { answering, type NodeAnswers, rowOf, type Snapshot } from './snapshot.js';
 
 /**
@@ -20,7 +20,7 @@ export function checkReach({ nodes }: Snapshot, members: readonly string[], isOu
     found.map((member) => findingOf(member, nodes, waiting)),
     waiting.map(({ name: node }) => ({
       ...{ check: 'reach', node },
-      reason: `it answers local requests, but cluster-wide requests wait for ${listed(hanging)}`,
+      reason: `it answers local requests, but cluster-wide requests wait for ${joinNames(hanging)}`,
     })),
   );
 }
@@ -29,7 +29,7 @@ function findingOf(member: NodeAnswers, nodes: readonly NodeAnswers[], waiting: 
   const finding = { check: 'reach', level: 'critical', node: member.name } as const;
   const reason = member.problem?.message ?? 'no answer';
   if (hangs(member)) {
-    const others = waiting.length === 0 ? '' : `, and ${listed(waiting.map(({ name }) => name))} wait for it`;
+    const others = waiting.length === 0 ? '' : `, and ${joinNames(waiting.map(({ name }) => name))} wait for it`;
     return {
       ...finding,
       message: `hangs: its port accepts connections but does not answer${others}`,

@@ -10,7 +10,7 @@ export interface Replicated {
 }
 
 /** Maximum number of commands of one kind in a message. */
-export const eachUpTo = 5;
+export const maxAdvisedCommands = 5;
 
 /** Gives a node a replica of this queue or stream. */
 export const replicaCommand = ({ name, vhost, type }: Omit<Replicated, 'members'>, node: string): string =>
@@ -36,8 +36,8 @@ export function replicaAdvice(queues: readonly Replicated[], nodes: readonly str
   }
   return [
     'To give them more replicas:',
-    ...commands.slice(0, eachUpTo).map((line) => `  ${line}`),
-    ...(commands.length > eachUpTo ? ['  and likewise for the others'] : []),
+    ...commands.slice(0, maxAdvisedCommands).map((line) => `  ${line}`),
+    ...(commands.length > maxAdvisedCommands ? ['  and likewise for the others'] : []),
   ];
 }
 

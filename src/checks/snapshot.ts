@@ -1,5 +1,5 @@
 import { type ClusterNode, listNodes } from '../api/nodes.js';
-import { getWholeOverview, type Overview } from '../api/overview.js';
+import { getFullOverview, type Overview } from '../api/overview.js';
 import { whoAmI } from '../api/who-am-i.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { CliError, Interrupted } from '../errors.js';
@@ -50,7 +50,7 @@ async function askNode(node: Node): Promise<NodeAnswers> {
     () => false,
   );
   try {
-    const [overview, view] = await Promise.all([getWholeOverview(api), listNodes(api, columns)]);
+    const [overview, view] = await Promise.all([getFullOverview(api), listNodes(api, columns)]);
     return { name, node, overview, view, speaks: true };
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;

@@ -2,7 +2,7 @@ import { commandToType } from '../advice.js';
 import { path } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
 import type { HealthFinding } from './finding.js';
-import { listed } from './message-parts.js';
+import { joinNames } from './message-parts.js';
 import { failedServerCheck, type NamedNode } from './node-queries.js';
 
 /** Finds virtual hosts that are down on this node. */
@@ -12,7 +12,7 @@ export async function checkVhosts({ node, name }: NamedNode): Promise<readonly H
   return [
     {
       ...{ check: 'vhosts', level: 'critical', node: name, names: down },
-      message: `virtual hosts are down: ${listed(down)}`,
+      message: `virtual hosts are down: ${joinNames(down)}`,
       advice: [
         `To find the cause: ${commandToType('log_tail', [], { node: name })}`,
         ...down

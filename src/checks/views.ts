@@ -1,7 +1,7 @@
 import { type ClusterNode, listNodes } from '../api/nodes.js';
 import { asRecord } from '../api/shapes.js';
 import { CheckFailed, CliError } from '../errors.js';
-import { demandOfOwnTool, type NamedNode } from './node-queries.js';
+import { askNodeToolOrThrow, type NamedNode } from './node-queries.js';
 
 /** A node as seen by a peer or by itself. */
 export interface NodeView {
@@ -67,7 +67,7 @@ export async function isDrained(member: NamedNode, peers: readonly NamedNode[]):
 }
 
 async function drainedByTool(via: NamedNode): Promise<ReadonlySet<string>> {
-  const { json } = await demandOfOwnTool(via, 'rabbitmqctl', 'cluster_status');
+  const { json } = await askNodeToolOrThrow(via, 'rabbitmqctl', 'cluster_status');
   const states = Object.entries(asRecord(json.maintenance_status));
   // "not under maintenance", "marked for maintenance"; up to 3.12 with colours in it.
   return new Set(states.filter(([, text]) => !/not under/.test(String(text))).map(([name]) => name));

@@ -4,16 +4,16 @@ import { DataError, UsageError } from '../errors.js';
 export const isAmount = (word: string): boolean => /^[+-]?\d+(?:[kmgtp]?i?b?)$/i.test(word);
 
 /** Parses an integer or float as Elixir does; otherwise returns NaN. */
-export const fractionOf = (word: string): number =>
+export const parseFraction = (word: string): number =>
   /^[+-]?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i.test(word) ? Number(word) : Number.NaN;
 
 /** Throws UsageError if the argument is missing. */
-export function needed(word: string | undefined, what: string): string {
-  if (word === undefined) throw new UsageError(`not enough arguments: ${what} is missing`);
+export function requireArgument(word: string | undefined, name: string): string {
+  if (word === undefined) throw new UsageError(`not enough arguments: ${name} is missing`);
   return word;
 }
 
 /** Throws DataError, because rabbitmqctl exits with 65. */
-export function refuse(what: string): never {
-  throw new DataError(`Bad argument: ${what}`);
+export function throwBadArgument(problem: string): never {
+  throw new DataError(`Bad argument: ${problem}`);
 }

@@ -1,5 +1,5 @@
 /** Returns the requested formatter; --json overrides --formatter. Undefined means the command's default. */
-export function askedFormatter({
+export function requestedFormatter({
   json,
   formatter,
 }: {

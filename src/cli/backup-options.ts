@@ -1,4 +1,4 @@
-import { flag, ours, words } from './input.js';
+import { flag, rabbitctlOnly, words } from './input.js';
 import { nodeFlags, restartNodeFlags } from './node-operation-options.js';
 import { rollingFlags } from './rolling-options.js';
 
@@ -7,13 +7,13 @@ export const backupArguments = {
   directory: words('a new local directory; or plan DIRECTORY; or status, resume, abort, history [RUN]'),
 } as const;
 
-const { 'backup-dir': _, 'cold-backup': __, ...asForRestart } = restartNodeFlags;
+const { 'backup-dir': _, 'cold-backup': __, ...coldBackupFlags } = restartNodeFlags;
 
 /** Options of `backup`. With --cold, the options for restarting a node also apply. */
 export const backupFlags = {
-  cold: ours(flag('include the data directories: stop, copy and start one node at a time')),
-  'with-secrets': ours(flag('include private keys and, with --cold, the Erlang cookie')),
-  ...asForRestart,
+  cold: rabbitctlOnly(flag('include the data directories: stop, copy and start one node at a time')),
+  'with-secrets': rabbitctlOnly(flag('include private keys and, with --cold, the Erlang cookie')),
+  ...coldBackupFlags,
 } as const;
 
 /** `restore DIRECTORY`, `restore plan DIRECTORY`, `restore status`. */
@@ -23,10 +23,10 @@ export const restoreArguments = {
 
 /** Options of `restore`. */
 export const restoreFlags = {
-  definitions: ours(flag('import the definitions into a running cluster')),
-  configuration: ours(flag("write each node's configuration files; they apply at its next start")),
-  data: ours(flag("restore each node's data while all nodes are stopped")),
+  definitions: rabbitctlOnly(flag('import the definitions into a running cluster')),
+  configuration: rabbitctlOnly(flag("write each node's configuration files; they apply at its next start")),
+  data: rabbitctlOnly(flag("restore each node's data while all nodes are stopped")),
   nodes: rollingFlags.nodes,
-  'allow-version-skew': ours(flag('write configuration even if a node runs a different RabbitMQ series')),
+  'allow-version-skew': rabbitctlOnly(flag('write configuration even if a node runs a different RabbitMQ series')),
   ...nodeFlags,
 } as const;

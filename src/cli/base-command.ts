@@ -1,24 +1,24 @@
 import { Command, type Config } from '@oclif/core';
-import { adviseAlong } from '../advice.js';
+import { setAdviceRoute } from '../advice.js';
 import type { Cluster, Node, NodeVersion } from '../cluster/cluster.js';
 import type { Settings } from '../config/settings.js';
 import { Interrupted } from '../errors.js';
-import type { Passed, Result } from '../format/result.js';
+import type { PassThroughResult, Result } from '../format/result.js';
 import { adviceRoute } from './advice-route.js';
 import { connect } from './connect.js';
-import type { Context, OwnToolOptions } from './context.js';
+import type { Context, NodeToolOptions } from './context.js';
 import { reportFailure } from './failure.js';
 import { type GlobalFlags, globalFlags } from './global-flags.js';
-import { untilHungUp } from './hang-up.js';
+import { abortOnHangUp } from './hang-up.js';
 import type { Values } from './input.js';
 import { checkManyNodes } from './many-nodes.js';
 import { outputPlan } from './output-plan.js';
-import type { Outside } from './outside.js';
-import { type Input, parseInput } from './parse.js';
+import type { CliProcess } from './outside.js';
+import { type ParsedInput, parseInput } from './parse.js';
 import { Run } from './run.js';
 import type { Section } from './sections.js';
 import type { Arguments, Flags } from './specs.js';
-import { tagForCommand } from './tag-for-command.js';
+import { withRequiredTag } from './tag-for-command.js';
 import { Terminal } from './terminal.js';
 import type { Tool } from './tools.js';
 
@@ -27,20 +27,20 @@ export type CommandClass = Omit<typeof BaseCommand, 'prototype'> &
   (new (
     argv: string[],
     config: Config,
-    outside: Outside,
+    proc: CliProcess,
   ) => BaseCommand);
 
 export type Banner = string | readonly string[] | undefined;
 
-interface Declared {
+interface CommandDeclaration {
   readonly args: object;
   readonly flags: object;
 }
 
-type FlagsOf<T extends Declared> = Values<T['flags']> & GlobalFlags;
+type FlagsOf<T extends CommandDeclaration> = Values<T['flags']> & GlobalFlags;
 
 /** The base of every command. A command declares its input and returns data; this class parses, connects and prints. */
-export abstract class BaseCommand<T extends Declared = Declared> extends Command {
+export abstract class BaseCommand<T extends CommandDeclaration = CommandDeclaration> extends Command {
   static override baseFlags: Flags = globalFlags;
   static override args: Arguments = {};
   static override flags: Flags = {};
@@ -50,19 +50,19 @@ export abstract class BaseCommand<T extends Declared = Declared> extends Command
   /** The node tool that has this command. Commands that only rabbitctl has name none. */
   static tool?: Tool;
   /** The command targets `this.node`, with no failover. */
-  static about?: 'node';
+  static target?: 'node';
   /** Takes --all-nodes, --nodes and --parallel: `run` is called once for each of those members. */
   static allNodes = false;
   /** Accepts --all-nodes but modifies the node, so without that option the user must name a node. */
-  static changes = false;
+  static modifiesNode = false;
   /** Returns rows, and takes --sort, --filter and --limit. */
-  static lists = false;
+  static returnsRows = false;
   /** Only reads, so a node tool may repeat it after any failure. */
   static repeatable = false;
   /** Only the node tool can answer. */
-  static byOwnTool = false;
+  static nodeToolOnly = false;
   /** Keeps connections open for 30 seconds after Ctrl-C, SIGTERM or SIGHUP, for a graceful stop. */
-  static stopsInOrder = false;
+  static stopsGracefully = false;
   /** Treats a closed terminal as Ctrl-C, and still writes its files. */
   static outlivesTerminal = false;
   /** May change the user that rabbitctl logs in as; stderr then says how to log in from now on. */
@@ -85,14 +85,14 @@ export abstract class BaseCommand<T extends Declared = Declared> extends Command
 
   readonly #class = this.constructor as CommandClass;
   readonly #name = (this.id ?? '').replace(':', ' ');
-  #proc: Outside;
-  #input: Input | undefined;
+  #proc: CliProcess;
+  #input: ParsedInput | undefined;
   /** Undefined when the user asked for help. */
   #run: Run | undefined;
 
-  constructor(argv: string[], config: Config, outside: Outside) {
+  constructor(argv: string[], config: Config, proc: CliProcess) {
     super(argv, config);
-    this.#proc = outside;
+    this.#proc = proc;
   }
 
   abstract override run(): Promise<Result>;
@@ -105,7 +105,7 @@ export abstract class BaseCommand<T extends Declared = Declared> extends Command
 
   /** Returns the result when HTTP cannot answer. By default, passes the same arguments to the node tool. */
   fallback(): Result {
-    return this.ownTool();
+    return this.nodeTool();
   }
 
   /** True skips the config file and the environment, so that a mistake there cannot stop this command. */
@@ -125,13 +125,13 @@ export abstract class BaseCommand<T extends Declared = Declared> extends Command
   readonly version = (): Promise<NodeVersion> => this.context.version();
 
   /** Passes the same arguments to the node tool. */
-  readonly ownTool = (options?: OwnToolOptions): Passed => this.context.ownTool(options);
+  readonly nodeTool = (options?: NodeToolOptions): PassThroughResult => this.context.nodeTool(options);
 
   /** oclif's life cycle, which here also prints the Result. Resolves to the exit code, and never exits the process. */
   override async _run<Code = number>(): Promise<Code> {
     const { outlivesTerminal, stopsGracefully } = this.#class;
-    const hangUp = outlivesTerminal || stopsGracefully ? untilHungUp(this.#proc) : undefined;
-    this.#proc = hangUp?.outside ?? this.#proc;
+    const hangUp = outlivesTerminal || stopsGracefully ? abortOnHangUp(this.#proc) : undefined;
+    this.#proc = hangUp?.proc ?? this.#proc;
     try {
       await this.init();
       return (await (this.#run?.execute() ?? this.#showHelp())) as Code;
@@ -145,69 +145,69 @@ export abstract class BaseCommand<T extends Declared = Declared> extends Command
 
   /** Parses the command line and reads the settings. Opens no connection yet. */
   protected override async init(): Promise<void> {
-    const [command, name, outside] = [this.#class, this.#name, this.#proc];
+    const [command, name, proc] = [this.#class, this.#name, this.#proc];
     const input = await parseInput(command, name, this.argv);
     this.#input = input;
     Object.assign(this, { args: input.args, flags: input.flags });
     if (input.flags.help) return;
-    const terminal = new Terminal(outside);
-    const plan = await outputPlan(command, input, outside);
+    const terminal = new Terminal(proc);
+    const plan = await outputPlan(command, input, proc);
     checkManyNodes(command, input.flags);
     this.validate();
-    const { cluster, settings } = await connect(command, name, input, outside, terminal, this.withoutSettings());
+    const { cluster, settings } = await connect(command, name, input, proc, terminal, this.withoutSettings());
     Object.assign(this, { cluster, settings });
-    adviseAlong(adviceRoute(input.flags, settings));
+    setAdviceRoute(adviceRoute(input.flags, settings));
     // With --all-nodes `run` is called for several nodes at once, so each call gets an instance of its own.
     const instance = (context: BaseCommand['context']): BaseCommand =>
-      Object.assign(new command(this.argv, this.config, outside), {
+      Object.assign(new command(this.argv, this.config, proc), {
         args: this.args,
         flags: this.flags,
         cluster,
         settings,
         context,
       });
-    this.#run = new Run({ command, name, input, outside, terminal, cluster, settings, plan, instance });
+    this.#run = new Run({ command, name, input, proc, terminal, cluster, settings, plan, instance });
   }
 
   /** Prints the error and returns its exit code. */
   protected override async catch(thrown: unknown): Promise<number> {
-    const outside = this.#proc;
+    const proc = this.#proc;
     // After Ctrl-C, report any failure as an interruption. Keep a command's own Interrupted, which has more detail.
-    const isInterruption = outside.signal.aborted && !(thrown instanceof Interrupted);
+    const isInterruption = proc.signal.aborted && !(thrown instanceof Interrupted);
     const cause = isInterruption ? new Interrupted('interrupted', { cause: thrown }) : thrown;
-    const error = await tagForCommand(cause, this.#name, this.#class);
+    const error = await withRequiredTag(cause, this.#name, this.#class);
     const onStdout = this.#input && (await this.failureOnStdout?.(error));
     if (onStdout !== undefined) {
-      outside.stdout.write(`${onStdout.line}\n`);
+      proc.stdout.write(`${onStdout.line}\n`);
       return onStdout.exitCode;
     }
     const node = this.#run && this.settings.nodeGiven ? this.settings.nodes[0].name.value : undefined;
-    return reportFailure(error, this.#input, outside, this.argv, node);
+    return reportFailure(error, this.#input, proc, this.argv, node);
   }
 
   protected override async finally(): Promise<void> {
-    adviseAlong();
+    setAdviceRoute();
   }
 
   async #showHelp(): Promise<number> {
     const { RabbitHelp } = await import('./help.js');
     const { stdout } = this.#proc;
-    stdout.write(new RabbitHelp(this.config, stdout).ofCommand(this.#name, this.#class));
+    stdout.write(new RabbitHelp(this.config, stdout).commandHelp(this.#name, this.#class));
     return 0;
   }
 }
 
 /** A command that only reads and returns rows. */
-export abstract class ListCommand<T extends Declared> extends BaseCommand<T> {
-  static override lists = true;
+export abstract class ListCommand<T extends CommandDeclaration> extends BaseCommand<T> {
+  static override returnsRows = true;
   static override repeatable = true;
 }
 
 /** A command that HTTP cannot answer: the node tool gets the same arguments. */
-export abstract class NodeToolCommand<T extends Declared> extends BaseCommand<T> {
-  static override byOwnTool = true;
+export abstract class NodeToolCommand<T extends CommandDeclaration> extends BaseCommand<T> {
+  static override nodeToolOnly = true;
 
   async run(): Promise<Result> {
-    return this.ownTool();
+    return this.nodeTool();
   }
 }

@@ -1,24 +1,24 @@
 import { UsageError } from '../errors.js';
-import { oneOf, option, ours, vhost } from './input.js';
+import { oneOf, option, rabbitctlOnly, vhost } from './input.js';
 import { jsonOption } from './topology-input.js';
 
 /** Options that identify a binding. */
 export const bindingFlags = {
   vhost,
-  source: ours(option('source exchange')),
-  destination: ours(option('destination queue or exchange')),
-  'destination-type': ours(oneOf('destination type', ['queue', 'exchange'], 'queue')),
-  'routing-key': ours({ ...option('routing key; empty by default') }),
-  arguments: ours(jsonOption('binding arguments, as JSON')),
+  source: rabbitctlOnly(option('source exchange')),
+  destination: rabbitctlOnly(option('destination queue or exchange')),
+  'destination-type': rabbitctlOnly(oneOf('destination type', ['queue', 'exchange'], 'queue')),
+  'routing-key': rabbitctlOnly({ ...option('routing key; empty by default') }),
+  arguments: rabbitctlOnly(jsonOption('binding arguments, as JSON')),
 } as const;
 
-interface Given {
+interface BindingInput {
   readonly source: string | undefined;
   readonly destination: string | undefined;
 }
 
 /** Throws UsageError if the source or destination is missing, or the source is the default exchange. */
-export function requireEnds({ source, destination }: Given): void {
+export function requireSourceAndDestination({ source, destination }: BindingInput): void {
   const missing = [
     ...(source === undefined ? ['--source'] : []),
     ...(destination === undefined ? ['--destination'] : []),

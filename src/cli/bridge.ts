@@ -2,8 +2,8 @@
 import { UsageError } from '../errors.js';
 import { globalFlags } from './global-flags.js';
 import type { Flags } from './specs.js';
-import type { TableOfCommands } from './table-of-commands.js';
-import { dashed, separated, takesNextWord, valueOptionsOf } from './value-options.js';
+import type { CommandTable } from './table-of-commands.js';
+import { normaliseDashes, splitShortOptions, takesNextWord, valueOptionsOf } from './value-options.js';
 
 export interface CommandLine {
   /** The presumed command name; undefined if there are only options. */
@@ -14,28 +14,31 @@ export interface CommandLine {
 }
 
 /** Takes the command's name out of the line. Options may precede it, and may separate the two words of `plugins list`. */
-export function commandLine(argv: readonly string[], table: TableOfCommands): CommandLine {
+export function splitCommandLine(argv: readonly string[], table: CommandTable): CommandLine {
   const first = firstWord(argv, table);
   if (!isTopic(first.name, table)) return first;
   const second = firstWord(first.argv, table);
-  const both = `${first.name} ${second.name ?? ''}`;
-  return table.names.includes(both) ? { ...second, name: both } : first;
+  const fullName = `${first.name} ${second.name ?? ''}`;
+  return table.names.includes(fullName) ? { ...second, name: fullName } : first;
 }
 
 /** True for `plugins` of `plugins list`. */
-export const isTopic = (name: string | undefined, { names }: TableOfCommands): boolean =>
+export const isTopic = (name: string | undefined, { names }: CommandTable): boolean =>
   names.some((known) => known.startsWith(`${name} `));
 
-function firstWord(argv: readonly string[], table: TableOfCommands): CommandLine {
-  let taking = globalValueOptions;
+function firstWord(argv: readonly string[], table: CommandTable): CommandLine {
+  let valueOptions = globalValueOptions;
   let at = 0;
   while (/^-./s.test(argv[at] ?? '')) {
-    const word = dashed(argv[at++] ?? '');
+    const word = normaliseDashes(argv[at++] ?? '');
     if (word === '--') break;
     // Command-specific options may also precede the name.
-    if (taking === globalValueOptions && !isGlobal(word))
-      taking = new Set([...taking, ...table.names.flatMap((name) => table.describe(name)?.valueOptions ?? [])]);
-    if (takesNextWord(word, taking)) at++;
+    if (valueOptions === globalValueOptions && !isGlobalOption(word))
+      valueOptions = new Set([
+        ...valueOptions,
+        ...table.names.flatMap((name) => table.describe(name)?.valueOptions ?? []),
+      ]);
+    if (takesNextWord(word, valueOptions)) at++;
   }
   return { name: argv[at], argv: argv.toSpliced(at, 1), before: Math.min(at, argv.length) };
 }
@@ -43,10 +46,10 @@ function firstWord(argv: readonly string[], table: TableOfCommands): CommandLine
 const globalValueOptions = valueOptionsOf(globalFlags);
 
 /** True for a global option or a group of short global options. */
-export const isGlobal = (word: string): boolean =>
-  separated(word, globalValueOptions).every((option) => nameOf(option, globalFlags) !== undefined);
+export const isGlobalOption = (word: string): boolean =>
+  splitShortOptions(word, globalValueOptions).every((option) => findFlagName(option, globalFlags) !== undefined);
 
-export interface Bridged {
+export interface BridgedLine {
   /** One element per option, in oclif's spelling. An option without its value is passed alone, so that oclif reports it. */
   readonly options: readonly string[];
   readonly args: readonly string[];
@@ -58,7 +61,7 @@ export interface Bridged {
  * Respells the arguments after the command name. With `verbatim`, options end at the first positional argument. Throws
  * UsageError.
  */
-export function forOclif(argv: readonly string[], flags: Flags, verbatim = false): Bridged {
+export function forOclif(argv: readonly string[], flags: Flags, verbatim = false): BridgedLine {
   const rest = [...argv];
   // Keyed by name, so the last of a repeated option wins.
   const options = new Map<string, string>();
@@ -71,16 +74,16 @@ export function forOclif(argv: readonly string[], flags: Flags, verbatim = false
       if (verbatim) break;
       continue;
     }
-    for (const [option, inline] of optionsIn(dashed(word), flags)) {
-      const name = nameOf(option, flags);
-      if (name === undefined) unknown.add(dashed(word));
+    for (const [option, inline] of splitOptions(normaliseDashes(word), flags)) {
+      const name = findFlagName(option, flags);
+      if (name === undefined) unknown.add(normaliseDashes(word));
       else if (flags[name]?.type === 'boolean') {
-        const spelled = switchWord(name, option, inline);
-        if (nameOf(spelled, flags) === undefined) unknown.add(spelled);
+        const spelled = normaliseSwitch(name, option, inline);
+        if (findFlagName(spelled, flags) === undefined) unknown.add(spelled);
         else options.set(name, spelled);
       } else {
         const value = inline ?? rest.shift();
-        const isOption = inline === undefined && !flags[name]?.dashed && nameOf(value ?? '', flags) !== undefined;
+        const isOption = inline === undefined && !flags[name]?.dashed && findFlagName(value ?? '', flags) !== undefined;
         if (value === undefined || isOption) lacksValue ??= `--${name}`;
         else options.set(name, `--${name}=${value.replace(/^-/, '\0-')}`);
       }
@@ -94,24 +97,24 @@ export function forOclif(argv: readonly string[], flags: Flags, verbatim = false
  * Removes the NUL that the bridge prepends to stop oclif from reading the value `-name` as option `-n`. Real arguments
  * never contain NUL.
  */
-export const unescaped = (value: string): string => value.replace(/^\0/, '');
+export const unescapeValue = (value: string): string => value.replace(/^\0/, '');
 
 /** `--vhost=a` holds one option with its value; `-qpa` and `-qp=a` hold `-q`, and `-p` with its value. */
-function optionsIn(word: string, flags: Flags): readonly (readonly [option: string, value?: string | undefined])[] {
-  if (word === '-h' && nameOf(word, flags) === undefined) return [['--help']];
+function splitOptions(word: string, flags: Flags): readonly (readonly [option: string, value?: string | undefined])[] {
+  if (word === '-h' && findFlagName(word, flags) === undefined) return [['--help']];
   if (word.startsWith('--')) return [[word.replace(/=.*/s, ''), /=(.*)/s.exec(word)?.[1]]];
   const letters = word
     .slice(1)
     .split('')
     .map((letter) => `-${letter}`);
-  const taking = valueOptionsOf(flags);
-  const count = letters.findIndex((letter) => taking.has(letter)) + 1 || letters.length;
+  const valueOptions = valueOptionsOf(flags);
+  const count = letters.findIndex((letter) => valueOptions.has(letter)) + 1 || letters.length;
   const value = count < letters.length ? word.slice(count + 1).replace(/^=/, '') : undefined;
-  return letters.slice(0, count).map((letter) => [letter, taking.has(letter) ? value : undefined]);
+  return letters.slice(0, count).map((letter) => [letter, valueOptions.has(letter) ? value : undefined]);
 }
 
 /** The flag that `-p`, `--vhost` or `--no-color` means. */
-const nameOf = (option: string, flags: Flags): string | undefined =>
+const findFlagName = (option: string, flags: Flags): string | undefined =>
   Object.entries(flags).find(
     ([name, flag]) =>
       option === `--${name}` ||
@@ -120,7 +123,7 @@ const nameOf = (option: string, flags: Flags): string | undefined =>
   )?.[0];
 
 /** `--online=false` becomes `--no-online`. */
-function switchWord(name: string, option: string, value = 'true'): string {
+function normaliseSwitch(name: string, option: string, value = 'true'): string {
   if (option === `--no-${name}` || value === 'false') return `--no-${name}`;
   if (value === 'true') return `--${name}`;
   throw new UsageError(`--${name} is a switch and does not take the value "${value}"`);

@@ -9,23 +9,23 @@ import { UsageError } from '../errors.js';
 import { onAbort } from '../on-abort.js';
 import type { CommandClass } from './base-command.js';
 import { namedNodes, onManyNodes } from './many-nodes.js';
-import type { Outside } from './outside.js';
-import type { Input } from './parse.js';
+import type { CliProcess } from './outside.js';
+import type { ParsedInput } from './parse.js';
 import type { Terminal } from './terminal.js';
 
 /** Resolves the settings and creates their cluster without connecting. Throws ConfigError, UsageError or DataError. */
 export async function connect(
   command: CommandClass,
   name: string,
-  input: Input,
-  outside: Outside,
+  input: ParsedInput,
+  proc: CliProcess,
   terminal: Terminal,
   withoutSettings = false,
 ): Promise<{ readonly settings: Settings; readonly cluster: Cluster }> {
   const flags: Omit<SettingsFlags, 'nodes'> = withoutSettings ? {} : input.flags;
-  const env = withoutSettings ? {} : outside.env;
+  const env = withoutSettings ? {} : proc.env;
   const config = withoutSettings ? emptyConfig : await readConfig(flags, env);
-  const machine = outside.machine ?? (await thisMachine(flags.longnames ?? env.RABBITMQ_USE_LONGNAME === 'true'));
+  const machine = proc.machine ?? (await thisMachine(flags.longnames ?? env.RABBITMQ_USE_LONGNAME === 'true'));
   const settings = resolveSettings({
     flags: { ...flags, nodes: namedNodes(command, input.flags) },
     env,
@@ -38,8 +38,8 @@ export async function connect(
   // Read the password first: the command may need the next line of stdin.
   const firstLine = flags['password-stdin'] ? terminal.nextLine() : undefined;
   const cluster = openCluster(settings, {
-    env: outside.env,
-    signal: command.stopsInOrder === true ? later(outside.signal, 30_000) : outside.signal,
+    env: proc.env,
+    signal: command.stopsGracefully === true ? delayAbort(proc.signal, 30_000) : proc.signal,
     warn: (line) => terminal.note(line),
     readFirstLine: async () => (await firstLine) ?? '',
     ...(terminal.interactive ? { askSecret: (prompt: string) => terminal.readSecret(prompt) } : {}),
@@ -49,31 +49,31 @@ export async function connect(
 }
 
 /** Like `connect`, for another configured cluster or a node's cluster. Ignores the address and login from the command line. */
-export async function connectElsewhere(
+export async function connectOtherCluster(
   command: CommandClass,
   name: string,
-  input: Input,
-  outside: Outside,
+  input: ParsedInput,
+  proc: CliProcess,
   terminal: Terminal,
-  asked: { readonly cluster: string | undefined; readonly node: string | undefined },
+  selection: { readonly cluster: string | undefined; readonly node: string | undefined },
 ): Promise<Cluster> {
   const login = {
     ...{ username: undefined, 'password-file': undefined, 'password-stdin': false },
     ...{ 'token-file': undefined, cert: undefined, key: undefined },
   };
-  const flags = { ...input.flags, url: undefined, ssh: undefined, ...login, ...asked };
-  return (await connect(command, name, { ...input, flags }, outside, terminal)).cluster;
+  const flags = { ...input.flags, url: undefined, ssh: undefined, ...login, ...selection };
+  return (await connect(command, name, { ...input, flags }, proc, terminal)).cluster;
 }
 
 /** Returns a signal that aborts `ms` after `signal`. A second Ctrl-C still ends the process. */
-function later(signal: AbortSignal, ms: number): AbortSignal {
+function delayAbort(signal: AbortSignal, ms: number): AbortSignal {
   const controller = new AbortController();
   onAbort(signal, () => setTimeout(() => controller.abort(), ms).unref());
   return controller.signal;
 }
 
 /** True if the user must name a node. Read-only commands default to the first one. */
-export const wantsNode = ({ target, allNodes, tool, modifiesNode }: CommandClass): boolean =>
+export const requiresNodeName = ({ target, allNodes, tool, modifiesNode }: CommandClass): boolean =>
   target === 'node' && !(allNodes === true && tool !== undefined && modifiesNode !== true);
 
 /**
@@ -81,8 +81,8 @@ export const wantsNode = ({ target, allNodes, tool, modifiesNode }: CommandClass
  * more members than the config file lists, and a load balancer's address can be any of them. Read-only commands use the
  * first node, or all with --all-nodes.
  */
-function requireNode(command: CommandClass, name: string, { flags }: Input, settings: Settings): void {
-  if (!wantsNode(command) || onManyNodes(command, flags) || settings.nodeGiven) return;
+function requireNode(command: CommandClass, name: string, { flags }: ParsedInput, settings: Settings): void {
+  if (!requiresNodeName(command) || onManyNodes(command, flags) || settings.nodeGiven) return;
   const names = settings.nodes.flatMap((node) => node.name.value ?? []);
   const { host } = settings.nodes[0].ssh;
   const machineNamed = ['flag --ssh', 'environment RABBITCTL_SSH'].includes(host.origin);

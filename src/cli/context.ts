@@ -1,17 +1,17 @@
 import type { Cluster, Node, NodeVersion } from '../cluster/cluster.js';
 import type { Settings } from '../config/settings.js';
 import { type StreamColours, wantsColour } from '../format/colours.js';
-import type { Passed } from '../format/result.js';
+import type { PassThroughResult } from '../format/result.js';
 import type { CommandClass } from './base-command.js';
-import { connectElsewhere } from './connect.js';
+import { connectOtherCluster } from './connect.js';
 import type { FullScreen, FullScreenEvents } from './full-screen.js';
 import type { GlobalFlags } from './global-flags.js';
-import { lackingCommand } from './lacking-command.js';
+import { explainMissingCommand } from './lacking-command.js';
 import { onManyNodes } from './many-nodes.js';
 import type { OutputPlan } from './output-plan.js';
-import type { Outside } from './outside.js';
-import { ownToolOf } from './own-tool.js';
-import type { Input } from './parse.js';
+import type { CliProcess } from './outside.js';
+import { forwardToNodeTool } from './own-tool.js';
+import type { ParsedInput } from './parse.js';
 import { screenOf, type Terminal } from './terminal.js';
 
 /** A command's `this.context`: its only access to the outside world. */
@@ -26,7 +26,7 @@ export interface Context<Args, Flags> {
   /** The names of all commands. */
   readonly commands: readonly string[];
   /** The requested output format, for commands whose value depends on it. */
-  readonly face: 'text' | 'json' | 'erlang';
+  readonly outputFormat: 'text' | 'json' | 'erlang';
   /** True if the user can be prompted. */
   readonly interactive: boolean;
   /** True if interactive and stdout is a terminal too. */
@@ -41,11 +41,14 @@ export interface Context<Args, Flags> {
   /** Returns the answering node's version, fetched once. */
   version(): Promise<NodeVersion>;
   /** Opens another configured cluster, or a node's cluster; the caller closes it. Throws ConfigError if it does not exist. */
-  otherCluster(asked: { readonly cluster: string | undefined; readonly node: string | undefined }): Promise<Cluster>;
+  otherCluster(selection: {
+    readonly cluster: string | undefined;
+    readonly node: string | undefined;
+  }): Promise<Cluster>;
   /** Passes the same argv to the node tool, which matches the node's version. */
-  ownTool(options?: OwnToolOptions): Passed;
+  nodeTool(options?: NodeToolOptions): PassThroughResult;
   /** True if rabbitctl has printed the banner, so the node tool must not repeat it. */
-  readonly announced: boolean;
+  readonly bannerPrinted: boolean;
   /** Writes a line to stderr. */
   note(line: string): void;
   /** Asks a yes/no question; `--yes` answers yes. Without a terminal, throws a UsageError saying that nothing was changed. */
@@ -54,9 +57,9 @@ export interface Context<Args, Flags> {
   stdin(): AsyncIterable<Uint8Array>;
   /**
    * Reads a secret from stdin or a prompt without echo, trimmed as in rabbitmqctl (core/input.ex). Throws DataError
-   * with exit code `noneCode` if stdin is empty.
+   * with exit code `exitCodeIfEmpty` if stdin is empty.
    */
-  readSecret(prompt: string, noneCode?: number): Promise<string>;
+  readSecret(prompt: string, exitCodeIfEmpty?: number): Promise<string>;
 }
 
 /** The terminal size, read on each call because the window may be resized. */
@@ -65,7 +68,7 @@ export interface Screen {
   rows(): number;
 }
 
-export interface OwnToolOptions {
+export interface NodeToolOptions {
   /** Overrides the command's target node. */
   readonly node?: Node;
   /** stdin of the tool, for secrets. */
@@ -84,8 +87,8 @@ export interface OwnToolOptions {
 export interface Invocation {
   readonly command: CommandClass;
   readonly name: string;
-  readonly input: Input;
-  readonly outside: Outside;
+  readonly input: ParsedInput;
+  readonly proc: CliProcess;
   readonly terminal: Terminal;
   readonly cluster: Cluster;
   readonly settings: Settings;
@@ -102,7 +105,7 @@ export interface SharedState {
   secretRead?: Promise<string>;
 }
 
-/** `node` is the command's target; `asked` is the node whose tool answers. */
+/** `node` is the command's target; `selection` is the node whose tool answers. */
 export function createContext(
   invocation: Invocation,
   shared: SharedState,
@@ -121,7 +124,7 @@ export function createContext(
     },
     signal: proc.signal,
     commands: proc.commands ?? [],
-    face: plan.face,
+    outputFormat: plan.outputFormat,
     interactive: terminal.interactive,
     // With several nodes, no single node owns the terminal.
     onTerminal: terminal.interactive && proc.stdout.isTTY === true && !onManyNodes(command, input.flags),
@@ -133,31 +136,31 @@ export function createContext(
       stderr: wantsColour(proc.stderr, proc.env, input.flags.color),
     },
     version: () => (node ?? cluster).version(),
-    otherCluster: (asked) => connectElsewhere(command, name, input, proc, terminal, asked),
-    ownTool: (options = {}): Passed => ({
+    otherCluster: (asked) => connectOtherCluster(command, name, input, proc, terminal, asked),
+    nodeTool: (options = {}): PassThroughResult => ({
       kind: 'passed',
       start: async (sink) => {
         const target = options.node ?? asked ?? (await cluster.target());
-        const tool = ownToolOf(command, name, input, settings, target, {
+        const tool = forwardToNodeTool(command, name, input, settings, target, {
           signal: proc.signal,
           secret: shared.secret,
           quiet: shared.bannerSeen,
           ...options,
         });
         const code = await tool.start(sink);
-        const lack = code === 64 ? await lackingCommand(name, target) : undefined;
-        if (lack !== undefined) terminal.note(lack);
+        const versionHint = code === 64 ? await explainMissingCommand(name, target) : undefined;
+        if (versionHint !== undefined) terminal.note(versionHint);
         return code;
       },
     }),
-    get announced(): boolean {
+    get bannerPrinted(): boolean {
       return shared.bannerSeen;
     },
     note: (line) => terminal.note(line),
     confirm: async (question) => input.flags.yes || terminal.confirm(question),
     stdin: () => terminal.data(input.flags['password-stdin'] === true, onManyNodes(command, input.flags)),
-    readSecret: async (prompt, noneCode) => {
-      shared.secretRead ??= terminal.readSecret(prompt, noneCode).then((typed) => typed.trim());
+    readSecret: async (prompt, exitCodeIfEmpty) => {
+      shared.secretRead ??= terminal.readSecret(prompt, exitCodeIfEmpty).then((typed) => typed.trim());
       shared.secret = await shared.secretRead;
       return shared.secret;
     },

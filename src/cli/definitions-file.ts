@@ -4,7 +4,7 @@ import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { DataError, Unavailable } from '../errors.js';
 
-type Pieces = AsyncIterator<Uint8Array, unknown>;
+type ChunkIterator = AsyncIterator<Uint8Array, unknown>;
 
 /**
  * Opens definitions from a file or else stdin, decompressing gzip. Returns a function that streams them once. Throws
@@ -14,21 +14,21 @@ export async function openDefinitions(
   file: string | undefined,
   stdin: () => AsyncIterable<Uint8Array>,
 ): Promise<() => AsyncGenerator<Uint8Array, void>> {
-  const packed = (file === undefined ? stdin() : await opened(file))[Symbol.asyncIterator]();
-  const magic = await next(packed, 2);
+  const raw = (file === undefined ? stdin() : await openFile(file))[Symbol.asyncIterator]();
+  const magic = await readAtLeast(raw, 2);
   if (magic.length === 0) {
-    throw zeroSized(file);
+    throw emptyInputError(file);
   }
   const gzip = magic[0] === 0x1f && magic[1] === 0x8b;
-  const pieces = gzip ? unpacked(all(magic, packed), file ?? 'stdin') : all(magic, packed);
-  const first = await next(pieces, 1, isVisible);
-  if (first.find(isVisible) !== openBrace) throw await noObject(first, pieces);
-  let taken = false;
+  const chunks = gzip ? decompress(prependChunk(magic, raw), file ?? 'stdin') : prependChunk(magic, raw);
+  const first = await readAtLeast(chunks, 1, isVisible);
+  if (first.find(isVisible) !== openBrace) throw await notAnObjectError(first, chunks);
+  let consumed = false;
   return async function* () {
     // A retry is safe only if nothing was sent; otherwise the remainder would be taken for the whole input.
-    if (taken) throw new Unavailable('the definitions were only partly sent', { reached: true });
-    taken = true;
-    yield* all(first, pieces);
+    if (consumed) throw new Unavailable('the definitions were only partly sent', { reached: true });
+    consumed = true;
+    yield* prependChunk(first, chunks);
   };
 }
 
@@ -38,20 +38,20 @@ export async function openTermDefinitions(
   stdin: () => AsyncIterable<Uint8Array>,
 ): Promise<() => AsyncGenerator<Uint8Array, void>> {
   const { externalTermJson } = await import('../format/external-term.js');
-  const pieces: Uint8Array[] = [];
-  for await (const piece of file === undefined ? stdin() : await opened(file)) pieces.push(piece);
-  if (pieces.length === 0) throw zeroSized(file);
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of file === undefined ? stdin() : await openFile(file)) chunks.push(chunk);
+  if (chunks.length === 0) throw emptyInputError(file);
   try {
-    const json = Buffer.from(externalTermJson(Buffer.concat(pieces)));
+    const json = Buffer.from(externalTermJson(Buffer.concat(chunks)));
     return async function* () {
       yield json;
     };
   } catch (cause) {
-    throw notDeserialised(cause, 'Erlang term format');
+    throw deserialiseError(cause, 'Erlang term format');
   }
 }
 
-async function opened(file: string): Promise<AsyncIterable<Uint8Array>> {
+async function openFile(file: string): Promise<AsyncIterable<Uint8Array>> {
   try {
     if ((await stat(file)).isDirectory()) throw new DataError(`Path ${file} is a directory`);
     const stream = createReadStream(file);
@@ -63,51 +63,55 @@ async function opened(file: string): Promise<AsyncIterable<Uint8Array>> {
   }
 }
 
-async function* unpacked(packed: AsyncIterable<Uint8Array>, name: string): AsyncGenerator<Uint8Array, void> {
+async function* decompress(raw: AsyncIterable<Uint8Array>, name: string): AsyncGenerator<Uint8Array, void> {
   try {
-    yield* pipeline(Readable.from(packed), createGunzip(), () => {}) as AsyncIterable<Uint8Array>;
+    yield* pipeline(Readable.from(raw), createGunzip(), () => {}) as AsyncIterable<Uint8Array>;
   } catch (cause) {
     throw new DataError(`${name} is not a valid gzip file: ${(cause as Error).message}`, { cause });
   }
 }
 
-const zeroSized = (file: string | undefined): DataError =>
+const emptyInputError = (file: string | undefined): DataError =>
   new DataError(file === undefined ? 'Standard input is empty' : `File ${file} is zero-sized`);
 
-/** Reads until at least `count` bytes match `kind`, or to the end. */
-async function next(pieces: Pieces, count: number, kind = (_byte: number) => true): Promise<Uint8Array> {
+/** Reads until at least `count` bytes match `matches`, or to the end. */
+async function readAtLeast(
+  chunks: ChunkIterator,
+  count: number,
+  matches = (_byte: number) => true,
+): Promise<Uint8Array> {
   const read: Uint8Array[] = [];
   for (let found = 0; found < count; ) {
-    const { value, done } = await pieces.next();
+    const { value, done } = await chunks.next();
     if (done) break;
     read.push(value);
-    found += value.filter(kind).length;
+    found += value.filter(matches).length;
   }
   return Buffer.concat(read);
 }
 
-async function* all(first: Uint8Array, rest: Pieces): AsyncGenerator<Uint8Array, void> {
+async function* prependChunk(first: Uint8Array, rest: ChunkIterator): AsyncGenerator<Uint8Array, void> {
   try {
     yield first;
-    for (let piece = await rest.next(); !piece.done; piece = await rest.next()) yield piece.value;
+    for (let chunk = await rest.next(); !chunk.done; chunk = await rest.next()) yield chunk.value;
   } finally {
     await rest.return?.();
   }
 }
 
 /** rabbitmqctl crashes on JSON that is not an object. */
-async function noObject(first: Uint8Array, pieces: Pieces): Promise<DataError> {
-  const text = Buffer.concat([first, await next(pieces, 1_000_000)]).toString();
+async function notAnObjectError(first: Uint8Array, chunks: ChunkIterator): Promise<DataError> {
+  const text = Buffer.concat([first, await readAtLeast(chunks, 1_000_000)]).toString();
   try {
     JSON.parse(text);
   } catch (cause) {
-    return notDeserialised(cause);
+    return deserialiseError(cause);
   }
   return new DataError('definitions must be a JSON object', { exitCode: 70 });
 }
 
 /** rabbitmqctl's error for unparsable input. */
-export const notDeserialised = (cause?: unknown, format = 'JSON'): DataError =>
+export const deserialiseError = (cause?: unknown, format = 'JSON'): DataError =>
   new DataError(`Failed to deserialise input (format: ${format})`, {
     ...(cause instanceof Error ? { hint: cause.message, cause } : {}),
   });

@@ -1,10 +1,10 @@
-import { halfDone } from '../cluster/half-done.js';
+import { withPartialProgress } from '../cluster/half-done.js';
 import { NotFound } from '../errors.js';
 import type { Result } from '../format/result.js';
 import type { Term } from '../format/term.js';
 import { visible } from '../format/visible.js';
 
-export interface Doomed {
+export interface DeletionTarget {
   /** The name shown in prompts and errors. */
   readonly shown: string;
   readonly row: readonly Term[];
@@ -12,7 +12,7 @@ export interface Doomed {
   readonly remove: () => Promise<void>;
 }
 
-interface Asking {
+interface DeletionContext {
   readonly flags: { readonly 'dry-run': boolean };
   note(line: string): void;
   confirm(question: string): Promise<boolean>;
@@ -23,35 +23,35 @@ interface Asking {
  * error reports the objects deleted so far.
  */
 export async function deleteMatches(
-  { flags, note, confirm }: Asking,
+  { flags, note, confirm }: DeletionContext,
   kind: readonly [one: string, many: string],
   columns: readonly string[],
-  found: readonly Doomed[],
+  matches: readonly DeletionTarget[],
 ): Promise<Result> {
-  const rows = (gone: readonly Doomed[]): Result => ({
+  const rows = (deleted: readonly DeletionTarget[]): Result => ({
     ...{ kind: 'rows', columns, streamed: false },
-    rows: gone.map(({ row }) => row),
+    rows: deleted.map(({ row }) => row),
   });
-  if (flags['dry-run'] || found.length === 0) return rows(found);
-  const count = `${found.length} ${found.length === 1 ? kind[0] : kind[1]}`;
-  const first = found.slice(0, 20).map(({ shown }) => `  ${visible(shown)}`);
-  if (found.length > first.length) first.push(`  and ${found.length - first.length} more (--dry-run lists all)`);
-  if (!(await confirm(`${first.join('\n')}\nDelete ${found.length === 1 ? 'this' : 'these'} ${count}?`))) {
+  if (flags['dry-run'] || matches.length === 0) return rows(matches);
+  const count = `${matches.length} ${matches.length === 1 ? kind[0] : kind[1]}`;
+  const first = matches.slice(0, 20).map(({ shown }) => `  ${visible(shown)}`);
+  if (matches.length > first.length) first.push(`  and ${matches.length - first.length} more (--dry-run lists all)`);
+  if (!(await confirm(`${first.join('\n')}\nDelete ${matches.length === 1 ? 'this' : 'these'} ${count}?`))) {
     note('Nothing was deleted.');
     return rows([]);
   }
-  const gone: Doomed[] = [];
-  for (const doomed of found) {
+  const deleted: DeletionTarget[] = [];
+  for (const target of matches) {
     try {
-      await doomed.remove();
-      gone.push(doomed);
+      await target.remove();
+      deleted.push(target);
     } catch (error) {
       if (error instanceof NotFound) continue;
-      throw halfDone(error, `${gone.length} of ${found.length} were deleted before the error.`, {
-        message: `${doomed.shown} could not be deleted: ${error instanceof Error ? error.message : error}`,
-        details: { deleted: gone.map(({ shown }) => shown) },
+      throw withPartialProgress(error, `${deleted.length} of ${matches.length} were deleted before the error.`, {
+        message: `${target.shown} could not be deleted: ${error instanceof Error ? error.message : error}`,
+        details: { deleted: deleted.map(({ shown }) => shown) },
       });
     }
   }
-  return rows(gone);
+  return rows(deleted);
 }

@@ -2,7 +2,7 @@ import { checkEncryption, defaultEncryption, type Encryption, encryptValue } fro
 import { UsageError } from '../errors.js';
 import { encodeTerm } from '../format/external-term-encode.js';
 import type { Context } from './context.js';
-import { erlangTerm } from './erlang-input.js';
+import { parseTermArgument } from './erlang-input.js';
 import { integer, option, optional, secret, text } from './input.js';
 
 /** Options of encode, decode, encrypt_conf_value and decrypt_conf_value. */
@@ -14,7 +14,7 @@ export const encryptionFlags = {
 
 export const passphrase = secret(optional(text('passphrase; if omitted, read from stdin or a prompt')));
 
-interface Given {
+interface EncryptionInput {
   readonly cipher: string | undefined;
   readonly hash: string | undefined;
   readonly iterations: number | undefined;
@@ -24,16 +24,16 @@ interface Given {
  * Fills omitted parameters with the defaults of the node's version. Contacts no node if all three are given. Propagates
  * errors from `version`.
  */
-export async function encryptionOf(
-  { cipher, hash, iterations }: Given,
+export async function resolveEncryption(
+  { cipher, hash, iterations }: EncryptionInput,
   version: Context<unknown, unknown>['version'],
 ): Promise<Encryption> {
   if (cipher !== undefined && hash !== undefined && iterations !== undefined) return { cipher, hash, iterations };
-  const standard = defaultEncryption((await version()).rabbitmq);
+  const defaults = defaultEncryption((await version()).rabbitmq);
   return {
-    cipher: cipher ?? standard.cipher,
-    hash: hash ?? standard.hash,
-    iterations: iterations ?? standard.iterations,
+    cipher: cipher ?? defaults.cipher,
+    hash: hash ?? defaults.hash,
+    iterations: iterations ?? defaults.iterations,
   };
 }
 
@@ -41,33 +41,37 @@ export async function encryptionOf(
  * Returns the version whose banner to print. If all three parameters are given, contacts no node and selects the newest
  * banner.
  */
-export async function versionOfBanner(
-  { cipher, hash, iterations }: Given,
+export async function bannerVersion(
+  { cipher, hash, iterations }: EncryptionInput,
   version: Context<unknown, unknown>['version'],
 ): Promise<string> {
   return [cipher, hash, iterations].includes(undefined) ? (await version()).rabbitmq : '';
 }
 
 /** Validates the given parameters. Throws like `checkEncryption`. */
-export function checkGiven({ cipher = 'aes_256_cbc', hash = 'sha512', iterations = 1 }: Partial<Given>): void {
+export function checkEncryptionFlags({
+  cipher = 'aes_256_cbc',
+  hash = 'sha512',
+  iterations = 1,
+}: Partial<EncryptionInput>): void {
   checkEncryption({ cipher, hash, iterations });
 }
 
 /** Validates the term and the encryption parameters before connecting. Only the passphrase can come from stdin. */
-export function checkToEncrypt(value: string | undefined, given: Partial<Given>): void {
-  checkGiven(given);
+export function checkEncryptInput(value: string | undefined, flags: Partial<EncryptionInput>): void {
+  checkEncryptionFlags(flags);
   if (value === undefined) throw new UsageError('the value to encrypt is missing');
-  erlangTerm(value);
+  parseTermArgument(value);
 }
 
-type Encrypting = Pick<
-  Context<{ readonly value: string | undefined; readonly passphrase: string | undefined }, Given>,
+type EncryptContext = Pick<
+  Context<{ readonly value: string | undefined; readonly passphrase: string | undefined }, EncryptionInput>,
   'args' | 'flags' | 'readSecret' | 'version'
 >;
 
 /** Encrypts the term argument and returns Base64. Reads the passphrase if it is not an argument. */
-export async function encryptedTerm({ args, flags, readSecret, version }: Encrypting): Promise<string> {
+export async function encryptArgument({ args, flags, readSecret, version }: EncryptContext): Promise<string> {
   const passphrase = args.passphrase ?? (await readSecret('Passphrase: '));
-  const encryption = await encryptionOf(flags, version);
-  return encryptValue(encodeTerm(erlangTerm(args.value ?? '')), passphrase, encryption);
+  const encryption = await resolveEncryption(flags, version);
+  return encryptValue(encodeTerm(parseTermArgument(args.value ?? '')), passphrase, encryption);
 }

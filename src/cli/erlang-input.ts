@@ -4,7 +4,7 @@ import { printErlang } from '../format/erlang-text.js';
 import { Atom, type Term, Tuple } from '../format/term.js';
 
 /** Parses an Erlang term. Throws DataError if it is invalid. */
-export function erlangTerm(text: string): Term {
+export function parseTermArgument(text: string): Term {
   try {
     return parseErlang(text);
   } catch (error) {
@@ -13,9 +13,9 @@ export function erlangTerm(text: string): Term {
 }
 
 /** Extracts the Base64 from `{encrypted,<<"…">>}` or rabbitmq.conf's `encrypted:…`. Throws DataError for anything else. */
-export function encryptedText(text: string): string {
+export function extractCiphertext(text: string): string {
   if (text.startsWith('encrypted:')) return text.slice('encrypted:'.length);
-  const term = erlangTerm(text);
+  const term = parseTermArgument(text);
   const [tag, encrypted] = term instanceof Tuple ? term.items : [new Atom('encrypted'), term];
   const bytes = Array.isArray(encrypted) ? String.fromCharCode(...(encrypted as number[])) : encrypted;
   if (tag instanceof Atom && tag.name === 'encrypted' && typeof bytes === 'string')
@@ -24,4 +24,5 @@ export function encryptedText(text: string): string {
 }
 
 /** Returns a binary unchanged and other terms in Erlang syntax. Character lists are quoted, as seen on 4.0.5 and 4.3.6. */
-export const clearText = (term: Term): string => (typeof term === 'string' ? term : printErlang(term, { otp: 27 }));
+export const formatPlaintext = (term: Term): string =>
+  typeof term === 'string' ? term : printErlang(term, { otp: 27 });

@@ -1,9 +1,9 @@
 import { CheckFailed, CliError, DataError, NoSuchUser } from '../errors.js';
-import { untoldFileError } from '../file-error.js';
+import { unhandledFileError } from '../file-error.js';
 import { wantsColour } from '../format/colours.js';
-import { askedFormatter } from './asked-formatter.js';
-import type { Outside } from './outside.js';
-import type { Input } from './parse.js';
+import { requestedFormatter } from './asked-formatter.js';
+import type { CliProcess } from './outside.js';
+import type { ParsedInput } from './parse.js';
 
 /**
  * Writes an error to stderr as text or JSON and returns the exit code. If parsing failed, `input` is undefined and
@@ -11,20 +11,20 @@ import type { Input } from './parse.js';
  */
 export async function reportFailure(
   thrown: unknown,
-  input: Input | undefined,
-  outside: Outside,
+  input: ParsedInput | undefined,
+  proc: CliProcess,
   argv: readonly string[],
   node?: string,
 ): Promise<number> {
-  const error = untoldFileError(thrown) ?? thrown;
+  const error = unhandledFileError(thrown) ?? thrown;
   const { errorText } = await import('../format/error-text.js');
-  const json = input === undefined ? namesJson(argv) : wantsJson(input);
-  const colour = wantsColour(outside.stderr, outside.env, input?.flags.color ?? !argv.includes('--no-color'));
-  outside.stderr.write(
+  const json = input === undefined ? argvRequestsJson(argv) : wantsJson(input);
+  const colour = wantsColour(proc.stderr, proc.env, input?.flags.color ?? !argv.includes('--no-color'));
+  proc.stderr.write(
     errorText(error, {
       json,
       colour,
-      terminal: outside.stderr.isTTY === true,
+      terminal: proc.stderr.isTTY === true,
       stack: input?.flags['print-stacktrace'] ?? false,
       ...(node === undefined ? {} : { node }),
     }),
@@ -32,13 +32,13 @@ export async function reportFailure(
   return exitCode(error, json);
 }
 
-function namesJson(argv: readonly string[]): boolean {
+function argvRequestsJson(argv: readonly string[]): boolean {
   return /(^| )--(json|formatter[ =]json(_stream)?)( |$)/.test(argv.join(' '));
 }
 
 /** True if a JSON formatter or --json was requested. */
-export function wantsJson(input: Input): boolean {
-  return ['json', 'json_stream'].includes(askedFormatter(input.flags) ?? '');
+export function wantsJson(input: ParsedInput): boolean {
+  return ['json', 'json_stream'].includes(requestedFormatter(input.flags) ?? '');
 }
 
 /**
@@ -47,6 +47,6 @@ export function wantsJson(input: Input): boolean {
  */
 function exitCode(error: unknown, json: boolean): number {
   if (!(error instanceof CliError)) return 70;
-  const answered = error instanceof DataError || error instanceof NoSuchUser || error instanceof CheckFailed;
-  return json && answered && !error.sameInJson && ![64, 65].includes(error.exitCode) ? 69 : error.exitCode;
+  const isBrokerError = error instanceof DataError || error instanceof NoSuchUser || error instanceof CheckFailed;
+  return json && isBrokerError && !error.sameInJson && ![64, 65].includes(error.exitCode) ? 69 : error.exitCode;
 }

@@ -1,7 +1,7 @@
 import type { Writable } from 'node:stream';
 import type { OutStream } from '../format/outlet.js';
 import type { Screen } from './context.js';
-import type { Outside } from './outside.js';
+import type { CliProcess } from './outside.js';
 
 /** A full-screen session. Closing it restores the terminal's previous contents. */
 export interface FullScreen extends Screen {
@@ -24,49 +24,49 @@ export interface FullScreenEvents {
  * Switches to the alternate screen with a hidden cursor and raw input. Restores the terminal on `close` and on any exit
  * except SIGKILL. Returns undefined if stdout is not a terminal or is a dumb one.
  */
-export function openFullScreen(outside: Outside, events: FullScreenEvents): FullScreen | undefined {
-  const { stdin, env } = outside;
-  const stdout = outside.stdout as Writable & OutStream;
+export function openFullScreen(proc: CliProcess, events: FullScreenEvents): FullScreen | undefined {
+  const { stdin, env } = proc;
+  const stdout = proc.stdout as Writable & OutStream;
   if (stdout.isTTY !== true || !env.TERM || env.TERM === 'dumb') return undefined;
   const keyboard = stdin as typeof stdin & { setRawMode?: (raw: boolean) => void };
-  const isTyped = keyboard.isTTY === true && keyboard.setRawMode !== undefined;
-  const typed = (chunk: Buffer | string) => events.typed(chunk.toString());
+  const hasKeyboard = keyboard.isTTY === true && keyboard.setRawMode !== undefined;
+  const onInput = (chunk: Buffer | string) => events.typed(chunk.toString());
   let open = true;
-  const leave = () => {
+  const restore = () => {
     if (!open) return;
     open = false;
-    stdout.write(`${wrap}${showCursor}${usualScreen}`);
+    stdout.write(`${wrap}${showCursor}${mainScreen}`);
   };
-  stdout.write(`${otherScreen}${hideCursor}${noWrap}`);
+  stdout.write(`${alternateScreen}${hideCursor}${noWrap}`);
   // A crash skips `finally` blocks. Terminal writes are synchronous, so they work on exit.
-  process.once('exit', leave);
+  process.once('exit', restore);
   stdout.on('resize', events.resized).once('error', events.gone);
-  if (isTyped) {
+  if (hasKeyboard) {
     keyboard.setRawMode?.(true);
-    keyboard.on('error', isGone).on('data', typed).resume();
+    keyboard.on('error', ignoreError).on('data', onInput).resume();
   }
   return {
-    keyboard: isTyped,
+    keyboard: hasKeyboard,
     columns: () => stdout.columns || 80,
     rows: () => stdout.rows || 24,
     write: (text) => new Promise((resolve) => stdout.write(text, () => resolve())),
     close: () => {
-      process.off('exit', leave);
+      process.off('exit', restore);
       stdout.off('resize', events.resized).off('error', events.gone);
-      if (isTyped) {
-        keyboard.off('data', typed).pause();
+      if (hasKeyboard) {
+        keyboard.off('data', onInput).pause();
         keyboard.setRawMode?.(false);
       }
-      leave();
+      restore();
     },
   };
 }
 
 /** Ignores the EIO, possibly delayed, from resetting a hung-up terminal. The collected data must still be written. */
-const isGone = (): void => {};
+const ignoreError = (): void => {};
 
-const otherScreen = '\x1b[?1049h';
-const usualScreen = '\x1b[?1049l';
+const alternateScreen = '\x1b[?1049h';
+const mainScreen = '\x1b[?1049l';
 const hideCursor = '\x1b[?25l';
 const showCursor = '\x1b[?25h';
 /** Keeps a long line from shifting the others while the window shrinks. */

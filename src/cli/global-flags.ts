@@ -1,13 +1,13 @@
-import { flag, integer, option, optionalFlag, ours, type Values } from './input.js';
+import { flag, integer, option, optionalFlag, rabbitctlOnly, type Values } from './input.js';
 
-const ignored = () => ours({ ...option('accepted for compatibility; has no effect'), hidden: true });
+const ignored = () => rabbitctlOnly({ ...option('accepted for compatibility; has no effect'), hidden: true });
 
 /**
  * The options of every command: the node tools' (rabbitmq_cli `core/parser.ex`) and rabbitctl's own. Options marked
  * `rabbitctlOnly` are never forwarded to a node tool.
  */
 export const globalFlags = {
-  node: ours(option('target node, such as rabbit@mq1', 'n')),
+  node: rabbitctlOnly(option('target node, such as rabbit@mq1', 'n')),
   timeout: integer('timeout in seconds', undefined, 't'),
   vhost: { ...option('virtual host', 'p'), hidden: true },
   quiet: flag('no banner', 'q'),
@@ -21,26 +21,26 @@ export const globalFlags = {
   'dry-run': flag('only validate and print the banner'),
   'print-stacktrace': flag('print the stack trace of an unexpected error'),
   // oclif's parser takes any character, and only its types insist on a letter.
-  help: ours({ ...flag('show help for the command', '?' as 'h'), allowNo: false }),
-  cluster: ours(option('cluster name in the config file', 'C')),
-  config: ours(option('config file')),
-  url: ours(option('URL of the Management HTTP API')),
-  username: ours(option('user for the Management HTTP API')),
-  'password-file': ours(option('file with the password of that user')),
-  'password-stdin': ours(optionalFlag('read that password from the first line of stdin')),
-  'token-file': ours(option('file with a bearer token, instead of user and password')),
-  ssh: ours(option('[user@]host[:port] to reach the node over SSH')),
-  tunnel: ours(optionalFlag('send HTTP through the SSH connection')),
-  ca: ours(option('PEM file of the CA that signed the API certificate')),
-  cert: ours(option('PEM file with a client certificate')),
-  key: ours(option('PEM file with the client key')),
-  'server-name': ours(option('host name expected in the API certificate')),
-  'accept-new-host-keys': ours(optionalFlag('add unknown SSH host keys to known_hosts')),
-  'api-only': ours(optionalFlag('use only HTTP: run nothing on the machines')),
-  json: ours(flag('short for --formatter json')),
-  color: ours({ ...flag('no colours'), default: true }),
-  yes: ours(flag('answer yes to every question')),
-  debug: ours(flag('print requests and remote commands to stderr')),
+  help: rabbitctlOnly({ ...flag('show help for the command', '?' as 'h'), allowNo: false }),
+  cluster: rabbitctlOnly(option('cluster name in the config file', 'C')),
+  config: rabbitctlOnly(option('config file')),
+  url: rabbitctlOnly(option('URL of the Management HTTP API')),
+  username: rabbitctlOnly(option('user for the Management HTTP API')),
+  'password-file': rabbitctlOnly(option('file with the password of that user')),
+  'password-stdin': rabbitctlOnly(optionalFlag('read that password from the first line of stdin')),
+  'token-file': rabbitctlOnly(option('file with a bearer token, instead of user and password')),
+  ssh: rabbitctlOnly(option('[user@]host[:port] to reach the node over SSH')),
+  tunnel: rabbitctlOnly(optionalFlag('send HTTP through the SSH connection')),
+  ca: rabbitctlOnly(option('PEM file of the CA that signed the API certificate')),
+  cert: rabbitctlOnly(option('PEM file with a client certificate')),
+  key: rabbitctlOnly(option('PEM file with the client key')),
+  'server-name': rabbitctlOnly(option('host name expected in the API certificate')),
+  'accept-new-host-keys': rabbitctlOnly(optionalFlag('add unknown SSH host keys to known_hosts')),
+  'api-only': rabbitctlOnly(optionalFlag('use only HTTP: run nothing on the machines')),
+  json: rabbitctlOnly(flag('short for --formatter json')),
+  color: rabbitctlOnly({ ...flag('no colours'), default: true }),
+  yes: rabbitctlOnly(flag('answer yes to every question')),
+  debug: rabbitctlOnly(flag('print requests and remote commands to stderr')),
   printer: ignored(),
   file: ignored(),
   'script-name': ignored(),

@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { ownProgram } from './own-program.js';
+import { programPath } from './own-program.js';
 
 /** Returns where to open a guide: a URL unchanged, the path of an installed rabbitctl page, or else the page's name. */
-export function guidePlace(guide: string, run: NodeJS.Process = process): string {
+export function locateGuide(guide: string, proc: NodeJS.Process = process): string {
   if (guide.startsWith('https:')) return guide;
-  const installed = dirname(dirname(ownProgram(run)));
+  const installed = dirname(dirname(programPath(proc)));
   // The executable ships in the Debian package or alone; the script ships with its folder.
-  const place = run.versions.bun === undefined ? join(installed, guide) : join(installed, 'share/doc/rabbitctl', guide);
-  return existsSync(place) ? place : `${guide} in rabbitctl's sources`;
+  const path = proc.versions.bun === undefined ? join(installed, guide) : join(installed, 'share/doc/rabbitctl', guide);
+  return existsSync(path) ? path : `${guide} in rabbitctl's sources`;
 }

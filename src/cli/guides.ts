@@ -2,7 +2,7 @@ import type { Section } from './sections.js';
 
 /** Returns a command's guide: RabbitMQ's, or a rabbitctl page shipped in the packages (`files` in package.json). */
 export function guideOf(name: string, section: Section): string {
-  return ownPages[name] ?? `https://www.rabbitmq.com/docs/${guides[section]}`;
+  return rabbitctlPages[name] ?? `https://www.rabbitmq.com/docs/${guides[section]}`;
 }
 
 const guides: Readonly<Record<Section, string>> = {
@@ -34,7 +34,7 @@ const operations = 'docs/cluster-operations.md';
 const backups = 'docs/backup.md';
 const generated = 'docs/generate.md';
 
-const ownPages: Readonly<Record<string, string>> = {
+const rabbitctlPages: Readonly<Record<string, string>> = {
   'rolling-upgrade': 'docs/rolling-upgrade.md',
   'rolling-restart': 'docs/rolling-upgrade.md',
   'restart-node': operations,

@@ -1,33 +1,33 @@
 import {
-  type Given,
-  readThreshold,
+  findThresholdProblem,
+  parseThreshold,
   type ThresholdName,
+  type ThresholdValues,
   thresholdNames,
   thresholds,
-  wrongThreshold,
 } from '../config/health-thresholds.js';
 import { UsageError } from '../errors.js';
-import { type OptionFlag, ours, parsedOption } from './input.js';
+import { type OptionFlag, parsedOption, rabbitctlOnly } from './input.js';
 
-type Options = { readonly [Name in ThresholdName]: OptionFlag<Given | undefined> };
+type ThresholdFlags = { readonly [Name in ThresholdName]: OptionFlag<ThresholdValues | undefined> };
 
 /** One option for each threshold: `--memory 80`, `--memory 80,95`, `--memory off`. */
 export const thresholdFlags = Object.fromEntries(
-  thresholdNames.map((name) => [name, ours(threshold(name))]),
-) as unknown as Options;
+  thresholdNames.map((name) => [name, rabbitctlOnly(thresholdFlag(name))]),
+) as unknown as ThresholdFlags;
 
-function threshold(name: ThresholdName): OptionFlag<Given | undefined> {
+function thresholdFlag(name: ThresholdName): OptionFlag<ThresholdValues | undefined> {
   const { says, usual, worse } = thresholds[name];
   return parsedOption(
     `${says}: warning ${worse === 'more' ? 'above' : 'below'} this value, critical at an optional second; or off; default ${usual.join(',')}`,
     (word) => {
-      const given = readThreshold(word);
-      if (given === undefined) {
+      const value = parseThreshold(word);
+      if (value === undefined) {
         throw new UsageError(`--${name} takes a number, two comma-separated numbers, or off, not "${word}"`);
       }
-      const wrong = wrongThreshold(name, given);
-      if (wrong !== undefined) throw new UsageError(wrong);
-      return given;
+      const problem = findThresholdProblem(name, value);
+      if (problem !== undefined) throw new UsageError(problem);
+      return value;
     },
   );
 }

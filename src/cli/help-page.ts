@@ -1,10 +1,10 @@
 import type { CommandClass } from './base-command.js';
-import { nameAsCalled, programName } from './called-as.js';
+import { displayedCommandName, programName } from './called-as.js';
 import { guideOf } from './guides.js';
 import type { Flag } from './input.js';
-import { needsOf } from './needs.js';
+import { commandRequirements } from './needs.js';
 import { ownFlags } from './specs.js';
-import { shownName, usageLine } from './usage.js';
+import { displayedFlagName, usageLine } from './usage.js';
 
 export interface HelpPage {
   readonly summary: string;
@@ -24,9 +24,9 @@ export function helpPage(name: string, command: CommandClass): HelpPage {
     usage: usageLine(name, command),
     arguments: Object.entries(command.args).map(([key, spec]) => [key.toUpperCase(), spec.description ?? '']),
     options: Object.entries(ownFlags(command)).map(optionLine),
-    needs: needsOf(name, command),
+    needs: commandRequirements(name, command),
     examples: command.examples.map((line) =>
-      line.replaceAll(/\brabbitctl /g, `${programName()} `).replace(` ${name}`, ` ${nameAsCalled(name)}`),
+      line.replaceAll(/\brabbitctl /g, `${programName()} `).replace(` ${name}`, ` ${displayedCommandName(name)}`),
     ),
     guide: guideOf(name, command.section),
   };
@@ -40,7 +40,7 @@ export function optionLine([name, spec]: readonly [string, Flag]): readonly [str
       ? ''
       : ` (default ${spec.default})`;
   return [
-    `${letter}--${shownName(name, spec)}${spec.type === 'option' ? ' VALUE' : ''}`,
+    `${letter}--${displayedFlagName(name, spec)}${spec.type === 'option' ? ' VALUE' : ''}`,
     `${spec.description}${preset}`,
   ];
 }

@@ -2,11 +2,11 @@ import { type Command, CommandHelp, type Config, Help } from '@oclif/core';
 import type { CommandClass } from './base-command.js';
 import { programName } from './called-as.js';
 import { globalFlags } from './global-flags.js';
-import { guidePlace } from './guide-place.js';
+import { locateGuide } from './guide-place.js';
 import { type HelpPage, helpPage, optionLine } from './help-page.js';
 import type { Flag } from './input.js';
 import { sections } from './sections.js';
-import type { CommandSummary, TableOfCommands } from './table-of-commands.js';
+import type { CommandSummary, CommandTable } from './table-of-commands.js';
 
 /** oclif's help, with commands grouped by section. Each method returns plain text that fits the stream's width. */
 export class RabbitHelp extends Help {
@@ -21,20 +21,20 @@ export class RabbitHelp extends Help {
     this.#onTerminal = isTTY;
   }
 
-  ofCommand(name: string, command: CommandClass): string {
+  commandHelp(name: string, command: CommandClass): string {
     const page = helpPage(name, command);
     const cached = this.config.findCommand(command.id, { must: true });
     // In a pipe an example is one line.
-    const examples = page.examples.map((line) => (this.#onTerminal ? folded(line, this.opts.maxWidth - 2) : line));
-    const more = `${programName()} help options lists the global options.`;
+    const examples = page.examples.map((line) => (this.#onTerminal ? wrapExample(line, this.opts.maxWidth - 2) : line));
+    const footer = `${programName()} help options lists the global options.`;
     return paragraphs(
       this.wrap(page.summary, 0),
       this.formatCommand({ ...cached, page: { ...page, examples } }),
-      this.wrap(more, 0),
+      this.wrap(footer, 0),
     );
   }
 
-  overview(table: TableOfCommands): string {
+  overview(table: CommandTable): string {
     const program = programName();
     const commands = table.names.flatMap((name) => table.describe(name) ?? []);
     return paragraphs(
@@ -50,7 +50,7 @@ export class RabbitHelp extends Help {
   }
 
   /** Lists the commands of a topic such as `plugins`. */
-  ofTopic(topic: string, table: TableOfCommands): string {
+  topicHelp(topic: string, table: CommandTable): string {
     const names = table.names.filter((name) => name.startsWith(`${topic} `));
     return paragraphs(
       this.section('USAGE', this.wrap(`${programName()} ${topic} COMMAND …`)),
@@ -62,9 +62,9 @@ export class RabbitHelp extends Help {
     );
   }
 
-  ofGlobalOptions(): string {
+  globalOptionsHelp(): string {
     const shown = Object.entries<Flag>(globalFlags).filter(([, flag]) => !flag.hidden);
-    return paragraphs(this.section('GLOBAL OPTIONS', list(this, this.opts.maxWidth, shown.map(optionLine))));
+    return paragraphs(this.section('GLOBAL OPTIONS', renderColumns(this, this.opts.maxWidth, shown.map(optionLine))));
   }
 
   /** In a pipe a command is one line, for grep. */
@@ -72,7 +72,7 @@ export class RabbitHelp extends Help {
     if (commands.length === 0) return '';
     const maxWidth = this.#onTerminal ? this.opts.maxWidth : Number.POSITIVE_INFINITY;
     const rows = commands.map(({ name, summary }) => [name, summary] as const);
-    return this.section(this.wrap(title, 0), list(new Help(this.config, { maxWidth }), maxWidth, rows));
+    return this.section(this.wrap(title, 0), renderColumns(new Help(this.config, { maxWidth }), maxWidth, rows));
   }
 }
 
@@ -82,11 +82,11 @@ class RabbitCommandHelp extends CommandHelp {
     const { page } = this.command as Command.Loadable & { readonly page: HelpPage };
     return Object.entries({
       USAGE: this.wrap(page.usage.replace('Usage: ', '')),
-      ARGUMENTS: list(this, this.opts.maxWidth, page.arguments),
-      OPTIONS: list(this, this.opts.maxWidth, page.options),
+      ARGUMENTS: renderColumns(this, this.opts.maxWidth, page.arguments),
+      OPTIONS: renderColumns(this, this.opts.maxWidth, page.options),
       NEEDS: page.needs.map((need) => this.wrap(need, 4).replaceAll('\n', '\n  ')).join('\n'),
       EXAMPLES: page.examples.join('\n'),
-      GUIDE: guidePlace(page.guide),
+      GUIDE: locateGuide(page.guide),
     }).map(([header, body]) => ({ header, generate: () => body }));
   }
 }
@@ -94,7 +94,7 @@ class RabbitCommandHelp extends CommandHelp {
 const paragraphs = (...texts: readonly string[]): string => `${texts.filter((text) => text !== '').join('\n\n')}\n`;
 
 /** Renders two columns, or each description below its name if the names are too wide. */
-function list(help: Pick<Help, 'renderList'>, width: number, rows: HelpPage['options']): string {
+function renderColumns(help: Pick<Help, 'renderList'>, width: number, rows: HelpPage['options']): string {
   const multiline = rows.some(([name]) => name.length + 20 > width);
   return help.renderList(
     rows.map(([name, text]) => [name.trim(), text]),
@@ -103,7 +103,7 @@ function list(help: Pick<Help, 'renderList'>, width: number, rows: HelpPage['opt
 }
 
 /** Breaks a wide example between words, so that a shell still reads it as one command. */
-function folded(example: string, width: number): string {
+function wrapExample(example: string, width: number): string {
   if (example.length <= width) return example;
   const lines: string[] = [];
   for (const word of example.match(/(?:[^\s'"]+|'[^']*'|"[^"]*")+/g) ?? []) {

@@ -5,7 +5,7 @@ import { NotOverHttp } from '../errors.js';
  * Handles columns that HTTP lacks: throws NotOverHttp to fall back to the node tool. With --api-only, warns that they
  * are incomplete instead.
  */
-export function httpLacks(
+export function handleMissingColumns(
   columns: readonly string[],
   { settings, note }: { readonly settings: Settings; readonly note: (line: string) => void },
 ): void {

@@ -23,7 +23,7 @@ export type Flag = Command.Flag & {
   /** Its value may look like an option: `--sort -n`. */
   readonly dashed?: boolean;
   /** The node tool lacks this option, so it is never forwarded. */
-  readonly ours?: boolean;
+  readonly rabbitctlOnly?: boolean;
 };
 
 /** The parsed values of `static args` or `static flags`. */
@@ -125,7 +125,7 @@ export function oneOf<const T extends string>(
 }
 
 /** Marks an option that only rabbitctl has. */
-export const ours = <F extends Flag>(own: F): F => ({ ...own, rabbitctlOnly: true });
+export const rabbitctlOnly = <F extends Flag>(spec: F): F => ({ ...spec, rabbitctlOnly: true });
 
 export const vhost = Flags.string({ description: 'virtual host', char: 'p', default: '/' });
 

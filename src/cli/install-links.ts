@@ -7,54 +7,54 @@ import { tools } from './tools.js';
  * Creates a link for each tool name, keeping correct ones, and returns a line per link. Throws DataError and creates
  * nothing if the folder is missing or, without `force`, a name is taken by anything but a rabbitctl link.
  */
-export async function installLinks(folder: string, program: string, force: boolean): Promise<readonly string[]> {
-  await refuseNoFolder(folder);
+export async function installLinks(directory: string, program: string, force: boolean): Promise<readonly string[]> {
+  await requireDirectory(directory);
   const found = await Promise.all(
-    tools.map(async (tool) => [tool, await whatIs(join(folder, tool), program)] as const),
+    tools.map(async (tool) => [tool, await classifyPath(join(directory, tool), program)] as const),
   );
-  const taken = found.filter(([, what]) => what === 'directory' || (what === 'other' && !force));
+  const taken = found.filter(([, status]) => status === 'directory' || (status === 'other' && !force));
   if (taken.length > 0) {
-    const files = taken.map(([tool]) => join(folder, tool));
-    const all = `${files.join(', ')} ${files.length === 1 ? 'already exists and is not a known rabbitctl link' : 'already exist and are not known rabbitctl links'}`;
-    const hint = taken.some(([, what]) => what === 'directory')
+    const files = taken.map(([tool]) => join(directory, tool));
+    const message = `${files.join(', ')} ${files.length === 1 ? 'already exists and is not a known rabbitctl link' : 'already exist and are not known rabbitctl links'}`;
+    const hint = taken.some(([, status]) => status === 'directory')
       ? 'No links were created. A directory is never replaced.'
       : 'No links were created. --force replaces files and links.';
-    throw new DataError(all, { hint });
+    throw new DataError(message, { hint });
   }
-  for (const [tool, what] of found) {
-    if (what !== 'current') await link(program, join(folder, tool));
+  for (const [tool, status] of found) {
+    if (status !== 'current') await replaceLink(program, join(directory, tool));
   }
-  return tools.map((tool) => `${join(folder, tool)} -> ${program}`);
+  return tools.map((tool) => `${join(directory, tool)} -> ${program}`);
 }
 
 /** Removes rabbitctl's links and returns a line for each. Reports the files it keeps through `note`. */
 export async function removeLinks(
-  folder: string,
+  directory: string,
   program: string,
   note: (line: string) => void,
 ): Promise<readonly string[]> {
-  await refuseNoFolder(folder);
+  await requireDirectory(directory);
   const removed: string[] = [];
   for (const tool of tools) {
-    const file = join(folder, tool);
-    const what = await whatIs(file, program);
-    if (what === 'current' || what === 'earlier') {
+    const file = join(directory, tool);
+    const status = await classifyPath(file, program);
+    if (status === 'current' || status === 'earlier') {
       await orConfigError(rm(file));
       removed.push(`removed ${file}`);
-    } else if (what !== 'nothing') note(`${file} was kept: it is not a known rabbitctl link`);
+    } else if (status !== 'nothing') note(`${file} was kept: it is not a known rabbitctl link`);
   }
-  return removed.length > 0 ? removed : [`nothing removed: ${folder} has no rabbitctl links`];
+  return removed.length > 0 ? removed : [`nothing removed: ${directory} has no rabbitctl links`];
 }
 
 /** `current` links to this program; `earlier` to a rabbitctl that has moved or belongs to another Node installation. */
-type What = 'nothing' | 'current' | 'earlier' | 'directory' | 'other';
+type LinkStatus = 'nothing' | 'current' | 'earlier' | 'directory' | 'other';
 
-async function whatIs(file: string, program: string): Promise<What> {
+async function classifyPath(file: string, program: string): Promise<LinkStatus> {
   try {
     const found = await lstat(file);
     if (found.isDirectory()) return 'directory';
     if (!found.isSymbolicLink()) return 'other';
-    return await whatIsAt(resolve(dirname(file), await readlink(file)), program);
+    return await classifyTarget(resolve(dirname(file), await readlink(file)), program);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return 'nothing';
     throw error;
@@ -62,14 +62,16 @@ async function whatIs(file: string, program: string): Promise<What> {
 }
 
 /** Classifies a link by its target. */
-async function whatIsAt(target: string, program: string): Promise<What> {
+async function classifyTarget(target: string, program: string): Promise<LinkStatus> {
   if (target === program) return 'current';
   try {
     // Indirect links, such as through npm's link, also count.
-    const end = await realpath(target);
-    if (end === program) return 'current';
-    const ours = end.endsWith('/bin/run.js') ? await isOurPackage(dirname(dirname(end))) : installedNames.test(end);
-    return ours ? 'earlier' : 'other';
+    const resolved = await realpath(target);
+    if (resolved === program) return 'current';
+    const isRabbitctl = resolved.endsWith('/bin/run.js')
+      ? await isRabbitctlPackage(dirname(dirname(resolved)))
+      : installedNames.test(resolved);
+    return isRabbitctl ? 'earlier' : 'other';
   } catch (error) {
     // A missing target is judged by its name. An inaccessible one could be any program.
     const gone = (error as NodeJS.ErrnoException).code === 'ENOENT';
@@ -81,23 +83,23 @@ async function whatIsAt(target: string, program: string): Promise<What> {
 const installedNames = /\/(rabbitctl|rabbitctl-linux-[^/]+|rabbitctl\/bin\/run\.js)$/;
 
 /** Checks package.json, because many tools have a bin/run.js and a clone's folder can have any name. */
-async function isOurPackage(folder: string): Promise<boolean> {
+async function isRabbitctlPackage(directory: string): Promise<boolean> {
   try {
-    return JSON.parse(await readFile(join(folder, 'package.json'), 'utf8')).name === 'rabbitctl';
+    return JSON.parse(await readFile(join(directory, 'package.json'), 'utf8')).name === 'rabbitctl';
   } catch {
     return false;
   }
 }
 
 /** Replaces the file atomically, so the tool name always exists. */
-async function link(program: string, file: string): Promise<void> {
-  const unfinished = `${file}.rabbitctl-${process.pid}`;
-  await orConfigError(symlink(program, unfinished).then(() => rename(unfinished, file)));
+async function replaceLink(program: string, file: string): Promise<void> {
+  const temporary = `${file}.rabbitctl-${process.pid}`;
+  await orConfigError(symlink(program, temporary).then(() => rename(temporary, file)));
 }
 
-async function refuseNoFolder(folder: string): Promise<void> {
-  const found = await stat(folder).catch(() => undefined);
-  if (found?.isDirectory() !== true) throw new DataError(`no such directory: ${folder}`);
+async function requireDirectory(directory: string): Promise<void> {
+  const found = await stat(directory).catch(() => undefined);
+  if (found?.isDirectory() !== true) throw new DataError(`no such directory: ${directory}`);
 }
 
 /** The usual cause is a folder owned by root. */

@@ -21,8 +21,8 @@ function parseJson(text: string, name: string, read?: (text: string) => unknown)
     return read === undefined ? value : read(text);
   } catch (cause) {
     const at = faultPosition(text, cause);
-    throw new DataError(`${name} is not valid JSON: ${describe(text, at)}`, {
-      hint: pointer(text, at),
+    throw new DataError(`${name} is not valid JSON: ${describeFault(text, at)}`, {
+      hint: pointAtFault(text, at),
       exitCode: 69,
       cause,
     });
@@ -38,7 +38,7 @@ function faultPosition(text: string, cause: unknown): number {
   return found === -1 ? text.length : found;
 }
 
-function describe(text: string, at: number): string {
+function describeFault(text: string, at: number): string {
   const character = text.codePointAt(at);
   if (character === undefined) return 'unexpected end of input';
   const place = [...text.slice(0, at)].length + 1;
@@ -46,7 +46,7 @@ function describe(text: string, at: number): string {
 }
 
 /** The text around the fault on one line, and a caret under it. */
-function pointer(text: string, at: number): string {
+function pointAtFault(text: string, at: number): string {
   const before = [...text.slice(0, at)].slice(-40);
   const after = [...text.slice(at)].slice(0, 30);
   const shown = [...before, ...after].map((character) => (character < ' ' ? ' ' : character));

@@ -1,18 +1,20 @@
 import type { Node } from '../cluster/cluster.js';
-import { hasCommand, lifeOf } from '../cluster/command-versions.js';
+import { describeVersionRange, hasCommand } from '../cluster/command-versions.js';
 import { CliError } from '../errors.js';
 
 /** Explains a node tool's exit code 64 if its version may lack the command. Otherwise returns undefined. */
-export async function lackingCommand(name: string, node: Node): Promise<string | undefined> {
-  const life = lifeOf(name);
-  if (life === undefined) return undefined;
-  const version = await versionOf(node);
-  if (version === undefined) return `RabbitMQ has ${name} ${life}.`;
-  return hasCommand(version, name) ? undefined : `${node.name} runs RabbitMQ ${version}; ${name} is available ${life}.`;
+export async function explainMissingCommand(name: string, node: Node): Promise<string | undefined> {
+  const versionRange = describeVersionRange(name);
+  if (versionRange === undefined) return undefined;
+  const version = await tryGetVersion(node);
+  if (version === undefined) return `RabbitMQ has ${name} ${versionRange}.`;
+  return hasCommand(version, name)
+    ? undefined
+    : `${node.name} runs RabbitMQ ${version}; ${name} is available ${versionRange}.`;
 }
 
 /** Returns undefined on failure: only HTTP gives the version cheaply, and the node tool ran without HTTP. */
-async function versionOf(node: Node): Promise<string | undefined> {
+async function tryGetVersion(node: Node): Promise<string | undefined> {
   try {
     return (await node.version()).rabbitmq;
   } catch (error) {

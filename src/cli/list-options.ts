@@ -2,82 +2,82 @@ import { UsageError } from '../errors.js';
 import type { Result, Row, Rows } from '../format/result.js';
 import { isNumber, tableCell } from '../format/table-cell.js';
 import { Float, type Term } from '../format/term.js';
-import { collected } from '../items.js';
+import { collectItems } from '../items.js';
 import { nearest } from '../nearest.js';
-import { type Flag, option, ours, parsedOption } from './input.js';
+import { type Flag, option, parsedOption, rabbitctlOnly } from './input.js';
 
-export interface Condition {
+export interface RowFilter {
   readonly column: string;
-  readonly holds: (cell: Term) => boolean;
+  readonly matches: (cell: Term) => boolean;
 }
 
 export interface ListOptions {
   readonly sort?: string | undefined;
-  readonly filter?: Condition | undefined;
+  readonly filter?: RowFilter | undefined;
   readonly limit?: number | undefined;
 }
 
 /** Options of every command that returns rows. */
 export const listFlags: Readonly<Record<keyof ListOptions, Flag>> = {
-  sort: ours({ ...option('column to sort by; -COLUMN for descending order'), dashed: true }),
-  filter: ours(
+  sort: rabbitctlOnly({ ...option('column to sort by; -COLUMN for descending order'), dashed: true }),
+  filter: rabbitctlOnly(
     parsedOption(
       "only rows that match a condition such as 'messages>1000': = != > >= < <=, and ~ for a regular expression",
       parseFilter,
     ),
   ),
-  limit: ours(parsedOption('maximum number of rows', parseLimit)),
+  limit: rabbitctlOnly(parsedOption('maximum number of rows', parseLimit)),
 };
 
 /**
  * Filters, sorts and limits the rows, in that order. Throws UsageError for an unlisted column or a result that is not
  * rows, such as a node tool's output.
  */
-export async function listed(result: Result, options: ListOptions): Promise<Result> {
-  const given = givenOf(options);
-  if (given.length === 0) return result;
-  if (result.kind === 'passed') throw notAppliedToOwnTool(given, undefined);
+export async function applyListOptions(result: Result, options: ListOptions): Promise<Result> {
+  const used = usedListOptions(options);
+  if (used.length === 0) return result;
+  if (result.kind === 'passed') throw listOptionsError(used, undefined);
   if (result.kind !== 'rows')
-    throw new UsageError(`${given.join(', ')}: this result is not a list of rows`, { hint: 'Omit the option.' });
-  const rows = Symbol.asyncIterator in result.rows ? await collected(result.rows) : [...result.rows];
-  return { ...result, rows: cut(sorted(filtered(rows, result, options), result, options), options) };
+    throw new UsageError(`${used.join(', ')}: this result is not a list of rows`, { hint: 'Omit the option.' });
+  const rows = Symbol.asyncIterator in result.rows ? await collectItems(result.rows) : [...result.rows];
+  return { ...result, rows: limitRows(sortRows(filterRows(rows, result, options), result, options), options) };
 }
 
 /** Throws UsageError if list options are given: they cannot be applied to a node tool's output. */
-export function refuseForOwnTool(options: ListOptions, reason: string): void {
-  const given = givenOf(options);
-  if (given.length > 0) throw notAppliedToOwnTool(given, reason);
+export function rejectListOptions(options: ListOptions, reason: string): void {
+  const used = usedListOptions(options);
+  if (used.length > 0) throw listOptionsError(used, reason);
 }
 
-const givenOf = (options: ListOptions): readonly string[] =>
+const usedListOptions = (options: ListOptions): readonly string[] =>
   (['sort', 'filter', 'limit'] as const).filter((name) => options[name] !== undefined).map((name) => `--${name}`);
 
-const notAppliedToOwnTool = (given: readonly string[], reason: string | undefined): UsageError =>
-  new UsageError(`${given.join(', ')} cannot be applied to the node tool's output`, {
+const listOptionsError = (used: readonly string[], reason: string | undefined): UsageError =>
+  new UsageError(`${used.join(', ')} cannot be applied to the node tool's output`, {
     hint: `${reason === undefined ? '' : `Only the node tool can answer this: ${reason}.\n`}Omit the option, or select columns that HTTP provides.`,
   });
 
-function filtered(rows: readonly Row[], { columns }: Rows, { filter }: ListOptions): readonly Row[] {
+function filterRows(rows: readonly Row[], { columns }: Rows, { filter }: ListOptions): readonly Row[] {
   if (filter === undefined) return rows;
-  const at = placeOf(filter.column, columns, '--filter');
-  return rows.filter((row) => filter.holds(row[at] ?? ''));
+  const at = columnIndex(filter.column, columns, '--filter');
+  return rows.filter((row) => filter.matches(row[at] ?? ''));
 }
 
-function sorted(rows: readonly Row[], { columns }: Rows, { sort }: ListOptions): readonly Row[] {
+function sortRows(rows: readonly Row[], { columns }: Rows, { sort }: ListOptions): readonly Row[] {
   if (sort === undefined) return rows;
   const descending = sort.startsWith('-');
-  const at = placeOf(descending ? sort.slice(1) : sort, columns, '--sort');
+  const at = columnIndex(descending ? sort.slice(1) : sort, columns, '--sort');
   return rows.toSorted((one, other) => compare(one[at] ?? '', other[at] ?? '', descending ? -1 : 1));
 }
 
-const cut = (rows: readonly Row[], { limit }: ListOptions): readonly Row[] => rows.slice(0, limit);
+const limitRows = (rows: readonly Row[], { limit }: ListOptions): readonly Row[] => rows.slice(0, limit);
 
-function placeOf(column: string, columns: readonly string[], option: string): number {
+function columnIndex(column: string, columns: readonly string[], option: string): number {
   const at = columns.indexOf(column);
   if (at !== -1) return at;
-  const likely = nearest(column, columns);
+  const suggestion = nearest(column, columns);
   throw new UsageError(`${option}: column "${column}" is not in the output`, {
-    hint: `${likely === undefined ? '' : `Did you mean ${likely}? `}Output columns: ${columns.join(', ')}.`,
+    hint: `${suggestion === undefined ? '' : `Did you mean ${suggestion}? `}Output columns: ${columns.join(', ')}.`,
   });
 }
 
@@ -105,30 +105,31 @@ const comparisons: Readonly<Record<string, (order: number) => boolean>> = {
 };
 
 /** Parses `messages>1000` into a cell predicate. Throws UsageError. */
-export function parseFilter(text: string): Condition {
-  const [, column = '', operator = '', typed = ''] = /^\s*([\w-]+)\s*(==?|!=|>=?|<=?|~)\s*(.*?)\s*$/s.exec(text) ?? [];
+export function parseFilter(text: string): RowFilter {
+  const [, column = '', operator = '', operand = ''] =
+    /^\s*([\w-]+)\s*(==?|!=|>=?|<=?|~)\s*(.*?)\s*$/s.exec(text) ?? [];
   if (column === '')
     throw new UsageError(`--filter takes a column, one of = != > >= < <= ~ and a value, not "${text}"`, {
       hint: "Example: --filter 'messages>1000'. Use quotes, or the shell treats > as a redirection.",
     });
   if (operator === '~') {
-    const pattern = regularExpression(typed);
-    return { column, holds: (cell) => pattern.test(tableCell(cell)) };
+    const pattern = regularExpression(operand);
+    return { column, matches: (cell) => pattern.test(tableCell(cell)) };
   }
   const comparison = comparisons[operator];
-  return { column, holds: (cell) => comparison?.(difference(cell, typed, column, operator)) === true };
+  return { column, matches: (cell) => comparison?.(difference(cell, operand, column, operator)) === true };
 }
 
 /** Compares a cell with the filter value. Returns NaN for an empty cell with an ordering operator, so it never matches. */
-function difference(cell: Term, typed: string, column: string, operator: string): number {
+function difference(cell: Term, operand: string, column: string, operator: string): number {
   if (isNumber(cell)) {
-    const wanted = Number(typed);
-    if (typed === '' || Number.isNaN(wanted))
-      throw new UsageError(`--filter: ${column} is numeric, but "${typed}" is not a number`);
+    const wanted = Number(operand);
+    if (operand === '' || Number.isNaN(wanted))
+      throw new UsageError(`--filter: ${column} is numeric, but "${operand}" is not a number`);
     return numberOf(cell) - wanted;
   }
   const text = tableCell(cell);
-  return text === '' && !/^[!=]/.test(operator) ? Number.NaN : order(text, typed);
+  return text === '' && !/^[!=]/.test(operator) ? Number.NaN : order(text, operand);
 }
 
 function regularExpression(text: string): RegExp {

@@ -10,19 +10,25 @@ import type { Context } from './context.js';
  */
 export async function mapsAsRows(
   maps: readonly Properties[],
-  { face, flags, settings, version }: Pick<Context<unknown, unknown>, 'face' | 'flags' | 'settings' | 'version'>,
+  {
+    outputFormat,
+    flags,
+    settings,
+    version,
+  }: Pick<Context<unknown, unknown>, 'outputFormat' | 'flags' | 'settings' | 'version'>,
 ): Promise<Result> {
   const columns = [...new Set(maps.flatMap((map) => Object.keys(map)))].toSorted();
-  const alike = maps.every((map) => Object.keys(map).length === columns.length);
+  const sameKeys = maps.every((map) => Object.keys(map).length === columns.length);
   if (!settings.apiOnly.value) {
-    if (face === 'json' && !alike && flags.formatter === 'json_stream') throw new NotOverHttp(otherKeys);
-    if (face !== 'json' && !alike) throw new NotOverHttp(otherKeys);
-    if (face !== 'json' && maps.length > 0) {
+    if (outputFormat === 'json' && !sameKeys && flags.formatter === 'json_stream')
+      throw new NotOverHttp(mixedKeysReason);
+    if (outputFormat !== 'json' && !sameKeys) throw new NotOverHttp(mixedKeysReason);
+    if (outputFormat !== 'json' && maps.length > 0) {
       if (!['table', undefined].includes(flags.formatter) || !mapsAreSorted((await version()).erlang))
         throw new NotOverHttp('HTTP does not report the column order');
     }
   }
-  if (face === 'json' && !alike && flags.formatter !== 'json_stream') return value(maps);
+  if (outputFormat === 'json' && !sameKeys && flags.formatter !== 'json_stream') return value(maps);
   const rows = maps.map((map) => columns.map((column) => map[column] ?? new Atom('')));
   return { kind: 'rows', columns, rows, streamed: true };
 }
@@ -30,4 +36,4 @@ export async function mapsAsRows(
 /** True if this Erlang version keeps map keys in term order. */
 export const mapsAreSorted = (erlang: string): boolean => Number.parseInt(erlang, 10) < 26;
 
-const otherKeys = 'HTTP cannot reproduce how the node tool prints shovels or links of mixed kinds';
+const mixedKeysReason = 'HTTP cannot reproduce how the node tool prints shovels or links of mixed kinds';

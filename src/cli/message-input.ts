@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { DataError } from '../errors.js';
 
 /** Reads the payload from the command line, a file or stdin. */
-export async function payloadOf(
+export async function readPayload(
   { payload, file }: { readonly payload: string | undefined; readonly file: string | undefined },
   stdin: () => AsyncIterable<Uint8Array>,
 ): Promise<Uint8Array> {
@@ -24,23 +24,23 @@ export async function payloadOf(
  * reports as Erlang terms.
  */
 export function checkProperties(properties: Readonly<Record<string, unknown>>): void {
-  for (const [name, given] of Object.entries(properties)) {
-    if (integers.has(name)) {
-      if (!Number.isInteger(given)) throw new DataError(`the property ${name} must be a whole number`);
+  for (const [name, value] of Object.entries(properties)) {
+    if (integerProperties.has(name)) {
+      if (!Number.isInteger(value)) throw new DataError(`the property ${name} must be a whole number`);
     } else if (name === 'headers') {
-      if (typeof given !== 'object' || given === null || Array.isArray(given)) {
+      if (typeof value !== 'object' || value === null || Array.isArray(value)) {
         throw new DataError('the property headers must be a JSON object');
       }
-    } else if (!texts.has(name)) {
-      const known = [...integers, ...texts, 'headers'].toSorted().join(', ');
+    } else if (!stringProperties.has(name)) {
+      const known = [...integerProperties, ...stringProperties, 'headers'].toSorted().join(', ');
       throw new DataError(`unknown message property "${name}"`, { hint: `Valid properties: ${known}.` });
-    } else if (typeof given !== 'string') throw new DataError(`the property ${name} must be a string`);
+    } else if (typeof value !== 'string') throw new DataError(`the property ${name} must be a string`);
   }
 }
 
-const integers: ReadonlySet<string> = new Set(['delivery_mode', 'priority', 'timestamp']);
+const integerProperties: ReadonlySet<string> = new Set(['delivery_mode', 'priority', 'timestamp']);
 
-const texts: ReadonlySet<string> = new Set([
+const stringProperties: ReadonlySet<string> = new Set([
   ...['app_id', 'cluster_id', 'content_encoding', 'content_type', 'correlation_id', 'expiration'],
   ...['message_id', 'reply_to', 'type', 'user_id'],
 ]);

@@ -1,24 +1,24 @@
-import { lifeOf } from '../cluster/command-versions.js';
+import { describeVersionRange } from '../cluster/command-versions.js';
 import type { CommandClass } from './base-command.js';
-import { wholeClusterNeeds } from './whole-cluster-needs.js';
+import { wholeClusterRequirements } from './whole-cluster-needs.js';
 
 /** Lists a command's requirements, one per line: access to the node, user tag, plugin and version. */
-export function needsOf(name: string, command: CommandClass): readonly string[] {
-  const plugin = pluginOf(name);
-  const life = lifeOf(name);
+export function commandRequirements(name: string, command: CommandClass): readonly string[] {
+  const plugin = requiredPlugin(name);
+  const versionRange = describeVersionRange(name);
   return [
-    ...reached(name, command),
+    ...accessRequirements(name, command),
     ...(plugin === undefined ? [] : [`the plugin ${plugin}`]),
-    ...(life === undefined ? [] : [`RabbitMQ ${life}`]),
+    ...(versionRange === undefined ? [] : [`RabbitMQ ${versionRange}`]),
   ];
 }
 
-function reached(name: string, { tool, section, nodeToolOnly, target }: CommandClass): readonly string[] {
-  if (here.includes(name)) return ['nothing: it runs locally'];
-  if (section === 'whole_cluster') return wholeClusterNeeds(name);
+function accessRequirements(name: string, { tool, section, nodeToolOnly, target }: CommandClass): readonly string[] {
+  if (localCommands.includes(name)) return ['nothing: it runs locally'];
+  if (section === 'whole_cluster') return wholeClusterRequirements(name);
   const ssh = `SSH to ${target === 'node' ? 'the node' : 'a node'}, with sudo`;
   if (nodeToolOnly === true) return [`${ssh}, to run ${tool}`];
-  const http = overHttp(tagOf(name));
+  const http = overHttp(requiredTag(name));
   return tool === undefined ? [http] : [http, `if HTTP cannot answer: ${ssh}`];
 }
 
@@ -26,20 +26,20 @@ const overHttp = (tag: string): string => `HTTP: rabbitmq_management, and a user
 
 const words = (all: string): readonly string[] => all.trim().split(/\s+/);
 
-const here = words(`
+const localCommands = words(`
   autocomplete completion decode decrypt_conf_value encode encrypt_conf_value hash_password install-links settings`);
 
 /**
  * Returns the lowest tag that the command's routes accept (rabbit_mgmt_wm_*: is_authorized_admin,
  * is_authorized_policies, is_authorized_monitor).
  */
-export function tagOf(name: string): string {
-  if (administrator.includes(name)) return 'administrator';
-  if (policymaker.includes(name)) return 'policymaker';
-  return monitoring.includes(name) ? 'monitoring' : 'management or higher';
+export function requiredTag(name: string): string {
+  if (administratorCommands.includes(name)) return 'administrator';
+  if (policymakerCommands.includes(name)) return 'policymaker';
+  return monitoringCommands.includes(name) ? 'monitoring' : 'management or higher';
 }
 
-const administrator = words(`
+const administratorCommands = words(`
   add_user change_password clear_password clear_user_limits delete_user list_user_limits list_users set_user_limits
   set_user_tags clear_permissions clear_topic_permissions list_permissions list_topic_permissions list_user_permissions
   list_user_topic_permissions set_permissions set_permissions_globally set_topic_permissions add_vhost delete_vhost
@@ -49,16 +49,16 @@ const administrator = words(`
   close_connection close_all_connections close_all_user_connections add_member delete_member grow shrink environment
   post_upgrade reset_node_auth_attempt_metrics reset_stats_db restart_shovel restart_federation_link`);
 
-const policymaker = words(`
+const policymakerCommands = words(`
   set_policy clear_policy set_parameter clear_parameter list_parameters set_global_parameter clear_global_parameter
   list_global_parameters clear_vhost_limits delete_shovel`);
 
-const monitoring = words(`
+const monitoringCommands = words(`
   cluster_status status await_online_nodes memory_breakdown listeners log_location list_node_auth_attempt_stats
   list_mqtt_connections list_stomp_connections list_stream_connections
   list_web_mqtt_connections shovel_status federation_status`);
 
-function pluginOf(name: string): string | undefined {
+function requiredPlugin(name: string): string | undefined {
   return Object.entries(plugins).find(([, names]) => names.includes(name))?.[0];
 }
 

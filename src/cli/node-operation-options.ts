@@ -1,4 +1,4 @@
-import { flag, oneOf, option, ours, words } from './input.js';
+import { flag, oneOf, option, rabbitctlOnly, words } from './input.js';
 import { rollingFlags } from './rolling-options.js';
 
 /** `drain-node NODE`, `drain-node plan NODE`, `drain-node status`. */
@@ -6,10 +6,10 @@ export const nodeArguments = {
   node: words('the node; or plan NODE; or status, resume, abort, history [RUN]'),
 } as const;
 
-const { nodes: _, canary: __, ...ofOneNode } = rollingFlags;
+const { nodes: _, canary: __, ...singleNodeFlags } = rollingFlags;
 
 /** Options of `restart-node`: those of a rolling restart, except the multi-node ones. */
-export const restartNodeFlags = ofOneNode;
+export const restartNodeFlags = singleNodeFlags;
 
 /** Options of every operation on one node. */
 export const nodeFlags = {
@@ -21,39 +21,43 @@ export const nodeFlags = {
 } as const;
 
 /** Custom commands to stop and start a broker when the method cannot be detected, such as for a container's main process. */
-export const ownCommandFlags = {
+export const customCommandFlags = {
   'stop-command': rollingFlags['stop-command'],
   'start-command': rollingFlags['start-command'],
   'version-command': rollingFlags['version-command'],
   'commands-on': rollingFlags['commands-on'],
 } as const;
 
-const syncCookie = ours(flag("copy the cluster's Erlang cookie to the joining node and restart it"));
+const syncCookie = rabbitctlOnly(flag("copy the cluster's Erlang cookie to the joining node and restart it"));
 
-const joining = {
-  'allow-data-loss': ours(flag('continue even if queues on the node will be deleted')),
-  'allow-version-skew': ours(flag('continue even if the node runs a different RabbitMQ series')),
+const joinFlags = {
+  'allow-data-loss': rabbitctlOnly(flag('continue even if queues on the node will be deleted')),
+  'allow-version-skew': rabbitctlOnly(flag('continue even if the node runs a different RabbitMQ series')),
   ...nodeFlags,
-  ...ownCommandFlags,
+  ...customCommandFlags,
 } as const;
 
 /** Options of `add-node`. */
 export const addNodeFlags = {
   'sync-cookie': syncCookie,
-  'with-replicas': ours(flag('give the node a replica of each quorum queue and stream; a terminal prompts for this')),
-  ...joining,
+  'with-replicas': rabbitctlOnly(
+    flag('give the node a replica of each quorum queue and stream; a terminal prompts for this'),
+  ),
+  ...joinFlags,
 } as const;
 
 /** Options of `create-cluster`. */
 export const createClusterFlags = {
   'sync-cookie': syncCookie,
-  name: ours(option('name of the new cluster')),
-  definitions: ours(option('local definitions file to import')),
-  admin: ours(option('administrator to create; the password is read from a prompt or the first line of stdin')),
-  'admin-password-file': ours(option('local file with the administrator password')),
-  guest: ours(oneOf('what to do with the user guest', ['keep', 'delete', 'change-password'], 'keep')),
-  'guest-password-file': ours(option("local file with guest's new password; prompts if omitted")),
-  ...joining,
+  name: rabbitctlOnly(option('name of the new cluster')),
+  definitions: rabbitctlOnly(option('local definitions file to import')),
+  admin: rabbitctlOnly(
+    option('administrator to create; the password is read from a prompt or the first line of stdin'),
+  ),
+  'admin-password-file': rabbitctlOnly(option('local file with the administrator password')),
+  guest: rabbitctlOnly(oneOf('what to do with the user guest', ['keep', 'delete', 'change-password'], 'keep')),
+  'guest-password-file': rabbitctlOnly(option("local file with guest's new password; prompts if omitted")),
+  ...joinFlags,
 } as const;
 
 /** `create-cluster NODE NODE`, `create-cluster status`. */
@@ -64,10 +68,10 @@ export const clusterArguments = {
 /** Options of `remove-node`. */
 export const removeNodeFlags = {
   ...nodeFlags,
-  'allow-queue-loss': ours(flag('continue even if queues hosted only on this node will be lost')),
-  'allow-unreached-node': ours(flag('continue even if the node is unreachable and may still be running')),
+  'allow-queue-loss': rabbitctlOnly(flag('continue even if queues hosted only on this node will be lost')),
+  'allow-unreached-node': rabbitctlOnly(flag('continue even if the node is unreachable and may still be running')),
   'allow-missing-queues': rollingFlags['allow-missing-queues'],
-  ...ownCommandFlags,
+  ...customCommandFlags,
 } as const;
 
 /** `replace-node OLD NEW`, `replace-node plan OLD NEW`, `replace-node status`. */
@@ -78,7 +82,7 @@ export const replaceArguments = {
 /** Options of `replace-node`. */
 export const replaceNodeFlags = {
   'sync-cookie': syncCookie,
-  ...joining,
+  ...joinFlags,
   ...removeNodeFlags,
 } as const;
 

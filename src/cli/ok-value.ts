@@ -4,9 +4,9 @@ import type { Context } from './context.js';
 
 /** Returns text as the node tools print `{ok, Text}`. JSON adds the node name and may use another form of the value. */
 export async function okValue(
-  { cluster, face }: Pick<Context<unknown, unknown>, 'cluster' | 'face'>,
+  { cluster, outputFormat }: Pick<Context<unknown, unknown>, 'cluster' | 'outputFormat'>,
   text: string,
   json: Term = text,
 ): Promise<Result> {
-  return value(face === 'json' ? { node: (await cluster.answering()).name, result: 'ok', value: json } : text);
+  return value(outputFormat === 'json' ? { node: (await cluster.answering()).name, result: 'ok', value: json } : text);
 }

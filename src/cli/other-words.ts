@@ -2,18 +2,18 @@
  * Maps another tool's syntax to the rabbitctl command and its leading arguments: `list queues` (rabbitmqadmin v1),
  * `queues list` (v2), `cluster NODE` (rabbitmqctl up to 2.8). Returns undefined if nothing matches.
  */
-export function otherWords(typed: readonly string[], names: readonly string[]): string | undefined {
+export function translateSynonym(typed: readonly string[], names: readonly string[]): string | undefined {
   const [first = '', second = ''] = typed.map((word) => word.toLowerCase().replaceAll('-', '_'));
-  const whole = phraseOf(`${first} ${second}`, names);
-  if (whole !== undefined) return whole;
+  const phrase = findPhrase(`${first} ${second}`, names);
+  if (phrase !== undefined) return phrase;
   for (const [one, other] of [[first, second], ...splits(first)]) {
-    const found = verbAndNoun(one, other, names) ?? verbAndNoun(other, one, names);
+    const found = findByVerbAndNoun(one, other, names) ?? findByVerbAndNoun(other, one, names);
     if (found !== undefined) return found;
   }
-  return phraseOf(first, names);
+  return findPhrase(first, names);
 }
 
-function phraseOf(typed: string, names: readonly string[]): string | undefined {
+function findPhrase(typed: string, names: readonly string[]): string | undefined {
   const phrase = phrases[typed];
   return phrase !== undefined && names.some((name) => `${phrase} `.startsWith(`${name} `)) ? phrase : undefined;
 }
@@ -24,14 +24,14 @@ function splits(word: string): readonly (readonly [string, string])[] {
   return parts.slice(1).map((_, index) => [parts.slice(0, index + 1).join('_'), parts.slice(index + 1).join('_')]);
 }
 
-function verbAndNoun(verb = '', noun = '', names: readonly string[]): string | undefined {
+function findByVerbAndNoun(verb = '', noun = '', names: readonly string[]): string | undefined {
   if (noun === '') return undefined;
-  const candidates = (verbs[verb] ?? []).flatMap((here) => forms(noun).map((form) => `${here}_${form}`));
+  const candidates = (verbs[verb] ?? []).flatMap((synonym) => nounForms(noun).map((form) => `${synonym}_${form}`));
   return candidates.find((name) => names.includes(name));
 }
 
 /** Returns the noun with its singular and plural: `policy`, `policies`. */
-function forms(noun: string): readonly string[] {
+function nounForms(noun: string): readonly string[] {
   const singular = noun.replace(/ies$/, 'y').replace(/s$/, '');
   const plural = noun.endsWith('s') ? noun : `${noun.replace(/y$/, 'ie')}s`;
   return [noun, singular, plural];

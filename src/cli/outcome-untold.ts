@@ -6,7 +6,7 @@ import type { Context } from './context.js';
  * Handles an action whose outcome HTTP does not report: throws NotOverHttp with `reason` to fall back to the node tool.
  * With --api-only, performs the action and prints a note.
  */
-export async function outcomeUntold(
+export async function runWithUnknownOutcome(
   reason: string,
   { settings, note }: Pick<Context<unknown, unknown>, 'settings' | 'note'>,
   perform: () => Promise<void>,

@@ -3,7 +3,7 @@ import type { Machine } from '../config/node-name.js';
 import type { OutStream } from '../format/outlet.js';
 
 /** The process as the command pipeline sees it. Tests pass a fake. */
-export interface Outside {
+export interface CliProcess {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly stdin: Readable & { readonly isTTY?: boolean };
   /** Whether stdin is a terminal, if known without opening it. */
@@ -19,6 +19,6 @@ export interface Outside {
   readonly signal: AbortSignal;
 }
 
-/** Returns `outside` with overrides. Keeps stdin lazy; a spread (`...outside`) would open it immediately. */
-export const outsideWith = (outside: Outside, changes: Partial<Outside>): Outside =>
-  Object.assign(Object.create(outside) as Outside, changes);
+/** Returns `proc` with overrides. Keeps stdin lazy; a spread (`...outside`) would open it immediately. */
+export const overrideProcess = (proc: CliProcess, overrides: Partial<CliProcess>): CliProcess =>
+  Object.assign(Object.create(proc) as CliProcess, overrides);

@@ -2,17 +2,17 @@ import type { Node } from '../cluster/cluster.js';
 import { isServerError } from '../cluster/http-cannot-answer.js';
 import type { Settings } from '../config/settings.js';
 import { CliError, DataError, NotOverHttp, NotPermitted, Unavailable } from '../errors.js';
-import type { Passed } from '../format/result.js';
+import type { PassThroughResult } from '../format/result.js';
 import type { CommandClass } from './base-command.js';
-import type { OwnToolOptions } from './context.js';
-import type { Input } from './parse.js';
-import { passedTool } from './passed-tool.js';
+import type { NodeToolOptions } from './context.js';
+import type { ParsedInput } from './parse.js';
+import { passThroughTool } from './passed-tool.js';
 
 /**
  * The fallback rule, which spans both transports. Returns why the node tool should answer instead of HTTP, or undefined
  * if the error is final. A refused login is final if the user supplied the credentials.
  */
-export function reasonForOwnTool(error: unknown, command: CommandClass, apiOnly: boolean): string | undefined {
+export function fallbackReason(error: unknown, command: CommandClass, apiOnly: boolean): string | undefined {
   if (command.tool === undefined || apiOnly || !(error instanceof CliError)) return undefined;
   if (error instanceof NotOverHttp) return error.message;
   // Identify API errors by property, so that this file loads neither transport.
@@ -24,14 +24,14 @@ export function reasonForOwnTool(error: unknown, command: CommandClass, apiOnly:
 }
 
 /** With --api-only, NotOverHttp is final. Adds a hint to drop the option. */
-export function withoutOwnTool(error: unknown): unknown {
+export function addApiOnlyHint(error: unknown): unknown {
   if (!(error instanceof NotOverHttp) || error.hint !== undefined) return error;
   // Another user could do this over HTTP, so the permission error is more useful.
   if (error.cause instanceof NotPermitted) return error.cause;
   return new NotOverHttp(error.message, { hint: 'Omit --api-only to use the node tool.', cause: error });
 }
 
-interface Start extends OwnToolOptions {
+interface ForwardOptions extends NodeToolOptions {
   readonly signal: AbortSignal;
   readonly secret: string | undefined;
   /** True if rabbitctl has already printed the banner. */
@@ -39,36 +39,40 @@ interface Start extends OwnToolOptions {
 }
 
 /** Passes the same arguments to the node tool. A secret goes to its stdin, never into argv. */
-export function ownToolOf(
+export function forwardToNodeTool(
   command: CommandClass,
   name: string,
-  input: Input,
+  input: ParsedInput,
   settings: Settings,
   node: Node,
   {
     signal,
     secret,
     quiet,
-    input: given,
+    input: explicitInput,
     endless,
     terminal = false,
     command: toolCommand = name,
     forward = input.forward,
-  }: Start,
-): Passed {
-  const typed = input.secret ?? secret;
-  if (given === undefined && typed !== undefined && (typed !== typed.trim() || /[\r\n]/.test(typed)))
+  }: ForwardOptions,
+): PassThroughResult {
+  const password = input.secret ?? secret;
+  if (
+    explicitInput === undefined &&
+    password !== undefined &&
+    (password !== password.trim() || /[\r\n]/.test(password))
+  )
     throw new DataError('the node tool cannot take a password with line breaks or surrounding whitespace', {
       hint: 'Such a password works over HTTP.',
     });
-  const stdin = given ?? (typed === undefined ? undefined : `${typed}\n`);
+  const stdin = explicitInput ?? (password === undefined ? undefined : `${password}\n`);
   const seconds = endless && !forward.includes('--timeout') ? undefined : settings.timeout.value;
-  const hush = quiet && !forward.includes('--quiet') ? ['--quiet'] : [];
+  const quietOption = quiet && !forward.includes('--quiet') ? ['--quiet'] : [];
   // The 4.0 tools read a password from stdin only if given no options, so rabbitctl enforces the timeout then.
-  const options = stdin === undefined ? [...timeLimit(seconds, command, forward), ...hush] : [];
+  const options = stdin === undefined ? [...timeoutOption(seconds, command, forward), ...quietOption] : [];
   // `plugins list` is rabbitmq-plugins' list.
   const words = ['--node', node.name, toolCommand.split(' ').at(-1) ?? toolCommand, ...options, ...forward];
-  return passedTool(node, command.tool ?? 'rabbitmqctl', words, {
+  return passThroughTool(node, command.tool ?? 'rabbitmqctl', words, {
     ...{ signal, terminal },
     ...(stdin === undefined ? {} : { input: stdin }),
     // A backstop for a tool that ignores its timeout, or a dead connection.
@@ -77,34 +81,38 @@ export function ownToolOf(
 }
 
 /** Forwards a timeout from the environment or config file, which the node tool cannot see. */
-function timeLimit(seconds: number | undefined, command: CommandClass, forward: readonly string[]): readonly string[] {
+function timeoutOption(
+  seconds: number | undefined,
+  command: CommandClass,
+  forward: readonly string[],
+): readonly string[] {
   if (seconds === undefined || seconds === command.timeout || forward.includes('--timeout')) return [];
   return ['--timeout', String(seconds)];
 }
 
 /** A member whose node tool could not be run, and the error. */
-export type NotAsked = readonly [node: string, failure: unknown];
+export type NodeToolFailure = readonly [node: string, failure: unknown];
 
 /**
  * Combines the HTTP error and the node tool failures into one error. Returns the last failure unchanged if it is a bug
  * in rabbitctl.
  */
-export function neitherWay(httpError: unknown, notAsked: readonly NotAsked[]): unknown {
-  const [node, failure] = notAsked.at(-1) ?? [];
+export function combineFailures(httpError: unknown, failures: readonly NodeToolFailure[]): unknown {
+  const [node, failure] = failures.at(-1) ?? [];
   if (!(failure instanceof CliError) || !(httpError instanceof CliError)) return failure;
-  const several = notAsked.length > 1;
-  const alone = several
+  const several = failures.length > 1;
+  const toolOnlyMessage = several
     ? 'this command needs the node tool, which could not be run on any node'
     : `this command needs the node tool, which could not be run on ${node}`;
-  const neither = `${several ? 'no node answers' : `${node} does not answer`} over HTTP or through the node tool`;
+  const bothFailedMessage = `${several ? 'no node answers' : `${node} does not answer`} over HTTP or through the node tool`;
   const hint = [
     `HTTP: ${httpError.message}`,
-    ...notAsked.flatMap(([name, error]) => [
+    ...failures.flatMap(([name, error]) => [
       `Node tool${several ? ` on ${name}` : ''}: ${error instanceof Error ? error.message : error}`,
       ...(error instanceof CliError && error.hint !== undefined ? [error.hint] : []),
     ]),
   ];
-  return new Unavailable(httpError instanceof NotOverHttp ? alone : neither, {
+  return new Unavailable(httpError instanceof NotOverHttp ? toolOnlyMessage : bothFailedMessage, {
     hint: hint.join('\n'),
     exitCode: failure.exitCode,
     cause: failure,

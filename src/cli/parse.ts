@@ -1,14 +1,14 @@
 import { Errors, type Interfaces, Parser } from '@oclif/core';
 import { CliError, UsageError } from '../errors.js';
-import { askedFormatter } from './asked-formatter.js';
+import { requestedFormatter } from './asked-formatter.js';
 import type { CommandClass } from './base-command.js';
-import { type Bridged, forOclif, unescaped } from './bridge.js';
+import { type BridgedLine, forOclif, unescapeValue } from './bridge.js';
 import type { GlobalFlags } from './global-flags.js';
-import { type Flag, flag, type OptionFlag, ours } from './input.js';
+import { type Flag, flag, type OptionFlag, rabbitctlOnly } from './input.js';
 import { type Arguments, allFlags, type Flags, takesSecret } from './specs.js';
 import { usageLine } from './usage.js';
 
-export interface Input {
+export interface ParsedInput {
   readonly args: Readonly<Record<string, unknown>>;
   readonly flags: Readonly<Record<string, unknown>> & GlobalFlags;
   /** The arguments for the node tool, without secrets and rabbitctl's own options. */
@@ -18,29 +18,29 @@ export interface Input {
 }
 
 /** Parses the arguments after the command name: the bridge first, then oclif's parser. Throws UsageError or DataError. */
-export async function parseInput(command: CommandClass, name: string, argv: readonly string[]): Promise<Input> {
+export async function parseInput(command: CommandClass, name: string, argv: readonly string[]): Promise<ParsedInput> {
   const beforeDashes = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv;
   // Every command accepts `--help --all`.
   const takesAll = beforeDashes.includes('--help') || beforeDashes.includes('-?');
-  const flags = { ...(takesAll && { all: ours(flag('show the full help')) }), ...allFlags(command) };
+  const flags = { ...(takesAll && { all: rabbitctlOnly(flag('show the full help')) }), ...allFlags(command) };
   const verbatim = Object.values(command.args).some((arg) => arg.verbatim);
   const line = fileAsArgument(command.args, forOclif(argv, flags, verbatim));
   if (line.unknown.length > 0) {
     const { invalidOptions } = await import('./unknown-option.js');
     throw invalidOptions(command, name, line.unknown);
   }
-  const asksHelp = line.options.includes('--help');
-  const words = asksHelp || line.args.length === 0 ? [] : ['--', ...line.args];
+  const wantsHelp = line.options.includes('--help');
+  const words = wantsHelp || line.args.length === 0 ? [] : ['--', ...line.args];
   const parsed = await Parser.parse([...line.options, ...words], {
     flags: mapValues(flags, flagForParser),
-    args: asksHelp ? {} : argsForParser(command.args, line.args.length),
+    args: wantsHelp ? {} : argsForParser(command.args, line.args.length),
   }).catch((error: unknown) => {
     throw parserFailure(error, command, name, line.args);
   });
   return {
     args: mapValues(parsed.args, (value) => (Array.isArray(value) ? value.flat() : value)),
-    flags: parsed.flags as Input['flags'],
-    ...forwarded(command, flags, parsed, line.args),
+    flags: parsed.flags as ParsedInput['flags'],
+    ...buildForwardedArgs(command, flags, parsed, line.args),
   };
 }
 
@@ -48,20 +48,20 @@ const mapValues = <A, B>(record: Readonly<Record<string, A>>, change: (value: A)
   Object.fromEntries(Object.entries(record).map(([key, value]) => [key, change(value)]));
 
 /** rabbitmqadmin has `--file backup.json` where rabbitmqctl has an argument. */
-function fileAsArgument(args: Arguments, line: Bridged): Bridged {
+function fileAsArgument(args: Arguments, line: BridgedLine): BridgedLine {
   const file = line.options.find((option) => option.startsWith('--file='));
   if (args.file === undefined || file === undefined || line.args.length > 0) return line;
   const options = line.options.filter((option) => option !== file);
-  return { ...line, options, args: [unescaped(file.slice('--file='.length))] };
+  return { ...line, options, args: [unescapeValue(file.slice('--file='.length))] };
 }
 
 /**
  * Without `ignoreStdin` oclif reads an omitted argument from stdin, and so takes the lines of a `while read` loop. It also
  * refuses an optional argument before a list (`eval`), so a given argument counts as required and an omitted one is left out.
  */
-function argsForParser(args: Arguments, given: number): Arguments {
+function argsForParser(args: Arguments, count: number): Arguments {
   const entries = Object.entries(args).map(
-    ([name, arg], index) => [name, { ...arg, ignoreStdin: true, required: arg.required || index < given }] as const,
+    ([name, arg], index) => [name, { ...arg, ignoreStdin: true, required: arg.required || index < count }] as const,
   );
   return Object.fromEntries(entries.filter(([, arg]) => arg.required || arg.default !== undefined));
 }
@@ -70,7 +70,7 @@ function argsForParser(args: Arguments, given: number): Arguments {
 function flagForParser(spec: Flag): Flag {
   if (spec.type === 'boolean') return { ...spec };
   const parse: OptionFlag<unknown>['parse'] = (word, ...rest) =>
-    spec.parse(unescaped(word), ...rest).catch((cause: unknown) => {
+    spec.parse(unescapeValue(word), ...rest).catch((cause: unknown) => {
       throw cause instanceof CliError ? new Error(cause.message, { cause }) : cause;
     });
   return { ...spec, parse };
@@ -81,12 +81,13 @@ function parserFailure(error: unknown, command: CommandClass, name: string, word
   if (error instanceof Error && error.cause instanceof CliError) return error.cause;
   if (!(error instanceof Errors.CLIError)) return error;
   const message =
-    ('args' in error && wrongCount(command, words)) || error.message.replaceAll('\nSee more help with --help', '');
+    ('args' in error && argumentCountProblem(command, words)) ||
+    error.message.replaceAll('\nSee more help with --help', '');
   const { exit } = error.oclif;
   return new UsageError(message, { hint: usageLine(name, command), ...(exit !== undefined && { exitCode: exit }) });
 }
 
-function wrongCount(command: CommandClass, words: readonly string[]): string | undefined {
+function argumentCountProblem(command: CommandClass, words: readonly string[]): string | undefined {
   const names = Object.keys(command.args);
   const missing = names.slice(words.length).filter((key) => command.args[key]?.required);
   if (missing.length > 0)
@@ -97,22 +98,22 @@ function wrongCount(command: CommandClass, words: readonly string[]): string | u
   return takesSecret(command) ? 'too many arguments' : `too many arguments: ${surplus.join(' ')}`;
 }
 
-function forwarded(
+function buildForwardedArgs(
   command: CommandClass,
   specs: Flags,
   { flags, raw }: Interfaces.ParserOutput,
   words: readonly string[],
 ) {
   const args = Object.values(command.args);
-  const open = words.filter((_, index) => !args[index]?.secret);
+  const publicArgs = words.filter((_, index) => !args[index]?.secret);
   const options = raw.flatMap((token) => {
-    if (token.type === 'arg' || token.flag === 'formatter' || specs[token.flag]?.ours) return [];
-    return specs[token.flag]?.type === 'option' ? [`--${token.flag}`, unescaped(token.input)] : [token.input];
+    if (token.type === 'arg' || token.flag === 'formatter' || specs[token.flag]?.rabbitctlOnly) return [];
+    return specs[token.flag]?.type === 'option' ? [`--${token.flag}`, unescapeValue(token.input)] : [token.input];
   });
-  const formatter = askedFormatter({ ...flags, json: specs.json?.ours === true && flags.json });
-  const dashes = open.some((word) => word.startsWith('-')) ? ['--'] : [];
+  const formatter = requestedFormatter({ ...flags, json: specs.json?.rabbitctlOnly === true && flags.json });
+  const dashes = publicArgs.some((word) => word.startsWith('-')) ? ['--'] : [];
   return {
-    forward: [...options, ...(formatter === undefined ? [] : ['--formatter', formatter]), ...dashes, ...open],
+    forward: [...options, ...(formatter === undefined ? [] : ['--formatter', formatter]), ...dashes, ...publicArgs],
     secret: words.find((_, index) => args[index]?.secret),
   };
 }

@@ -1,7 +1,7 @@
-import type { Passed } from '../format/result.js';
+import type { PassThroughResult } from '../format/result.js';
 
 /** Decodes Base64 from a node tool's stdout, where `eval` prints it as a binary, possibly on several lines: `<<"g3QA…">>`. */
-export function passedBase64(passed: Passed): Passed {
+export function decodeBase64Output(passed: PassThroughResult): PassThroughResult {
   return {
     kind: 'passed',
     start: async (sink) => {

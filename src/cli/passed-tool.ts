@@ -1,9 +1,14 @@
 import type { Node } from '../cluster/cluster.js';
-import type { Passed } from '../format/result.js';
+import type { PassThroughResult } from '../format/result.js';
 import type { RunOptions } from '../ssh/host.js';
 
 /** Runs a node tool and passes its output through. Loads the SSH code on start. */
-export function passedTool(node: Node, tool: string, argv: readonly string[], options: RunOptions): Passed {
+export function passThroughTool(
+  node: Node,
+  tool: string,
+  argv: readonly string[],
+  options: RunOptions,
+): PassThroughResult {
   return {
     kind: 'passed',
     start: async (sink) => {

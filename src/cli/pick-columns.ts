@@ -7,10 +7,10 @@ export function pickColumns<Column>(
   names: readonly string[],
 ): readonly Column[] {
   const unknown = names.filter((name) => !Object.hasOwn(all, name));
-  const likely = unknown[0] === undefined ? undefined : nearest(unknown[0], Object.keys(all));
+  const suggestion = unknown[0] === undefined ? undefined : nearest(unknown[0], Object.keys(all));
   refuseColumns(
     unknown,
-    `${likely === undefined ? '' : `Did you mean ${likely}? `}Available columns: ${Object.keys(all).join(', ')}.`,
+    `${suggestion === undefined ? '' : `Did you mean ${suggestion}? `}Available columns: ${Object.keys(all).join(', ')}.`,
   );
   return names.flatMap((name) => all[name] ?? []);
 }

@@ -17,11 +17,11 @@ export const policyOptions = {
   ),
 };
 
-interface Typed {
+interface PolicyCommandInput {
   readonly args: { readonly name: string; readonly pattern: string; readonly definition: JsonText };
   readonly flags: { readonly vhost: string; readonly priority: number; readonly 'apply-to': string | undefined };
 }
 
 /** The common ending of both banners. */
-export const policyBanner = ({ args, flags }: Typed): string =>
+export const policyBanner = ({ args, flags }: PolicyCommandInput): string =>
   `"${args.name}" for pattern "${args.pattern}" to "${args.definition.text}" with priority "${flags.priority}" for vhost "${flags.vhost}" ...`;

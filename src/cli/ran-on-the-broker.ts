@@ -1,7 +1,7 @@
 import { CheckFailed, CliError, DataError, NoSuchUser, TimedOut, UsageError } from '../errors.js';
 
 /** True if the banner should precede this error. rabbitmqctl prints it before running, even if the broker then refuses. */
-export function ranOnTheBroker(error: unknown): boolean {
+export function isErrorAfterBanner(error: unknown): boolean {
   if (error instanceof UsageError) return false;
   return (
     error instanceof DataError ||

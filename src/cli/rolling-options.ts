@@ -7,24 +7,24 @@ import {
   oneOf,
   option,
   optional,
-  ours,
   parsedOption,
   parseInteger,
+  rabbitctlOnly,
   text,
   withDefault,
 } from './input.js';
 
 /** The subcommands of a rolling operation. */
-export const subForms = ['plan', 'run', 'status', 'resume', 'abort', 'history'] as const;
-export type SubForm = (typeof subForms)[number];
+export const operationActions = ['plan', 'run', 'status', 'resume', 'abort', 'history'] as const;
+export type OperationAction = (typeof operationActions)[number];
 
 /** `rolling-upgrade [plan|run|status|resume|abort|history] [RUN]`. */
 export const rollingArguments = {
-  action: optional(subForm()),
+  action: optional(actionArgument()),
   run: optional(text('with history: a run id')),
 } as const;
 
-const names = (description: string): OptionFlag<readonly string[] | undefined> =>
+const nameListOption = (description: string): OptionFlag<readonly string[] | undefined> =>
   parsedOption(description, (word): readonly string[] =>
     word
       .split(',')
@@ -32,74 +32,83 @@ const names = (description: string): OptionFlag<readonly string[] | undefined> =
       .filter((name) => name !== ''),
   );
 
-const whole = (description: string, least: number): OptionFlag<number | undefined> =>
+const integerOption = (description: string, minimum: number): OptionFlag<number | undefined> =>
   parsedOption(description, (word, name) => {
     const value = parseInteger(word, name);
-    if (value < least) throw new UsageError(`--${name} must be at least ${least}, not ${word}`);
+    if (value < minimum) throw new UsageError(`--${name} must be at least ${minimum}, not ${word}`);
     return value;
   });
 
 /** A program and its arguments: a JSON array of strings, or space-separated with ' or " quoting. No shell is used. */
-const argv = (description: string): OptionFlag<readonly string[] | undefined> => parsedOption(description, wordsOf);
+const commandOption = (description: string): OptionFlag<readonly string[] | undefined> =>
+  parsedOption(description, parseCommand);
 
 /** Options of both rolling operations, in help order: most used first. */
 export const rollingFlags = {
-  nodes: ours(names('only these nodes, comma-separated')),
-  canary: ours(whole('ask for confirmation after this many nodes', 1)),
-  soak: ours(whole('seconds to watch each node before the next', 0)),
-  'backup-dir': ours(option('directory for saved definitions and --cold-backup data')),
-  'cold-backup': ours(flag("also back up each stopped node's data directory")),
-  'hook-before': ours(
-    argv('program to run before each node; NODE and CLUSTER are set, a non-zero exit pauses the run'),
+  nodes: rabbitctlOnly(nameListOption('only these nodes, comma-separated')),
+  canary: rabbitctlOnly(integerOption('ask for confirmation after this many nodes', 1)),
+  soak: rabbitctlOnly(integerOption('seconds to watch each node before the next', 0)),
+  'backup-dir': rabbitctlOnly(option('directory for saved definitions and --cold-backup data')),
+  'cold-backup': rabbitctlOnly(flag("also back up each stopped node's data directory")),
+  'hook-before': rabbitctlOnly(
+    commandOption('program to run before each node; NODE and CLUSTER are set, a non-zero exit pauses the run'),
   ),
-  'hook-after': ours(argv('like --hook-before, but after each node')),
-  'hook-on': ours(oneOf('where hooks run', ['local', 'node'], 'local')),
-  'sync-mirrors': ours(flag('up to 3.13: sync mirrors that do not sync automatically; blocks their queues meanwhile')),
-  'detailed-exit-codes': ours(flag('exit with 2 if there was nothing to do')),
-  'take-over': ours(flag("with resume or abort: take over another machine's abandoned run")),
-  'state-timeout': ours(stateTimeouts()),
-  'stop-command': ours(argv('command to stop {node} if rabbitctl cannot, as in a container')),
-  'start-command': ours(argv('command to start {node}')),
-  'version-command': ours(argv('command to print the installed version')),
-  'commands-on': ours(oneOf('where custom commands run', ['node', 'local'], 'node')),
-  'allow-unavailable-queues': ours(
+  'hook-after': rabbitctlOnly(commandOption('like --hook-before, but after each node')),
+  'hook-on': rabbitctlOnly(oneOf('where hooks run', ['local', 'node'], 'local')),
+  'sync-mirrors': rabbitctlOnly(
+    flag('up to 3.13: sync mirrors that do not sync automatically; blocks their queues meanwhile'),
+  ),
+  'detailed-exit-codes': rabbitctlOnly(flag('exit with 2 if there was nothing to do')),
+  'take-over': rabbitctlOnly(flag("with resume or abort: take over another machine's abandoned run")),
+  'state-timeout': rabbitctlOnly(stateTimeouts()),
+  'stop-command': rabbitctlOnly(commandOption('command to stop {node} if rabbitctl cannot, as in a container')),
+  'start-command': rabbitctlOnly(commandOption('command to start {node}')),
+  'version-command': rabbitctlOnly(commandOption('command to print the installed version')),
+  'commands-on': rabbitctlOnly(oneOf('where custom commands run', ['node', 'local'], 'node')),
+  'allow-unavailable-queues': rabbitctlOnly(
     flag('continue even if queues with one or two replicas are temporarily unavailable'),
   ),
-  'allow-unsupported-erlang': ours(flag('continue even if RabbitMQ does not support the Erlang version')),
-  'allow-low-capacity': ours(flag('continue even if the other nodes may be too small for the load')),
-  'allow-small-disk': ours(flag('continue even if disk space appears too low')),
-  'allow-node-cleanup': ours(flag('continue even if peer discovery may remove a stopped node')),
-  'allow-unreached-node': ours(flag('with abort: skip a node whose machine is unreachable')),
-  'allow-missing-queues': ours(flag('finish even if queues have disappeared during the run')),
+  'allow-unsupported-erlang': rabbitctlOnly(flag('continue even if RabbitMQ does not support the Erlang version')),
+  'allow-low-capacity': rabbitctlOnly(flag('continue even if the other nodes may be too small for the load')),
+  'allow-small-disk': rabbitctlOnly(flag('continue even if disk space appears too low')),
+  'allow-node-cleanup': rabbitctlOnly(flag('continue even if peer discovery may remove a stopped node')),
+  'allow-unreached-node': rabbitctlOnly(flag('with abort: skip a node whose machine is unreachable')),
+  'allow-missing-queues': rabbitctlOnly(flag('finish even if queues have disappeared during the run')),
 } as const;
 
 /** Options specific to `rolling-upgrade`. */
 export const upgradeFlags = {
-  to: ours(option("RabbitMQ version, or the package's exact version")),
-  packages: ours(oneOf('package manager', ['auto', 'apt', 'dnf', 'command'], 'auto')),
-  'install-command': ours(argv('with --packages command: installs {version} on {host}')),
-  'stage-command': ours(argv('command to download the packages in advance')),
-  hold: ours(flag('leave the package on hold afterwards')),
-  'parallel-stage': ours(withDefault(whole('how many hosts download at a time', 1), 5)),
-  'feature-flags': ours(oneOf('what to do with disabled feature flags afterwards', ['ask', 'enable', 'leave'], 'ask')),
-  khepri: ours(flag('also enable khepri_db; this cannot be undone')),
-  'allow-unsupported-path': ours(flag('continue even if RabbitMQ does not support this upgrade path')),
-  'allow-flags-off': ours(flag('continue even if the target version needs feature flags that are disabled')),
-  'allow-config-blockers': ours(flag('continue even if settings or plugins are known to break the target version')),
-  'allow-deprecated-features': ours(flag('continue even if the target version denies features that are in use')),
-  'allow-no-way-back': ours(flag('continue even if node data cannot be saved for a rollback')),
-  'allow-ram-nodes': ours(flag('continue even if the cluster has RAM nodes')),
+  to: rabbitctlOnly(option("RabbitMQ version, or the package's exact version")),
+  packages: rabbitctlOnly(oneOf('package manager', ['auto', 'apt', 'dnf', 'command'], 'auto')),
+  'install-command': rabbitctlOnly(commandOption('with --packages command: installs {version} on {host}')),
+  'stage-command': rabbitctlOnly(commandOption('command to download the packages in advance')),
+  hold: rabbitctlOnly(flag('leave the package on hold afterwards')),
+  'parallel-stage': rabbitctlOnly(withDefault(integerOption('how many hosts download at a time', 1), 5)),
+  'feature-flags': rabbitctlOnly(
+    oneOf('what to do with disabled feature flags afterwards', ['ask', 'enable', 'leave'], 'ask'),
+  ),
+  khepri: rabbitctlOnly(flag('also enable khepri_db; this cannot be undone')),
+  'allow-unsupported-path': rabbitctlOnly(flag('continue even if RabbitMQ does not support this upgrade path')),
+  'allow-flags-off': rabbitctlOnly(flag('continue even if the target version needs feature flags that are disabled')),
+  'allow-config-blockers': rabbitctlOnly(
+    flag('continue even if settings or plugins are known to break the target version'),
+  ),
+  'allow-deprecated-features': rabbitctlOnly(
+    flag('continue even if the target version denies features that are in use'),
+  ),
+  'allow-no-way-back': rabbitctlOnly(flag('continue even if node data cannot be saved for a rollback')),
+  'allow-ram-nodes': rabbitctlOnly(flag('continue even if the cluster has RAM nodes')),
 } as const;
 
-function subForm(): Arg<SubForm> {
+function actionArgument(): Arg<OperationAction> {
   return argument(
-    subForms.join(', '),
+    operationActions.join(', '),
     (word) => {
-      const found = subForms.find((form) => form === word);
+      const found = operationActions.find((action) => action === word);
       if (found !== undefined) return found;
-      throw new UsageError(`unknown action ${word}`, { hint: `Available actions: ${subForms.join(', ')}.` });
+      throw new UsageError(`unknown action ${word}`, { hint: `Available actions: ${operationActions.join(', ')}.` });
     },
-    subForms,
+    operationActions,
   );
 }
 
@@ -119,8 +128,8 @@ function stateTimeouts(): OptionFlag<Readonly<Record<string, number>>> {
   );
 }
 
-function wordsOf(text: string, name: string): readonly string[] {
-  const wrong = (why: string) =>
+function parseCommand(text: string, name: string): readonly string[] {
+  const invalid = (why: string) =>
     new UsageError(`--${name}: ${why}`, {
       hint: 'Specify a program and its arguments: \'/opt/check node\' or \'["/opt/check","node"]\'.',
     });
@@ -129,15 +138,15 @@ function wordsOf(text: string, name: string): readonly string[] {
     try {
       parsed = JSON.parse(text);
     } catch {
-      throw wrong('not a valid JSON array');
+      throw invalid('not a valid JSON array');
     }
     if (Array.isArray(parsed) && parsed.length > 0 && parsed.every((word) => typeof word === 'string'))
       return parsed as string[];
-    throw wrong('expected a non-empty array of strings');
+    throw invalid('expected a non-empty array of strings');
   }
-  const one = /(?:[^\s'"]+|'[^']*'|"[^"]*")+/g;
-  if (text.replaceAll(one, '').trim() !== '') throw wrong('a quote is not closed');
-  const words = [...text.matchAll(one)].map(([word]) => word.replaceAll(/'([^']*)'|"([^"]*)"/g, '$1$2'));
-  if (words.length === 0) throw wrong('no program specified');
+  const wordPattern = /(?:[^\s'"]+|'[^']*'|"[^"]*")+/g;
+  if (text.replaceAll(wordPattern, '').trim() !== '') throw invalid('a quote is not closed');
+  const words = [...text.matchAll(wordPattern)].map(([word]) => word.replaceAll(/'([^']*)'|"([^"]*)"/g, '$1$2'));
+  if (words.length === 0) throw invalid('no program specified');
   return words;
 }

@@ -1,12 +1,12 @@
 import type { Result } from '../format/result.js';
-import { mapped } from '../items.js';
+import { mapBatches } from '../items.js';
 
-/** Wraps streamed rows to call `begun` before the first one is printed. */
-export function rowsBegun(result: Result, begun: () => void): Result {
+/** Wraps streamed rows to call `onRows` before the first one is printed. */
+export function notifyOnRows(result: Result, onRows: () => void): Result {
   if (result.kind !== 'rows' || !(Symbol.asyncIterator in result.rows)) return result;
-  const rows = mapped(result.rows, (some) => {
-    if (some.length > 0) begun();
-    return some;
+  const rows = mapBatches(result.rows, (batch) => {
+    if (batch.length > 0) onRows();
+    return batch;
   });
   return { ...result, rows };
 }

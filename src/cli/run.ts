@@ -3,32 +3,32 @@ import { CliError, TimedOut } from '../errors.js';
 import type { Result } from '../format/result.js';
 import type { BaseCommand, CommandClass } from './base-command.js';
 import { createContext, type Invocation, type SharedState } from './context.js';
-import { type ListOptions, listed, refuseForOwnTool } from './list-options.js';
-import { chosenNodes, onManyNodes } from './many-nodes.js';
-import { type NotAsked, neitherWay, reasonForOwnTool, withoutOwnTool } from './own-tool.js';
-import { ranOnTheBroker } from './ran-on-the-broker.js';
-import { rowsBegun } from './rows-begun.js';
+import { applyListOptions, type ListOptions, rejectListOptions } from './list-options.js';
+import { onManyNodes, selectNodes } from './many-nodes.js';
+import { addApiOnlyHint, combineFailures, fallbackReason, type NodeToolFailure } from './own-tool.js';
+import { isErrorAfterBanner } from './ran-on-the-broker.js';
+import { notifyOnRows } from './rows-begun.js';
 import { takesSecret } from './specs.js';
-import { unlessDown } from './unless-down.js';
+import { throwIfNodeDown } from './unless-down.js';
 
-interface Surroundings extends Invocation {
+interface RunnableInvocation extends Invocation {
   /** Makes an instance of the command that works in this context. */
   instance(context: BaseCommand['context']): BaseCommand;
 }
 
 /** The state of one invocation: when to print the banner, and whether HTTP or a node tool answers. */
 export class Run {
-  readonly #invocation: Surroundings;
+  readonly #invocation: RunnableInvocation;
   readonly #listOptions: ListOptions;
   #bannerHandled = false;
   readonly #shared: SharedState = { bannerSeen: false };
   /** True once rows have been printed, which rules out a fallback. */
   #rowsPrinted = false;
 
-  constructor(surroundings: Surroundings) {
-    this.#invocation = surroundings;
+  constructor(invocation: RunnableInvocation) {
+    this.#invocation = invocation;
     // On non-list commands, --limit has its own meaning.
-    this.#listOptions = surroundings.command.lists === true ? (surroundings.input.flags as ListOptions) : {};
+    this.#listOptions = invocation.command.returnsRows === true ? (invocation.input.flags as ListOptions) : {};
   }
 
   /** Runs the command, prints its Result and closes the connections. Resolves to the exit code. */
@@ -54,7 +54,7 @@ export class Run {
 
   async #onTarget(): Promise<number> {
     const { command, input, cluster, name } = this.#invocation;
-    const node = command.about === 'node' ? await cluster.target() : undefined;
+    const node = command.target === 'node' ? await cluster.target() : undefined;
     const instance = this.#instance(node);
     // With timeout 0, rabbitmqctl fails on its first request, before the banner.
     if (input.flags.timeout === 0) throw new TimedOut(`operation ${name} timed out. Timeout value used: 0`);
@@ -63,8 +63,8 @@ export class Run {
     } catch (error) {
       const reason = this.#fallbackReason(error);
       if (reason !== undefined) return this.#fallBackToNodeTool(node, reason, error);
-      if (ranOnTheBroker(error)) await this.#banner(instance);
-      throw command.tool === undefined ? error : withoutOwnTool(error);
+      if (isErrorAfterBanner(error)) await this.#banner(instance);
+      throw command.tool === undefined ? error : addApiOnlyHint(error);
     }
   }
 
@@ -75,8 +75,8 @@ export class Run {
       terminal.note('--dry-run: nothing was run.');
       return 0;
     }
-    const instance = this.#instance(command.about === 'node' ? await cluster.target() : undefined);
-    if (instance.banner === undefined) return plan.print(instance.ownTool(), {});
+    const instance = this.#instance(command.target === 'node' ? await cluster.target() : undefined);
+    if (instance.banner === undefined) return plan.print(instance.nodeTool(), {});
     await this.#banner(instance);
     return 0;
   }
@@ -85,7 +85,7 @@ export class Run {
   async #onManyNodes(): Promise<number> {
     const { cluster, plan, input, terminal } = this.#invocation;
     const reasons = new Set<string>();
-    const nodes = await chosenNodes(cluster, input.flags, terminal);
+    const nodes = await selectNodes(cluster, input.flags, terminal);
     const results = new Map(nodes.map((node) => [node.name, () => this.#runOnNode(node, reasons)]));
     return plan.print({ kind: 'perNode', results, parallel: input.flags.parallel }, {});
   }
@@ -94,12 +94,12 @@ export class Run {
     const { command, terminal } = this.#invocation;
     const instance = this.#instance(node);
     try {
-      return await listed(await instance.run(), this.#listOptions);
+      return await applyListOptions(await instance.run(), this.#listOptions);
     } catch (error) {
       const reason = this.#fallbackReason(error);
       if (reason === undefined) throw error;
-      refuseForOwnTool(this.#listOptions, reason);
-      if (!reasons.has(reason)) terminal.note(asking(command, reason));
+      rejectListOptions(this.#listOptions, reason);
+      if (!reasons.has(reason)) terminal.note(fallbackNotice(command, reason));
       reasons.add(reason);
       return instance.fallback();
     }
@@ -111,11 +111,11 @@ export class Run {
     const show = () => terminal.asking || void this.#banner(instance).catch(() => undefined);
     // The node tool's banner cannot be suppressed when it reads a password from stdin.
     const mayComeEarly = proc.stdout.isTTY === true && !takesSecret(command);
-    const late = mayComeEarly ? setTimeout(show, 400) : undefined;
+    const bannerTimer = mayComeEarly ? setTimeout(show, 400) : undefined;
     try {
-      return await listed(await instance.run(), this.#listOptions);
+      return await applyListOptions(await instance.run(), this.#listOptions);
     } finally {
-      clearTimeout(late);
+      clearTimeout(bannerTimer);
     }
   }
 
@@ -128,13 +128,13 @@ export class Run {
       return plan.print(result, node === undefined ? {} : { node: node.name });
     }
     const printsTerms = result.kind === 'rows' || result.kind === 'value';
-    const seen = rowsBegun(result, () => {
+    const tracked = notifyOnRows(result, () => {
       this.#rowsPrinted = true;
     });
-    if (plan.isCsv) return plan.print((await import('./csv-controls.js')).controlsForCsv(seen, instance), {});
-    if (!plan.needsOtp || !printsTerms) return plan.print(seen, {});
+    if (plan.isCsv) return plan.print((await import('./csv-controls.js')).escapeCsvControls(tracked, instance), {});
+    if (!plan.needsOtp || !printsTerms) return plan.print(tracked, {});
     const { erlang } = await instance.version().catch(() => ({ erlang: '27' }));
-    return plan.print(seen, { otp: Number.parseInt(erlang, 10) });
+    return plan.print(tracked, { otp: Number.parseInt(erlang, 10) });
   }
 
   async #banner(instance: BaseCommand): Promise<void> {
@@ -150,7 +150,7 @@ export class Run {
 
   #fallbackReason(error: unknown): string | undefined {
     if (this.#rowsPrinted) return undefined;
-    return reasonForOwnTool(error, this.#invocation.command, this.#invocation.settings.apiOnly.value);
+    return fallbackReason(error, this.#invocation.command, this.#invocation.settings.apiOnly.value);
   }
 
   /**
@@ -159,32 +159,35 @@ export class Run {
    */
   async #fallBackToNodeTool(node: Node | undefined, reason: string, httpError: unknown): Promise<number> {
     const { command, cluster, settings, plan, terminal } = this.#invocation;
-    refuseForOwnTool(this.#listOptions, reason);
-    terminal.note(asking(command, reason));
+    rejectListOptions(this.#listOptions, reason);
+    terminal.note(fallbackNotice(command, reason));
     const first = node ?? (await cluster.answering());
     const others = node === undefined && !settings.nodeGiven ? cluster.nodes : [];
     const candidates = [...new Set([first, ...others])];
-    const notAsked: NotAsked[] = [];
+    const failures: NodeToolFailure[] = [];
     for (const [index, candidate] of candidates.entries()) {
       const answer = this.#instance(node, candidate).fallback();
       const next = candidates[index + 1];
       try {
         return await plan.print(
-          next && answer.kind === 'passed' ? unlessDown(answer, candidate.name, command.repeatable === true) : answer,
+          next && answer.kind === 'passed'
+            ? throwIfNodeDown(answer, candidate.name, command.repeatable === true)
+            : answer,
           {},
         );
       } catch (error) {
-        notAsked.push([candidate.name, error]);
+        failures.push([candidate.name, error]);
         if (!(error instanceof CliError) || !('reached' in error) || error.reached !== false) break;
         if (next !== undefined) terminal.note(`${error.message}: trying ${next.name}`);
       }
     }
-    throw neitherWay(httpError, notAsked);
+    throw combineFailures(httpError, failures);
   }
 
-  #instance(node: Node | undefined, asked = node): BaseCommand {
-    return this.#invocation.instance(createContext(this.#invocation, this.#shared, node, asked));
+  #instance(node: Node | undefined, toolNode = node): BaseCommand {
+    return this.#invocation.instance(createContext(this.#invocation, this.#shared, node, toolNode));
   }
 }
 
-const asking = (command: CommandClass, reason: string): string => `Asking the node's own ${command.tool}: ${reason}`;
+const fallbackNotice = (command: CommandClass, reason: string): string =>
+  `Asking the node's own ${command.tool}: ${reason}`;

@@ -2,7 +2,7 @@ import { text as textOf } from 'node:stream/consumers';
 import { commandToType } from '../advice.js';
 import type { Node } from '../cluster/cluster.js';
 import { CheckFailed, DataError, UsageError } from '../errors.js';
-import { type Result, silence } from '../format/result.js';
+import { noOutput, type Result } from '../format/result.js';
 import type { Context } from './context.js';
 import { option, text, type Values } from './input.js';
 
@@ -19,50 +19,57 @@ export const signingKeyInput = {
 type Args = Values<(typeof signingKeyInput)['args']>;
 type Flags = Values<(typeof signingKeyInput)['flags']>;
 /** --json is the command's own here, not the global one. */
-type Adding = Pick<Context<Args, unknown>, 'args' | 'node' | 'ownTool' | 'signal' | 'stdin'> & {
+type SigningKeyContext = Pick<Context<Args, unknown>, 'args' | 'node' | 'nodeTool' | 'signal' | 'stdin'> & {
   readonly flags: Flags;
 };
 
 /** Like rabbitmqctl, requires exactly one key. Throws DataError. */
 export function checkSigningKey({ flags: { json, pem, 'pem-file': file } }: { readonly flags: Flags }): void {
-  const given = [json, pem, file].filter((key) => key !== undefined);
-  if (given.length === 0) throw new DataError('Bad argument: No key specified');
-  if (given.length > 1) throw new DataError('Bad argument: There can be only one key type');
+  const keys = [json, pem, file].filter((key) => key !== undefined);
+  if (keys.length === 0) throw new DataError('Bad argument: No key specified');
+  if (keys.length > 1) throw new DataError('Bad argument: There can be only one key type');
   if (json !== undefined && json !== '-') checkJson(json);
 }
 
 /** Builds the banner. rabbitmqctl always echoes the key; rabbitctl does so only if it came from argv. */
 export function signingKeyBanner(kind: string, { name }: Args, { json, pem, 'pem-file': file }: Flags): string {
   if (json === '-' || pem === '-') return `Adding ${kind} signing key "${name}"`;
-  const what =
+  const detail =
     json !== undefined ? `in JSON format: "${json}"` : pem !== undefined ? `public key: "${pem}"` : undefined;
-  return `Adding ${kind} signing key "${name}" ${what ?? `filename: "${file}"`}`;
+  return `Adding ${kind} signing key "${name}" ${detail ?? `filename: "${file}"`}`;
 }
 
 /**
  * Adds a signing key. The node tool accepts a key only as an option, visible to all users of the machine. So this sends
  * the equivalent calls to `eval` on stdin (rabbitmq_auth_backend_oauth2, AddSigningKeyCommand).
  */
-export async function addSigningKey({ args, flags, node, ownTool, signal, stdin }: Adding): Promise<Result> {
+export async function addSigningKey({
+  args,
+  flags,
+  node,
+  nodeTool,
+  signal,
+  stdin,
+}: SigningKeyContext): Promise<Result> {
   const type = flags.json === undefined ? 'pem' : 'json';
-  const typed = flags[type];
-  if (typed === undefined) return ownTool();
-  const key = typed === '-' ? await textOf(stdin()) : typed;
+  const argument = flags[type];
+  if (argument === undefined) return nodeTool();
+  const key = argument === '-' ? await textOf(stdin()) : argument;
   if (type === 'json') checkJson(key);
-  const { code, stdout, stderr } = await evaluate(node, expression(args.name, type, key), signal);
-  const said = stdout.trim();
+  const { code, stdout, stderr } = await evaluate(node, addKeyExpression(args.name, type, key), signal);
+  const output = stdout.trim();
   // The node tool prints no result, even with JSON output.
-  if (code === 0 && said === 'ok') return silence;
-  if (code !== 0 || said === '')
+  if (code === 0 && output === 'ok') return noOutput;
+  if (code !== 0 || output === '')
     throw new CheckFailed(`the key was not added on ${node.name}`, { exitCode: code || 69, hint: stderr.trim() });
-  throw refused(said, node);
+  throw rejectionError(output, node);
 }
 
 /**
  * Encodes binaries as Base64, so Erlang's scanner interprets none of their bytes. The expression returns only atoms and
  * fixed texts.
  */
-function expression(name: string, type: 'json' | 'pem', key: string): string {
+function addKeyExpression(name: string, type: 'json' | 'pem', key: string): string {
   const binary = (value: string) => `base64:decode(<<"${Buffer.from(value).toString('base64')}">>)`;
   return [
     'case code:ensure_loaded(uaa_jwt) of',
@@ -89,7 +96,7 @@ function checkJson(key: string): void {
   }
 }
 
-function refused(reason: string, { name }: Node): Error {
+function rejectionError(reason: string, { name }: Node): Error {
   switch (reason) {
     case 'plugin_off':
       return new UsageError(`${name} has no such command: its plugin rabbitmq_auth_backend_oauth2 is not enabled`, {
@@ -98,15 +105,15 @@ function refused(reason: string, { name }: Node): Error {
     case 'invalid_pem_string':
       return new UsageError('Unable to read a key from the PEM string');
     case 'unknown_kty':
-      return bad('"kty" field is invalid');
+      return badArgument('"kty" field is invalid');
     case 'no_kty':
-      return bad('Json key should contain "kty" field');
+      return badArgument('Json key should contain "kty" field');
     case 'fields_missing_for_kty':
-      return bad('fields that this "kty" needs are missing');
+      return badArgument('fields that this "kty" needs are missing');
     default:
-      return bad(`${name} rejected this key (${reason})`);
+      return badArgument(`${name} rejected this key (${reason})`);
   }
 }
 
 /** rabbitmqctl detects these errors before printing its banner. */
-const bad = (what: string): UsageError => new UsageError(`Bad argument: ${what}`, { exitCode: 65 });
+const badArgument = (detail: string): UsageError => new UsageError(`Bad argument: ${detail}`, { exitCode: 65 });

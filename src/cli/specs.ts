@@ -12,7 +12,7 @@ export const takesSecret = (command: CommandClass): boolean => Object.values(com
 export function ownFlags(command: CommandClass): Flags {
   return {
     ...command.flags,
-    ...(command.lists === true && flagsOfList(command)),
+    ...(command.returnsRows === true && flagsOfList(command)),
     ...(command.allNodes === true && manyNodesFlags),
   };
 }

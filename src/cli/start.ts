@@ -1,21 +1,21 @@
 import { isatty } from 'node:tty';
 import type { Config } from '@oclif/core';
 import { fileError } from '../file-error.js';
-import { calledAs } from './called-as.js';
+import { invokedTool } from './called-as.js';
 import { main } from './main.js';
-import type { Outside } from './outside.js';
-import { ownProgram } from './own-program.js';
+import type { CliProcess } from './outside.js';
+import { programPath } from './own-program.js';
 
 /** Runs `main` in this process: handles signals, closed pipes and the exit code. process.exit would cut piped output. */
 export async function start(config: Config): Promise<void> {
   const outputError = catchWriteErrors();
-  if (calledAs() !== undefined && process.env.RABBITCTL_ASKS !== undefined) return refuseRecursion();
+  if (invokedTool() !== undefined && process.env.RABBITCTL_ASKS !== undefined) return refuseRecursion();
   const interruption = new AbortController();
   const onSignal = () => interruption.abort();
   process.once('SIGINT', onSignal).once('SIGTERM', onSignal);
-  process.env.RABBITCTL_PROGRAM = ownProgram();
+  process.env.RABBITCTL_PROGRAM = programPath();
   const words = process.argv.slice(2);
-  const { outside, closeStdin } = outsideOfProcess(interruption.signal);
+  const { proc: outside, closeStdin } = wrapProcess(interruption.signal);
   process.exitCode = await main(words, config, outside);
   // Printing a result reports a full disk itself; printing help does not.
   const error = await outputError();
@@ -43,9 +43,9 @@ function catchWriteErrors(): () => Promise<Error | undefined> {
 }
 
 /** stdin opens on first use. It must then be closed, or a pipe that its writer keeps open keeps the process alive. */
-function outsideOfProcess(signal: AbortSignal): { readonly outside: Outside; closeStdin(): void } {
-  let stdin: Outside['stdin'] | undefined;
-  const outside: Outside = {
+function wrapProcess(signal: AbortSignal): { readonly proc: CliProcess; closeStdin(): void } {
+  let stdin: CliProcess['stdin'] | undefined;
+  const proc: CliProcess = {
     env: process.env,
     get stdin() {
       stdin ??= process.stdin;
@@ -56,13 +56,13 @@ function outsideOfProcess(signal: AbortSignal): { readonly outside: Outside; clo
     stderr: process.stderr,
     signal,
   };
-  return { outside, closeStdin: () => stdin?.destroy() };
+  return { proc, closeStdin: () => stdin?.destroy() };
 }
 
 /** A pending DNS lookup would hold the shell's prompt for seconds, and even process.exit waits for it. */
 function endCompletion(): void {
-  const looksUp = process.getActiveResourcesInfo().includes('GetAddrInfoReqWrap');
-  setTimeout(() => process.kill(process.pid, 'SIGKILL'), looksUp ? 0 : 100).unref();
+  const hasPendingLookup = process.getActiveResourcesInfo().includes('GetAddrInfoReqWrap');
+  setTimeout(() => process.kill(process.pid, 'SIGKILL'), hasPendingLookup ? 0 : 100).unref();
 }
 
 /** rabbitctl called a node tool that is a link to rabbitctl. The line is the one that ssh/tool-script.ts prints for a missing tool. */

@@ -1,5 +1,5 @@
-import { flag, ours } from './input.js';
-import { ownCommandFlags } from './node-operation-options.js';
+import { flag, rabbitctlOnly } from './input.js';
+import { customCommandFlags } from './node-operation-options.js';
 import { rollingArguments, rollingFlags } from './rolling-options.js';
 
 /** `stop-cluster [plan|run|status|resume|abort|history] [RUN]`. */
@@ -10,17 +10,17 @@ export const stopFlags = {
   'state-timeout': rollingFlags['state-timeout'],
   'take-over': rollingFlags['take-over'],
   'detailed-exit-codes': rollingFlags['detailed-exit-codes'],
-  ...ownCommandFlags,
-  'backup-dir': ours(rollingFlags['backup-dir']),
+  ...customCommandFlags,
+  'backup-dir': rabbitctlOnly(rollingFlags['backup-dir']),
   'allow-unreached-node': rollingFlags['allow-unreached-node'],
   'allow-missing-queues': rollingFlags['allow-missing-queues'],
 } as const;
 
-const { 'backup-dir': _, ...ofStart } = stopFlags;
+const { 'backup-dir': _backupDir, ...flagsWithoutBackup } = stopFlags;
 
 /** Options of `start-cluster`. */
 export const startFlags = {
-  ...ofStart,
-  'allow-unreached-node': ours(flag('start the other nodes even if a machine is unreachable')),
+  ...flagsWithoutBackup,
+  'allow-unreached-node': rabbitctlOnly(flag('start the other nodes even if a machine is unreachable')),
   'allow-missing-queues': rollingFlags['allow-missing-queues'],
 } as const;

@@ -1,6 +1,6 @@
 import { UsageError } from '../errors.js';
 
-interface Given {
+interface SuperStreamInput {
   readonly partitions: number | undefined;
   readonly 'binding-keys': string | undefined;
   readonly 'routing-keys': string | undefined;
@@ -12,25 +12,25 @@ interface Given {
 }
 
 /** Throws UsageError for options that no version accepts. */
-export function checkSuperStream(given: Given): void {
-  const { partitions, 'initial-cluster-size': size } = given;
-  if (given['binding-keys'] !== undefined && given['routing-keys'] !== undefined)
+export function checkSuperStream(flags: SuperStreamInput): void {
+  const { partitions, 'initial-cluster-size': size } = flags;
+  if (flags['binding-keys'] !== undefined && flags['routing-keys'] !== undefined)
     throw new UsageError('Specify --binding-keys only.');
-  const keys = given['binding-keys'] ?? given['routing-keys'];
+  const keys = flags['binding-keys'] ?? flags['routing-keys'];
   if (partitions !== undefined && keys !== undefined)
     throw new UsageError('Specify --partitions or --binding-keys, not both.');
   if (partitions !== undefined && partitions < 1) throw new UsageError('The partition number must be greater than 0');
   if (size !== undefined && size < 1)
     throw new UsageError('Invalid value for --initial-cluster-size, the value must be positive.');
-  for (const [name, form, example] of forms) {
-    const value = given[name];
-    if (value !== undefined && !form.test(value))
+  for (const [name, pattern, example] of valueFormats) {
+    const value = flags[name];
+    if (value !== undefined && !pattern.test(value))
       throw new UsageError(`Invalid value for --${name}: "${value}"`, { hint: `Valid examples: ${example}.` });
   }
 }
 
 const amount = /^\d+(\.\d+)?[a-z]*$/i;
-const forms = [
+const valueFormats = [
   ['max-length-bytes', amount, '100gb, 50mb'],
   ['max-age', /^[+-]?P./, 'PT10M30S, P5DT8H'],
   ['stream-max-segment-size-bytes', amount, '100gb, 50mb'],

@@ -15,7 +15,7 @@ export interface CommandSummary {
 }
 
 /** The commands of oclif's manifest, by the names that users type. */
-export interface TableOfCommands {
+export interface CommandTable {
   readonly config: Config;
   /** Set if the table holds only this node tool's commands. */
   readonly tool?: Tool;
@@ -28,7 +28,7 @@ export interface TableOfCommands {
 }
 
 /** All commands of the Config. oclif's id of `plugins list` is `plugins:list`. */
-export function tableOf(config: Config): TableOfCommands {
+export function createCommandTable(config: Config): CommandTable {
   const idOf = (name: string) => name.replace(' ', ':');
   return {
     config,

@@ -3,11 +3,11 @@ import { DataError, Interrupted, UsageError } from '../errors.js';
 import type { OutStream } from '../format/outlet.js';
 import type { Screen } from './context.js';
 import type { FullScreen, FullScreenEvents } from './full-screen.js';
-import type { Outside } from './outside.js';
+import type { CliProcess } from './outside.js';
 
 /** Handles all user input, from prompts or a pipe. */
 export class Terminal {
-  readonly #proc: Outside;
+  readonly #proc: CliProcess;
   #asking = false;
   /** Serialises prompts: several hosts may prompt at once and would share the keystrokes. */
   #questions: Promise<unknown> = Promise.resolve();
@@ -16,8 +16,8 @@ export class Terminal {
   #bufferedNotes: string[] | undefined;
   #data: Promise<Uint8Array> | undefined;
 
-  constructor(outside: Outside) {
-    this.#proc = outside;
+  constructor(proc: CliProcess) {
+    this.#proc = proc;
   }
 
   /** True if the user can see and answer prompts. */
@@ -63,7 +63,7 @@ export class Terminal {
    * Reads a secret from a prompt without echo, or the next line of a pipe. Throws DataError with the node tool's exit
    * code if there is none.
    */
-  async readSecret(prompt: string, noneCode = 65): Promise<string> {
+  async readSecret(prompt: string, exitCodeIfEmpty = 65): Promise<string> {
     if (this.interactive) return this.#ask(prompt, false);
     if (this.#stdinIsTerminal) {
       throw new UsageError('cannot prompt for a secret: stderr is not a terminal', {
@@ -72,7 +72,10 @@ export class Terminal {
     }
     const line = await this.nextLine();
     if (line === undefined)
-      throw new DataError('no password on stdin', { hint: 'Pass it on the first line of stdin.', exitCode: noneCode });
+      throw new DataError('no password on stdin', {
+        hint: 'Pass it on the first line of stdin.',
+        exitCode: exitCodeIfEmpty,
+      });
     return line;
   }
 
@@ -94,18 +97,19 @@ export class Terminal {
   }
 
   /**
-   * Returns all of stdin as data. `taken` means that the first line was read as a password, which may have consumed
+   * Returns all of stdin as data. `usedForPassword` means that the first line was read as a password, which may have consumed
    * more. With `shared`, each caller gets the full data.
    */
-  data(taken: boolean, shared = false): AsyncIterable<Uint8Array> {
-    if (taken) throw new UsageError('stdin cannot supply both a password and data', { hint: 'Use --password-file.' });
+  data(usedForPassword: boolean, shared = false): AsyncIterable<Uint8Array> {
+    if (usedForPassword)
+      throw new UsageError('stdin cannot supply both a password and data', { hint: 'Use --password-file.' });
     if (this.#stdinIsTerminal) {
       throw new UsageError('no data on stdin', { hint: 'Send the data through a pipe, or name a file.' });
     }
     const { stdin } = this.#proc;
     if (!shared) return stdin as AsyncIterable<Uint8Array>;
     this.#data ??= import('node:stream/consumers').then(({ buffer }) => buffer(stdin));
-    return once(this.#data);
+    return yieldOnce(this.#data);
   }
 
   #ask(prompt: string, echo: boolean): Promise<string> {
@@ -134,16 +138,16 @@ export class Terminal {
     });
     this.#asking = true;
     // Ignore input typed before the prompt appeared: a stray yes could be destructive.
-    let standing = !(echo && 'setRawMode' in this.#proc.stdin);
+    let acceptsInput = !(echo && 'setRawMode' in this.#proc.stdin);
     try {
       return await new Promise<string>((resolve, reject) => {
-        lines.on('line', (line) => standing && resolve(line));
+        lines.on('line', (line) => acceptsInput && resolve(line));
         // Show the prompt only once echo is off, because the user may type immediately.
         const ask = () => {
-          standing = true;
+          acceptsInput = true;
           this.#proc.stderr.write(prompt);
         };
-        if (standing) ask();
+        if (acceptsInput) ask();
         else setTimeout(ask, 50);
         lines.once('SIGINT', () => reject(new Interrupted('interrupted')));
         lines.once('close', () => reject(new Interrupted('no answer was entered')));
@@ -156,12 +160,12 @@ export class Terminal {
   }
 }
 
-async function* once(data: Promise<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* yieldOnce(data: Promise<Uint8Array>): AsyncGenerator<Uint8Array> {
   yield await data;
 }
 
 /** Returns stderr as a Screen, or undefined if it is not a terminal or is a dumb one. */
-export function screenOf({ stderr, env }: Outside): Screen | undefined {
+export function screenOf({ stderr, env }: CliProcess): Screen | undefined {
   if (stderr.isTTY !== true || env.TERM === 'dumb') return undefined;
   return { columns: () => stderr.columns || 80, rows: () => stderr.rows || 24 };
 }

@@ -1,5 +1,5 @@
 import { commandToType } from '../advice.js';
-import type { CommandSummary, TableOfCommands } from './table-of-commands.js';
+import type { CommandSummary, CommandTable } from './table-of-commands.js';
 import type { Tool } from './tools.js';
 import { tools } from './tools.js';
 
@@ -7,10 +7,10 @@ import { tools } from './tools.js';
  * Returns one node tool's commands under its names (`list` for `plugins list`). Other commands stay loadable by full
  * name, for internal calls.
  */
-export function commandsOfTool(tool: Tool, table: TableOfCommands): TableOfCommands {
-  const whole = new Map<string, string>();
+export function commandsOfTool(tool: Tool, table: CommandTable): CommandTable {
+  const fullNames = new Map<string, string>();
   for (const name of table.names) {
-    if (hasCommand(tool, table.describe(name))) whole.set(name.split(' ').at(-1) ?? name, name);
+    if (hasCommand(tool, table.describe(name))) fullNames.set(name.split(' ').at(-1) ?? name, name);
   }
   return {
     config: table.config,
@@ -20,28 +20,28 @@ export function commandsOfTool(tool: Tool, table: TableOfCommands): TableOfComma
       const owner = known === undefined ? undefined : table.describe(known)?.tool;
       return owner === undefined ? known && commandToType(known) : `${owner} ${name}`;
     },
-    names: [...whole.keys()],
+    names: [...fullNames.keys()],
     describe: (name) => {
-      const summary = table.describe(whole.get(name) ?? '');
+      const summary = table.describe(fullNames.get(name) ?? '');
       return summary && { ...summary, name };
     },
-    load: (name) => table.load(whole.get(name) ?? name),
+    load: (name) => table.load(fullNames.get(name) ?? name),
   };
 }
 
 /** Returns the node tools that have a command. Source: `scopes` in rabbitmq_cli. */
-export function toolsWith({ name, tool }: CommandSummary): readonly Tool[] {
-  return tools.filter((candidate) => candidate === tool || shared[candidate]?.includes(name));
+export function toolsWithCommand({ name, tool }: CommandSummary): readonly Tool[] {
+  return tools.filter((candidate) => candidate === tool || sharedCommands[candidate]?.includes(name));
 }
 
 /** No node tool has `completion`, but it is included because a link may be the only rabbitctl on the PATH. */
 const hasCommand = (tool: Tool, summary: CommandSummary | undefined): boolean =>
-  summary !== undefined && (summary.name === 'completion' || toolsWith(summary).includes(tool));
+  summary !== undefined && (summary.name === 'completion' || toolsWithCommand(summary).includes(tool));
 
 const words = (all: string): readonly string[] => all.trim().split(/\s+/);
 
 /** Each tool's commands in addition to those declared for it. */
-const shared: Readonly<Partial<Record<Tool, readonly string[]>>> = {
+const sharedCommands: Readonly<Partial<Record<Tool, readonly string[]>>> = {
   rabbitmqctl: words(`
   activate_free_disk_space_monitoring activate_stream_consumer check_if_any_deprecated_features_are_used
   deactivate_free_disk_space_monitoring has_reached_target_cluster_size list_trust_store_certificates`),

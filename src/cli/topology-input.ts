@@ -1,5 +1,5 @@
 import { DataError, UsageError } from '../errors.js';
-import { flag, type OptionFlag, ours, parsedOption } from './input.js';
+import { flag, type OptionFlag, parsedOption, rabbitctlOnly } from './input.js';
 import { type JsonText, jsonText } from './json-text.js';
 
 /** JSON given by an option, parsed when it is used. */
@@ -8,9 +8,9 @@ export const jsonOption = (description: string): OptionFlag<JsonText | undefined
 
 /** Options for declaring queues and exchanges. */
 export const declareFlags = {
-  durable: ours({ ...flag('does not survive a node restart'), default: true }),
-  'auto-delete': ours(flag('delete it when its last consumer or binding is gone')),
-  arguments: ours(jsonOption('arguments, as JSON')),
+  durable: rabbitctlOnly({ ...flag('does not survive a node restart'), default: true }),
+  'auto-delete': rabbitctlOnly(flag('delete it when its last consumer or binding is gone')),
+  arguments: rabbitctlOnly(jsonOption('arguments, as JSON')),
 } as const;
 
 /** A regular expression to search for in names. */
@@ -24,7 +24,7 @@ export const pattern: OptionFlag<RegExp | undefined> = parsedOption('regular exp
   }
 });
 
-export const idempotently = ours(flag('succeed even if there is nothing to delete'));
+export const idempotently = rabbitctlOnly(flag('succeed even if there is nothing to delete'));
 
 /** Validates a new name. The server would silently strip line breaks and create a different object. Throws DataError. */
 export function checkNewName(name: string): void {

@@ -1,10 +1,10 @@
 import { commandToType } from '../advice.js';
 import { UsageError } from '../errors.js';
-import { nearest, slips } from '../nearest.js';
-import { commandLine } from './bridge.js';
+import { editDistance, nearest } from '../nearest.js';
+import { splitCommandLine } from './bridge.js';
 import { programName } from './called-as.js';
-import { otherWords } from './other-words.js';
-import type { TableOfCommands } from './table-of-commands.js';
+import { translateSynonym } from './other-words.js';
+import type { CommandTable } from './table-of-commands.js';
 
 /**
  * Builds the unknown-command error, with a hint for another tool's syntax, a typo or a plugin command. `nodeNamed`
@@ -13,64 +13,70 @@ import type { TableOfCommands } from './table-of-commands.js';
 export function unknownCommand(
   name: string,
   argv: readonly string[],
-  table: TableOfCommands,
+  table: CommandTable,
   nodeNamed = false,
 ): UsageError {
-  const second = commandLine(argv, table).name;
-  const phrase = otherWords(second === undefined ? [name] : [name, second], table.names);
-  const isPhrase = phrase !== undefined && otherWords([name], table.names) !== phrase;
-  const ofOther = table.elsewhere?.(name);
+  const second = splitCommandLine(argv, table).name;
+  const phrase = translateSynonym(second === undefined ? [name] : [name, second], table.names);
+  const isPhrase = phrase !== undefined && translateSynonym([name], table.names) !== phrase;
+  const otherToolCommand = table.elsewhere?.(name);
   // `list queues` does not mean `rabbitmq-plugins list`.
-  if (ofOther !== undefined && !isPhrase) return notFound(name, ofOther, '');
-  const meant = phrase ?? table.names.find((known) => known === `${name}s ${second}`) ?? listOf(name, table.names);
-  const below = wordsAfter(name, table.names);
-  if (below.length > 0) return unknownBelow(name, second, below, meant);
+  if (otherToolCommand !== undefined && !isPhrase) return notFound(name, otherToolCommand, '');
+  const synonym =
+    phrase ?? table.names.find((known) => known === `${name}s ${second}`) ?? listCommandFor(name, table.names);
+  const subcommands = subcommandsOf(name, table.names);
+  if (subcommands.length > 0) return unknownSubcommand(name, second, subcommands, synonym);
   const typed = isPhrase ? `${name} ${second}` : name;
-  const likely = meant ?? likelyName(name, table.names);
+  const suggestion = synonym ?? guessCommand(name, table.names);
   return notFound(
     typed,
-    likely,
-    others(name, argv, table),
-    keysOf(argv, likely) + ofPlugin(name, argv, table, nodeNamed),
+    suggestion,
+    listCommandsHint(name, argv, table),
+    keyValueHint(argv, suggestion) + pluginHint(name, argv, table, nodeNamed),
   );
 }
 
 /** Returns a hint for rabbitmqadmin's `declare queue name=orders`, where rabbitctl would take `name=orders` as the name. */
-function keysOf(argv: readonly string[], likely: string | undefined): string {
+function keyValueHint(argv: readonly string[], suggestion: string | undefined): string {
   const keyed = argv.find((word) => /^[a-z][a-z_]*=/.test(word));
-  if (keyed === undefined || likely === undefined) return '';
-  return `\nIts arguments take no ${keyed.replace(/=.*/s, '=')} prefix. See ${programName()} help ${likely.replace(/ -.*/, '')}`;
+  if (keyed === undefined || suggestion === undefined) return '';
+  return `\nIts arguments take no ${keyed.replace(/=.*/s, '=')} prefix. See ${programName()} help ${suggestion.replace(/ -.*/, '')}`;
 }
 
 /** The error for a topic such as `plugins` with a missing or unknown subcommand. */
-function unknownBelow(
+function unknownSubcommand(
   name: string,
   second: string | undefined,
-  below: readonly string[],
-  meant: string | undefined,
+  subcommands: readonly string[],
+  synonym: string | undefined,
 ): UsageError {
-  const all = `Available subcommands: ${below.join(', ')}.`;
-  const guess = meant === undefined ? '' : `Did you mean '${meant}'?\n`;
+  const all = `Available subcommands: ${subcommands.join(', ')}.`;
+  const guess = synonym === undefined ? '' : `Did you mean '${synonym}'?\n`;
   if (second === undefined) return new UsageError(`Command '${name}' needs a subcommand`, { hint: `${guess}${all}` });
-  const likely = nearest(second, below);
-  return notFound(`${name} ${second}`, meant ?? (likely === undefined ? undefined : `${name} ${likely}`), all);
+  const suggestion = nearest(second, subcommands);
+  return notFound(
+    `${name} ${second}`,
+    synonym ?? (suggestion === undefined ? undefined : `${name} ${suggestion}`),
+    all,
+  );
 }
 
-const notFound = (typed: string, guess: string | undefined, others: string, beside = ''): UsageError =>
+const notFound = (typed: string, guess: string | undefined, fallbackHint: string, extraHint = ''): UsageError =>
   new UsageError(`Command '${typed}' not found.`, {
-    hint: guess === undefined ? others : `Did you mean '${guess}'?${beside}`,
+    hint: guess === undefined ? fallbackHint : `Did you mean '${guess}'?${extraHint}`,
   });
 
-function others(name: string, argv: readonly string[], table: TableOfCommands): string {
-  const ofOthers = table.tool === undefined ? '' : '\nRun as rabbitctl, this program has the commands of all tools.';
-  return `${programName()} help lists all commands.${ofPlugin(name, argv, table, false)}${ofOthers}`;
+function listCommandsHint(name: string, argv: readonly string[], table: CommandTable): string {
+  const otherToolsHint =
+    table.tool === undefined ? '' : '\nRun as rabbitctl, this program has the commands of all tools.';
+  return `${programName()} help lists all commands.${pluginHint(name, argv, table, false)}${otherToolsHint}`;
 }
 
 /** Returns a hint on how to send the command to the node anyway. For a likely typo, only if the user named a node. */
-function ofPlugin(name: string, argv: readonly string[], table: TableOfCommands, nodeNamed: boolean): string {
-  if (mayBeOfPlugin(name, argv, table))
+function pluginHint(name: string, argv: readonly string[], table: CommandTable, nodeNamed: boolean): string {
+  if (mayBePluginCommand(name, argv, table))
     return `\nFor a plugin command, specify the node: ${programName()} -n NODE ${name} …`;
-  if (!nodeNamed || !isWordOfTool(name, table)) return '';
+  if (!nodeNamed || !isUnclaimedName(name, table)) return '';
   return `\nThe command was not sent to the node. If a plugin adds it: ${commandToType('on-node', [table.tool ?? 'rabbitmqctl', name], { node: 'NODE' })} …`;
 }
 
@@ -78,42 +84,45 @@ function ofPlugin(name: string, argv: readonly string[], table: TableOfCommands,
  * True if the name is not a typo and may be an unknown plugin's command. A loose resemblance to a known command
  * (`greet`, `reset`) does not rule that out.
  */
-export function mayBeOfPlugin(name: string, argv: readonly string[], table: TableOfCommands): boolean {
-  if (!isWordOfTool(name, table)) return false;
-  const second = commandLine(argv, table).name;
+export function mayBePluginCommand(name: string, argv: readonly string[], table: CommandTable): boolean {
+  if (!isUnclaimedName(name, table)) return false;
+  const second = splitCommandLine(argv, table).name;
   const words = second === undefined ? [name] : [name, second];
-  return otherWords(words, table.names) === undefined && !table.names.some((known) => isSlipOf(known, name));
+  return translateSynonym(words, table.names) === undefined && !table.names.some((known) => isTypoOf(known, name));
 }
 
 /** Another tool's command or a topic name cannot be a plugin command. */
-const isWordOfTool = (name: string, table: TableOfCommands): boolean =>
-  /^[a-z]\w*$/.test(name) && table.elsewhere?.(name) === undefined && wordsAfter(name, table.names).length === 0;
+const isUnclaimedName = (name: string, table: CommandTable): boolean =>
+  /^[a-z]\w*$/.test(name) && table.elsewhere?.(name) === undefined && subcommandsOf(name, table.names).length === 0;
 
 /** True if `typed` is one letter off (two in a long name), or is only the start or end of `known`: `join`, `enable`. */
-function isSlipOf(known: string, typed: string): boolean {
+function isTypoOf(known: string, typed: string): boolean {
   if (known.startsWith(`${typed}_`) || known.endsWith(` ${typed}`)) return true;
-  return slips(known.replaceAll('-', '_'), typed) <= (typed.length < 8 ? 1 : 2);
+  return editDistance(known.replaceAll('-', '_'), typed) <= (typed.length < 8 ? 1 : 2);
 }
 
 /** Maps a bare plural noun to its list command: `users` to `list_users`. */
-const listOf = (noun: string, names: readonly string[]): string | undefined =>
-  /^[a-z_]+s$/.test(noun) ? otherWords(['list', noun], names) : undefined;
+const listCommandFor = (noun: string, names: readonly string[]): string | undefined =>
+  /^[a-z_]+s$/.test(noun) ? translateSynonym(['list', noun], names) : undefined;
 
 /**
  * Guesses the command: `plugins enable` for `enable`, `forget_cluster_node` for `forget`, or else the closest name with
  * dashes or underscores. A destructive command counts as closest only for a small typo.
  */
-function likelyName(name: string, names: readonly string[]): string | undefined {
-  const whole = names.find((known) => known.endsWith(` ${name}`));
-  const [begun, another] = names.filter((known) => known.startsWith(`${name}_`));
-  const likely = nearest(name.replaceAll('-', '_'), names) ?? nearest(name.replaceAll('_', '-'), names);
-  const harms = likely !== undefined && harmful.test(likely) && slips(likely, name.replaceAll('-', '_')) > 2;
-  return whole ?? (another === undefined ? begun : undefined) ?? (harms ? undefined : likely);
+function guessCommand(name: string, names: readonly string[]): string | undefined {
+  const topicMatch = names.find((known) => known.endsWith(` ${name}`));
+  const [prefixMatch, another] = names.filter((known) => known.startsWith(`${name}_`));
+  const suggestion = nearest(name.replaceAll('-', '_'), names) ?? nearest(name.replaceAll('_', '-'), names);
+  const isRiskyGuess =
+    suggestion !== undefined &&
+    destructiveCommands.test(suggestion) &&
+    editDistance(suggestion, name.replaceAll('-', '_')) > 2;
+  return topicMatch ?? (another === undefined ? prefixMatch : undefined) ?? (isRiskyGuess ? undefined : suggestion);
 }
 
-const harmful =
+const destructiveCommands =
   /^(clear|close|delete|disable|force|forget|kill|purge|remove|reset|restart|restore|shrink|shutdown|stop|suspend)/;
 
 /** Returns a topic's subcommands, such as `list` and `enable` for `plugins`. */
-const wordsAfter = (name: string, names: readonly string[]): readonly string[] =>
+const subcommandsOf = (name: string, names: readonly string[]): readonly string[] =>
   names.filter((known) => known.startsWith(`${name} `)).map((known) => known.slice(name.length + 1));

@@ -1,43 +1,42 @@
 import { commandToType } from '../advice.js';
 import { UsageError } from '../errors.js';
-import { nearest, slips } from '../nearest.js';
+import { editDistance, nearest } from '../nearest.js';
 import type { CommandClass } from './base-command.js';
-import { commandLine, isGlobal } from './bridge.js';
+import { isGlobalOption, splitCommandLine } from './bridge.js';
 import { globalFlags } from './global-flags.js';
 import type { Flag } from './input.js';
-import { otherWords } from './other-words.js';
+import { translateSynonym } from './other-words.js';
 import { allFlags, takesSecret } from './specs.js';
-import type { TableOfCommands } from './table-of-commands.js';
+import type { CommandTable } from './table-of-commands.js';
 import { usageLine } from './usage.js';
 
 /**
  * Returns the error for an unknown option whose value was mistaken for the command: `--password secret list_users`.
  * Never shows the value. Returns undefined if the option may belong to some command.
  */
-export function unknownOption(
-  words: readonly string[],
-  before: number,
-  table: TableOfCommands,
-): UsageError | undefined {
+export function unknownOption(words: readonly string[], before: number, table: CommandTable): UsageError | undefined {
   const typed = optionName(words[before - 1] ?? '');
   if (typed === undefined || words[before - 1]?.includes('=')) return undefined;
   // A single letter may be a command's own switch, so report it only if a valid command follows.
   if (typed.length === 1 && !beginsWithCommand(words.slice(before + 1), table)) return undefined;
-  const meant = ofOtherTools.get(typed);
-  const slip = takingValues().find((name) => name.length > 4 && name !== typed && slips(name, typed) <= 2);
-  if (meant === undefined && slip === undefined) return undefined;
-  return new UsageError(`unknown option ${words[before - 1]}`, { hint: meant ?? `Did you mean --${slip}?` });
+  const foreignHint = foreignOptionHints.get(typed);
+  const closest = globalValueOptionNames().find(
+    (name) => name.length > 4 && name !== typed && editDistance(name, typed) <= 2,
+  );
+  if (foreignHint === undefined && closest === undefined) return undefined;
+  return new UsageError(`unknown option ${words[before - 1]}`, { hint: foreignHint ?? `Did you mean --${closest}?` });
 }
 
 /** Returns the error, with a suggestion, for an unknown option given without a command. Undefined if all options are known. */
-export function noSuchOption(argv: readonly string[]): UsageError | undefined {
+export function unknownGlobalOption(argv: readonly string[]): UsageError | undefined {
   const unknown = argv.find(
-    (word) => /^--?\w/.test(word) && !isGlobal(word.replace(/^--no-/, '--').replace(/=.*/s, '')),
+    (word) => /^--?\w/.test(word) && !isGlobalOption(word.replace(/^--no-/, '--').replace(/=.*/s, '')),
   );
   const typed = unknown === undefined ? undefined : optionName(unknown);
   if (typed === undefined) return undefined;
-  const likely = nearest(typed, ['version', ...Object.keys(globalFlags)]);
-  const hint = ofOtherTools.get(typed) ?? (likely === undefined ? undefined : `Did you mean --${likely}?`);
+  const suggestion = nearest(typed, ['version', ...Object.keys(globalFlags)]);
+  const hint =
+    foreignOptionHints.get(typed) ?? (suggestion === undefined ? undefined : `Did you mean --${suggestion}?`);
   return new UsageError(
     `no command was specified, and ${unknown?.replace(/=.*/s, '')} is not a global option`,
     hint === undefined ? {} : { hint },
@@ -52,12 +51,13 @@ export function invalidOptions(command: CommandClass, name: string, unknown: rea
   );
   const typed = optionName(String(unknown[0])) ?? '';
   // rabbitmqadmin's --type is --queue-type here.
-  const likely = Object.keys(command.flags).find((own) => own.endsWith(`-${typed}`)) ?? nearest(typed, known);
+  const suggestion = Object.keys(command.flags).find((own) => own.endsWith(`-${typed}`)) ?? nearest(typed, known);
   // A password that begins with a dash looks like an option: it must not be shown.
   const shown = unknown
-    .filter((word) => !takesSecret(command) || ofOtherTools.has(optionName(word) ?? ''))
+    .filter((word) => !takesSecret(command) || foreignOptionHints.has(optionName(word) ?? ''))
     .map((word) => word.replace(/=.*/s, ''));
-  const guess = ofOtherTools.get(typed) ?? (likely === undefined ? undefined : `Did you mean --${likely}?`);
+  const guess =
+    foreignOptionHints.get(typed) ?? (suggestion === undefined ? undefined : `Did you mean --${suggestion}?`);
   return new UsageError(`invalid options for this command${shown.length === 0 ? '' : `: ${shown.join(', ')}`}`, {
     hint: guess === undefined ? usage : `${guess}\n${usage}`,
   });
@@ -66,29 +66,30 @@ export function invalidOptions(command: CommandClass, name: string, unknown: rea
 /** Extracts `password` from `--password=secret`; undefined for a non-option. */
 const optionName = (word: string): string | undefined => /^--?([^-=][^=]*)/.exec(word)?.[1];
 
-function beginsWithCommand(words: readonly string[], table: TableOfCommands): boolean {
-  const { name, argv } = commandLine(words, table);
+function beginsWithCommand(words: readonly string[], table: CommandTable): boolean {
+  const { name, argv } = splitCommandLine(words, table);
   if (name === undefined) return false;
   return (
-    table.names.includes(name) || otherWords([name, commandLine(argv, table).name ?? ''], table.names) !== undefined
+    table.names.includes(name) ||
+    translateSynonym([name, splitCommandLine(argv, table).name ?? ''], table.names) !== undefined
   );
 }
 
-const takingValues = () =>
+const globalValueOptionNames = () =>
   Object.entries<Flag>(globalFlags)
     .filter(([, { type }]) => type === 'option')
     .map(([name]) => name);
 
-const api = '--url http://HOST:15672 sets the Management HTTP API address; --node rabbit@HOST selects the node.';
-const user = '--username names the user.';
+const apiHint = '--url http://HOST:15672 sets the Management HTTP API address; --node rabbit@HOST selects the node.';
+const userHint = '--username names the user.';
 
 /** Hints for option names from rabbitmqadmin, curl and other tools. */
-const ofOtherTools: ReadonlyMap<string, string> = new Map(
+const foreignOptionHints: ReadonlyMap<string, string> = new Map(
   Object.entries({
     password:
       'Command lines are visible to all local users. Use --password-file, --password-stdin or RABBITCTL_PASSWORD.',
-    ...{ host: api, H: api, port: api, P: api, 'base-uri': api },
-    ...{ user, u: user },
+    ...{ host: apiHint, H: apiHint, port: apiHint, P: apiHint, 'base-uri': apiHint },
+    ...{ user: userHint, u: userHint },
     V: '-p or --vhost names the virtual host.',
     N: '-n or --node names the node.',
     f: '--formatter sets the output format: table, json, csv …',

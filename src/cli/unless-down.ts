@@ -1,5 +1,5 @@
 import { Unavailable } from '../errors.js';
-import type { Passed, Sink } from '../format/result.js';
+import type { PassThroughResult, Sink } from '../format/result.js';
 
 /**
  * Enables failover between node tools. A tool that finds the application stopped has done nothing, so `start` hides its
@@ -7,30 +7,31 @@ import type { Passed, Sink } from '../format/result.js';
  * the same only with `repeatable`, because it may have died during the command. Other output passes through once it
  * goes beyond the banner.
  */
-export function unlessDown(passed: Passed, node: string, repeatable: boolean): Passed {
+export function throwIfNodeDown(passed: PassThroughResult, node: string, repeatable: boolean): PassThroughResult {
   return {
     ...passed,
     start: async (sink) => {
-      const held = new Held(sink, repeatable);
+      const buffered = new BufferedToolOutput(sink, repeatable);
       try {
-        const code = await passed.start((stream, chunk) => held.take(stream, chunk));
-        const down = code === 0 ? undefined : held.down;
-        if (down !== undefined) throw new Unavailable(`${node} ${down}`, { node, reached: false, hint: held.said });
-        await held.release();
+        const code = await passed.start((stream, chunk) => buffered.take(stream, chunk));
+        const down = code === 0 ? undefined : buffered.downReason;
+        if (down !== undefined)
+          throw new Unavailable(`${node} ${down}`, { node, reached: false, hint: buffered.stderr });
+        await buffered.release();
         return code;
       } catch (error) {
         // When output goes to a file, a non-zero exit code arrives as an exception.
-        const { down } = held;
+        const { downReason: down } = buffered;
         if (down !== undefined)
-          throw new Unavailable(`${node} ${down}`, { node, reached: false, hint: held.said, cause: error });
-        await held.release();
+          throw new Unavailable(`${node} ${down}`, { node, reached: false, hint: buffered.stderr, cause: error });
+        await buffered.release();
         throw error;
       }
     },
   };
 }
 
-class Held {
+class BufferedToolOutput {
   readonly #sink: Sink;
   readonly #repeatable: boolean;
   #chunks: (readonly ['stdout' | 'stderr', Uint8Array])[] = [];
@@ -41,15 +42,15 @@ class Held {
     this.#repeatable = repeatable;
   }
 
-  get said(): string {
+  get stderr(): string {
     return this.#text('stderr').trim();
   }
 
   /** Matches the messages that all tool versions use: exit 64 comes before any action, 69 at any time. */
-  get down(): string | undefined {
-    const said = this.#passing ? '' : this.said;
-    if (/requires the 'rabbit' app to be running/.test(said)) return 'has its application stopped';
-    const unreached = this.#repeatable && /unable to perform an operation on node/.test(said);
+  get downReason(): string | undefined {
+    const stderr = this.#passing ? '' : this.stderr;
+    if (/requires the 'rabbit' app to be running/.test(stderr)) return 'has its application stopped';
+    const unreached = this.#repeatable && /unable to perform an operation on node/.test(stderr);
     return unreached ? 'does not answer the node tool' : undefined;
   }
 
@@ -62,10 +63,10 @@ class Held {
 
   async release(): Promise<void> {
     this.#passing = true;
-    const held = this.#chunks;
+    const buffered = this.#chunks;
     this.#chunks = [];
     // Submit all chunks at once and in order, so that new output cannot overtake them.
-    await Promise.all(held.map(([stream, chunk]) => this.#sink(stream, chunk)));
+    await Promise.all(buffered.map(([stream, chunk]) => this.#sink(stream, chunk)));
   }
 
   #text(wanted: 'stdout' | 'stderr'): string {

@@ -11,20 +11,20 @@ export function valueOptionsOf(specs: Readonly<Record<string, Pick<Flag, 'type' 
 
 /** True if the next argument is the option's value, as for `--node`, `-n` and `-qn`. `-nx` includes its value. */
 export function takesNextWord(word: string, valueOptions: ReadonlySet<string>): boolean {
-  if (!areLetters(word)) return valueOptions.has(word);
+  if (!isShortOptionGroup(word)) return valueOptions.has(word);
   const letters = [...word.slice(1)];
   return letters.findIndex((letter) => valueOptions.has(`-${letter}`)) === letters.length - 1;
 }
 
 /** Splits `-qn` into `-q` and `-n`, up to the first letter that takes a value. Other arguments stay unchanged. */
-export function separated(word: string, valueOptions: ReadonlySet<string>): readonly string[] {
-  if (!areLetters(word)) return [word];
+export function splitShortOptions(word: string, valueOptions: ReadonlySet<string>): readonly string[] {
+  if (!isShortOptionGroup(word)) return [word];
   const letters = [...word.slice(1)];
-  const taking = letters.findIndex((letter) => valueOptions.has(`-${letter}`));
-  return letters.slice(0, taking === -1 ? undefined : taking + 1).map((letter) => `-${letter}`);
+  const valueIndex = letters.findIndex((letter) => valueOptions.has(`-${letter}`));
+  return letters.slice(0, valueIndex === -1 ? undefined : valueIndex + 1).map((letter) => `-${letter}`);
 }
 
-const areLetters = (word: string): boolean => /^-[^-=]{2,}$/.test(word);
+const isShortOptionGroup = (word: string): boolean => /^-[^-=]{2,}$/.test(word);
 
 /** Normalises `--apply_to` to `--apply-to`. Other arguments stay unchanged. */
-export const dashed = (word: string): string => word.replace(/^--[^=]+/s, (name) => name.replaceAll('_', '-'));
+export const normaliseDashes = (word: string): string => word.replace(/^--[^=]+/s, (name) => name.replaceAll('_', '-'));

@@ -1,9 +1,9 @@
 import { resolve } from 'node:path';
 import { UsageError } from '../errors.js';
-import { type OptionFlag, ours, parsedOption } from './input.js';
+import { type OptionFlag, parsedOption, rabbitctlOnly } from './input.js';
 
 /** How fast a recording is played. */
-export const speed: OptionFlag<number | undefined> = ours(
+export const speed: OptionFlag<number | undefined> = rabbitctlOnly(
   parsedOption(
     'speed of --replay: 10 is ten times as fast, 0 plays without delay; default 1',
     (word: string, name: string): number | undefined => {
@@ -13,7 +13,7 @@ export const speed: OptionFlag<number | undefined> = ours(
   ),
 );
 
-interface Chosen {
+interface WatchInput {
   readonly for: number | undefined;
   readonly interval: number;
   readonly record: string | undefined;
@@ -23,9 +23,9 @@ interface Chosen {
 }
 
 /** Throws UsageError for conflicting options. */
-export function checkWatch({ for: time, interval, record, replay, speed: fast, report }: Chosen): void {
+export function checkWatch({ for: time, interval, record, replay, speed: replaySpeed, report }: WatchInput): void {
   if (interval < 200) throw new UsageError('--interval must be at least 200ms');
-  if (fast !== undefined && replay === undefined) throw new UsageError('--speed requires --replay');
+  if (replaySpeed !== undefined && replay === undefined) throw new UsageError('--speed requires --replay');
   // Check paths before creating any file; links are detected when the files are opened.
   for (const [name, recording] of Object.entries({ record, replay }))
     if (report !== undefined && recording !== undefined && isSamePath(report, recording))

@@ -1,64 +1,67 @@
 /** Lists a whole-cluster command's requirements, one per line, in order of use. */
-export function wholeClusterNeeds(name: string): readonly string[] {
+export function wholeClusterRequirements(name: string): readonly string[] {
   const [first = ''] = name.split(/[ :]/);
-  const needs = first === 'generate' ? watching : needsOf[first];
+  const needs = first === 'generate' ? monitoringRequirements : requirementsByCommand[first];
   if (needs === undefined) throw new Error(`${name}: add its requirements to help/requirements.ts`);
   return needs;
 }
 
 /** Returns the lowest tag sufficient for the whole command. */
 export const tagOfWholeCluster = (name: string): string =>
-  wholeClusterNeeds(name).some((line) => line.includes('the tag administrator')) ? 'administrator' : 'monitoring';
+  wholeClusterRequirements(name).some((line) => line.includes('the tag administrator'))
+    ? 'administrator'
+    : 'monitoring';
 
-const http = (tag: string, of: string): string => `HTTP to ${of}: rabbitmq_management, a user with the tag ${tag}`;
+const http = (tag: string, nodes: string): string =>
+  `HTTP to ${nodes}: rabbitmq_management, a user with the tag ${tag}`;
 
 /** Stopping and starting services and writing files need root or passwordless sudo. */
-const root = (of: string): string => `SSH to ${of}, as root or with passwordless sudo`;
+const rootSsh = (nodes: string): string => `SSH to ${nodes}, as root or with passwordless sudo`;
 
-const every = 'every node';
-const unlessDead = 'neither for a dead node, with --allow-unreached-node';
-const administered = http('administrator', every);
-const restarting = [administered, root(every)];
+const everyNode = 'every node';
+const deadNodeException = 'neither for a dead node, with --allow-unreached-node';
+const adminHttp = http('administrator', everyNode);
+const restartRequirements = [adminHttp, rootSsh(everyNode)];
 /** Not needed for a node that is down or not in a cluster. */
-const seesRuns = `if the cluster is running, to detect an operation in progress: ${http('administrator', 'one node')}`;
-const watching = [http('monitoring', 'the nodes')];
+const runDetection = `if the cluster is running, to detect an operation in progress: ${http('administrator', 'one node')}`;
+const monitoringRequirements = [http('monitoring', 'the nodes')];
 
-const needsOf: Readonly<Record<string, readonly string[]>> = {
+const requirementsByCommand: Readonly<Record<string, readonly string[]>> = {
   'rolling-upgrade': [
-    ...restarting,
+    ...restartRequirements,
     'apt or dnf on the nodes, with repositories that have the version; or custom commands (--install-command)',
   ],
-  'rolling-restart': restarting,
-  'restart-node': restarting,
-  'drain-node': [administered, root('the node to drain')],
+  'rolling-restart': restartRequirements,
+  'restart-node': restartRequirements,
+  'drain-node': [adminHttp, rootSsh('the node to drain')],
   'create-cluster': [
     http('administrator', 'the first node'),
-    root(every),
+    rootSsh(everyNode),
     'the same RabbitMQ version installed and running on every node',
     'ports 4369 and 25672 open between all nodes, both ways',
   ],
   'add-node': [
     http('administrator', 'every member'),
-    root('the members and the new node'),
+    rootSsh('the members and the new node'),
     'the same RabbitMQ version installed and running on the new node',
     'ports 4369 and 25672 open between all nodes, both ways',
   ],
-  'remove-node': [http('administrator', 'every remaining node'), root(every), unlessDead],
+  'remove-node': [http('administrator', 'every remaining node'), rootSsh(everyNode), deadNodeException],
   'replace-node': [
     http('administrator', 'every remaining node'),
-    root('the members and the new node'),
-    unlessDead,
+    rootSsh('the members and the new node'),
+    deadNodeException,
     'the same RabbitMQ version installed and running on the new node',
     'ports 4369 and 25672 open between all nodes, both ways',
   ],
-  'stop-cluster': restarting,
-  'start-cluster': [root(every), `once the nodes are up, ${administered}`],
-  'start-node': [root('the node to start'), seesRuns],
-  'stop-node': [root('the node to stop'), seesRuns],
-  backup: [administered, `${root(every)}`, 'a new or empty local directory'],
+  'stop-cluster': restartRequirements,
+  'start-cluster': [rootSsh(everyNode), `once the nodes are up, ${adminHttp}`],
+  'start-node': [rootSsh('the node to start'), runDetection],
+  'stop-node': [rootSsh('the node to stop'), runDetection],
+  backup: [adminHttp, `${rootSsh(everyNode)}`, 'a new or empty local directory'],
   restore: [
-    `with --definitions and --configuration: ${administered}`,
-    `with --configuration and --data: ${root(every)}`,
+    `with --definitions and --configuration: ${adminHttp}`,
+    `with --configuration and --data: ${rootSsh(everyNode)}`,
     'with --data: the same RabbitMQ series installed and stopped on every node',
   ],
   'diff-definitions': ['for files: nothing', `for each cluster: ${http('administrator', 'one node')}`],
@@ -67,10 +70,10 @@ const needsOf: Readonly<Record<string, readonly string[]>> = {
     'with --type or a pattern: SSH to a node, with sudo, to run rabbitmq-queues',
   ],
   health: [
-    `${http('monitoring', every)}; administrator shows more`,
+    `${http('monitoring', everyNode)}; administrator shows more`,
     'SSH to every node, with sudo, for clocks and for checks that old versions lack over HTTP; otherwise these are skipped',
   ],
-  watch: watching,
+  watch: monitoringRequirements,
   doctor: ['HTTP, SSH and sudo, where available: it reports which of them fail'],
   'on-node': ['SSH to the node, with sudo'],
 };

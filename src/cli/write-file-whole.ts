@@ -9,7 +9,7 @@ import { CliError, DataError } from '../errors.js';
  * Writes a file atomically, readable only by its owner (definitions contain password hashes). An existing file stays
  * until the new one is complete. Follows links, and writes directly to devices and pipes. Throws DataError on failure.
  */
-export async function writeFileWhole(file: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+export async function writeFileAtomically(file: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   try {
     const target = await stat(file).catch(() => undefined);
     if (target === undefined) await replace(file, chunks);
@@ -23,15 +23,15 @@ export async function writeFileWhole(file: string, chunks: AsyncIterable<Uint8Ar
 }
 
 async function replace(file: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-  const unfinished = `${file}.${randomBytes(4).toString('hex')}.part`;
-  const output = createWriteStream(unfinished, { mode: 0o600, flush: true });
+  const temporary = `${file}.${randomBytes(4).toString('hex')}.part`;
+  const output = createWriteStream(temporary, { mode: 0o600, flush: true });
   try {
     await pipeline(Readable.from(chunks), output);
-    await rename(unfinished, file);
+    await rename(temporary, file);
   } catch (error) {
     // If `chunks` fails immediately, the file may be created only afterwards.
     if (!output.closed) await new Promise<void>((resolve) => output.once('close', () => resolve()));
-    await rm(unfinished, { force: true });
+    await rm(temporary, { force: true });
     throw error;
   }
 }

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { healthCheckIfAny, type Verdict } from '../api/health.js';
+import { type HealthCheckResponse, healthCheckIfSupported } from '../api/health.js';
 import type { ManagementApi, Path } from '../api/management-api.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
 
 /** `seconds` is the timeout; `lacks` completes "HTTP has no …". */
-export interface AwaitedCheck {
+export interface HealthPollOptions {
   readonly check: Path;
   readonly seconds: number;
   readonly signal: AbortSignal;
@@ -15,13 +15,13 @@ export interface AwaitedCheck {
  * Polls a health check until it passes. Throws CheckFailed with the server's reason on timeout, and NotOverHttp if this
  * version lacks the check.
  */
-export async function awaitCheck(
+export async function pollHealthCheck(
   api: ManagementApi,
-  { check, seconds, signal, lacks }: AwaitedCheck,
-): Promise<Verdict> {
+  { check, seconds, signal, lacks }: HealthPollOptions,
+): Promise<HealthCheckResponse> {
   const end = Date.now() + seconds * 1000;
   for (;;) {
-    const verdict = await healthCheckIfAny(api, check);
+    const verdict = await healthCheckIfSupported(api, check);
     if (verdict === undefined) throw new NotOverHttp(`before 3.8.10 HTTP has no ${lacks}`);
     if (verdict.ok) return verdict;
     if (Date.now() >= end) {

@@ -1,18 +1,18 @@
 import type { ManagementApi } from '../api/management-api.js';
 import { shortHost } from '../config/node-name.js';
 import type { NodeSettings } from '../config/node-settings.js';
-import type { Surroundings } from '../config/surroundings.js';
+import type { ProcessContext } from '../config/surroundings.js';
 import type { Host, Output } from '../ssh/host.js';
 import { apiOnlyHost } from './api-only-host.js';
-import { askVersion } from './ask-version.js';
+import { fetchVersion } from './ask-version.js';
 import type { Node, NodeVersion, ToolCallOptions } from './cluster.js';
-import { apiOpener, hostOfNode, type Logins } from './connections.js';
-import { httpCannotAnswer } from './http-cannot-answer.js';
-import { ownListeners, ownName, ownVersion } from './own-facts.js';
+import { createApiFactory, createNodeHost, type SharedCredentials } from './connections.js';
+import { allowsFallback } from './http-cannot-answer.js';
+import { listenersViaTool, nodeNameViaTool, versionViaTool } from './own-facts.js';
 import { PinnedApi } from './pinned-api.js';
 
 /** State shared by all nodes of an invocation. */
-export interface RunShared extends Logins {
+export interface SharedNodeState extends SharedCredentials {
   readonly apiOnly: boolean;
   /** Request timeout in seconds. */
   readonly timeout: number | undefined;
@@ -25,24 +25,24 @@ export class BrokerNode implements Node {
   /** The API at this node's address, whichever node answers. Sufficient for cluster-wide requests. */
   readonly address: ManagementApi;
   readonly api: PinnedApi;
-  readonly #shared: RunShared;
+  readonly #shared: SharedNodeState;
   #name: string | undefined;
   #version: Promise<NodeVersion> | undefined;
 
-  constructor(settings: NodeSettings, surroundings: Surroundings, shared: RunShared) {
+  constructor(settings: NodeSettings, options: ProcessContext, shared: SharedNodeState) {
     this.#name = settings.name.value;
     this.#shared = shared;
     this.sudo = settings.ssh.sudo.value;
-    const host = hostOfNode(settings, surroundings);
+    const host = createNodeHost(settings, options);
     this.host = shared.apiOnly ? apiOnlyHost(host) : host;
-    const open = apiOpener(settings, this.host, surroundings, shared);
+    const open = createApiFactory(settings, this.host, options, shared);
     this.address = open(settings.api.url.value);
     this.api = new PinnedApi({
       name: settings.name.value,
       api: this.address,
       open,
       fixed: settings.api.fixed,
-      ...(!shared.apiOnly && { ownListeners: () => ownListeners(this) }),
+      ...(!shared.apiOnly && { ownListeners: () => listenersViaTool(this) }),
     });
   }
 
@@ -78,17 +78,17 @@ export class BrokerNode implements Node {
     try {
       return (await this.api.overview()).node;
     } catch (error) {
-      if (!httpCannotAnswer(error) || this.#shared.apiOnly) throw error;
+      if (!allowsFallback(error) || this.#shared.apiOnly) throw error;
       // The command reports any failure to reach the machine when it tries to use it.
-      return ownName(this).catch(() => undefined);
+      return nodeNameViaTool(this).catch(() => undefined);
     }
   }
 
   #askVersion(): Promise<NodeVersion> {
-    const own = async () => {
+    const fallback = async () => {
       await this.learnName();
-      return ownVersion(this);
+      return versionViaTool(this);
     };
-    return askVersion(() => this.api.overview(), this.#shared.apiOnly ? undefined : own);
+    return fetchVersion(() => this.api.overview(), this.#shared.apiOnly ? undefined : fallback);
   }
 }

@@ -2,7 +2,7 @@
  * The versions that have a feature. `since` is inclusive, `until` exclusive. `not` is an inclusive range in a later
  * series that still lacks it.
  */
-interface Span {
+interface FeatureRange {
   readonly since?: string;
   readonly until?: string;
   readonly not?: readonly [string, string];
@@ -127,20 +127,20 @@ export const features = {
   // rabbit_stream_queue dropped single-active-consumer in 4.2.
   leader_locator_of_classic_queue: { since: '4.0.0' },
   single_active_consumer_of_any_queue: { since: '4.2.0' },
-} as const satisfies Readonly<Record<string, Span>>;
+} as const satisfies Readonly<Record<string, FeatureRange>>;
 
 export type Feature = keyof typeof features;
 
 /** True if the RabbitMQ version (`3.10.8`, `4.3.0-rc.1`) has the feature. An unparsable version counts as the newest. */
-export function has(version: string, feature: Feature): boolean {
-  const { since, until, not }: Span = features[feature];
-  if (not !== undefined && !before(version, not[0]) && !before(not[1], version)) return false;
-  return !(since !== undefined && before(version, since)) && !(until !== undefined && !before(version, until));
+export function hasFeature(version: string, feature: Feature): boolean {
+  const { since, until, not }: FeatureRange = features[feature];
+  if (not !== undefined && !isOlder(version, not[0]) && !isOlder(not[1], version)) return false;
+  return !(since !== undefined && isOlder(version, since)) && !(until !== undefined && !isOlder(version, until));
 }
 
 /** Comparator for versions. Release candidates equal their release. */
 export function compareVersions(a: string, b: string): number {
-  const [left, right] = [numbers(a), numbers(b)];
+  const [left, right] = [versionParts(a), versionParts(b)];
   for (const index of [0, 1, 2]) {
     const difference = (left[index] ?? 0) - (right[index] ?? 0);
     if (difference !== 0) return difference;
@@ -148,9 +148,9 @@ export function compareVersions(a: string, b: string): number {
   return 0;
 }
 
-const before = (a: string, b: string): boolean => compareVersions(a, b) < 0;
+const isOlder = (a: string, b: string): boolean => compareVersions(a, b) < 0;
 
-function numbers(version: string): number[] {
+function versionParts(version: string): number[] {
   const match = /^(\d+)\.(\d+)(?:\.(\d+))?/.exec(version);
   return match ? match.slice(1).map((part) => Number(part ?? 0)) : [Number.MAX_SAFE_INTEGER];
 }

@@ -1,5 +1,5 @@
 import { getVhost, putVhost, type VhostDefinition } from '../api/vhosts.js';
-import { has } from './capabilities.js';
+import { hasFeature } from './capabilities.js';
 import type { Cluster } from './cluster.js';
 
 /**
@@ -17,7 +17,7 @@ export async function changeVhost(
   if (found.status === 'rejected') throw found.reason;
   const { rabbitmq } = version.value;
   const { description, tags, default_queue_type: type, tracing, protected_from_deletion } = found.value;
-  const keepsType = type === undefined || type === 'undefined' || has(rabbitmq, 'queue_type_of_vhost_stays');
+  const keepsType = type === undefined || type === 'undefined' || hasFeature(rabbitmq, 'queue_type_of_vhost_stays');
   await putVhost(cluster.api, name, {
     ...(description === undefined ? {} : { description }),
     ...(tags === undefined || tags.length === 0 ? {} : { tags }),

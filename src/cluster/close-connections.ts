@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ClientConnection, checkReason, closeClientConnection } from '../api/client-connections.js';
+import { type ClientConnection, checkCloseReason, closeClientConnection } from '../api/client-connections.js';
 import { tagHint } from '../api/errors.js';
 import type { ManagementApi } from '../api/management-api.js';
-import { getOwnUser } from '../api/who-am-i.js';
+import { getCurrentUser } from '../api/who-am-i.js';
 import { Interrupted, NotOverHttp, NotPermitted } from '../errors.js';
-import { halfDone } from './half-done.js';
-import { seesAll } from './shown-to-user.js';
+import { withPartialProgress } from './half-done.js';
+import { canSeeAllObjects } from './shown-to-user.js';
 
-export interface Closing {
+export interface CloseConnectionsOptions {
   readonly list: () => Promise<readonly ClientConnection[]>;
   /** The reason sent to the clients. */
   readonly explanation: string;
@@ -20,33 +20,35 @@ export interface Closing {
  * Closes client connections and returns their count, including any that closed in the meantime. Throws NotOverHttp if
  * the user cannot see all connections or HTTP cannot carry the explanation. Other errors report how many were closed.
  */
-export async function closeConnections(api: ManagementApi, closing: Closing): Promise<number> {
-  const { list, explanation, signal, delay = 0 } = closing;
-  checkReason(explanation);
-  const user = await getOwnUser(api);
-  if (!seesAll(user)) throw notShown(user.name);
+export async function closeConnections(api: ManagementApi, options: CloseConnectionsOptions): Promise<number> {
+  const { list, explanation, signal, delay = 0 } = options;
+  checkCloseReason(explanation);
+  const user = await getCurrentUser(api);
+  if (!canSeeAllObjects(user)) throw hiddenConnectionsError(user.name);
   const connections = await list();
-  const atOnce = delay === 0 ? 8 : 1;
+  const batchSize = delay === 0 ? 8 : 1;
   let closed = 0;
   const close = async ({ name = '' }: ClientConnection): Promise<void> => {
     await closeClientConnection(api, name, explanation);
     closed++;
   };
   try {
-    for (let first = 0; first < connections.length; first += atOnce) {
-      const ended = await Promise.allSettled(connections.slice(first, first + atOnce).map(close));
-      const failed = ended.find((each) => each.status === 'rejected');
+    for (let first = 0; first < connections.length; first += batchSize) {
+      const results = await Promise.allSettled(connections.slice(first, first + batchSize).map(close));
+      const failed = results.find((result) => result.status === 'rejected');
       if (failed !== undefined) throw failed.reason;
       if (delay > 0) await sleep(delay, undefined, { signal });
     }
   } catch (cause) {
     const error = signal.aborted ? new Interrupted('interrupted', { cause }) : cause;
-    throw closed === 0 ? error : halfDone(error, `${closed} of ${connections.length} connections were closed.`);
+    throw closed === 0
+      ? error
+      : withPartialProgress(error, `${closed} of ${connections.length} connections were closed.`);
   }
   return closed;
 }
 
-function notShown(name: string): NotOverHttp {
+function hiddenConnectionsError(name: string): NotOverHttp {
   const message = `HTTP shows user "${name}" only its own connections`;
   return new NotOverHttp(message, { cause: new NotPermitted(message, { hint: tagHint('administrator', name) }) });
 }

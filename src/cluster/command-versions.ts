@@ -1,14 +1,14 @@
 import { compareVersions } from './capabilities.js';
 
 /** The first and last version with a command. `not` is an inclusive range in a later series that still lacks it. */
-interface Life {
+interface CommandRange {
   readonly since?: string;
   readonly last?: string;
   readonly not?: readonly [string, string];
 }
 
 /** Node tool commands added after 3.8.9 or removed before 4.3.6. Source: the command modules at RabbitMQ's tags. */
-export const commandVersions: Readonly<Record<string, Life>> = {
+export const commandVersions: Readonly<Record<string, CommandRange>> = {
   activate_free_disk_space_monitoring: { since: '3.11.20', not: ['3.12.0', '3.12.1'] },
   activate_stream_consumer: { since: '4.1.2' },
   add_replica: { since: '3.9.0' },
@@ -92,10 +92,10 @@ const isWithin = (version: string, first: string | undefined, last: string | und
   (last === undefined || compareVersions(version, last) <= 0);
 
 /** Describes a command's version range (`from 3.8.10 on`); undefined if every version has it. */
-export function lifeOf(name: string): string | undefined {
-  const life = commandVersions[name];
-  if (life === undefined) return undefined;
-  if (life.since === undefined) return `up to ${life.last}`;
-  if (life.last !== undefined) return `from ${life.since} to ${life.last}`;
-  return `from ${life.since} on${life.not === undefined ? '' : `, but not from ${life.not.join(' to ')}`}`;
+export function describeVersionRange(name: string): string | undefined {
+  const range = commandVersions[name];
+  if (range === undefined) return undefined;
+  if (range.since === undefined) return `up to ${range.last}`;
+  if (range.last !== undefined) return `from ${range.since} to ${range.last}`;
+  return `from ${range.since} on${range.not === undefined ? '' : `, but not from ${range.not.join(' to ')}`}`;
 }

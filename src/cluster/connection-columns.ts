@@ -20,9 +20,9 @@ const protocols: ReadonlyMap<unknown, readonly number[]> = new Map([
 ]);
 
 /** A metric column. AMQP 1.0 connections have these since 4.1. */
-function measured(name: string): HttpColumn<Fields> {
-  const told = (connection: Fields) => connection.protocol !== 'AMQP 1-0' || connection[name] !== undefined;
-  return { ...field(name), fields: [name, 'protocol'], told };
+function metricColumn(name: string): HttpColumn<Fields> {
+  const isExact = (connection: Fields) => connection.protocol !== 'AMQP 1-0' || connection[name] !== undefined;
+  return { ...field(name), fields: [name, 'protocol'], isExact };
 }
 
 /** rabbitmqctl's info keys of connections. */
@@ -46,10 +46,10 @@ export const connectionColumns: HttpColumns<Fields> = {
     // For an AMQP 1.0 connection, 4.0 reports only that it is open (rabbit_amqp_reader.erl).
     term: (connection) => new Atom(String(connection.state ?? (connection.protocol === 'AMQP 1-0' ? 'running' : ''))),
   },
-  channels: measured('channels'),
+  channels: metricColumn('channels'),
   protocol: {
     fields: ['protocol'],
-    told: ({ protocol }) => protocols.has(protocol),
+    isExact: ({ protocol }) => protocols.has(protocol),
     term: ({ protocol }) => new Tuple(...(protocols.get(protocol) ?? [])),
   },
   auth_mechanism: field('auth_mechanism'),
@@ -59,11 +59,11 @@ export const connectionColumns: HttpColumns<Fields> = {
   frame_max: field('frame_max'),
   channel_max: field('channel_max'),
   client_properties: amqpTable('client_properties'),
-  recv_oct: measured('recv_oct'),
-  recv_cnt: measured('recv_cnt'),
-  send_oct: measured('send_oct'),
-  send_cnt: measured('send_cnt'),
-  send_pend: measured('send_pend'),
+  recv_oct: metricColumn('recv_oct'),
+  recv_cnt: metricColumn('recv_cnt'),
+  send_oct: metricColumn('send_oct'),
+  send_cnt: metricColumn('send_cnt'),
+  send_pend: metricColumn('send_pend'),
   connected_at: field('connected_at'),
   // The node tool decides whether its version has these columns: 4.0.5 does not, 4.3.6 does.
   ...onlyOnNodeColumns('peer_cert_serial_number', 'container_id'),

@@ -4,7 +4,7 @@ import type { Term } from '../format/term.js';
 import { decryptValue, type Encryption } from './encrypted-value.js';
 
 /** Decrypts a term. Throws CheckFailed with rabbitmqctl's message on failure. */
-export function decryptedTerm(encrypted: string, passphrase: string, encryption: Encryption): Term {
+export function decryptTerm(encrypted: string, passphrase: string, encryption: Encryption): Term {
   try {
     return decodeTerm(decryptValue(encrypted, passphrase, encryption));
   } catch (error) {

@@ -1,7 +1,7 @@
 import { createCipheriv, createDecipheriv, getCipherInfo, getHashes, pbkdf2Sync, randomBytes } from 'node:crypto';
 import { commandToType } from '../advice.js';
 import { CheckFailed, DataError } from '../errors.js';
-import { has } from './capabilities.js';
+import { hasFeature } from './capabilities.js';
 
 export interface Encryption {
   /** The Erlang name: `aes_256_cbc`. */
@@ -12,7 +12,7 @@ export interface Encryption {
 
 /** Returns a version's default encryption parameters (rabbit_pbe; checked on 3.8.9, 3.10.8, 4.0.5 and 4.3.6). */
 export const defaultEncryption = (version: string): Encryption =>
-  has(version, 'fast_default_encryption')
+  hasFeature(version, 'fast_default_encryption')
     ? { cipher: 'aes_128_cbc', hash: 'sha256', iterations: 1 }
     : { cipher: 'aes_256_cbc', hash: 'sha512', iterations: 1000 };
 
@@ -20,21 +20,21 @@ export const defaultEncryption = (version: string): Encryption =>
  * Base64 of salt, initialisation vector and cipher text: the key is PBKDF2 of the passphrase, the text is padded to the
  * cipher's blocks (credentials_obfuscation_pbe).
  */
-export function encryptValue(clear: Uint8Array, passphrase: string, encryption: Encryption): string {
-  const { name, info } = known(encryption);
+export function encryptValue(plaintext: Uint8Array, passphrase: string, encryption: Encryption): string {
+  const { name, info } = resolveCipher(encryption);
   const salt = randomBytes(16);
   const vector = randomBytes(info.ivLength ?? 0);
-  const cipher = createCipheriv(name, keyOf(passphrase, salt, encryption, info.keyLength), vector);
-  return Buffer.concat([salt, vector, cipher.update(clear), cipher.final()]).toString('base64');
+  const cipher = createCipheriv(name, deriveKey(passphrase, salt, encryption, info.keyLength), vector);
+  return Buffer.concat([salt, vector, cipher.update(plaintext), cipher.final()]).toString('base64');
 }
 
 /** Returns the plaintext. Throws the runtime's crypto error for a wrong passphrase, cipher or hash. */
 export function decryptValue(encrypted: string, passphrase: string, encryption: Encryption): Buffer {
-  const { name, info } = known(encryption);
+  const { name, info } = resolveCipher(encryption);
   const bytes = Buffer.from(encrypted, 'base64');
   const start = 16 + (info.ivLength ?? 0);
   const [salt, vector] = [bytes.subarray(0, 16), bytes.subarray(16, start)];
-  const decipher = createDecipheriv(name, keyOf(passphrase, salt, encryption, info.keyLength), vector);
+  const decipher = createDecipheriv(name, deriveKey(passphrase, salt, encryption, info.keyLength), vector);
   return Buffer.concat([decipher.update(bytes.subarray(start)), decipher.final()]);
 }
 
@@ -43,18 +43,18 @@ export function decryptValue(encrypted: string, passphrase: string, encryption: 
  * node tool supports.
  */
 export function checkEncryption(encryption: Encryption): void {
-  known(encryption);
+  resolveCipher(encryption);
   const { hash, iterations } = encryption;
-  if (!getHashes().includes(hashName(hash))) throw refused('The requested hash is not supported');
+  if (!getHashes().includes(hashName(hash))) throw badArgument('The requested hash is not supported');
   if (!Number.isInteger(iterations) || iterations < 1) {
-    throw refused('The requested number of iterations is incorrect');
+    throw badArgument('The requested number of iterations is incorrect');
   }
 }
 
-function known({ cipher }: Encryption) {
+function resolveCipher({ cipher }: Encryption) {
   const name = cipher.replaceAll('_', '-');
   const info = /^[a-z0-9_]+$/.test(cipher) ? getCipherInfo(name) : undefined;
-  if (info === undefined) throw refused('The requested cipher is not supported.');
+  if (info === undefined) throw badArgument('The requested cipher is not supported.');
   // Erlang also pads in other modes; OpenSSL does not.
   if (info.mode !== 'cbc') {
     throw new CheckFailed(`${cipher} is not supported: rabbitctl supports only CBC ciphers`, {
@@ -64,11 +64,11 @@ function known({ cipher }: Encryption) {
   return { name, info };
 }
 
-function keyOf(passphrase: string, salt: Buffer, { hash, iterations }: Encryption, length: number): Buffer {
+function deriveKey(passphrase: string, salt: Buffer, { hash, iterations }: Encryption, length: number): Buffer {
   return pbkdf2Sync(passphrase, salt, iterations, length, hashName(hash));
 }
 
 /** Erlang's sha is SHA-1. */
 const hashName = (hash: string): string => (hash === 'sha' ? 'sha1' : hash.replace('_', '-'));
 
-const refused = (reason: string): DataError => new DataError(`Bad argument: ${reason}`);
+const badArgument = (reason: string): DataError => new DataError(`Bad argument: ${reason}`);

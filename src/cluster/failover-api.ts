@@ -3,7 +3,7 @@ import { CheckFailed, DataError, NotPermitted, Unavailable } from '../errors.js'
 import { stopwatch } from '../stopwatch.js';
 import { NoNodeAnswers, shortReason } from './no-node-answers.js';
 
-export interface Candidate {
+export interface FailoverCandidate {
   readonly name: string;
   readonly api: ManagementApi;
 }
@@ -12,16 +12,16 @@ export interface FailoverOptions {
   /** The cluster name, for messages. */
   readonly name: string;
   /** In order of preference; at least one. */
-  readonly candidates: readonly Candidate[];
+  readonly candidates: readonly FailoverCandidate[];
   /** Fetches unconfigured members from a responding node; may throw. */
-  readonly discover: (api: ManagementApi) => Promise<readonly Candidate[]>;
+  readonly discover: (api: ManagementApi) => Promise<readonly FailoverCandidate[]>;
   readonly warn: (line: string) => void;
   /** Timeout in ms for a request, across all nodes tried. */
   readonly deadline?: number | undefined;
 }
 
-interface Failed {
-  readonly candidate: Candidate;
+interface FailedAttempt {
+  readonly candidate: FailoverCandidate;
   readonly error: Unavailable;
 }
 
@@ -32,8 +32,8 @@ interface Failed {
  */
 export class FailoverApi implements ManagementApi {
   readonly #options: FailoverOptions;
-  #candidates: readonly Candidate[];
-  #told = new Set<string>();
+  #candidates: readonly FailoverCandidate[];
+  #warned = new Set<string>();
   #answers = 0;
   #answering: ManagementApi | undefined;
   #discovery: Promise<void> | undefined;
@@ -53,26 +53,26 @@ export class FailoverApi implements ManagementApi {
   }
 
   request(method: Method, path: Path, options?: RequestOptions): Promise<unknown> {
-    return this.#first(method, options, (api, limits) => api.request(method, path, { ...options, ...limits }));
+    return this.#tryEachNode(method, options, (api, limits) => api.request(method, path, { ...options, ...limits }));
   }
 
   stream(method: Method, path: Path, options?: RequestOptions): AsyncIterable<Uint8Array> {
-    return this.#pieces(method, options, (api, limits) => api.stream(method, path, { ...options, ...limits }));
+    return this.#streamChunks(method, options, (api, limits) => api.stream(method, path, { ...options, ...limits }));
   }
 
   items(path: Path, options?: RequestOptions): AsyncIterable<readonly unknown[]> {
-    return this.#pieces('GET', options, (api, limits) => api.items(path, { ...options, ...limits }));
+    return this.#streamChunks('GET', options, (api, limits) => api.items(path, { ...options, ...limits }));
   }
 
-  async *#pieces<T>(
+  async *#streamChunks<T>(
     method: Method,
     options: RequestOptions | undefined,
-    open: (api: ManagementApi, limits: Limits) => AsyncIterable<T>,
+    open: (api: ManagementApi, limits: AttemptTimeouts) => AsyncIterable<T>,
   ): AsyncGenerator<T, void> {
     // No failover after the first chunk: it would mix two responses.
-    const { first, rest } = await this.#first(method, options, async (api, limits) => {
-      const pieces = open(api, limits)[Symbol.asyncIterator]();
-      return { first: await pieces.next(), rest: pieces };
+    const { first, rest } = await this.#tryEachNode(method, options, async (api, limits) => {
+      const chunks = open(api, limits)[Symbol.asyncIterator]();
+      return { first: await chunks.next(), rest: chunks };
     });
     try {
       for (let next = first; !next.done; next = await rest.next()) yield next.value;
@@ -89,28 +89,28 @@ export class FailoverApi implements ManagementApi {
     await closeAll(this.#candidates.filter((candidate) => !open.includes(candidate)));
   }
 
-  async #first<T>(
+  async #tryEachNode<T>(
     method: Method,
     options: RequestOptions | undefined,
-    send: (api: ManagementApi, limits: Limits) => Promise<T>,
+    send: (api: ManagementApi, limits: AttemptTimeouts) => Promise<T>,
   ): Promise<T> {
-    const failed: Failed[] = [];
+    const failed: FailedAttempt[] = [];
     const candidates = this.#candidates;
-    let left = options?.deadline ?? this.#options.deadline;
+    let remaining = options?.deadline ?? this.#options.deadline;
     for (const [index, candidate] of candidates.entries()) {
-      const limits = limitsOf(left, index === candidates.length - 1);
+      const limits = attemptTimeouts(remaining, index === candidates.length - 1);
       const elapsed = stopwatch();
       try {
         const answer = await send(candidate.api, limits);
-        this.#answered(candidate, failed);
+        this.#recordAnswer(candidate, failed);
         return answer;
       } catch (error) {
         if (!(error instanceof Unavailable)) {
-          if (isAnswer(error)) this.#answered(candidate, failed);
+          if (isAnswer(error)) this.#recordAnswer(candidate, failed);
           throw error;
         }
         // Deduct at most this node's share, so that a password prompt does not use up the other nodes' time.
-        if (left !== undefined) left -= Math.min(elapsed(), limits.patience ?? 0);
+        if (remaining !== undefined) remaining -= Math.min(elapsed(), limits.failoverTimeout ?? 0);
         failed.push({ candidate, error });
         if (options?.signal?.aborted || (method !== 'GET' && error.reached)) throw error;
       }
@@ -118,13 +118,13 @@ export class FailoverApi implements ManagementApi {
     throw NoNodeAnswers.of(this.#options.name, failed);
   }
 
-  #answered(candidate: Candidate, failed: readonly Failed[]): void {
+  #recordAnswer(candidate: FailoverCandidate, failed: readonly FailedAttempt[]): void {
     for (const { candidate: silent, error } of failed) {
-      if (this.#told.has(silent.name)) continue;
-      this.#told.add(silent.name);
+      if (this.#warned.has(silent.name)) continue;
+      this.#warned.add(silent.name);
       this.#options.warn(`${silent.name} does not answer (${shortReason(error)}): using ${candidate.name} instead`);
     }
-    this.#told.delete(candidate.name);
+    this.#warned.delete(candidate.name);
     this.#answering = candidate.api;
     this.#candidates = [candidate, ...this.#candidates.filter((other) => other !== candidate)];
     this.#answers += 1;
@@ -139,16 +139,18 @@ export class FailoverApi implements ManagementApi {
   }
 }
 
-async function closeAll(candidates: readonly Candidate[]): Promise<void> {
+async function closeAll(candidates: readonly FailoverCandidate[]): Promise<void> {
   await Promise.all(candidates.map((candidate) => candidate.api.close()));
 }
 
-type Limits = Pick<RequestOptions, 'deadline' | 'patience'>;
+type AttemptTimeouts = Pick<RequestOptions, 'deadline' | 'failoverTimeout'>;
 
 /** Shares are unequal so that a slow node is not abandoned for others that are no faster. */
-function limitsOf(left: number | undefined, last: boolean): Limits {
-  if (last) return left === undefined ? {} : { deadline: left };
-  return left === undefined ? { patience: hungAfter } : { deadline: left, patience: left / 2 };
+function attemptTimeouts(remaining: number | undefined, last: boolean): AttemptTimeouts {
+  if (last) return remaining === undefined ? {} : { deadline: remaining };
+  return remaining === undefined
+    ? { failoverTimeout: hungAfter }
+    : { deadline: remaining, failoverTimeout: remaining / 2 };
 }
 
 /** Without a deadline, a broker on a running machine counts as hung after this many ms of silence. Long lists take seconds. */

@@ -4,16 +4,16 @@ import { CheckFailed, CliError, DataError, type ErrorFacts, Interrupted, NoSuchU
  * Adds the progress so far to an error that stopped a task halfway. Interrupted stays Interrupted. Anything but a
  * CliError is returned unchanged, so a bug does not look like a broker failure.
  */
-export function halfDone(
+export function withPartialProgress(
   cause: unknown,
-  done: string,
+  progress: string,
   facts: ErrorFacts & { readonly message?: string } = {},
 ): unknown {
   if (!(cause instanceof CliError)) return cause;
   const Failure = cause instanceof Interrupted ? Interrupted : CheckFailed;
   const answered = [DataError, NoSuchUser, CheckFailed].some((Kind) => cause instanceof Kind) && !cause.sameInJson;
   return new Failure(facts.message ?? cause.message, {
-    ...{ hint: cause.hint === undefined ? done : `${cause.hint}\n${done}`, exitCode: cause.exitCode, cause },
+    ...{ hint: cause.hint === undefined ? progress : `${cause.hint}\n${progress}`, exitCode: cause.exitCode, cause },
     ...(answered ? {} : { sameInJson: true as const }),
     ...facts,
   });

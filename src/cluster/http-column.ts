@@ -1,6 +1,6 @@
 import { AmqpTable, Atom, type Properties, type Term } from '../format/term.js';
 import type { Feature } from './capabilities.js';
-import { toldByHttp } from './told-by-http.js';
+import { isExactOverHttp } from './told-by-http.js';
 
 /** A rabbitmqctl list column, computed from an HTTP item. */
 export interface HttpColumn<Item> {
@@ -9,7 +9,7 @@ export interface HttpColumn<Item> {
   /** The HTTP data is exact only for table and CSV output. */
   readonly textOnly?: true;
   /** Whether HTTP can reproduce rabbitmqctl's output for this item; default true. */
-  readonly told?: (item: Item) => boolean;
+  readonly isExact?: (item: Item) => boolean;
   /** Versions without that feature refuse the column. */
   readonly since?: Feature;
   readonly term: (item: Item) => Term;
@@ -21,22 +21,22 @@ export interface Fields {
   readonly [field: string]: unknown;
 }
 
-const nothing = new Atom('');
+const emptyAtom = new Atom('');
 
-export const onlyOnNode: HttpColumn<unknown> = { fields: undefined, term: () => nothing };
+export const onlyOnNode: HttpColumn<unknown> = { fields: undefined, term: () => emptyAtom };
 
 /** A column with a field's value. Null or missing becomes the empty atom, as in rabbitmqctl's info items. */
-export const field = (name: string): HttpColumn<Fields> => ({ fields: [name], term: (item) => plain(item[name]) });
+export const field = (name: string): HttpColumn<Fields> => ({ fields: [name], term: (item) => scalarTerm(item[name]) });
 
 /** Like `field`, for names that may be empty. */
 export const name = (field: string): HttpColumn<Fields> => ({
   fields: [field],
-  term: (item) => (typeof item[field] === 'string' ? item[field] : nothing),
+  term: (item) => (typeof item[field] === 'string' ? item[field] : emptyAtom),
 });
 
 export const atom = (field: string): HttpColumn<Fields> => ({
   fields: [field],
-  term: (item) => (typeof item[field] === 'string' ? new Atom(item[field]) : nothing),
+  term: (item) => (typeof item[field] === 'string' ? new Atom(item[field]) : emptyAtom),
 });
 
 /** An address column. HTTP gives text, which does not show whether the tuple is IPv4 or IPv4-mapped IPv6. */
@@ -45,7 +45,7 @@ export const address = (name: string): HttpColumn<Fields> => ({ ...field(name), 
 /** A client certificate field. HTTP cannot reproduce rabbitmqctl's format for it. */
 export const certificate = (name: string): HttpColumn<Fields> => ({
   ...field(name),
-  told: (item) => item[name] === null || item[name] === undefined || item[name] === '',
+  isExact: (item) => item[name] === null || item[name] === undefined || item[name] === '',
 });
 
 /** Columns that only the node tool has. */
@@ -56,13 +56,13 @@ export const onlyOnNodeColumns = (...names: readonly string[]): HttpColumns<unkn
 export const amqpTable = (field: string): HttpColumn<Fields> => ({
   fields: [field],
   textOnly: true,
-  told: (item) => toldByHttp(properties(item[field]), false),
+  isExact: (item) => isExactOverHttp(properties(item[field]), false),
   term: (item) => new AmqpTable(properties(item[field])),
 });
 
 const properties = (value: unknown): Properties => (value ?? {}) as Properties;
 
-function plain(value: unknown): Term {
+function scalarTerm(value: unknown): Term {
   if (typeof value === 'string' && value !== '') return value;
-  return typeof value === 'number' || typeof value === 'boolean' || typeof value === 'bigint' ? value : nothing;
+  return typeof value === 'number' || typeof value === 'boolean' || typeof value === 'bigint' ? value : emptyAtom;
 }

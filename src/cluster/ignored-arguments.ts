@@ -1,24 +1,24 @@
-import { isOneSlip } from '../nearest.js';
-import { declareReplicated } from './no-mirrored-queues.js';
+import { isOneEditApart } from '../nearest.js';
+import { declareQuorumCommand } from './no-mirrored-queues.js';
 
 /**
  * Returns warnings for queue arguments that the broker accepts but ignores: pre-3.0 mirroring arguments, and known
  * names with one wrong letter or without `x-`. Other unknown names may belong to a plugin or the user.
  */
-export function ignoredArguments(names: readonly string[]): readonly string[] {
+export function ignoredArgumentWarnings(names: readonly string[]): readonly string[] {
   return names.flatMap((name) => {
-    if (known.includes(name)) return [];
+    if (knownArguments.includes(name)) return [];
     if (name === 'x-ha-policy' || name === 'x-ha-policy-params')
       return [
-        `Warning: the broker ignores ${name} since RabbitMQ 3.0. Use a quorum queue: ${declareReplicated('NAME')}`,
+        `Warning: the broker ignores ${name} since RabbitMQ 3.0. Use a quorum queue: ${declareQuorumCommand('NAME')}`,
       ];
-    const meant = known.find((other) => other === `x-${name}` || isOneSlip(other, name));
-    return meant === undefined ? [] : [`Warning: the broker ignores ${name}. Did you mean ${meant}?`];
+    const suggestion = knownArguments.find((other) => other === `x-${name}` || isOneEditApart(other, name));
+    return suggestion === undefined ? [] : [`Warning: the broker ignores ${name}. Did you mean ${suggestion}?`];
   });
 }
 
 /** rabbit_amqqueue declare_args, plus the queue types' own arguments (4.0.5). */
-const known = [
+const knownArguments = [
   ...['x-expires', 'x-message-ttl', 'x-dead-letter-exchange', 'x-dead-letter-routing-key', 'x-dead-letter-strategy'],
   ...['x-max-length', 'x-max-length-bytes', 'x-max-in-memory-length', 'x-max-in-memory-bytes', 'x-max-priority'],
   ...['x-overflow', 'x-queue-mode', 'x-queue-version', 'x-single-active-consumer', 'x-queue-type', 'x-max-age'],

@@ -1,5 +1,5 @@
 import type { ManagementApi, Method, Path, RequestOptions } from '../api/management-api.js';
-import { openedOnce } from './opened-once.js';
+import { lazyResource } from './opened-once.js';
 
 /** Returns an API that loads and creates its client on the first request. `signal` aborts all requests. */
 export function lazyApi(
@@ -8,7 +8,7 @@ export function lazyApi(
   open: () => Promise<ManagementApi>,
 ): ManagementApi {
   const limits = signal === undefined ? {} : { signal };
-  const api = openedOnce(url, open);
+  const api = lazyResource(url, open);
   return {
     url,
     request: async (method, path, options) => (await api.get()).request(method, path, { ...limits, ...options }),

@@ -1,5 +1,5 @@
 import type { Host } from '../ssh/host.js';
-import { openedOnce } from './opened-once.js';
+import { lazyResource } from './opened-once.js';
 
 /**
  * Returns a Host that loads and creates its implementation (SSH, local, container) on first use. `signal` aborts its
@@ -7,7 +7,7 @@ import { openedOnce } from './opened-once.js';
  */
 export function lazyHost(name: string, signal: AbortSignal | undefined, open: () => Promise<Host>): Host {
   const limits = signal === undefined ? {} : { signal };
-  const host = openedOnce(`the connection to ${name}`, open);
+  const host = lazyResource(`the connection to ${name}`, open);
   return {
     name,
     run: async (argv, options) => (await host.get()).run(argv, { ...limits, ...options }),

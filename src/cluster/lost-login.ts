@@ -1,15 +1,15 @@
 import { commandToType } from '../advice.js';
 import { LoginRefused } from '../api/errors.js';
-import { getOwnUser } from '../api/who-am-i.js';
+import { getCurrentUser } from '../api/who-am-i.js';
 import type { NodeSettings, Settings } from '../config/settings.js';
 import { NotPermitted } from '../errors.js';
 import type { Cluster } from './cluster.js';
 
 /** Called after the command. Returns advice on how to log in from now on; empty if the login is unaffected. */
-export type LostLogin = () => Promise<readonly string[]>;
+export type LoginAdvice = () => Promise<readonly string[]>;
 
 /** The target of a command's change. */
-export interface Change {
+export interface UserChange {
   /** Undefined: any user. */
   readonly username: unknown;
   /** The virtual host in which the user's permissions are cleared. */
@@ -20,36 +20,42 @@ export interface Change {
  * Call this before a command that changes users: the node's name may be inaccessible afterwards. Neither this nor the
  * returned function throws, so a successful command never appears to fail.
  */
-export async function watchLogin(cluster: Cluster, settings: Settings, change: Change): Promise<LostLogin> {
-  const isOwn = ({ api }: NodeSettings) =>
+export async function watchLogin(cluster: Cluster, settings: Settings, change: UserChange): Promise<LoginAdvice> {
+  const isAffected = ({ api }: NodeSettings) =>
     api.token.value === undefined && (change.username === undefined || change.username === api.username.value);
-  if (!settings.nodes.some(isOwn)) return async () => [];
+  if (!settings.nodes.some(isAffected)) return async () => [];
   await cluster.target().catch(() => undefined);
-  const had = await rightsLeft(cluster);
+  const previous = await currentRights(cluster);
   // The login already fails (such as guest from another machine), so the node tool is used before and after.
-  if (had === 'none') return async () => [];
+  if (previous === 'none') return async () => [];
   return async () => {
     const { name } = await cluster.answering().catch(() => ({ name: '' }));
-    const node = settings.nodes.find((one) => one.name.value === name) ?? settings.nodes[0];
-    if (!isOwn(node)) return [];
-    if (typeof change.vhost === 'string') return withoutPermissions(node.api.username.value, change.vhost);
-    const left = await rightsLeft(cluster);
-    return left === had ? [] : linesFor(left, node.api, settings.apiOnly.value ? undefined : name);
+    const node = settings.nodes.find((candidate) => candidate.name.value === name) ?? settings.nodes[0];
+    if (!isAffected(node)) return [];
+    if (typeof change.vhost === 'string') return lostPermissionsAdvice(node.api.username.value, change.vhost);
+    const remaining = await currentRights(cluster);
+    return remaining === previous
+      ? []
+      : lostLoginAdvice(remaining, node.api, settings.apiOnly.value ? undefined : name);
   };
 }
 
-const withoutPermissions = (user: string, vhost: string): readonly string[] => [
+const lostPermissionsAdvice = (user: string, vhost: string): readonly string[] => [
   `rabbitctl itself logs in as "${user}": in virtual host "${vhost}" it can no longer declare queues, publish or get messages.`,
   `To restore full permissions: ${commandToType('set_permissions', [user, '.*', '.*', '.*'], { vhost })}`,
 ];
 
 /** `node` is the node whose tool can run without a login; undefined if access to its machine is forbidden. */
-function linesFor(left: Rights, api: NodeSettings['api'], node: string | undefined): readonly string[] {
+function lostLoginAdvice(
+  remaining: LoginRights,
+  api: NodeSettings['api'],
+  node: string | undefined,
+): readonly string[] {
   const user = api.username.value;
-  const onNode = (what: string, ...words: readonly string[]) =>
-    node?.includes('@') ? [`${what}: ${commandToType('on-node', ['rabbitmqctl', ...words], { node })}`] : [];
-  if (left === 'all') return [];
-  if (left === 'fewer')
+  const onNode = (label: string, ...words: readonly string[]) =>
+    node?.includes('@') ? [`${label}: ${commandToType('on-node', ['rabbitmqctl', ...words], { node })}`] : [];
+  if (remaining === 'all') return [];
+  if (remaining === 'fewer')
     return [
       `User "${user}", which rabbitctl itself logs in as, is no longer an administrator.`,
       `Log in as another user (currently set by ${api.username.origin}).`,
@@ -57,17 +63,17 @@ function linesFor(left: Rights, api: NodeSettings['api'], node: string | undefin
     ];
   return [
     `The broker no longer accepts rabbitctl's login as user "${user}".`,
-    placesOf(api),
+    credentialsHint(api),
     ...onNode('This works without a login', 'list_users'),
   ];
 }
 
-type Rights = 'all' | 'fewer' | 'none';
+type LoginRights = 'all' | 'fewer' | 'none';
 
 /** Returns the login's current rights; `all` if they cannot be determined. */
-async function rightsLeft({ api }: Cluster): Promise<Rights> {
+async function currentRights({ api }: Cluster): Promise<LoginRights> {
   try {
-    return (await getOwnUser(api)).tags.includes('administrator') ? 'all' : 'fewer';
+    return (await getCurrentUser(api)).tags.includes('administrator') ? 'all' : 'fewer';
   } catch (error) {
     if (error instanceof LoginRefused) return 'none';
     return error instanceof NotPermitted ? 'fewer' : 'all';
@@ -75,7 +81,7 @@ async function rightsLeft({ api }: Cluster): Promise<Rights> {
 }
 
 /** Where the user name and the password come from. */
-function placesOf({ username, password, credentialsGiven }: NodeSettings['api']): string {
+function credentialsHint({ username, password, credentialsGiven }: NodeSettings['api']): string {
   if (!credentialsGiven)
     return 'Specify another user: --username and --password-file, or username and password_file in the config file.';
   const file = password.value.from === 'file' ? ` (file ${password.value.file})` : '';

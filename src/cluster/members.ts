@@ -1,26 +1,26 @@
 import type { ManagementApi } from '../api/management-api.js';
 import { listNodes } from '../api/nodes.js';
 import type { Node } from './cluster.js';
-import { httpCannotAnswer } from './http-cannot-answer.js';
-import { ownMembers } from './own-facts.js';
+import { allowsFallback } from './http-cannot-answer.js';
+import { membersViaTool } from './own-facts.js';
 
 /**
- * Returns the sorted names of all members, running or not. Falls back to `otherwise` if HTTP cannot answer. Propagates
+ * Returns the sorted names of all members, running or not. Falls back to `fallback` if HTTP cannot answer. Propagates
  * API errors.
  */
 export async function memberNames(
   api: ManagementApi,
-  otherwise?: () => Promise<readonly string[]>,
+  fallback?: () => Promise<readonly string[]>,
 ): Promise<readonly string[]> {
   try {
     return (await listNodes(api, ['name'])).flatMap(({ name }) => name ?? []).sort();
   } catch (error) {
-    if (otherwise === undefined || !httpCannotAnswer(error)) throw error;
-    return otherwise();
+    if (fallback === undefined || !allowsFallback(error)) throw error;
+    return fallback();
   }
 }
 
 /** Returns the member names from the node tool. */
-export async function membersByTool(node: Node): Promise<readonly string[]> {
-  return (await ownMembers(node)).sort();
+export async function sortedMembersViaTool(node: Node): Promise<readonly string[]> {
+  return (await membersViaTool(node)).sort();
 }

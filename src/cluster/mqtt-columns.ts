@@ -13,12 +13,12 @@ import {
 
 const clientId: HttpColumn<Fields> = {
   fields: ['client_properties'],
-  told: ({ client_properties: properties }) => typeof asRecord(properties).client_id === 'string',
+  isExact: ({ client_properties: properties }) => typeof asRecord(properties).client_id === 'string',
   term: ({ client_properties: properties }) => (asRecord(properties).client_id as string | undefined) ?? new Atom(''),
 };
 
 /** rabbitmqctl's MQTT connection columns in 4.0. */
-const current: HttpColumns<Fields> = {
+const mqttBaseColumns: HttpColumns<Fields> = {
   pid: onlyOnNode,
   protocol: onlyOnNode,
   host: address('host'),
@@ -38,7 +38,7 @@ const current: HttpColumns<Fields> = {
 
 /** rabbitmqctl's info keys of MQTT connections, those of 3.x last. */
 export const mqttColumns: HttpColumns<Fields> = {
-  ...current,
+  ...mqttBaseColumns,
   ...onlyOnNodeColumns('user_property', 'connection_state', 'ssl_login_name', 'recv_cnt', 'recv_oct', 'send_cnt'),
   ...onlyOnNodeColumns('send_oct', 'send_pend', 'clean_sess', 'will_msg', 'retainer_pid', 'exchange', 'prefetch'),
   ...onlyOnNodeColumns('messages_unconfirmed', 'messages_unacknowledged'),

@@ -1,29 +1,31 @@
 import { commandToType } from '../advice.js';
 import { DataError } from '../errors.js';
-import { has } from './capabilities.js';
+import { hasFeature } from './capabilities.js';
 import type { NodeVersion } from './cluster.js';
 
 /** A hint on the replacement for mirrored queues, for errors on RabbitMQ 4. */
-export const replicatedQueues = (): string =>
-  `RabbitMQ 4 has no mirrored queues. Use a quorum queue: ${declareReplicated('NAME')}`;
+export const quorumQueueHint = (): string =>
+  `RabbitMQ 4 has no mirrored queues. Use a quorum queue: ${declareQuorumCommand('NAME')}`;
 
 /** Returns a command line that declares a replicated queue. */
-export const declareReplicated = (name: string): string =>
+export const declareQuorumCommand = (name: string): string =>
   commandToType('declare_queue', [name], { 'queue-type': 'quorum' });
 
-/** Returns the `replicatedQueues` hint, or undefined if the broker supports mirroring or its version is unknown. */
-export async function replicatedQueuesOf(version: () => Promise<NodeVersion>): Promise<string | undefined> {
-  const told = await version().catch(() => undefined);
-  return told === undefined || has(told.rabbitmq, 'mirrored_queues') ? undefined : replicatedQueues();
+/** Returns the `quorumQueueHint` hint, or undefined if the broker supports mirroring or its version is unknown. */
+export async function quorumQueueHintFor(version: () => Promise<NodeVersion>): Promise<string | undefined> {
+  const nodeVersion = await version().catch(() => undefined);
+  return nodeVersion === undefined || hasFeature(nodeVersion.rabbitmq, 'mirrored_queues')
+    ? undefined
+    : quorumQueueHint();
 }
 
-/** Adds the `replicatedQueues` hint if the broker rejects a policy for keys such as ha-mode or ha-params. */
-export async function orNoMirrors<T>(request: Promise<T>, version: () => Promise<NodeVersion>): Promise<T> {
+/** Adds the `quorumQueueHint` hint if the broker rejects a policy for keys such as ha-mode or ha-params. */
+export async function withQuorumQueueHint<T>(request: Promise<T>, version: () => Promise<NodeVersion>): Promise<T> {
   try {
     return await request;
   } catch (error) {
     const isAboutMirrors = error instanceof DataError && /"ha-.*not recognised policy settings/s.test(error.message);
-    const hint = isAboutMirrors ? await replicatedQueuesOf(version) : undefined;
+    const hint = isAboutMirrors ? await quorumQueueHintFor(version) : undefined;
     if (!isAboutMirrors || hint === undefined) throw error;
     throw new DataError(error.message, { exitCode: error.exitCode, hint, details: error.details, cause: error });
   }

@@ -12,7 +12,7 @@ export class NoNodeAnswers extends Unavailable {
       ...(failures[0]?.error.hint !== undefined && { hint: failures[0].error.hint }),
     });
     this.failures = failures;
-    const reasons = failures.map(({ error }) => whyOf(error));
+    const reasons = failures.map(({ error }) => reasonCode(error));
     this.why = ['tls', 'server'].find((reason) => reasons.includes(reason)) ?? reasons[0];
   }
 
@@ -32,7 +32,7 @@ export class NoNodeAnswers extends Unavailable {
   }
 }
 
-const words: Readonly<Record<string, string>> = {
+const reasonLabels: Readonly<Record<string, string>> = {
   refused: 'connection refused',
   unreachable: 'unreachable',
   name: 'unknown host',
@@ -45,11 +45,11 @@ const words: Readonly<Record<string, string>> = {
 
 /** Returns a brief reason, for a list of failures. */
 export function shortReason(error: Unavailable): string {
-  if (whyOf(error) === 'timeout' && error.reached) return 'no answer in time';
-  return words[whyOf(error) ?? ''] ?? error.message.split('\n', 1)[0] ?? '';
+  if (reasonCode(error) === 'timeout' && error.reached) return 'no answer in time';
+  return reasonLabels[reasonCode(error) ?? ''] ?? error.message.split('\n', 1)[0] ?? '';
 }
 
-function whyOf(error: unknown): string | undefined {
+function reasonCode(error: unknown): string | undefined {
   const why = (error as { why?: unknown } | undefined)?.why;
   return typeof why === 'string' ? why : undefined;
 }

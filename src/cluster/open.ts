@@ -1,26 +1,26 @@
 import type { ManagementApi } from '../api/management-api.js';
-import { getOverview, identity } from '../api/overview.js';
+import { getOverview, identityColumns } from '../api/overview.js';
 import { isFullName, matchingNode } from '../config/node-name.js';
 import type { NodeSettings } from '../config/node-settings.js';
 import { Passwords } from '../config/passwords.js';
 import type { Settings } from '../config/settings.js';
-import type { Surroundings } from '../config/surroundings.js';
+import type { ProcessContext } from '../config/surroundings.js';
 import { Tokens } from '../config/tokens.js';
 import { DataError } from '../errors.js';
-import { askVersion } from './ask-version.js';
-import { BrokerNode, type RunShared } from './broker-node.js';
+import { fetchVersion } from './ask-version.js';
+import { BrokerNode, type SharedNodeState } from './broker-node.js';
 import type { Cluster, Node, NodeVersion } from './cluster.js';
-import { milliseconds } from './connections.js';
-import { withOwnExport } from './definitions/with-own-export.js';
+import { timeoutInMs } from './connections.js';
+import { withExportFallback } from './definitions/with-own-export.js';
 import { FailoverApi } from './failover-api.js';
-import { memberNames, membersByTool } from './members.js';
-import { ownVersion } from './own-facts.js';
+import { memberNames, sortedMembersViaTool } from './members.js';
+import { versionViaTool } from './own-facts.js';
 
-export type { Surroundings } from '../config/surroundings.js';
+export type { ProcessContext } from '../config/surroundings.js';
 
 /** The cluster that settings describe. Connects to nothing, loads neither the HTTP nor the SSH client. */
-export function openCluster(settings: Settings, surroundings: Surroundings): Cluster {
-  return new ConfiguredCluster(settings, surroundings);
+export function openCluster(settings: Settings, options: ProcessContext): Cluster {
+  return new ConfiguredCluster(settings, options);
 }
 
 class ConfiguredCluster implements Cluster {
@@ -28,29 +28,29 @@ class ConfiguredCluster implements Cluster {
   readonly nodes: readonly BrokerNode[];
   readonly api: ManagementApi;
   readonly #settings: Settings;
-  readonly #surroundings: Surroundings;
-  readonly #shared: RunShared;
+  readonly #surroundings: ProcessContext;
+  readonly #shared: SharedNodeState;
   /** Unconfigured members, cached so that each node's connection is shared. */
   readonly #found = new Map<string, BrokerNode>();
   /** Undefined with -n, which disables failover. */
   readonly #failover: FailoverApi | undefined;
   #version: Promise<NodeVersion> | undefined;
 
-  constructor(settings: Settings, surroundings: Surroundings) {
+  constructor(settings: Settings, options: ProcessContext) {
     this.name = settings.cluster.value;
     this.#settings = settings;
-    this.#surroundings = surroundings;
+    this.#surroundings = options;
     this.#shared = {
       apiOnly: settings.apiOnly.value,
       timeout: settings.timeout.value,
-      passwords: new Passwords(surroundings),
-      tokens: new Tokens(surroundings),
+      passwords: new Passwords(options),
+      tokens: new Tokens(options),
     };
     this.nodes = settings.nodes.map((node) => this.#open(node));
     this.#failover = settings.nodeGiven ? undefined : this.#failingOver();
-    this.api = withOwnExport(this.#failover ?? this.#target.api, {
+    this.api = withExportFallback(this.#failover ?? this.#target.api, {
       nodes: settings.apiOnly.value ? undefined : () => this.#exporters(),
-      warn: surroundings.warn,
+      warn: options.warn,
     });
   }
 
@@ -98,8 +98,8 @@ class ConfiguredCluster implements Cluster {
   }
 
   async #named(name: string): Promise<Node> {
-    const listed = matchingNode(name, nodeNames(this.nodes), true) ?? (isFullName(name) ? name : undefined);
-    if (listed !== undefined) return this.#member(listed);
+    const knownName = matchingNode(name, nodeNames(this.nodes), true) ?? (isFullName(name) ? name : undefined);
+    if (knownName !== undefined) return this.#member(knownName);
     const members = nodeNames(await this.members());
     const found = matchingNode(name, members, true);
     if (found !== undefined) return this.#member(found);
@@ -111,12 +111,12 @@ class ConfiguredCluster implements Cluster {
    * configured nodes.
    */
   async #membersByTools(): Promise<readonly string[]> {
-    const asked = this.nodes.map(async (node) => {
+    const queries = this.nodes.map(async (node) => {
       await node.learnName();
-      return membersByTool(node);
+      return sortedMembersViaTool(node);
     });
     try {
-      return await Promise.any(asked);
+      return await Promise.any(queries);
     } catch (failures) {
       const [failure] = (failures as AggregateError).errors;
       if (this.nodes.length < 2) throw failure;
@@ -136,8 +136,8 @@ class ConfiguredCluster implements Cluster {
     const api = this.#failover;
     if (api === undefined) return this.#target.version();
     // Not `target.version()`: it would ask over HTTP once more.
-    const own = async () => ownVersion(await this.target());
-    return askVersion(() => getOverview(api, identity), this.#shared.apiOnly ? undefined : own);
+    const fallback = async () => versionViaTool(await this.target());
+    return fetchVersion(() => getOverview(api, identityColumns), this.#shared.apiOnly ? undefined : fallback);
   }
 
   #open(settings: NodeSettings): BrokerNode {
@@ -164,7 +164,7 @@ class ConfiguredCluster implements Cluster {
         return (await memberNames(api)).map((name) => candidate(this.#member(name)));
       },
       warn: this.#surroundings.warn,
-      deadline: milliseconds(this.#shared.timeout),
+      deadline: timeoutInMs(this.#shared.timeout),
     });
   }
 }

@@ -1,7 +1,7 @@
 import { Interrupted } from '../errors.js';
 
 /** A resource that is opened once, on first use. */
-export interface OpenedOnce<T> {
+export interface LazyResource<T> {
   /** Throws Interrupted after `close`, and propagates errors from opening. */
   get(): Promise<T>;
   close(): Promise<void>;
@@ -11,7 +11,10 @@ export interface OpenedOnce<T> {
  * Opens a resource lazily, but never after `close`. A task still running after a failure could otherwise open it too
  * late to be closed, and the process would never exit.
  */
-export function openedOnce<T extends { close(): Promise<void> }>(name: string, open: () => Promise<T>): OpenedOnce<T> {
+export function lazyResource<T extends { close(): Promise<void> }>(
+  name: string,
+  open: () => Promise<T>,
+): LazyResource<T> {
   let opening: Promise<T> | undefined;
   let closed = false;
   return {

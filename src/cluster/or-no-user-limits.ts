@@ -1,16 +1,19 @@
-import { isNoRoute } from '../api/or-no-route.js';
+import { isMissingRoute } from '../api/or-no-route.js';
 import { UsageError } from '../errors.js';
-import { has } from './capabilities.js';
+import { hasFeature } from './capabilities.js';
 import type { NodeVersion } from './cluster.js';
 
 /** Awaits a request about an existing user's limits. Throws UsageError if the server's version has no user limits. */
-export async function orNoUserLimits<T>(request: Promise<T>, version: () => Promise<NodeVersion>): Promise<T> {
+export async function explainUnsupportedUserLimits<T>(
+  request: Promise<T>,
+  version: () => Promise<NodeVersion>,
+): Promise<T> {
   try {
     return await request;
   } catch (cause) {
-    if (!isNoRoute(cause)) throw cause;
+    if (!isMissingRoute(cause)) throw cause;
     const { rabbitmq } = await version();
-    if (has(rabbitmq, 'user_limits')) throw cause;
+    if (hasFeature(rabbitmq, 'user_limits')) throw cause;
     throw new UsageError(`RabbitMQ ${rabbitmq} does not support user limits`, {
       hint: 'They were added in 3.8.10.',
       cause,

@@ -5,46 +5,51 @@ import type { Node, NodeVersion } from './cluster.js';
 // Node tool queries for facts that HTTP cannot give. They load the SSH code on first use, because most commands need
 // none.
 
-type Asked = Pick<Node, 'name' | 'host' | 'sudo'>;
+type QueriedNode = Pick<Node, 'name' | 'host' | 'sudo'>;
 
 /** Returns the running node's listeners. Throws like `toolJson`, as do the other queries here. */
-export async function ownListeners(node: Asked): Promise<Listener[]> {
-  const { listeners } = asRecord(await ask(node, 'rabbitmq-diagnostics', 'listeners'));
+export async function listenersViaTool(node: QueriedNode): Promise<Listener[]> {
+  const { listeners } = asRecord(await queryTool(node, 'rabbitmq-diagnostics', 'listeners'));
   return Array.isArray(listeners) ? listeners.map(asRecord) : [];
 }
 
 /** The names of all members, as the running node knows them. */
-export async function ownMembers(node: Asked): Promise<string[]> {
-  const status = asRecord(await ask(node, 'rabbitmqctl', 'cluster_status'));
+export async function membersViaTool(node: QueriedNode): Promise<string[]> {
+  const status = asRecord(await queryTool(node, 'rabbitmqctl', 'cluster_status'));
   const lists = [status.disk_nodes, status.ram_nodes, status.running_nodes];
-  return [...new Set(lists.flatMap((list) => (Array.isArray(list) ? list : [])).flatMap((name) => textOf(name) ?? []))];
+  return [
+    ...new Set(
+      lists.flatMap((list) => (Array.isArray(list) ? list : [])).flatMap((name) => nonEmptyString(name) ?? []),
+    ),
+  ];
 }
 
 /**
  * Reads the RabbitMQ version from the installed package, so the node may be stopped. The Erlang version is then the
  * node tool's.
  */
-export async function ownVersion(node: Asked): Promise<NodeVersion> {
-  const rabbitmq = await ask(node, 'rabbitmqctl', 'version');
+export async function versionViaTool(node: QueriedNode): Promise<NodeVersion> {
+  const rabbitmq = await queryTool(node, 'rabbitmqctl', 'version');
   // For a stopped node, the tool prints `["badrpc","nodedown"]` and exits with 0.
-  const running = versionIn(await ask(node, 'rabbitmq-diagnostics', 'erlang_version').catch(() => ''));
-  const erlang = running || versionIn(await ask(node, 'rabbitmq-diagnostics', 'erlang_version', '--offline'));
-  return { rabbitmq: versionIn(rabbitmq), erlang };
+  const running = extractVersion(await queryTool(node, 'rabbitmq-diagnostics', 'erlang_version').catch(() => ''));
+  const erlang =
+    running || extractVersion(await queryTool(node, 'rabbitmq-diagnostics', 'erlang_version', '--offline'));
+  return { rabbitmq: extractVersion(rabbitmq), erlang };
 }
 
 /** Whether the RabbitMQ application runs on the node. Throws what `Node.tool` throws. */
-export async function ownApplicationRuns(node: Node): Promise<boolean> {
+export async function isRunningViaTool(node: Node): Promise<boolean> {
   const { code } = await node.tool('rabbitmq-diagnostics', ['check_running'], toolOptions);
   return code === 0;
 }
 
 /** Returns the default node name of the machine's node tools, whether or not the node is running. */
-export async function ownName({ host, sudo }: Omit<Asked, 'name'>): Promise<string | undefined> {
+export async function nodeNameViaTool({ host, sudo }: Omit<QueriedNode, 'name'>): Promise<string | undefined> {
   const { callToolForJson } = await import('./tool-call.js');
-  return textOf(asRecord(await callToolForJson({ host, sudo }, 'rabbitmqctl', ['version'], toolOptions)).node);
+  return nonEmptyString(asRecord(await callToolForJson({ host, sudo }, 'rabbitmqctl', ['version'], toolOptions)).node);
 }
 
-async function ask(node: Asked, tool: string, ...command: readonly string[]): Promise<unknown> {
+async function queryTool(node: QueriedNode, tool: string, ...command: readonly string[]): Promise<unknown> {
   const { callToolForJson } = await import('./tool-call.js');
   return callToolForJson(node, tool, command, toolOptions);
 }
@@ -56,9 +61,10 @@ const toolOptions = { deadline: 75_000 };
  * Extracts the version from any of these shapes: `{"value":{"version":"3.10.8"}}`, `{"version":"4.0.5"}`,
  * `{"value":"Erlang/OTP 25.2.3"}`.
  */
-const versionIn = (answer: unknown): string => {
+const extractVersion = (answer: unknown): string => {
   const { node: _, ...rest } = asRecord(answer);
   return /\d+(\.\d+)+[\w.+-]*|\d+/.exec(JSON.stringify(typeof answer === 'string' ? answer : rest))?.[0] ?? '';
 };
 
-const textOf = (value: unknown): string | undefined => (typeof value === 'string' && value !== '' ? value : undefined);
+const nonEmptyString = (value: unknown): string | undefined =>
+  typeof value === 'string' && value !== '' ? value : undefined;

@@ -1,5 +1,5 @@
 import type { ManagementApi, Method, Path, RequestOptions } from '../api/management-api.js';
-import { getListeners, getOverview, identity, type Listener, type Overview } from '../api/overview.js';
+import { getListeners, getOverview, identityColumns, type Listener, type Overview } from '../api/overview.js';
 import { hostOf } from '../config/node-name.js';
 import { withPort } from '../config/url.js';
 import { Unavailable } from '../errors.js';
@@ -21,7 +21,7 @@ export interface PinnedOptions {
   readonly ownListeners?: (() => Promise<readonly Listener[]>) | undefined;
 }
 
-interface Settled {
+interface PinnedTarget {
   readonly api: ManagementApi;
   readonly overview: Overview;
 }
@@ -32,7 +32,7 @@ interface Settled {
  */
 export class PinnedApi implements ManagementApi {
   readonly #options: PinnedOptions;
-  #settling: Promise<Settled> | undefined;
+  #pinning: Promise<PinnedTarget> | undefined;
   #isCertain = false;
   #url: string;
 
@@ -47,66 +47,67 @@ export class PinnedApi implements ManagementApi {
 
   /** Returns the node's name and version; cached after the first request. */
   async overview(): Promise<Overview> {
-    return (await this.#settled()).overview;
+    return (await this.#pinned()).overview;
   }
 
   async request(method: Method, path: Path, options?: RequestOptions): Promise<unknown> {
-    const { api, overview } = await this.#settled();
-    if (isOfOneNode(path)) await this.#stays(api, overview);
+    const { api, overview } = await this.#pinned();
+    if (isNodeLocalPath(path)) await this.#recheckIdentity(api, overview);
     return api.request(method, path, options);
   }
 
   async *stream(method: Method, path: Path, options?: RequestOptions): AsyncIterable<Uint8Array> {
-    const { api } = await this.#settled();
+    const { api } = await this.#pinned();
     yield* api.stream(method, path, options);
   }
 
   async *items(path: Path, options?: RequestOptions): AsyncIterable<readonly unknown[]> {
-    const { api } = await this.#settled();
+    const { api } = await this.#pinned();
     yield* api.items(path, options);
   }
 
   async close(): Promise<void> {
     // Close this first, to abort a pending identity check.
     await this.#options.api.close();
-    const settled = await this.#settling?.catch(() => undefined);
-    await settled?.api.close();
+    const pinned = await this.#pinning?.catch(() => undefined);
+    await pinned?.api.close();
   }
 
   /** Repeats the identity check to detect a load balancer, which would let another node answer for this one. */
-  async #stays(api: ManagementApi, { node }: Overview): Promise<void> {
+  async #recheckIdentity(api: ManagementApi, { node }: Overview): Promise<void> {
     if (this.#isCertain || node === undefined || new URL(api.url).hostname === hostOf(node)) return;
-    const again = await getOverview(api, identity);
-    if (again.node !== undefined && again.node !== node) throw answeredBy(again.node, node, api.url);
+    const again = await getOverview(api, identityColumns);
+    if (again.node !== undefined && again.node !== node) throw wrongNodeError(again.node, node, api.url);
     this.#isCertain = true;
   }
 
-  #settled(): Promise<Settled> {
+  #pinned(): Promise<PinnedTarget> {
     // After a failure the next request asks again: a node that was down may be back.
-    this.#settling ??= this.#settle().catch((error: unknown) => {
-      this.#settling = undefined;
+    this.#pinning ??= this.#pin().catch((error: unknown) => {
+      this.#pinning = undefined;
       throw error;
     });
-    return this.#settling;
+    return this.#pinning;
   }
 
-  async #settle(): Promise<Settled> {
+  async #pin(): Promise<PinnedTarget> {
     const { name, api, fixed } = this.#options;
-    const overview = await getOverview(api, identity);
+    const overview = await getOverview(api, identityColumns);
     if (name === undefined || overview.node === undefined || overview.node === name) return { api, overview };
     const elsewhere = fixed ? undefined : await this.#search(name, overview.node);
-    if (elsewhere === undefined) throw answeredBy(overview.node, name, api.url);
+    if (elsewhere === undefined) throw wrongNodeError(overview.node, name, api.url);
     this.#url = elsewhere.api.url;
     return elsewhere;
   }
 
-  async #search(name: string, other: string): Promise<Settled | undefined> {
+  async #search(name: string, other: string): Promise<PinnedTarget | undefined> {
     const { api, open, ownListeners } = this.#options;
-    const named = httpListeners(await getListeners(api).catch(() => []), name);
-    const listeners = named.length > 0 ? named : httpListeners((await ownListeners?.().catch(() => [])) ?? [], name);
-    for (const url of addresses(api.url, listeners, name, other)) {
+    const reported = httpListeners(await getListeners(api).catch(() => []), name);
+    const listeners =
+      reported.length > 0 ? reported : httpListeners((await ownListeners?.().catch(() => [])) ?? [], name);
+    for (const url of candidateUrls(api.url, listeners, name, other)) {
       const candidate = open(url);
-      const overview = await getOverview(candidate, identity).catch(() => undefined);
+      const overview = await getOverview(candidate, identityColumns).catch(() => undefined);
       if (overview?.node === name) return { api: candidate, overview };
       await candidate.close();
     }
@@ -115,7 +116,7 @@ export class PinnedApi implements ManagementApi {
 }
 
 /** Health checks apply to the answering node, except the cluster-wide alarms check. */
-const isOfOneNode = (path: Path): boolean => path.startsWith('health/checks/') && path !== 'health/checks/alarms';
+const isNodeLocalPath = (path: Path): boolean => path.startsWith('health/checks/') && path !== 'health/checks/alarms';
 
 interface HttpListener {
   readonly protocol: 'http' | 'https';
@@ -128,7 +129,7 @@ const httpListeners = (listeners: readonly Listener[], name: string): HttpListen
   );
 
 /** Returns candidate URLs, same scheme first. Never downgrades from TLS to plain HTTP. */
-function addresses(url: string, listeners: readonly HttpListener[], name: string, other: string): string[] {
+function candidateUrls(url: string, listeners: readonly HttpListener[], name: string, other: string): string[] {
   const { protocol, hostname } = new URL(url);
   // Nodes on one machine share its address; a load balancer's address belongs to no node.
   const host = hostOf(name) === hostOf(other) ? hostname : hostOf(name);
@@ -141,7 +142,7 @@ function addresses(url: string, listeners: readonly HttpListener[], name: string
     );
 }
 
-function answeredBy(other: string, name: string, url: string): AnotherNodeAnswers {
+function wrongNodeError(other: string, name: string, url: string): AnotherNodeAnswers {
   return new AnotherNodeAnswers(`${url} is answered by ${other}, not by ${name}`, {
     node: name,
     hint: `Is ${name} running with the management plugin? Set its address in the config file: [clusters.NAME.node."${name}"] api = { url = "…" }`,

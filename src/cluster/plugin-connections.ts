@@ -1,11 +1,11 @@
 import { type Connection, listConnections } from '../api/connections.js';
 import { listNodes } from '../api/nodes.js';
 import { NotOverHttp } from '../errors.js';
-import { has } from './capabilities.js';
+import { hasFeature } from './capabilities.js';
 import type { Cluster } from './cluster.js';
-import { asShown } from './shown-to-user.js';
+import { warnIfFiltered } from './shown-to-user.js';
 
-interface Asking {
+interface PluginListContext {
   readonly cluster: Cluster;
   readonly note: (line: string) => void;
 }
@@ -20,15 +20,15 @@ export interface ConnectionPlugin {
  * Lists a plugin's connections. Throws NotOverHttp to fall back to the node tool before 4.0, where the HTTP data
  * differs, or if no node runs the plugin, where rabbitmqctl does not know the command.
  */
-export async function pluginConnections(
-  { cluster: { api }, note }: Asking,
+export async function listPluginConnections(
+  { cluster: { api }, note }: PluginListContext,
   { plugin, protocol }: ConnectionPlugin,
   rabbitmq: string,
   fields: readonly string[],
 ): Promise<readonly Connection[]> {
-  if (!has(rabbitmq, 'plugin_lists_over_http'))
+  if (!hasFeature(rabbitmq, 'plugin_lists_over_http'))
     throw new NotOverHttp('HTTP cannot reproduce the output of this RabbitMQ version');
-  const all = await asShown(api, note, listConnections(api, [...fields, 'protocol']));
+  const all = await warnIfFiltered(api, note, listConnections(api, [...fields, 'protocol']));
   const connections = all.filter((connection) => connection.protocol?.split(/ (?=\d)/)[0] === protocol);
   if (connections.length > 0) return connections;
   const nodes = await listNodes(api, ['name', 'enabled_plugins']);

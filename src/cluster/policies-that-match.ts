@@ -1,10 +1,10 @@
 import type { Policy } from '../api/policies.js';
 import { NotOverHttp } from '../errors.js';
 import { patternMatches } from './pattern-match.js';
-import { countsFor } from './policy-keys.js';
+import { supportsPolicyKeys } from './policy-keys.js';
 
 /** A queue of that type (`classic`), or an exchange. */
-export interface Matched {
+export interface PolicyTarget {
   readonly name: string;
   readonly queueType?: string;
 }
@@ -13,13 +13,18 @@ export interface Matched {
  * Returns the virtual host's policies that match the object, highest priority first (rabbit_policy:match_all). Throws
  * NotOverHttp if only the broker can decide a match.
  */
-export function policiesThatMatch(policies: readonly Policy[], matched: Matched, rabbitmq: string): readonly Policy[] {
+export function policiesThatMatch(
+  policies: readonly Policy[],
+  target: PolicyTarget,
+  rabbitmq: string,
+): readonly Policy[] {
   return policies
     .filter((policy) => {
       const verdicts = [
-        isFor(policy['apply-to'] ?? 'all', matched),
-        patternMatches(policy.pattern ?? '', matched.name),
-        matched.queueType === undefined || countsFor(matched.queueType, Object.keys(policy.definition ?? {}), rabbitmq),
+        appliesTo(policy['apply-to'] ?? 'all', target),
+        patternMatches(policy.pattern ?? '', target.name),
+        target.queueType === undefined ||
+          supportsPolicyKeys(target.queueType, Object.keys(policy.definition ?? {}), rabbitmq),
       ];
       if (verdicts.includes(false)) return false;
       if (verdicts.includes(undefined)) throw new NotOverHttp(`only the broker knows whether "${policy.name}" matches`);
@@ -28,15 +33,15 @@ export function policiesThatMatch(policies: readonly Policy[], matched: Matched,
     .toSorted((one, other) => (other.priority ?? 0) - (one.priority ?? 0));
 }
 
-function isFor(applyTo: string, { queueType }: Matched): boolean | undefined {
+function appliesTo(applyTo: string, { queueType }: PolicyTarget): boolean | undefined {
   if (applyTo === 'all') return true;
   if (queueType === undefined) return applyTo === 'exchanges';
   if (applyTo === 'queues') return true;
-  const kind = kinds[queueType];
+  const kind = applyToByQueueType[queueType];
   return kind === undefined ? undefined : applyTo === kind;
 }
 
-const kinds: Readonly<Record<string, string>> = {
+const applyToByQueueType: Readonly<Record<string, string>> = {
   classic: 'classic_queues',
   quorum: 'quorum_queues',
   stream: 'streams',

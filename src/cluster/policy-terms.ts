@@ -3,28 +3,29 @@ import { NotOverHttp } from '../errors.js';
 import { printErlang } from '../format/erlang-text.js';
 import type { Rows } from '../format/result.js';
 import { type Properties, type Term, Tuple } from '../format/term.js';
-import { has } from './capabilities.js';
+import { hasFeature } from './capabilities.js';
 
 /**
  * Converts policies to rows for list_policies_that_match. Definitions are terms, which its table joins without
  * separators. `json` is the RabbitMQ version whose JSON format to use. Throws NotOverHttp if a term cannot be rebuilt
  * from HTTP data.
  */
-export const policyTerms = (
+export const policyTermRows = (
   policies: readonly Policy[],
   { table, json }: { readonly table?: { readonly otp: number } | undefined; readonly json?: string | undefined } = {},
 ): Rows => ({
   kind: 'rows',
   columns,
   rows: policies.map((policy) => {
-    const all = json === undefined ? cells(policy) : policyJson(policy, json);
-    const shown = table === undefined ? all : { ...all, definition: glued(all.definition as readonly Term[], table) };
+    const all = json === undefined ? policyCells(policy) : policyJson(policy, json);
+    const shown =
+      table === undefined ? all : { ...all, definition: concatTerms(all.definition as readonly Term[], table) };
     return columns.map((column) => shown[column] ?? '');
   }),
   streamed: false,
 });
 
-function glued(terms: readonly Term[], { otp }: { readonly otp: number }): string {
+function concatTerms(terms: readonly Term[], { otp }: { readonly otp: number }): string {
   const text = terms.map((term) => printErlang(term, { otp })).join('');
   if (text.includes('\n')) throw new NotOverHttp('HTTP cannot reproduce how the node tool wraps a long definition');
   return text;
@@ -34,14 +35,14 @@ function glued(terms: readonly Term[], { otp }: { readonly otp: number }): strin
 export function policyJson(policy: Policy, rabbitmq: string): Properties {
   const { definition = {} } = policy as { readonly definition?: Properties };
   return {
-    ...cells(policy),
-    definition: has(rabbitmq, 'definitions_are_objects_in_json') ? definition : Object.entries(definition),
+    ...policyCells(policy),
+    definition: hasFeature(rabbitmq, 'definitions_are_objects_in_json') ? definition : Object.entries(definition),
   };
 }
 
 const columns = ['vhost', 'name', 'pattern', 'apply-to', 'definition', 'priority'];
 
-const cells = ({
+const policyCells = ({
   vhost = '',
   name = '',
   pattern = '',
@@ -50,11 +51,11 @@ const cells = ({
   ...policy
 }: Policy): Properties => ({
   ...{ vhost, name, pattern, 'apply-to': policy['apply-to'] ?? 'all' },
-  definition: Object.entries(definition).map(([key, value]) => new Tuple(key, plain(value))),
+  definition: Object.entries(definition).map(([key, value]) => new Tuple(key, scalarTerm(value))),
   priority,
 });
 
-function plain(value: unknown): Term {
+function scalarTerm(value: unknown): Term {
   if (value !== null && typeof value === 'object')
     throw new NotOverHttp('HTTP does not provide the Erlang term of a nested definition');
   return value as Term;

@@ -1,5 +1,5 @@
 /** Maps command-line protocol names to the HTTP API's listener protocols. */
-export const protocolWords = {
+export const listenerProtocols = {
   amqp: 'amqp',
   amqps: 'amqp/ssl',
   mqtt: 'mqtt',
@@ -20,14 +20,17 @@ export const protocolWords = {
   'prometheus-tls': 'https/prometheus',
 } as const;
 
-export type ProtocolWord = keyof typeof protocolWords;
-export const protocolNames = Object.keys(protocolWords) as readonly ProtocolWord[];
+export type BalancerProtocol = keyof typeof listenerProtocols;
+export const protocolNames = Object.keys(listenerProtocols) as readonly BalancerProtocol[];
 
 /**
  * Protocols balanced by default: the client protocols. The management API is exposed only on request, and metrics are
  * per node and must not be balanced.
  */
-export const balanced: readonly ProtocolWord[] = protocolNames.filter((name) => !/^(management|prometheus)/.test(name));
+export const defaultBalancedProtocols: readonly BalancerProtocol[] = protocolNames.filter(
+  (name) => !/^(management|prometheus)/.test(name),
+);
 
 /** True for plain HTTP protocols, which allow HTTP health checks. */
-export const isPlainHttp = (protocol: ProtocolWord): boolean => protocol === 'management' || protocol === 'prometheus';
+export const isPlainHttp = (protocol: BalancerProtocol): boolean =>
+  protocol === 'management' || protocol === 'prometheus';

@@ -1,7 +1,7 @@
 import type { Queue } from '../api/queues.js';
 import { AmqpTable, Atom, Float, type Properties, type Term } from '../format/term.js';
-import { type Feature, has } from './capabilities.js';
-import { toldByHttp } from './told-by-http.js';
+import { type Feature, hasFeature } from './capabilities.js';
+import { isExactOverHttp } from './told-by-http.js';
 
 export interface QueueColumn {
   /** The HTTP source fields; undefined if only the node tool has the column. */
@@ -15,34 +15,36 @@ export interface QueueColumn {
 
 type QueueType = 'classic' | 'quorum' | 'stream';
 
-const nothing = new Atom('');
-const onlyOnNode: QueueColumn = { fields: undefined, term: () => nothing };
+const emptyAtom = new Atom('');
+const onlyOnNode: QueueColumn = { fields: undefined, term: () => emptyAtom };
 
 /** A column with a field's value for the queue types that report it (rabbit_*_queue.erl `info_keys`); empty for the others. */
 const field = (name: string, ...types: readonly QueueType[]): QueueColumn => ({
   fields: [name],
-  term: (queue) => (types.length === 0 || types.some((type) => type === queue.type) ? plain(queue[name]) : nothing),
+  term: (queue) =>
+    types.length === 0 || types.some((type) => type === queue.type) ? scalarTerm(queue[name]) : emptyAtom,
 });
 
 const atom = (name: string): QueueColumn => ({
   fields: [name],
-  term: (queue) => (typeof queue[name] === 'string' ? new Atom(queue[name]) : nothing),
+  term: (queue) => (typeof queue[name] === 'string' ? new Atom(queue[name]) : emptyAtom),
 });
 
 /** A fraction of time: float 1.0 for always, integer 0 without consumers. */
-const share = (name: string): QueueColumn => ({
+const fractionColumn = (name: string): QueueColumn => ({
   ...field(name, 'classic'),
   term: (queue) =>
     queue[name] === 1 && queue.type === 'classic' ? new Float(1) : field(name, 'classic').term(queue, ''),
 });
 
 /** Member columns of quorum queues and streams. Since 4.0, classic queues report their single node. */
-const nodes = (name: 'leader' | 'members' | 'online'): QueueColumn => ({
+const memberColumn = (name: 'leader' | 'members' | 'online'): QueueColumn => ({
   fields: [name, 'node'],
   versioned: true,
   since: 'leader_of_queue',
   term: (queue, version) => {
-    if (queue.type === 'classic' && (name === 'online' || !has(version, 'classic_queue_leader'))) return nothing;
+    if (queue.type === 'classic' && (name === 'online' || !hasFeature(version, 'classic_queue_leader')))
+      return emptyAtom;
     if (name === 'leader') return new Atom(queue.leader ?? queue.node ?? '');
     const names = queue[name] ?? (queue.type === 'classic' && queue.node !== undefined ? [queue.node] : []);
     return names.map((node) => new Atom(node));
@@ -66,7 +68,7 @@ export const queueColumns: Readonly<Record<string, QueueColumn>> = {
   messages: {
     fields: ['messages'],
     // An MQTT QoS 0 queue stores nothing: messages go to the connection or are dropped.
-    term: (queue) => plain(queue.messages ?? (isQos0(queue) ? 0 : undefined)),
+    term: (queue) => scalarTerm(queue.messages ?? (isQos0(queue) ? 0 : undefined)),
   },
   messages_ready_ram: field('messages_ready_ram', 'classic'),
   messages_unacknowledged_ram: field('messages_unacknowledged_ram', 'classic'),
@@ -81,8 +83,8 @@ export const queueColumns: Readonly<Record<string, QueueColumn>> = {
   disk_reads: onlyOnNode,
   disk_writes: onlyOnNode,
   consumers: field('consumers'),
-  consumer_utilisation: share('consumer_utilisation'),
-  consumer_capacity: { ...share('consumer_capacity'), versioned: true, since: 'consumer_capacity_of_queue' },
+  consumer_utilisation: fractionColumn('consumer_utilisation'),
+  consumer_capacity: { ...fractionColumn('consumer_capacity'), versioned: true, since: 'consumer_capacity_of_queue' },
   memory: field('memory'),
   slave_pids: onlyOnNode,
   synchronised_slave_pids: onlyOnNode,
@@ -90,9 +92,9 @@ export const queueColumns: Readonly<Record<string, QueueColumn>> = {
   synchronised_mirror_pids: onlyOnNode,
   state: atom('state'),
   type: { fields: ['type'], term: (queue) => (isQos0(queue) ? new Atom('MQTT QoS 0') : atom('type').term(queue, '')) },
-  leader: nodes('leader'),
-  members: nodes('members'),
-  online: nodes('online'),
+  leader: memberColumn('leader'),
+  members: memberColumn('members'),
+  online: memberColumn('online'),
   operator_policy: { ...field('operator_policy'), versioned: true, since: 'operator_policy_of_queue' },
   effective_policy_definition: onlyOnNode,
 };
@@ -101,8 +103,8 @@ export const queueColumns: Readonly<Record<string, QueueColumn>> = {
 const isQos0 = ({ type }: Queue): boolean => type === 'rabbit_mqtt_qos0_queue' || type === 'MQTT QoS 0';
 
 /** True if the queue's arguments from HTTP reproduce rabbitmqctl's output. */
-export const argumentsAreCertain = (queue: Queue, version: string): boolean =>
-  toldByHttp(argumentsOf(queue), has(version, 'queue_arguments_sorted'));
+export const hasExactArguments = (queue: Queue, version: string): boolean =>
+  isExactOverHttp(argumentsOf(queue), hasFeature(version, 'queue_arguments_sorted'));
 
 const argumentsOf = (queue: Queue): Properties => (queue.arguments ?? {}) as Properties;
 
@@ -113,7 +115,7 @@ export function httpFields(names: readonly string[], withNode: boolean): readonl
 }
 
 /** Null and missing statistics become the empty atom, as in rabbitmqctl's info items. */
-function plain(value: unknown): Term {
+function scalarTerm(value: unknown): Term {
   if (typeof value === 'string' && value !== '') return value;
-  return typeof value === 'number' || typeof value === 'boolean' || typeof value === 'bigint' ? value : nothing;
+  return typeof value === 'number' || typeof value === 'boolean' || typeof value === 'bigint' ? value : emptyAtom;
 }

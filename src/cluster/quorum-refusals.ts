@@ -7,7 +7,7 @@ import { noSuchQueue } from './no-such-queue.js';
  * Translates a refused quorum queue request into rabbitmqctl's error. Throws NotOverHttp if the endpoint itself is
  * forbidden.
  */
-export async function orRefusedByQueue<T>(
+export async function explainQuorumRefusal<T>(
   request: Promise<T>,
   { queue, vhost, version }: { readonly queue: string; readonly vhost: string; readonly version: Cluster['version'] },
 ): Promise<T> {
@@ -19,11 +19,11 @@ export async function orRefusedByQueue<T>(
     if (isGone) throw noSuchQueue(queue, vhost, (await version()).rabbitmq);
     if (!refused) throw error;
     if (error.status === 405) throw new NotOverHttp('membership changes are not allowed over HTTP', { cause: error });
-    throw new CheckFailed(sentences[error.message] ?? error.message, { cause: error });
+    throw new CheckFailed(refusalMessages[error.message] ?? error.message, { cause: error });
   }
 }
 
-const sentences: Readonly<Record<string, string>> = {
+const refusalMessages: Readonly<Record<string, string>> = {
   classic_queue_not_supported: 'this is a classic queue, which has no members',
   stream_queue_not_supported: 'this is a stream, not a quorum queue',
   not_quorum_queue: 'this is not a quorum queue',

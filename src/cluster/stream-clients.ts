@@ -1,11 +1,11 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { listStreamClients, type StreamClient } from '../api/streams.js';
 import { NotOverHttp } from '../errors.js';
-import { has } from './capabilities.js';
+import { hasFeature } from './capabilities.js';
 import type { Cluster } from './cluster.js';
-import { asShown } from './shown-to-user.js';
+import { warnIfFiltered } from './shown-to-user.js';
 
-interface Asking {
+interface StreamListContext {
   readonly cluster: Pick<Cluster, 'api'>;
   readonly note: (line: string) => void;
 }
@@ -14,17 +14,17 @@ interface Asking {
  * Lists stream consumers or publishers. Throws NotOverHttp if HTTP cannot, so that the node tool reports a missing
  * virtual host or plugin.
  */
-export async function streamClients(
-  { cluster: { api }, note }: Asking,
+export async function fetchStreamClients(
+  { cluster: { api }, note }: StreamListContext,
   kind: 'consumers' | 'publishers',
   vhost: string,
   rabbitmq: string,
 ): Promise<readonly StreamClient[]> {
-  if (!has(rabbitmq, 'plugin_lists_over_http'))
+  if (!hasFeature(rabbitmq, 'plugin_lists_over_http'))
     throw new NotOverHttp('HTTP cannot reproduce the output of this RabbitMQ version');
-  const found = orNotFound(
+  const found = mapNotFound(
     listStreamClients(api, kind, vhost),
     (cause) => new NotOverHttp(`HTTP cannot list stream ${kind} in this virtual host`, { cause }),
   );
-  return asShown(api, note, found);
+  return warnIfFiltered(api, note, found);
 }

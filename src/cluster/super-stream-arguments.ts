@@ -14,22 +14,22 @@ export interface StreamOptions {
 export function superStreamArguments(options: StreamOptions): Readonly<Record<string, string>> | undefined {
   const size = options['initial-cluster-size'];
   const words = {
-    'max-length-bytes': read(options['max-length-bytes'], bytes),
-    'max-age': read(options['max-age'], seconds),
-    'stream-max-segment-size-bytes': read(options['stream-max-segment-size-bytes'], bytes),
+    'max-length-bytes': parseOption(options['max-length-bytes'], parseBytes),
+    'max-age': parseOption(options['max-age'], parseSeconds),
+    'stream-max-segment-size-bytes': parseOption(options['stream-max-segment-size-bytes'], parseBytes),
     'queue-leader-locator': options['leader-locator'],
     'initial-cluster-size': size === undefined ? undefined : String(size),
   };
-  const given = Object.entries(words).filter((entry): entry is [string, string] => entry[1] !== undefined);
-  return given.some(([, word]) => word === '') ? undefined : Object.fromEntries(given);
+  const entries = Object.entries(words).filter((entry): entry is [string, string] => entry[1] !== undefined);
+  return entries.some(([, text]) => text === '') ? undefined : Object.fromEntries(entries);
 }
 
 /** Returns undefined for an absent option and '' for one that cannot be parsed. */
-const read = (word: string | undefined, reader: (word: string) => string | undefined): string | undefined =>
-  word === undefined ? undefined : (reader(word) ?? '');
+const parseOption = (text: string | undefined, parse: (text: string) => string | undefined): string | undefined =>
+  text === undefined ? undefined : (parse(text) ?? '');
 
-function bytes(word: string): string | undefined {
-  const [, amount, unit = ''] = /^(\d+)(\D*)$/.exec(word) ?? [];
+function parseBytes(text: string): string | undefined {
+  const [, amount, unit = ''] = /^(\d+)(\D*)$/.exec(text) ?? [];
   const factor = unit === '' ? 1n : factors.get(unit);
   return amount === undefined || factor === undefined ? undefined : String(BigInt(amount) * factor);
 }
@@ -37,10 +37,10 @@ function bytes(word: string): string | undefined {
 /** Only the units of rabbit_resource_monitor_misc. Pebibytes are omitted: it converts them in its own way. */
 const factors = new Map<string, bigint>([
   ...['k K kB KB kb Kb', 'm M MB mb Mb', 'g G GB gb Gb', 'TB tb Tb', 'p P PB pb Pb'].flatMap((words, power) =>
-    words.split(' ').map((word) => [word, 1000n ** BigInt(power + 1)] as const),
+    words.split(' ').map((text) => [text, 1000n ** BigInt(power + 1)] as const),
   ),
   ...['Ki ki kiB KiB kib KIB', 'Mi MiB mib MIB', 'Gi GiB gib GIB', 'Ti TiB tib TIB'].flatMap((words, power) =>
-    words.split(' ').map((word) => [word, 1024n ** BigInt(power + 1)] as const),
+    words.split(' ').map((text) => [text, 1024n ** BigInt(power + 1)] as const),
   ),
 ]);
 
@@ -48,11 +48,11 @@ const factors = new Map<string, bigint>([
  * Parses a duration like rabbit_date_time, with the node tool's lengths of years and months. Ignores a sign and
  * fractions of a second.
  */
-function seconds(word: string): string | undefined {
-  const [whole, ...parts] = duration.exec(word) ?? [];
+function parseSeconds(text: string): string | undefined {
+  const [whole, ...parts] = durationPattern.exec(text) ?? [];
   if (whole === undefined) return undefined;
   const [years = 0, months = 0, days = 0, hours = 0, minutes = 0, rest = 0] = parts.map((part) => Number(part ?? 0));
   return `${(years * 365 + months * 30 + days) * 86_400 + hours * 3600 + minutes * 60 + rest}s`;
 }
 
-const duration = /^[+-]?P(?:(\d+)Y)?(?:(\d+)M)?(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)(?:\.\d+)?S)?)?$/;
+const durationPattern = /^[+-]?P(?:(\d+)Y)?(?:(\d+)M)?(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)(?:\.\d+)?S)?)?$/;

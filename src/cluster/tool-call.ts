@@ -1,5 +1,5 @@
 import { hostOf } from '../config/node-name.js';
-import type { Passed } from '../format/result.js';
+import type { PassThroughResult } from '../format/result.js';
 import type { Output, RunOptions } from '../ssh/host.js';
 import { passTool, runTool, type ToolOptions, toolJson } from '../ssh/rabbitmqctl.js';
 import type { Node, ToolCallOptions } from './cluster.js';
@@ -30,8 +30,12 @@ export function callToolForJson(
 }
 
 /** Streams the output of a user's command line, which already names the node. */
-export const streamTool = (node: ToolTarget, tool: string, argv: readonly string[], options: RunOptions): Passed =>
-  passTool(node.host, tool, [...longnames(node), ...argv], withSudo(node, options));
+export const streamTool = (
+  node: ToolTarget,
+  tool: string,
+  argv: readonly string[],
+  options: RunOptions,
+): PassThroughResult => passTool(node.host, tool, [...longnames(node), ...argv], withSudo(node, options));
 
 const targetWords = (node: ToolTarget): readonly string[] => ['--node', node.name, ...longnames(node)];
 

@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { addNodeFlags, nodeArguments } from '../cli/node-operation-options.js';
 import type { Result } from '../format/result.js';
-import { checkAskedOfNode } from '../operations/asked-node.js';
+import { validateNodeInput } from '../operations/asked-node.js';
 
 export default class AddNode extends BaseCommand<typeof AddNode> {
   static override readonly section = 'whole_cluster';
@@ -9,7 +9,7 @@ export default class AddNode extends BaseCommand<typeof AddNode> {
     'Adds a node to the cluster: checks, resets and joins it, then verifies that all members see it';
   static override args = nodeArguments;
   static override flags = addNodeFlags;
-  static override stopsInOrder = true;
+  static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
@@ -20,7 +20,7 @@ export default class AddNode extends BaseCommand<typeof AddNode> {
   ];
 
   override validate(): void {
-    checkAskedOfNode('add-node', this.args.node, this.flags);
+    validateNodeInput('add-node', this.args.node, this.flags);
   }
 
   // Loads the implementation lazily.

@@ -3,8 +3,8 @@ import { addMember } from '../api/quorum-queues.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 import { checkMembership, membership } from '../cli/membership-input.js';
-import { has } from '../cluster/capabilities.js';
-import { orRefusedByQueue } from '../cluster/quorum-refusals.js';
+import { hasFeature } from '../cluster/capabilities.js';
+import { explainQuorumRefusal } from '../cluster/quorum-refusals.js';
 import { NotOverHttp, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -21,7 +21,7 @@ export default class AddMember extends BaseCommand<typeof AddMember> {
   }
 
   override async banner(): Promise<Banner> {
-    const member = has((await this.version()).rabbitmq, 'members_of_any_queue') ? 'member' : 'replica';
+    const member = hasFeature((await this.version()).rabbitmq, 'members_of_any_queue') ? 'member' : 'replica';
     return `Adding a ${member} for queue ${this.args.queue} on node ${this.args.node}...`;
   }
 
@@ -31,13 +31,13 @@ export default class AddMember extends BaseCommand<typeof AddMember> {
     const { queue, node } = this.args;
     const { vhost, membership } = this.flags;
     const { rabbitmq } = await version();
-    if (!has(rabbitmq, 'quorum_membership')) {
+    if (!hasFeature(rabbitmq, 'quorum_membership')) {
       if (membership !== undefined) throw new UsageError('--membership requires RabbitMQ 4.0 or later');
     } else if (!(await listNodes(api, ['name', 'running'])).some(({ name, running }) => name === node && running)) {
       throw new UsageError(`node ${node} is not a running member of the cluster`);
     }
-    if (!has(rabbitmq, 'quorum_members_over_http')) throw new NotOverHttp('HTTP cannot add members before 3.12');
-    await orRefusedByQueue(addMember(api, { vhost, queue }, node, membership), { queue, vhost, version });
+    if (!hasFeature(rabbitmq, 'quorum_members_over_http')) throw new NotOverHttp('HTTP cannot add members before 3.12');
+    await explainQuorumRefusal(addMember(api, { vhost, queue }, node, membership), { queue, vhost, version });
     return nothing;
   }
 }

@@ -6,9 +6,9 @@ export default class AddSigningKey extends NodeToolCommand<typeof AddSigningKey>
   static override readonly section = 'plugin';
   static override summary = 'Adds an OAuth 2 token signing key';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
-  static override changes = true;
+  static override modifiesNode = true;
   static override args = signingKeyInput.args;
   static override flags = signingKeyInput.flags;
   static override examples = ['rabbitctl -n rabbit@mq2 add_signing_key id --json - < key.json'];

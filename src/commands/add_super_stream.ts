@@ -1,11 +1,11 @@
-import { orNoRoute } from '../api/or-no-route.js';
+import { mapMissingRoute } from '../api/or-no-route.js';
 import { addSuperStream } from '../api/streams.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { integer, option, text, vhost } from '../cli/input.js';
 import { checkSuperStream } from '../cli/super-stream-input.js';
-import { asAnyone } from '../cluster/as-anyone.js';
-import { has } from '../cluster/capabilities.js';
-import { refusedSuperStream } from '../cluster/refused-super-stream.js';
+import { fallBackIfForbidden } from '../cluster/as-anyone.js';
+import { hasFeature } from '../cluster/capabilities.js';
+import { explainSuperStreamRefusal } from '../cluster/refused-super-stream.js';
 import { superStreamArguments } from '../cluster/super-stream-arguments.js';
 import { NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
@@ -34,15 +34,15 @@ export default class AddSuperStream extends BaseCommand<typeof AddSuperStream> {
   }
 
   override async banner(): Promise<Banner> {
-    const isExperimental = has((await this.version()).rabbitmq, 'super_streams_experimental');
+    const isExperimental = hasFeature((await this.version()).rabbitmq, 'super_streams_experimental');
     return `Adding a super stream${isExperimental ? ' (experimental feature)' : ''}...`;
   }
 
   async run(): Promise<Result> {
-    const { flags, face } = this.context;
+    const { flags, outputFormat } = this.context;
     const { api } = this.cluster;
     const { name } = this.args;
-    if (!has((await this.version()).rabbitmq, 'super_streams_over_http'))
+    if (!hasFeature((await this.version()).rabbitmq, 'super_streams_over_http'))
       throw new NotOverHttp('HTTP cannot create super streams before 4.1.1');
     const keys = flags['binding-keys'] ?? flags['routing-keys'];
     const options = superStreamArguments(flags);
@@ -51,14 +51,14 @@ export default class AddSuperStream extends BaseCommand<typeof AddSuperStream> {
     if (options === undefined || (keys !== undefined && !/[^\s,]/.test(keys)))
       throw new NotOverHttp('only the node tool can parse this option value');
     const parts = keys === undefined ? { partitions: flags.partitions ?? 3 } : { 'binding-keys': keys };
-    const request = orNoRoute(
-      asAnyone(api, addSuperStream(api, flags.vhost, name, { ...parts, arguments: options })),
+    const request = mapMissingRoute(
+      fallBackIfForbidden(api, addSuperStream(api, flags.vhost, name, { ...parts, arguments: options })),
       (cause) => new NotOverHttp('the plugin rabbitmq_stream_management is disabled', { cause }),
     );
-    await refusedSuperStream(request);
+    await explainSuperStreamRefusal(request);
     const done = `Super stream ${name} has been created`;
     // The node tool returns a charlist, which prints unquoted as JSON and without brackets as Erlang.
-    if (face === 'erlang') return value([...done].map((letter) => letter.codePointAt(0) ?? 0));
-    return value(face === 'json' ? new Atom(done) : done);
+    if (outputFormat === 'erlang') return value([...done].map((letter) => letter.codePointAt(0) ?? 0));
+    return value(outputFormat === 'json' ? new Atom(done) : done);
   }
 }

@@ -1,15 +1,15 @@
 import { type Banner, NodeToolCommand } from '../cli/base-command.js';
 import { addSigningKey, checkSigningKey, signingKeyBanner, signingKeyInput } from '../cli/signing-key.js';
-import { has } from '../cluster/capabilities.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import type { Result } from '../format/result.js';
 
 export default class AddUaaKey extends NodeToolCommand<typeof AddUaaKey> {
   static override readonly section = 'plugin';
   static override summary = 'Adds an OAuth 2 token signing key';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
-  static override changes = true;
+  static override modifiesNode = true;
   static override args = signingKeyInput.args;
   static override flags = signingKeyInput.flags;
   static override examples = ['rabbitctl -n rabbit@mq2 add_uaa_key id --json - < key.json'];
@@ -20,11 +20,11 @@ export default class AddUaaKey extends NodeToolCommand<typeof AddUaaKey> {
 
   override async banner(): Promise<Banner> {
     // The key may already be added, so a failed version lookup must not fail the command.
-    const isOfOauth = await this.version().then(
-      ({ rabbitmq }) => has(rabbitmq, 'signing_key_of_oauth'),
+    const isOAuth = await this.version().then(
+      ({ rabbitmq }) => hasFeature(rabbitmq, 'signing_key_of_oauth'),
       () => true,
     );
-    return signingKeyBanner(isOfOauth ? 'OAuth' : 'UAA', this.args, this.flags);
+    return signingKeyBanner(isOAuth ? 'OAuth' : 'UAA', this.args, this.flags);
   }
 
   override async run(): Promise<Result> {

@@ -1,9 +1,9 @@
 import { isFound } from '../api/is-found.js';
-import { orAgainstRules } from '../api/password-rules.js';
+import { explainRejectedPassword } from '../api/password-rules.js';
 import { getUser, putUser } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, optional, secret, text } from '../cli/input.js';
-import { has } from '../cluster/capabilities.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import { DataError, UsageError } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
 
@@ -27,7 +27,7 @@ export default class AddUser extends BaseCommand<typeof AddUser> {
   }
 
   async run(): Promise<Result> {
-    const { cluster, args, flags, face, readSecret } = this.context;
+    const { cluster, args, flags, outputFormat, readSecret } = this.context;
     const password = args.password ?? (await readSecret('Password: '));
     if (flags['pre-hashed-password']) checkHash(password, (await this.version()).rabbitmq);
     if (await isFound(getUser(cluster.api, args.username))) {
@@ -35,9 +35,9 @@ export default class AddUser extends BaseCommand<typeof AddUser> {
     }
     const { rabbitmq } = await this.version();
     const credential = flags['pre-hashed-password'] ? { password_hash: password } : { password };
-    await orAgainstRules(putUser(cluster.api, args.username, { ...credential, tags: '' }));
-    if (!has(rabbitmq, 'add_user_done_line')) return nothing;
-    if (face === 'json') {
+    await explainRejectedPassword(putUser(cluster.api, args.username, { ...credential, tags: '' }));
+    if (!hasFeature(rabbitmq, 'add_user_done_line')) return nothing;
+    if (outputFormat === 'json') {
       // The user already exists at this point, so a failed lookup of the node name is not an error.
       const node = await cluster.answering().then(
         ({ name }) => ({ node: name }),
@@ -53,7 +53,8 @@ const reminder =
   "Done. Don't forget to grant the user permissions to some virtual hosts! See 'rabbitmqctl help set_permissions' to learn more.";
 
 function checkHash(hash: string, rabbitmq: string): void {
-  if (!has(rabbitmq, 'pre_hashed_password')) throw new UsageError(`RabbitMQ ${rabbitmq} has no --pre-hashed-password`);
+  if (!hasFeature(rabbitmq, 'pre_hashed_password'))
+    throw new UsageError(`RabbitMQ ${rabbitmq} has no --pre-hashed-password`);
   if (!/^[A-Za-z0-9+/]+={0,2}$/.test(hash) || hash.length % 4 !== 0) {
     // rabbitmqctl refuses an invalid hash before it prints the banner.
     throw new UsageError('the password hash is not valid Base64', { exitCode: 65 });

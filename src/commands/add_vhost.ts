@@ -8,8 +8,8 @@ import { type Banner, BaseCommand } from '../cli/base-command.js';
 import type { Context } from '../cli/context.js';
 import { option, text } from '../cli/input.js';
 import { checkQueueType, defaultQueueType } from '../cli/queue-type-input.js';
-import { has } from '../cluster/capabilities.js';
-import { halfDone } from '../cluster/half-done.js';
+import { hasFeature } from '../cluster/capabilities.js';
+import { withPartialProgress } from '../cluster/half-done.js';
 import { DataError, Interrupted, TimedOut, Unavailable, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -47,10 +47,10 @@ export default class AddVhost extends BaseCommand<typeof AddVhost> {
     });
     const clear = commandToType('clear_permissions', [creator], { vhost: args.vhost });
     try {
-      await withinLimit(put);
+      await mapVhostLimitError(put);
     } catch (cause) {
-      if (!mayBeMade(cause)) throw cause;
-      throw halfDone(
+      if (!isOutcomeUnknown(cause)) throw cause;
+      throw withPartialProgress(
         cause,
         `The virtual host may have been created anyway, with full permissions for ${creator}. To revoke them: ${clear}`,
         {
@@ -58,18 +58,19 @@ export default class AddVhost extends BaseCommand<typeof AddVhost> {
         },
       );
     }
-    await takeBackPermissions(cluster.api, args.vhost, { creator, clear });
+    await revokeCreatorPermissions(cluster.api, args.vhost, { creator, clear });
     return nothing;
   }
 }
 
 async function checkDefaultQueueType(version: Context<unknown, unknown>['version']): Promise<void> {
   const { rabbitmq } = await version();
-  if (!has(rabbitmq, 'default_queue_type')) throw new UsageError(`RabbitMQ ${rabbitmq} has no --default-queue-type`);
+  if (!hasFeature(rabbitmq, 'default_queue_type'))
+    throw new UsageError(`RabbitMQ ${rabbitmq} has no --default-queue-type`);
 }
 
 /** Like rabbitmqctl: exceeding the broker's vhost_max exits with 64. */
-async function withinLimit(put: Promise<void>): Promise<void> {
+async function mapVhostLimitError(put: Promise<void>): Promise<void> {
   try {
     await put;
   } catch (error) {
@@ -79,14 +80,14 @@ async function withinLimit(put: Promise<void>): Promise<void> {
 }
 
 /** True if the outcome of the request is unknown. */
-const mayBeMade = (error: unknown): boolean =>
+const isOutcomeUnknown = (error: unknown): boolean =>
   error instanceof TimedOut || error instanceof Interrupted || (error instanceof Unavailable && error.reached);
 
 /**
  * Revokes the full permissions that HTTP, unlike rabbitmqctl, grants the creator. Repeating the command would not do
  * this, because the virtual host already exists.
  */
-async function takeBackPermissions(
+async function revokeCreatorPermissions(
   api: ManagementApi,
   vhost: string,
   { creator, clear }: { readonly creator: string; readonly clear: string },
@@ -95,7 +96,7 @@ async function takeBackPermissions(
     await isFound(deletePermission(api, vhost, creator));
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : cause;
-    throw halfDone(cause, `${reason}\nRevoke them with: ${clear}`, {
+    throw withPartialProgress(cause, `${reason}\nRevoke them with: ${clear}`, {
       message: `virtual host "${vhost}" was created, but ${creator} still has full permissions there`,
     });
   }

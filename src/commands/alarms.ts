@@ -8,7 +8,7 @@ export default class Alarms extends BaseCommand<typeof Alarms> {
   static override summary = 'Lists the resource alarms of the node and its cluster';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 alarms'];
 
@@ -17,10 +17,10 @@ export default class Alarms extends BaseCommand<typeof Alarms> {
   }
 
   async run(): Promise<Result> {
-    const { node, face } = this.context;
+    const { node, outputFormat } = this.context;
     const alarms = await getAlarms(node.api);
     const lines = (local: boolean) => alarms.filter((alarm) => (alarm.node === node.name) === local).map(alarmLine);
-    if (face === 'json') {
+    if (outputFormat === 'json') {
       if (alarms.length === 0) return value({ result: 'ok', node: node.name, alarms: [] });
       const message = `Node ${node.name} reported alarms`;
       return value({ result: 'ok', local: lines(true), global: lines(false), message });

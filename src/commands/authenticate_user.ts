@@ -20,14 +20,14 @@ export default class AuthenticateUser extends BaseCommand<typeof AuthenticateUse
   }
 
   async run(): Promise<Result> {
-    const { username, password: typed } = this.args;
+    const { username, password: passwordArg } = this.args;
     // Basic authentication ends a name at its first colon.
     if (username.includes(':')) throw new NotOverHttp('HTTP cannot authenticate a user whose name contains a colon');
-    const password = typed ?? (await this.context.readSecret('Password: ', 70));
+    const password = passwordArg ?? (await this.context.readSecret('Password: ', 70));
     try {
       await this.cluster.api.request('GET', path`whoami`, { login: { username, password } });
     } catch (error) {
-      if (error instanceof LoginRefused) throw refused(username, error);
+      if (error instanceof LoginRefused) throw authenticationError(username, error);
       // The password was not checked: basic authentication is off, or a gateway is in front of the API.
       if (error instanceof NotPermitted && !(error instanceof TagNeeded))
         throw new NotOverHttp(error.message, { cause: error });
@@ -38,7 +38,7 @@ export default class AuthenticateUser extends BaseCommand<typeof AuthenticateUse
   }
 }
 
-function refused(username: string, cause: LoginRefused): Error {
+function authenticationError(username: string, cause: LoginRefused): Error {
   // In this case the broker has not checked the password.
   if (/only from the node/.test(cause.message)) return new NotOverHttp(cause.message, { cause });
   return new DataError(`failed to authenticate user "${username}": invalid credentials`, { cause });

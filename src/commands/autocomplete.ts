@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { globalFlags } from '../cli/global-flags.js';
 import { text } from '../cli/input.js';
-import { type Result, silence, value } from '../format/result.js';
+import { noOutput, type Result, value } from '../format/result.js';
 
 export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
   static override readonly section = 'help';
@@ -15,7 +15,7 @@ export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
     const words = prefix.startsWith('-') ? options : this.context.commands;
     // Like rabbitmqctl: a complete name has no completions.
     const found = words.includes(prefix) ? [] : words.filter((word) => word.startsWith(prefix));
-    if (this.context.face === 'text') return found.length === 0 ? silence : value(found.toSorted());
+    if (this.context.outputFormat === 'text') return found.length === 0 ? noOutput : value(found.toSorted());
     return { kind: 'rows', columns: ['message'], rows: found.toSorted().map((word) => [word]), streamed: true };
   }
 }

@@ -6,16 +6,16 @@ import { text } from '../cli/input.js';
 import { DataError, TimedOut } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
-const seconds = 300;
+const defaultTimeout = 300;
 
 export default class AwaitOnlineNodes extends BaseCommand<typeof AwaitOnlineNodes> {
   static override readonly section = 'cluster_management';
   static override summary = 'Waits until the given number of cluster nodes are running';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   // The command applies this timeout to the whole wait.
-  static override timeout = seconds;
+  static override timeout = defaultTimeout;
   static override args = { count: text('number of nodes, including the target node') };
   static override examples = ['rabbitctl await_online_nodes 3 --timeout 60'];
 
@@ -27,33 +27,35 @@ export default class AwaitOnlineNodes extends BaseCommand<typeof AwaitOnlineNode
   }
 
   override banner(): Banner {
-    return `Will wait for at least ${this.args.count} nodes to join the cluster of ${this.node.name}. Timeout: ${this.settings.timeout.value ?? seconds} seconds.`;
+    return `Will wait for at least ${this.args.count} nodes to join the cluster of ${this.node.name}. Timeout: ${this.settings.timeout.value ?? defaultTimeout} seconds.`;
   }
 
   async run(): Promise<Result> {
     const { node, args, settings, signal } = this.context;
-    const end = Date.now() + (settings.timeout.value ?? seconds) * 1000;
+    const deadline = Date.now() + (settings.timeout.value ?? defaultTimeout) * 1000;
     for (;;) {
-      const members = await membersInTime(node.api);
+      const members = await listMembersOrEmpty(node.api);
       const running = members.filter((member) => member.running === true).length;
       if (running >= Number(args.count)) return nothing;
-      if (Date.now() >= end || members.length === 0) {
-        const told = members.map(({ name, running: runs }) => `${name}${runs === true ? '' : ' (down)'}`);
+      if (Date.now() >= deadline || members.length === 0) {
+        const memberStates = members.map(
+          ({ name, running: isRunning }) => `${name}${isRunning === true ? '' : ' (down)'}`,
+        );
         throw new TimedOut(`timed out while waiting. Not enough nodes joined ${node.name}'s cluster.`, {
           ...{ node: node.name, exitCode: 70 },
           hint:
-            told.length === 0
+            memberStates.length === 0
               ? 'The node did not answer in time.'
-              : `${running} of ${args.count} running: ${told.join(', ')}`,
+              : `${running} of ${args.count} running: ${memberStates.join(', ')}`,
         });
       }
-      await sleep(Math.min(1000, Math.max(0, end - Date.now())), undefined, { signal });
+      await sleep(Math.min(1000, Math.max(0, deadline - Date.now())), undefined, { signal });
     }
   }
 }
 
 /** Lists the members. Returns [] if the node does not answer within the command's timeout. */
-async function membersInTime(api: ManagementApi): Promise<readonly ClusterNode[]> {
+async function listMembersOrEmpty(api: ManagementApi): Promise<readonly ClusterNode[]> {
   try {
     return await listNodes(api, ['name', 'running']);
   } catch (error) {

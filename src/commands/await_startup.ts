@@ -1,20 +1,20 @@
 import { getOverview } from '../api/overview.js';
 import { BaseCommand } from '../cli/base-command.js';
-import { heardOverHttp } from '../cluster/http-cannot-answer.js';
+import { fallBackIfDisconnected } from '../cluster/http-cannot-answer.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class AwaitStartup extends BaseCommand<typeof AwaitStartup> {
   static override readonly section = 'node_management';
   static override summary = 'Waits until the RabbitMQ application has started on the node';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 await_startup'];
 
   // The management listener opens late in the boot, so an answer means that the node is up. Otherwise the node tool
   // does the waiting.
   async run(): Promise<Result> {
-    await heardOverHttp(getOverview(this.node.api));
+    await fallBackIfDisconnected(getOverview(this.node.api));
     return nothing;
   }
 }

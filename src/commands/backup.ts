@@ -1,7 +1,7 @@
 import { backupArguments, backupFlags } from '../cli/backup-options.js';
 import { BaseCommand } from '../cli/base-command.js';
 import type { Result } from '../format/result.js';
-import { checkBackup } from '../operations/backup/asked-backup.js';
+import { validateBackupInput } from '../operations/backup/asked-backup.js';
 
 export default class Backup extends BaseCommand<typeof Backup> {
   static override readonly section = 'whole_cluster';
@@ -9,7 +9,7 @@ export default class Backup extends BaseCommand<typeof Backup> {
     'Backs up definitions and configuration to a local directory; --cold includes the data directories';
   static override args = backupArguments;
   static override flags = backupFlags;
-  static override stopsInOrder = true;
+  static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
@@ -20,7 +20,7 @@ export default class Backup extends BaseCommand<typeof Backup> {
   ];
 
   override validate(): void {
-    checkBackup('backup', this);
+    validateBackupInput('backup', this);
   }
 
   // Loads the implementation lazily.

@@ -1,7 +1,7 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
-import { has } from '../cluster/capabilities.js';
-import { declareReplicated } from '../cluster/no-mirrored-queues.js';
+import { hasFeature } from '../cluster/capabilities.js';
+import { declareQuorumCommand } from '../cluster/no-mirrored-queues.js';
 import { NotOverHttp, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 
@@ -19,9 +19,9 @@ export default class CancelSyncQueue extends BaseCommand<typeof CancelSyncQueue>
 
   async run(): Promise<Result> {
     const { rabbitmq } = await this.version();
-    if (!has(rabbitmq, 'mirrored_queues'))
+    if (!hasFeature(rabbitmq, 'mirrored_queues'))
       throw new UsageError('mirrored queues were removed in RabbitMQ 4.0', {
-        hint: `For a replicated queue: ${declareReplicated('NAME')}`,
+        hint: `For a replicated queue: ${declareQuorumCommand('NAME')}`,
       });
     throw new NotOverHttp('HTTP does not report whether a synchronisation was running');
   }

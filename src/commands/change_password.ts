@@ -1,6 +1,6 @@
 import { changeUser } from '../api/change-user.js';
 import { noSuchUser } from '../api/no-such-user.js';
-import { orAgainstRules } from '../api/password-rules.js';
+import { explainRejectedPassword } from '../api/password-rules.js';
 import type { User } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { optional, secret, text } from '../cli/input.js';
@@ -25,7 +25,7 @@ export default class ChangePassword extends BaseCommand<typeof ChangePassword> {
     const { cluster, args, readSecret } = this.context;
     const password = args.newpassword ?? (await readSecret('Password: ', 70));
     const changed = ({ tags = '' }: User) => ({ password, tags });
-    await orAgainstRules(changeUser(cluster.api, args.username, changed, noSuchUser(args.username)));
+    await explainRejectedPassword(changeUser(cluster.api, args.username, changed, noSuchUser(args.username)));
     return nothing;
   }
 }

@@ -9,7 +9,7 @@ export default class CheckAlarms extends BaseCommand<typeof CheckAlarms> {
   static override summary = 'Fails when the node or its cluster has a resource alarm';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 check_alarms'];
 
@@ -18,10 +18,10 @@ export default class CheckAlarms extends BaseCommand<typeof CheckAlarms> {
   }
 
   async run(): Promise<Result> {
-    const { node, face, flags } = this.context;
+    const { node, outputFormat, flags } = this.context;
     const alarms = await getAlarms(node.api);
     if (alarms.length === 0) {
-      if (face === 'json') return value({ result: 'ok' });
+      if (outputFormat === 'json') return value({ result: 'ok' });
       return flags.silent ? nothing : value(`Node ${node.name} reported no alarms, local or clusterwide`);
     }
     const lines = (local: boolean) => alarms.filter((alarm) => (alarm.node === node.name) === local).map(alarmLine);

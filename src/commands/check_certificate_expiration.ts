@@ -1,9 +1,9 @@
-import { healthCheckIfAny } from '../api/health.js';
+import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { integer, oneOf } from '../cli/input.js';
-import { has } from '../cluster/capabilities.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 
@@ -12,7 +12,7 @@ export default class CheckCertificateExpiration extends BaseCommand<typeof Check
   static override summary = 'Fails when a certificate of the node expires soon';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override flags = {
     within: integer('period to check', 4),
@@ -21,24 +21,27 @@ export default class CheckCertificateExpiration extends BaseCommand<typeof Check
   static override examples = ['rabbitctl check_certificate_expiration --all-nodes --within 2 --unit months'];
 
   override async banner(): Promise<Banner> {
-    const which = has((await this.version()).rabbitmq, 'all_certificates_in_banner') ? ' for all certificates' : '';
-    return `Checking certificate expiration${which} on node ${this.node.name} ...`;
+    const scope = hasFeature((await this.version()).rabbitmq, 'all_certificates_in_banner')
+      ? ' for all certificates'
+      : '';
+    return `Checking certificate expiration${scope} on node ${this.node.name} ...`;
   }
 
   async run(): Promise<Result> {
-    const { node, face } = this.context;
+    const { node, outputFormat } = this.context;
     const { within, unit } = this.flags;
     const check = path`health/checks/certificate-expiration/${String(within)}/${unit}`;
-    const verdict = await healthCheckIfAny(node.api, check);
+    const verdict = await healthCheckIfSupported(node.api, check);
     if (verdict === undefined) throw new NotOverHttp('before 3.8.10 HTTP has no certificate check');
     if (!verdict.ok) {
       const { reason } = verdict.answer;
-      const expired = recordsIn(verdict.answer.expired).map(withWholeHours);
-      const message = face === 'json' ? String(reason) : [`${reason}:`, ...expired.map(inWords)].join('\n');
+      const expired = toRecords(verdict.answer.expired).map(padExpiryHours);
+      const message =
+        outputFormat === 'json' ? String(reason) : [`${reason}:`, ...expired.map(describeExpiry)].join('\n');
       throw new CheckFailed(message, { node: node.name, details: { expired } });
     }
     return value(
-      face === 'json'
+      outputFormat === 'json'
         ? { result: 'ok' }
         : `No certificates are expiring within ${within} ${within === 1 ? unit.slice(0, -1) : unit}.`,
     );
@@ -47,22 +50,22 @@ export default class CheckCertificateExpiration extends BaseCommand<typeof Check
 
 type Listener = Readonly<Record<string, unknown>>;
 
-const recordsIn = (listeners: unknown): readonly Listener[] =>
+const toRecords = (listeners: unknown): readonly Listener[] =>
   Array.isArray(listeners) ? listeners.map(asRecord) : [];
 
 /** Pads hours to two digits like the node tool; HTTP returns "2026-12-22 4:28:36". */
-const withWholeHours = (listener: Listener): Listener =>
+const padExpiryHours = (listener: Listener): Listener =>
   Object.fromEntries(
-    Object.entries(listener).map(([key, value]) => [key, key.endsWith('_expires_on') ? datesOf(value) : value]),
+    Object.entries(listener).map(([key, value]) => [key, key.endsWith('_expires_on') ? padHours(value) : value]),
   );
 
-const datesOf = (value: unknown): readonly string[] =>
+const padHours = (value: unknown): readonly string[] =>
   [value].flat().map((date) => String(date).replace(/ (?=\d:)/, ' 0'));
 
-const inWords = ({ port, protocol, ...files }: Listener): string => {
-  const ends = ['certfile', 'cacertfile'].flatMap((key) => {
+const describeExpiry = ({ port, protocol, ...files }: Listener): string => {
+  const expiries = ['certfile', 'cacertfile'].flatMap((key) => {
     const dates = [files[`${key}_expires_on`]].flat();
     return dates.length === 0 ? [] : [`${files[key]} expires on ${dates.join(', ')}`];
   });
-  return `port ${port} (${protocol}): ${ends.join('; ')}`;
+  return `port ${port} (${protocol}): ${expiries.join('; ')}`;
 };

@@ -1,4 +1,4 @@
-import { healthCheckIfAny } from '../api/health.js';
+import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/input.js';
@@ -12,7 +12,7 @@ export default class CheckForQuorumQueuesWithoutAnElectedLeader extends BaseComm
   static override summary = 'Fails when a quorum queue has no responsive leader; since 4.0.8';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override args = { pattern: text('regular expression for queue names') };
   static override flags = { vhost, 'across-all-vhosts': flag('check all virtual hosts') };
@@ -23,8 +23,8 @@ export default class CheckForQuorumQueuesWithoutAnElectedLeader extends BaseComm
   }
 
   async run(): Promise<Result> {
-    const { node, args, flags, face } = this.context;
-    const verdict = await healthCheckIfAny(
+    const { node, args, flags, outputFormat } = this.context;
+    const verdict = await healthCheckIfSupported(
       node.api,
       flags['across-all-vhosts']
         ? path`health/checks/quorum-queues-without-elected-leaders/all-vhosts/pattern/${args.pattern}`
@@ -33,16 +33,16 @@ export default class CheckForQuorumQueuesWithoutAnElectedLeader extends BaseComm
     // An unknown virtual host also gives a 404.
     if (verdict === undefined) throw new NotOverHttp('HTTP cannot check the leaders in that virtual host');
     // Unlike the other checks, this one is also silent with -q.
-    const tersely = flags.silent || flags.quiet;
+    const isQuiet = flags.silent || flags.quiet;
     if (!verdict.ok) {
       const { reason, queues } = verdict.answer;
-      throw new CheckFailed(tersely ? '' : String(reason), {
+      throw new CheckFailed(isQuiet ? '' : String(reason), {
         node: node.name,
         details: { message: reason, queues },
       });
     }
     const message = `Node ${node.name} reported all quorum queue as having responsive leader replicas`;
-    if (face === 'json') return value({ result: 'ok', message });
-    return tersely ? nothing : value(message);
+    if (outputFormat === 'json') return value({ result: 'ok', message });
+    return isQuiet ? nothing : value(message);
   }
 }

@@ -17,7 +17,7 @@ export default class CheckIfAnyDeprecatedFeaturesAreUsed extends BaseCommand<
   }
 
   async run(): Promise<Result> {
-    const { cluster, face, flags } = this.context;
+    const { cluster, outputFormat, flags } = this.context;
     const used = await listUsedDeprecatedFeatures(cluster.api);
     if (used === undefined) throw new UsageError('listing deprecated features requires RabbitMQ 3.13 or later');
     const names = used.map(({ name = '' }) => name);
@@ -26,7 +26,7 @@ export default class CheckIfAnyDeprecatedFeaturesAreUsed extends BaseCommand<
         details: { deprecated_features: names, message: 'Cluster reported deprecated features in use' },
       });
     }
-    if (face === 'json') return value({ result: 'ok' });
+    if (outputFormat === 'json') return value({ result: 'ok' });
     return flags.silent ? nothing : value('Cluster reported no deprecated features in use');
   }
 }

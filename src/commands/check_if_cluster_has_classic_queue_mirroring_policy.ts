@@ -1,5 +1,5 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { policiesThatMirror } from '../cluster/mirroring-policies.js';
+import { listMirroringPolicies } from '../cluster/mirroring-policies.js';
 import { CheckFailed } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
 
@@ -17,21 +17,21 @@ export default class CheckIfClusterHasClassicQueueMirroringPolicy extends BaseCo
   }
 
   async run(): Promise<Result> {
-    const { face, flags } = this.context;
-    const policies = await policiesThatMirror(this.context, 'policies');
-    const ofOperators = await policiesThatMirror(this.context, 'operator-policies');
-    if (policies === undefined || ofOperators === undefined) return this.ownTool();
-    if (policies.length + ofOperators.length > 0) {
+    const { outputFormat, flags } = this.context;
+    const policies = await listMirroringPolicies(this.context, 'policies');
+    const operatorPolicies = await listMirroringPolicies(this.context, 'operator-policies');
+    if (policies === undefined || operatorPolicies === undefined) return this.nodeTool();
+    if (policies.length + operatorPolicies.length > 0) {
       const lines = [
         ...policies.map(({ name = '' }) => `Policy ${name} enables classic queue mirroring`),
-        ...ofOperators.map(({ name = '' }) => `Operator policy ${name} enables classic queue mirroring`),
+        ...operatorPolicies.map(({ name = '' }) => `Operator policy ${name} enables classic queue mirroring`),
       ];
       const message = 'Cluster reported policies enabling classic queue mirroring';
       throw new CheckFailed(flags.silent ? '' : lines.join('\n'), {
-        details: { message, policies, operator_policies: ofOperators },
+        details: { message, policies, operator_policies: operatorPolicies },
       });
     }
-    if (face === 'json') return value({ result: 'ok' });
+    if (outputFormat === 'json') return value({ result: 'ok' });
     return flags.silent ? nothing : value('Cluster reported no policies that enable classic queue mirroring');
   }
 }

@@ -1,6 +1,6 @@
 import { path } from '../api/management-api.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { nodeCheck } from '../cluster/status/node-check.js';
+import { runNodeCheck } from '../cluster/status/node-check.js';
 import type { Result } from '../format/result.js';
 
 export default class CheckIfMetadataStoreIsInitializedWithData extends BaseCommand<
@@ -10,7 +10,7 @@ export default class CheckIfMetadataStoreIsInitializedWithData extends BaseComma
   static override summary = 'Fails while the metadata store of the node is not initialised or has no data; since 4.0.6';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 check_if_metadata_store_is_initialized_with_data'];
 
@@ -19,10 +19,10 @@ export default class CheckIfMetadataStoreIsInitializedWithData extends BaseComma
   }
 
   async run(): Promise<Result> {
-    const { node, face, flags } = this.context;
-    return nodeCheck(node, path`health/checks/metadata-store/initialized/with-data`, {
-      well: `Metadata store on node ${node.name} has completed its initialization`,
-      json: face === 'json',
+    const { node, outputFormat, flags } = this.context;
+    return runNodeCheck(node, path`health/checks/metadata-store/initialized/with-data`, {
+      successMessage: `Metadata store on node ${node.name} has completed its initialization`,
+      json: outputFormat === 'json',
       silent: flags.silent,
     });
   }

@@ -1,9 +1,9 @@
-import { healthCheckIfAny } from '../api/health.js';
+import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { has } from '../cluster/capabilities.js';
-import { singleNodeExempt } from '../cluster/status/check-exempt.js';
+import { hasFeature } from '../cluster/capabilities.js';
+import { singleNodeExemption } from '../cluster/status/check-exempt.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
 
@@ -13,29 +13,29 @@ export default class CheckIfNodeIsMirrorSyncCritical extends BaseCommand<typeof 
     'Up to 3.x: fails when a mirrored queue would lose its only synchronised mirror without the node';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 check_if_node_is_mirror_sync_critical'];
 
   override async banner(): Promise<Banner> {
-    return has((await this.version()).rabbitmq, 'mirrored_queues')
+    return hasFeature((await this.version()).rabbitmq, 'mirrored_queues')
       ? `Checking if node ${this.node.name} is critical for data safety of any classic mirrored queues ...`
       : 'This command is DEPRECATED and is a no-op. It will be removed in a future version.';
   }
 
   async run(): Promise<Result> {
-    const { node, face, flags } = this.context;
-    if (!has((await this.version()).rabbitmq, 'mirrored_queues'))
-      return value(face === 'json' ? { result: 'ok' } : 'ok');
-    const verdict = await healthCheckIfAny(node.api, path`health/checks/node-is-mirror-sync-critical`);
+    const { node, outputFormat, flags } = this.context;
+    if (!hasFeature((await this.version()).rabbitmq, 'mirrored_queues'))
+      return value(outputFormat === 'json' ? { result: 'ok' } : 'ok');
+    const verdict = await healthCheckIfSupported(node.api, path`health/checks/node-is-mirror-sync-critical`);
     if (verdict === undefined) throw new NotOverHttp('before 3.8.10 HTTP has no mirror check');
     const { reason, queues } = verdict.answer;
     if (verdict.ok) {
-      const exempt = singleNodeExempt(String(reason ?? ''), node.name);
-      if (face === 'json') return value(exempt ? { result: 'ok', message: exempt.json } : { result: 'ok' });
+      const exempt = singleNodeExemption(String(reason ?? ''), node.name);
+      if (outputFormat === 'json') return value(exempt ? { result: 'ok', message: exempt.json } : { result: 'ok' });
       if (flags.silent) return nothing;
-      const all = `Node ${node.name} reported no classic mirrored queues without a synchronised mirror`;
-      return value(exempt?.text ?? all);
+      const okMessage = `Node ${node.name} reported no classic mirrored queues without a synchronised mirror`;
+      return value(exempt?.text ?? okMessage);
     }
     const lines = (Array.isArray(queues) ? queues : []).map((queue) => String(asRecord(queue).readable_name ?? ''));
     const message = `Node ${node.name} reported local classic mirrored queues without a synchronised mirror online:\n${lines.join('\n')}`;

@@ -1,9 +1,9 @@
-import { healthCheckIfAny } from '../api/health.js';
+import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { has } from '../cluster/capabilities.js';
-import { type Exempt, singleNodeExempt } from '../cluster/status/check-exempt.js';
+import { hasFeature } from '../cluster/capabilities.js';
+import { type CheckExemption, singleNodeExemption } from '../cluster/status/check-exempt.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
 
@@ -12,25 +12,25 @@ export default class CheckIfNodeIsQuorumCritical extends BaseCommand<typeof Chec
   static override summary = 'Fails when a queue would lose its quorum without the node';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 check_if_node_is_quorum_critical'];
 
   override async banner(): Promise<Banner> {
-    return `Checking if node ${this.node.name} is critical for quorum of any ${kinds((await this.version()).rabbitmq)} ...`;
+    return `Checking if node ${this.node.name} is critical for quorum of any ${queueKinds((await this.version()).rabbitmq)} ...`;
   }
 
   async run(): Promise<Result> {
-    const { node, face, flags } = this.context;
-    const verdict = await healthCheckIfAny(node.api, path`health/checks/node-is-quorum-critical`);
+    const { node, outputFormat, flags } = this.context;
+    const verdict = await healthCheckIfSupported(node.api, path`health/checks/node-is-quorum-critical`);
     if (verdict === undefined) throw new NotOverHttp('before 3.8.10 HTTP has no quorum check');
     const { reason, queues } = verdict.answer;
     if (verdict.ok) {
-      const message = exempt(String(reason ?? ''), node.name);
-      if (face === 'json') return value(message ? { result: 'ok', message: message.json } : { result: 'ok' });
+      const message = findExemption(String(reason ?? ''), node.name);
+      if (outputFormat === 'json') return value(message ? { result: 'ok', message: message.json } : { result: 'ok' });
       if (flags.silent) return nothing;
-      const all = `Node ${node.name} reported no ${kinds((await this.version()).rabbitmq)} with minimum quorum`;
-      return value(message?.text ?? all);
+      const okMessage = `Node ${node.name} reported no ${queueKinds((await this.version()).rabbitmq)} with minimum quorum`;
+      return value(message?.text ?? okMessage);
     }
     const lines = (Array.isArray(queues) ? queues : [])
       .map(asRecord)
@@ -43,13 +43,13 @@ export default class CheckIfNodeIsQuorumCritical extends BaseCommand<typeof Chec
   }
 }
 
-const kinds = (version: string): string =>
-  has(version, 'quorum_check_of_streams') ? 'queues/streams' : 'quorum queues';
+const queueKinds = (version: string): string =>
+  hasFeature(version, 'quorum_check_of_streams') ? 'queues/streams' : 'quorum queues';
 
 /** Returns the node tool's explanation of why the check does not apply. */
-function exempt(reason: string, node: string): Exempt | undefined {
-  const alone = singleNodeExempt(reason, node);
-  if (alone !== undefined || !reason.includes('maintenance')) return alone;
+function findExemption(reason: string, node: string): CheckExemption | undefined {
+  const singleNode = singleNodeExemption(reason, node);
+  if (singleNode !== undefined || !reason.includes('maintenance')) return singleNode;
   const text = `Node ${node} seems to be in maintenance mode, the check does not apply`;
   return { text, json: text };
 }

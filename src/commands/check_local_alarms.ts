@@ -1,5 +1,5 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { has } from '../cluster/capabilities.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import { alarmLine } from '../cluster/status/cluster-status-text.js';
 import { getAlarms } from '../cluster/status/get-alarms.js';
 import { CheckFailed } from '../errors.js';
@@ -10,23 +10,23 @@ export default class CheckLocalAlarms extends BaseCommand<typeof CheckLocalAlarm
   static override summary = 'Fails when the node itself has a resource alarm';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 check_local_alarms'];
 
   override async banner(): Promise<Banner> {
-    return has((await this.version()).rabbitmq, 'local_alarms_check')
+    return hasFeature((await this.version()).rabbitmq, 'local_alarms_check')
       ? `Asking node ${this.node.name} to report any local resource alarms ...`
       : 'This command is DEPRECATED and is a no-op. It will be removed in a future version.';
   }
 
   async run(): Promise<Result> {
-    const { node, face, flags } = this.context;
+    const { node, outputFormat, flags } = this.context;
     // In versions where the check is a no-op, let the node tool report that.
-    if (!has((await this.version()).rabbitmq, 'local_alarms_check')) return this.ownTool();
+    if (!hasFeature((await this.version()).rabbitmq, 'local_alarms_check')) return this.nodeTool();
     const alarms = (await getAlarms(node.api)).filter((alarm) => alarm.node === node.name);
     if (alarms.length === 0) {
-      if (face === 'json') return value({ result: 'ok' });
+      if (outputFormat === 'json') return value({ result: 'ok' });
       return flags.silent ? nothing : value(`Node ${node.name} reported no local alarms`);
     }
     throw new CheckFailed(flags.silent ? '' : alarms.map(alarmLine).join('\n'), {

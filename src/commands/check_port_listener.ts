@@ -1,9 +1,9 @@
-import { healthCheckIfAny, type Verdict } from '../api/health.js';
+import { type HealthCheckResponse, healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { listenerJson } from '../cluster/status/listener-purpose.js';
-import { localListeners, toldListeners } from '../cluster/status/local-listeners.js';
+import { localListeners, localListenersOrEmpty } from '../cluster/status/local-listeners.js';
 import { CheckFailed, DataError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 
@@ -12,7 +12,7 @@ export default class CheckPortListener extends BaseCommand<typeof CheckPortListe
   static override summary = 'Fails when the node has no listener on the given port';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override args = { port: text('port number') };
   static override examples = ['rabbitctl -n rabbit@mq1 check_port_listener 5672'];
@@ -29,14 +29,14 @@ export default class CheckPortListener extends BaseCommand<typeof CheckPortListe
   }
 
   async run(): Promise<Result> {
-    const { node, face } = this.context;
-    const { port: typed } = this.args;
-    const port = String(Number(typed));
-    const verdict = await healthCheckIfAny(node.api, path`health/checks/port-listener/${port}`);
+    const { node, outputFormat } = this.context;
+    const { port: portArg } = this.args;
+    const port = String(Number(portArg));
+    const verdict = await healthCheckIfSupported(node.api, path`health/checks/port-listener/${port}`);
     if (verdict?.ok !== true) {
       // Before 3.8.10 this check does not exist, so use the node's list of listeners.
-      const asking = verdict === undefined ? localListeners(node) : toldListeners(node);
-      const [listeners, { rabbitmq }] = await Promise.all([asking, this.version()]);
+      const listenersRequest = verdict === undefined ? localListeners(node) : localListenersOrEmpty(node);
+      const [listeners, { rabbitmq }] = await Promise.all([listenersRequest, this.version()]);
       const ports = listeners.length > 0 ? listeners.map((listener) => listener.port ?? 0) : portsIn(verdict?.answer);
       if (verdict !== undefined || !ports.includes(Number(port))) {
         const found = ports.toSorted((a, b) => a - b).join(', ');
@@ -46,11 +46,11 @@ export default class CheckPortListener extends BaseCommand<typeof CheckPortListe
         );
       }
     }
-    if (face === 'json') return value({ result: 'ok', node: node.name, port });
+    if (outputFormat === 'json') return value({ result: 'ok', node: node.name, port });
     return value(`A listener for port ${port} is running on node ${node.name}.`);
   }
 }
 
 /** The ports from the check's response, for users who may not list the listeners. */
-const portsIn = (answer: Verdict['answer'] = {}): readonly number[] =>
+const portsIn = (answer: HealthCheckResponse['answer'] = {}): readonly number[] =>
   Array.isArray(answer.ports) ? answer.ports.map(Number) : [];

@@ -1,10 +1,10 @@
-import { healthCheckIfAny } from '../api/health.js';
+import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { listenerJson } from '../cluster/status/listener-purpose.js';
-import { toldListeners } from '../cluster/status/local-listeners.js';
-import { protocolName } from '../cluster/status/protocol-name.js';
+import { localListenersOrEmpty } from '../cluster/status/local-listeners.js';
+import { normaliseProtocol } from '../cluster/status/protocol-name.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 
@@ -13,7 +13,7 @@ export default class CheckProtocolListener extends BaseCommand<typeof CheckProto
   static override summary = 'Fails when the node has no listener for the given protocol';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override args = { protocol: text('amqp, amqps, mqtt, stomp, http, stream, …') };
   static override examples = ['rabbitctl -n rabbit@mq1 check_protocol_listener amqp'];
@@ -23,19 +23,19 @@ export default class CheckProtocolListener extends BaseCommand<typeof CheckProto
   }
 
   async run(): Promise<Result> {
-    const { node, face } = this.context;
-    const { protocol: typed } = this.args;
-    const protocol = protocolName(typed);
+    const { node, outputFormat } = this.context;
+    const { protocol: protocolArg } = this.args;
+    const protocol = normaliseProtocol(protocolArg);
     // Since 4.1.1 the server reads a comma as "any of these", and it fails on non-ASCII characters. No protocol name
     // contains either.
-    const asked = typed.replace(/[^ -~]|,/g, '?');
-    const verdict = await healthCheckIfAny(node.api, path`health/checks/protocol-listener/${asked}`);
+    const safeProtocol = protocolArg.replace(/[^ -~]|,/g, '?');
+    const verdict = await healthCheckIfSupported(node.api, path`health/checks/protocol-listener/${safeProtocol}`);
     if (verdict === undefined) throw new NotOverHttp('before 3.8.10 HTTP has no protocol check');
     if (!verdict.ok) {
-      const [listeners, { rabbitmq }] = await Promise.all([toldListeners(node), this.version()]);
+      const [listeners, { rabbitmq }] = await Promise.all([localListenersOrEmpty(node), this.version()]);
       // The check's response names the protocols even to users who may not list the listeners.
-      const inAnswer = Array.isArray(verdict.answer.protocols) ? verdict.answer.protocols.map(String) : [];
-      const protocols = listeners.length > 0 ? listeners.map(({ protocol = '' }) => protocol) : inAnswer;
+      const reportedProtocols = Array.isArray(verdict.answer.protocols) ? verdict.answer.protocols.map(String) : [];
+      const protocols = listeners.length > 0 ? listeners.map(({ protocol = '' }) => protocol) : reportedProtocols;
       const found = protocols.toSorted().join(', ');
       throw new CheckFailed(
         `No listener for protocol ${protocol} is active on node ${node.name}. Found listeners for the following protocols: ${found}`,
@@ -45,7 +45,7 @@ export default class CheckProtocolListener extends BaseCommand<typeof CheckProto
         },
       );
     }
-    if (face === 'json') return value({ result: 'ok', node: node.name, protocol });
+    if (outputFormat === 'json') return value({ result: 'ok', node: node.name, protocol });
     return value(`A listener for protocol ${protocol} is running on node ${node.name}.`);
   }
 }

@@ -1,6 +1,6 @@
 import { getOverview } from '../api/overview.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { heardOverHttp } from '../cluster/http-cannot-answer.js';
+import { fallBackIfDisconnected } from '../cluster/http-cannot-answer.js';
 import { type Result, value } from '../format/result.js';
 
 export default class CheckRunning extends BaseCommand<typeof CheckRunning> {
@@ -8,7 +8,7 @@ export default class CheckRunning extends BaseCommand<typeof CheckRunning> {
   static override summary = 'Fails when RabbitMQ is not fully booted on the node';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 check_running'];
 
@@ -19,7 +19,7 @@ export default class CheckRunning extends BaseCommand<typeof CheckRunning> {
   // The management listener opens at the end of the boot. While it is closed, the node tool distinguishes booting from
   // stopped.
   async run(): Promise<Result> {
-    await heardOverHttp(getOverview(this.node.api));
+    await fallBackIfDisconnected(getOverview(this.node.api));
     return value(`RabbitMQ on node ${this.node.name} is fully booted and running`);
   }
 }

@@ -1,4 +1,4 @@
-import { healthCheckIfAny } from '../api/health.js';
+import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { listVhosts } from '../api/vhosts.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
@@ -11,7 +11,7 @@ export default class CheckVirtualHosts extends BaseCommand<typeof CheckVirtualHo
   static override summary = 'Fails when a virtual host is down on the node';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 check_virtual_hosts'];
 
@@ -20,10 +20,10 @@ export default class CheckVirtualHosts extends BaseCommand<typeof CheckVirtualHo
   }
 
   async run(): Promise<Result> {
-    const { node, face, flags } = this.context;
+    const { node, outputFormat, flags } = this.context;
     const down = await downVhosts(node);
     if (down.length === 0) {
-      if (face === 'json') return value({ result: 'ok' });
+      if (outputFormat === 'json') return value({ result: 'ok' });
       return flags.silent ? nothing : value(`Node ${node.name} reported all vhosts as running`);
     }
     const message = `Some virtual hosts on node ${node.name} are down:\n${down.join('\n')}`;
@@ -36,10 +36,10 @@ export default class CheckVirtualHosts extends BaseCommand<typeof CheckVirtualHo
  * the list of virtual hosts.
  */
 async function downVhosts({ api, name }: Node): Promise<readonly string[]> {
-  const verdict = await healthCheckIfAny(api, path`health/checks/virtual-hosts`);
+  const verdict = await healthCheckIfSupported(api, path`health/checks/virtual-hosts`);
   if (verdict?.ok === true) return [];
-  const listed = verdict?.answer['virtual-hosts'];
-  if (Array.isArray(listed) && listed.length > 0) return listed.map(String);
+  const reported = verdict?.answer['virtual-hosts'];
+  if (Array.isArray(reported) && reported.length > 0) return reported.map(String);
   if (verdict !== undefined) {
     throw new CheckFailed(
       `${name} reports virtual hosts as down: ${String(verdict.answer.reason ?? 'no names given')}`,

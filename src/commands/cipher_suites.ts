@@ -6,7 +6,7 @@ export default class CipherSuites extends NodeToolCommand<typeof CipherSuites> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Lists the cipher suites of the node';
   static override readonly tool = 'rabbitmq-diagnostics';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override flags = {
     format: option('openssl, erlang or map'),

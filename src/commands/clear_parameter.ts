@@ -1,4 +1,4 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { deleteParameter } from '../api/parameters.js';
 import { noSuchParameter } from '../api/refused.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
@@ -23,7 +23,7 @@ export default class ClearParameter extends BaseCommand<typeof ClearParameter> {
   async run(): Promise<Result> {
     const { component_name: component, name } = this.args;
     const { vhost } = this.flags;
-    await orNotFound(deleteParameter(this.cluster.api, { component, vhost, name }), noSuchParameter);
+    await mapNotFound(deleteParameter(this.cluster.api, { component, vhost, name }), noSuchParameter);
     return nothing;
   }
 }

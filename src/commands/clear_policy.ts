@@ -1,4 +1,4 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { deletePolicy } from '../api/policies.js';
 import { noSuchParameter } from '../api/refused.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
@@ -18,7 +18,7 @@ export default class ClearPolicy extends BaseCommand<typeof ClearPolicy> {
   }
 
   async run(): Promise<Result> {
-    await orNotFound(deletePolicy(this.cluster.api, this.flags.vhost, this.args.name), noSuchParameter);
+    await mapNotFound(deletePolicy(this.cluster.api, this.flags.vhost, this.args.name), noSuchParameter);
     return nothing;
   }
 }

@@ -1,9 +1,9 @@
 import { isFound } from '../api/is-found.js';
-import { missingForPermission } from '../api/missing-for-permission.js';
+import { checkUserAndVhost } from '../api/missing-for-permission.js';
 import { deleteTopicPermissions } from '../api/topic-permissions.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { optional, text, vhost } from '../cli/input.js';
-import { has } from '../cluster/capabilities.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class ClearTopicPermissions extends BaseCommand<typeof ClearTopicPermissions> {
@@ -28,8 +28,8 @@ export default class ClearTopicPermissions extends BaseCommand<typeof ClearTopic
     const { api } = this.cluster;
     if (await isFound(deleteTopicPermissions(api, flags.vhost, args.username, args.exchange))) return nothing;
     // There were no permissions to clear, which is not an error.
-    if (has((await this.version()).rabbitmq, 'clear_permissions_of_nobody')) return nothing;
-    await missingForPermission(api, { user: args.username, vhost: flags.vhost });
+    if (hasFeature((await this.version()).rabbitmq, 'clear_permissions_of_nobody')) return nothing;
+    await checkUserAndVhost(api, { user: args.username, vhost: flags.vhost });
     return nothing;
   }
 }

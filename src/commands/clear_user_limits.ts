@@ -1,10 +1,10 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { deleteUserLimit, listUserLimits } from '../api/limits.js';
 import { noSuchUser } from '../api/no-such-user.js';
 import { getUser } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
-import { orNoUserLimits } from '../cluster/or-no-user-limits.js';
+import { explainUnsupportedUserLimits } from '../cluster/or-no-user-limits.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class ClearUserLimits extends BaseCommand<typeof ClearUserLimits> {
@@ -27,10 +27,10 @@ export default class ClearUserLimits extends BaseCommand<typeof ClearUserLimits>
   async run(): Promise<Result> {
     const { api } = this.cluster;
     const { username, 'limit_type|all': limit } = this.args;
-    await orNotFound(getUser(api, username), noSuchUser(username, 69));
-    const [limited] = await orNoUserLimits(listUserLimits(api, username), this.version);
-    const set = Object.keys(limited?.value ?? {});
-    for (const name of set.filter((name) => limit === 'all' || limit === name)) {
+    await mapNotFound(getUser(api, username), noSuchUser(username, 69));
+    const [userLimits] = await explainUnsupportedUserLimits(listUserLimits(api, username), this.version);
+    const limitNames = Object.keys(userLimits?.value ?? {});
+    for (const name of limitNames.filter((name) => limit === 'all' || limit === name)) {
       await deleteUserLimit(api, username, name);
     }
     return nothing;

@@ -1,4 +1,4 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { deleteVhostLimits } from '../api/limits.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { vhost } from '../cli/input.js';
@@ -17,7 +17,7 @@ export default class ClearVhostLimits extends BaseCommand<typeof ClearVhostLimit
   }
 
   async run(): Promise<Result> {
-    await orNotFound(
+    await mapNotFound(
       deleteVhostLimits(this.cluster.api, this.flags.vhost),
       (cause) => new DataError(`virtual host "${this.flags.vhost}" has no limits`, { exitCode: 69, cause }),
     );

@@ -2,7 +2,7 @@ import { listClientConnections } from '../api/client-connections.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, integer, text, vhost } from '../cli/input.js';
 import { okValue } from '../cli/ok-value.js';
-import { has } from '../cluster/capabilities.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import { closeConnections } from '../cluster/close-connections.js';
 import { DataError, NotOverHttp, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
@@ -42,7 +42,7 @@ export default class CloseAllConnections extends BaseCommand<typeof CloseAllConn
       throw new UsageError('--global applies to one node, but no node was given', {
         hint: 'Specify the node with -n.',
       });
-    if (!has((await version()).rabbitmq, 'connections_listed_at_once')) {
+    if (!hasFeature((await version()).rabbitmq, 'connections_listed_at_once')) {
       if (!settings.apiOnly.value) throw new NotOverHttp('HTTP does not list new connections immediately');
       note('HTTP does not list connections opened in the last few seconds: they stay open.');
     }

@@ -1,5 +1,5 @@
-import { listConnectionsOf } from '../api/client-connections.js';
-import { orNotFound } from '../api/is-found.js';
+import { listUserConnections } from '../api/client-connections.js';
+import { mapNotFound } from '../api/is-found.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { closeConnections } from '../cluster/close-connections.js';
@@ -21,7 +21,7 @@ export default class CloseAllUserConnections extends BaseCommand<typeof CloseAll
     const { signal } = this.context;
     const { username, explanation } = this.args;
     await closeConnections(this.cluster.api, {
-      list: () => orNotFound(listConnectionsOf(this.cluster.api, username), notBefore),
+      list: () => mapNotFound(listUserConnections(this.cluster.api, username), unsupportedError),
       explanation,
       signal,
     });
@@ -29,4 +29,4 @@ export default class CloseAllUserConnections extends BaseCommand<typeof CloseAll
   }
 }
 
-const notBefore = () => new NotOverHttp('HTTP does not list the connections of a user before 3.10.8');
+const unsupportedError = () => new NotOverHttp('HTTP does not list the connections of a user before 3.10.8');

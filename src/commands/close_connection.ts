@@ -1,4 +1,4 @@
-import { checkReason, closeClientConnection } from '../api/client-connections.js';
+import { checkCloseReason, closeClientConnection } from '../api/client-connections.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { DataError, NotOverHttp } from '../errors.js';
@@ -21,9 +21,9 @@ export default class CloseConnection extends BaseCommand<typeof CloseConnection>
   async run(): Promise<Result> {
     const { connection_pid: connection, explanation } = this.args;
     if (/^<.*>$/.test(connection)) throw new NotOverHttp('HTTP does not support pids');
-    checkReason(explanation);
-    const known = connection !== '' && closeClientConnection(this.cluster.api, connection, explanation);
-    if (!(await known))
+    checkCloseReason(explanation);
+    const closed = connection !== '' && closeClientConnection(this.cluster.api, connection, explanation);
+    if (!(await closed))
       throw new DataError(`there is no connection "${connection}", and it is not a valid pid`, { exitCode: 69 });
     return nothing;
   }

@@ -11,7 +11,7 @@ export default class ClusterStatus extends BaseCommand<typeof ClusterStatus> {
     'Shows cluster members, running nodes, versions, alarms, partitions, listeners and feature flags';
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override timeout = 60;
   static override examples = [
@@ -24,13 +24,13 @@ export default class ClusterStatus extends BaseCommand<typeof ClusterStatus> {
   }
 
   async run(): Promise<Result> {
-    const { node, cluster, settings, face, note } = this.context;
-    if (face === 'erlang' && !settings.apiOnly.value) throw new NotOverHttp('HTTP has no listener records');
+    const { node, cluster, settings, outputFormat, note } = this.context;
+    if (outputFormat === 'erlang' && !settings.apiOnly.value) throw new NotOverHttp('HTTP has no listener records');
     const status = await gatherClusterStatus(node, cluster);
-    if (face === 'erlang') return value(clusterStatusTerm(status));
+    if (outputFormat === 'erlang') return value(clusterStatusTerm(status));
     const [gap] = status.gaps;
     if (gap !== undefined && !settings.apiOnly.value) throw new NotOverHttp(gap);
     for (const line of status.gaps) note(`Not available over HTTP: ${line}.`);
-    return value(face === 'json' ? clusterStatusJson(status) : clusterStatusText(status));
+    return value(outputFormat === 'json' ? clusterStatusJson(status) : clusterStatusText(status));
   }
 }

@@ -6,7 +6,7 @@ export default class ConsumeEventStream extends NodeToolCommand<typeof ConsumeEv
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Streams internal events of the node until Ctrl-C';
   static override readonly tool = 'rabbitmq-diagnostics';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override flags = {
     duration: integer('seconds to stream for', undefined, 'd'),
@@ -16,6 +16,6 @@ export default class ConsumeEventStream extends NodeToolCommand<typeof ConsumeEv
 
   // A timeout from the environment or the config file does not apply to an endless command.
   override async run(): Promise<Result> {
-    return this.ownTool({ endless: true });
+    return this.nodeTool({ endless: true });
   }
 }

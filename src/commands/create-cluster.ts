@@ -3,7 +3,7 @@ import { BaseCommand } from '../cli/base-command.js';
 import { clusterArguments, createClusterFlags } from '../cli/node-operation-options.js';
 import { FileError } from '../errors.js';
 import type { Result } from '../format/result.js';
-import { checkAskedOfNode } from '../operations/asked-node.js';
+import { validateNodeInput } from '../operations/asked-node.js';
 
 export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
   static override readonly section = 'whole_cluster';
@@ -11,7 +11,7 @@ export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
     'Creates a cluster: checks the nodes, joins each to the first, and verifies that they see each other';
   static override args = clusterArguments;
   static override flags = createClusterFlags;
-  static override stopsInOrder = true;
+  static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
@@ -23,7 +23,7 @@ export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
 
   override validate(): void {
     const { args, flags } = this;
-    checkAskedOfNode('create-cluster', args.node, flags);
+    validateNodeInput('create-cluster', args.node, flags);
     for (const file of [flags.definitions, flags['admin-password-file'], flags['guest-password-file']]) {
       if (file !== undefined && !existsSync(file)) throw new FileError(`there is no file ${file}`, { exitCode: 66 });
     }

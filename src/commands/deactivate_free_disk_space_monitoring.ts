@@ -7,9 +7,9 @@ export default class DeactivateFreeDiskSpaceMonitoring extends NodeToolCommand<
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Stops free disk space monitoring on the node';
   static override readonly tool = 'rabbitmq-diagnostics';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
-  static override changes = true;
+  static override modifiesNode = true;
   static override flags = { unit: option('accepted and ignored, as in the node tool') };
   static override examples = ['rabbitctl -n rabbit@mq1 deactivate_free_disk_space_monitoring'];
 }

@@ -1,9 +1,9 @@
 import { bind } from '../api/bindings.js';
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
-import { typedObject } from '../api/typed-object.js';
+import { parseObjectArgument } from '../api/typed-object.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { bindingFlags, requireEnds } from '../cli/binding-input.js';
+import { bindingFlags, requireSourceAndDestination } from '../cli/binding-input.js';
 import { DataError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -17,7 +17,7 @@ export default class DeclareBinding extends BaseCommand<typeof DeclareBinding> {
   ];
 
   override validate(): void {
-    requireEnds(this.flags);
+    requireSourceAndDestination(this.flags);
   }
 
   override banner(): Banner {
@@ -28,7 +28,7 @@ export default class DeclareBinding extends BaseCommand<typeof DeclareBinding> {
   async run(): Promise<Result> {
     const { cluster, flags } = this;
     const { vhost, source = '', destination = '' } = flags;
-    const table = flags.arguments === undefined ? {} : typedObject(flags.arguments, 'arguments');
+    const table = flags.arguments === undefined ? {} : parseObjectArgument(flags.arguments, 'arguments');
     if (flags['routing-key']?.includes('~') && Object.keys(table).length > 0) {
       throw new DataError('a binding with arguments and ~ in its routing key cannot be created over HTTP', {
         hint: 'RabbitMQ would create the binding, but could then no longer list any bindings.',
@@ -42,7 +42,7 @@ export default class DeclareBinding extends BaseCommand<typeof DeclareBinding> {
         arguments: table,
       },
     );
-    await orNotFound(put, (cause) =>
+    await mapNotFound(put, (cause) =>
       cause.message === 'vhost_not_found' ? noSuchVhost(vhost)(cause) : new DataError(cause.message, { cause }),
     );
     return nothing;

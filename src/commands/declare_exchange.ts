@@ -1,7 +1,7 @@
 import { declareExchange } from '../api/topology.js';
-import { typedObject } from '../api/typed-object.js';
+import { parseObjectArgument } from '../api/typed-object.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { flag, option, ours, text, vhost } from '../cli/input.js';
+import { flag, option, rabbitctlOnly, text, vhost } from '../cli/input.js';
 import { checkNewName, declareFlags } from '../cli/topology-input.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -11,8 +11,8 @@ export default class DeclareExchange extends BaseCommand<typeof DeclareExchange>
   static override args = { name: text('name of the exchange') };
   static override flags = {
     vhost,
-    type: ours({ ...option('direct, fanout, topic, headers, or a type from a plugin; direct by default') }),
-    internal: ours(flag('only other exchanges can publish to it')),
+    type: rabbitctlOnly({ ...option('direct, fanout, topic, headers, or a type from a plugin; direct by default') }),
+    internal: rabbitctlOnly(flag('only other exchanges can publish to it')),
     ...declareFlags,
   };
   static override examples = ['rabbitctl declare_exchange events -p shop --type topic'];
@@ -30,7 +30,7 @@ export default class DeclareExchange extends BaseCommand<typeof DeclareExchange>
     await declareExchange(cluster.api, flags.vhost, args.name, {
       ...{ type: flags.type ?? 'direct', internal: flags.internal },
       ...{ durable: flags.durable, auto_delete: flags['auto-delete'] },
-      arguments: flags.arguments === undefined ? {} : typedObject(flags.arguments, 'arguments'),
+      arguments: flags.arguments === undefined ? {} : parseObjectArgument(flags.arguments, 'arguments'),
     });
     return nothing;
   }

@@ -1,9 +1,9 @@
 import { declareQueue } from '../api/topology.js';
-import { typedObject } from '../api/typed-object.js';
+import { parseObjectArgument } from '../api/typed-object.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { oneOf, ours, text, vhost, withDefault } from '../cli/input.js';
+import { oneOf, rabbitctlOnly, text, vhost, withDefault } from '../cli/input.js';
 import { checkNewName, declareFlags } from '../cli/topology-input.js';
-import { ignoredArguments } from '../cluster/ignored-arguments.js';
+import { ignoredArgumentWarnings } from '../cluster/ignored-arguments.js';
 import { UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -18,7 +18,7 @@ export default class DeclareQueue extends BaseCommand<typeof DeclareQueue> {
   static override readonly section = 'queues_and_messages';
   static override summary = 'Declares a queue; if it exists, its properties must match';
   static override args = { name: text('name of the queue') };
-  static override flags = { vhost, 'queue-type': ours(queueType), ...declareFlags };
+  static override flags = { vhost, 'queue-type': rabbitctlOnly(queueType), ...declareFlags };
   static override examples = [
     'rabbitctl declare_queue orders -p shop --queue-type quorum',
     'rabbitctl declare_queue scratch --auto-delete --arguments \'{"x-expires":60000}\'',
@@ -34,17 +34,17 @@ export default class DeclareQueue extends BaseCommand<typeof DeclareQueue> {
 
   async run(): Promise<Result> {
     const { cluster, args, flags, note } = this.context;
-    const typed = flags.arguments === undefined ? {} : typedObject(flags.arguments, 'arguments');
+    const queueArguments = flags.arguments === undefined ? {} : parseObjectArgument(flags.arguments, 'arguments');
     const type = flags['queue-type'];
-    const other = typed['x-queue-type'];
-    if (type !== undefined && other !== undefined && other !== type) {
-      throw new UsageError(`--queue-type ${type} conflicts with x-queue-type ${other} in --arguments`);
+    const argumentType = queueArguments['x-queue-type'];
+    if (type !== undefined && argumentType !== undefined && argumentType !== type) {
+      throw new UsageError(`--queue-type ${type} conflicts with x-queue-type ${argumentType} in --arguments`);
     }
     await declareQueue(cluster.api, flags.vhost, args.name, {
       ...{ durable: flags.durable, auto_delete: flags['auto-delete'] },
-      arguments: type === undefined ? typed : { ...typed, 'x-queue-type': type },
+      arguments: type === undefined ? queueArguments : { ...queueArguments, 'x-queue-type': type },
     });
-    for (const warning of ignoredArguments(Object.keys(typed))) note(warning);
+    for (const warning of ignoredArgumentWarnings(Object.keys(queueArguments))) note(warning);
     return nothing;
   }
 }

@@ -1,9 +1,9 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { checkGiven, encryptionFlags, encryptionOf, passphrase } from '../cli/encryption-input.js';
-import { clearText, encryptedText } from '../cli/erlang-input.js';
+import { checkEncryptionFlags, encryptionFlags, passphrase, resolveEncryption } from '../cli/encryption-input.js';
+import { extractCiphertext, formatPlaintext } from '../cli/erlang-input.js';
 import { text } from '../cli/input.js';
 import { okValue } from '../cli/ok-value.js';
-import { decryptedTerm } from '../cluster/decrypted-term.js';
+import { decryptTerm } from '../cluster/decrypted-term.js';
 import type { Result } from '../format/result.js';
 
 export default class DecryptConfValue extends BaseCommand<typeof DecryptConfValue> {
@@ -15,8 +15,8 @@ export default class DecryptConfValue extends BaseCommand<typeof DecryptConfValu
   static override examples = ['rabbitctl decrypt_conf_value "$ENCRYPTED" "$PASSPHRASE"'];
 
   override validate(): void {
-    checkGiven(this.flags);
-    encryptedText(this.args.value);
+    checkEncryptionFlags(this.flags);
+    extractCiphertext(this.args.value);
   }
 
   override banner(): Banner {
@@ -24,9 +24,9 @@ export default class DecryptConfValue extends BaseCommand<typeof DecryptConfValu
   }
 
   async run(): Promise<Result> {
-    const { args, flags, face, readSecret, version, cluster } = this.context;
+    const { args, flags, outputFormat, readSecret, version, cluster } = this.context;
     const passphrase = args.passphrase ?? (await readSecret('Passphrase: '));
-    const clear = decryptedTerm(encryptedText(args.value), passphrase, await encryptionOf(flags, version));
-    return okValue({ cluster, face }, clearText(clear), clear);
+    const decrypted = decryptTerm(extractCiphertext(args.value), passphrase, await resolveEncryption(flags, version));
+    return okValue({ cluster, outputFormat }, formatPlaintext(decrypted), decrypted);
   }
 }

@@ -1,12 +1,19 @@
-import { type Binding, bindingsBetween, type Ends, listBindings, sameArguments, unbind } from '../api/bindings.js';
-import { isFound, orNone, orNotFound } from '../api/is-found.js';
+import {
+  type Binding,
+  type BindingEnds,
+  bindingsBetween,
+  listBindings,
+  sameArguments,
+  unbind,
+} from '../api/bindings.js';
+import { emptyIfNotFound, isFound, mapNotFound } from '../api/is-found.js';
 import { printJson } from '../api/json.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
-import { typedObject } from '../api/typed-object.js';
+import { parseObjectArgument } from '../api/typed-object.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { bindingFlags, refuseDefaultExchange, requireEnds } from '../cli/binding-input.js';
-import { type Doomed, deleteMatches } from '../cli/delete-matches.js';
-import { ours, withDefault } from '../cli/input.js';
+import { bindingFlags, refuseDefaultExchange, requireSourceAndDestination } from '../cli/binding-input.js';
+import { type DeletionTarget, deleteMatches } from '../cli/delete-matches.js';
+import { rabbitctlOnly, withDefault } from '../cli/input.js';
 import { idempotently, pattern } from '../cli/topology-input.js';
 import { DataError, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
@@ -23,7 +30,7 @@ export default class DeleteBinding extends BaseCommand<typeof DeleteBinding> {
       ...withDefault(bindingFlags['destination-type'], undefined),
       description: 'queue or exchange; default queue, or both with --pattern and no --destination',
     },
-    pattern: ours({
+    pattern: rabbitctlOnly({
       ...pattern,
       description: 'regular expression for routing keys; --source and --destination narrow the match',
     }),
@@ -37,7 +44,7 @@ export default class DeleteBinding extends BaseCommand<typeof DeleteBinding> {
   override validate(): void {
     const { flags } = this;
     if (flags.pattern === undefined) {
-      requireEnds(flags);
+      requireSourceAndDestination(flags);
       return;
     }
     refuseDefaultExchange(flags.source);
@@ -59,28 +66,28 @@ export default class DeleteBinding extends BaseCommand<typeof DeleteBinding> {
     const { vhost, source = '', destination = '' } = flags;
     const type = flags['destination-type'] ?? (flags.destination === undefined ? undefined : 'queue');
     if (flags.pattern !== undefined) {
-      const all = await orNotFound(listBindings(api, vhost), noSuchVhost(vhost));
-      const doomed = all
+      const all = await mapNotFound(listBindings(api, vhost), noSuchVhost(vhost));
+      const matches = all
         .filter((binding) => binding.source !== '' && flags.pattern?.test(binding.routing_key ?? ''))
         .filter((binding) => flags.source === undefined || binding.source === source)
         .filter((binding) => flags.destination === undefined || binding.destination === destination)
         .filter((binding) => type === undefined || binding.destination_type === type)
-        .map((binding): Doomed => {
+        .map((binding): DeletionTarget => {
           const ends = endsOf(vhost, binding);
           const remove = () => unbind(api, ends, binding.properties_key ?? '~');
-          return { shown: shownOf(binding), row: rowOf(binding), remove };
+          return { shown: describeBinding(binding), row: rowOf(binding), remove };
         });
-      return deleteMatches({ flags, note, confirm }, ['binding', 'bindings'], columns, doomed);
+      return deleteMatches({ flags, note, confirm }, ['binding', 'bindings'], columns, matches);
     }
-    const ends: Ends = { vhost, source, destination, destination_type: type ?? 'queue' };
-    const between = await orNone(api, bindingsBetween(api, ends));
-    const table = flags.arguments === undefined ? {} : typedObject(flags.arguments, 'arguments');
-    const sameKey = between.filter(({ routing_key }) => routing_key === (flags['routing-key'] ?? ''));
+    const ends: BindingEnds = { vhost, source, destination, destination_type: type ?? 'queue' };
+    const existing = await emptyIfNotFound(api, bindingsBetween(api, ends));
+    const table = flags.arguments === undefined ? {} : parseObjectArgument(flags.arguments, 'arguments');
+    const sameKey = existing.filter(({ routing_key }) => routing_key === (flags['routing-key'] ?? ''));
     const found = sameKey.find((binding) => sameArguments(binding.arguments ?? {}, table));
     if (found?.properties_key !== undefined) {
       if (flags['dry-run'] || (await isFound(unbind(api, ends, found.properties_key)))) return nothing;
     }
-    if (!flags.idempotently) throw notBound(flags['routing-key'] ?? '', sameKey, between);
+    if (!flags.idempotently) throw noSuchBindingError(flags['routing-key'] ?? '', sameKey, existing);
     return nothing;
   }
 }
@@ -92,20 +99,22 @@ const rowOf = ({ source = '', destination = '', destination_type = '', routing_k
   new AmqpTable((binding.arguments ?? {}) as Properties),
 ];
 
-const endsOf = (vhost: string, { source = '', destination = '', destination_type }: Binding): Ends => ({
+const endsOf = (vhost: string, { source = '', destination = '', destination_type }: Binding): BindingEnds => ({
   ...{ vhost, source, destination },
   destination_type: destination_type === 'exchange' ? 'exchange' : 'queue',
 });
 
-const shownOf = ({ source, destination, destination_type, routing_key }: Binding): string =>
+const describeBinding = ({ source, destination, destination_type, routing_key }: Binding): string =>
   `${JSON.stringify(source)} → ${destination_type} ${JSON.stringify(destination)} with key ${JSON.stringify(routing_key)}`;
 
 /** Builds the error for a missing binding. The hint lists existing bindings that the user may have meant. */
-function notBound(key: string, sameKey: readonly Binding[], between: readonly Binding[]): DataError {
-  const others = between.length === 0 ? undefined : between.map(({ routing_key }) => JSON.stringify(routing_key));
+function noSuchBindingError(key: string, sameKey: readonly Binding[], existing: readonly Binding[]): DataError {
+  const routingKeys =
+    existing.length === 0 ? undefined : existing.map(({ routing_key }) => JSON.stringify(routing_key));
   const hint =
     sameKey.length > 0
       ? `${sameKey.length === 1 ? 'a binding exists' : 'bindings exist'} with different arguments: ${sameKey.map((binding) => printJson(binding.arguments ?? {})).join(', ')}`
-      : others && `existing routing keys: ${others.slice(0, 10).join(', ')}${others.length > 10 ? ', …' : ''}`;
+      : routingKeys &&
+        `existing routing keys: ${routingKeys.slice(0, 10).join(', ')}${routingKeys.length > 10 ? ', …' : ''}`;
   return new DataError(`There is no such binding with routing key "${key}"`, hint === undefined ? {} : { hint });
 }

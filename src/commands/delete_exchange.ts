@@ -1,10 +1,10 @@
-import { isFound, orNotFound } from '../api/is-found.js';
+import { isFound, mapNotFound } from '../api/is-found.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
 import { deleteExchange, getExchange, listExchangeNames } from '../api/topology.js';
 import { whoAmI } from '../api/who-am-i.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { type Doomed, deleteMatches } from '../cli/delete-matches.js';
-import { optional, ours, text, vhost } from '../cli/input.js';
+import { type DeletionTarget, deleteMatches } from '../cli/delete-matches.js';
+import { optional, rabbitctlOnly, text, vhost } from '../cli/input.js';
 import { idempotently, pattern } from '../cli/topology-input.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { DataError, UsageError } from '../errors.js';
@@ -18,7 +18,7 @@ export default class DeleteExchange extends BaseCommand<typeof DeleteExchange> {
   static override args = { name: optional(text('name of the exchange')) };
   static override flags = {
     vhost,
-    pattern: ours({
+    pattern: rabbitctlOnly({
       ...pattern,
       description: 'regular expression for exchange names; built-in exchanges never match',
     }),
@@ -49,25 +49,25 @@ export default class DeleteExchange extends BaseCommand<typeof DeleteExchange> {
       return nothing;
     }
     const { api } = cluster;
-    const names = await orNotFound(listExchangeNames(api, flags.vhost), noSuchVhost(flags.vhost));
+    const names = await mapNotFound(listExchangeNames(api, flags.vhost), noSuchVhost(flags.vhost));
     const found = names.filter((name) => !/^(?:$|amq\.)/.test(name) && flags.pattern?.test(name));
-    const doomed = found.map(
-      (name): Doomed => ({
+    const matches = found.map(
+      (name): DeletionTarget => ({
         ...{ shown: JSON.stringify(name), row: [name] },
         remove: () => deleteExchange(api, flags.vhost, name),
       }),
     );
-    return deleteMatches({ flags, note, confirm }, ['exchange', 'exchanges'], ['name'], doomed);
+    return deleteMatches({ flags, note, confirm }, ['exchange', 'exchanges'], ['name'], matches);
   }
 }
 
-interface Asked {
+interface DeleteExchangeFlags {
   readonly vhost: string;
   readonly idempotently: boolean;
   readonly 'dry-run': boolean;
 }
 
-async function deleteOne({ api }: Cluster, { vhost, ...flags }: Asked, name: string): Promise<void> {
+async function deleteOne({ api }: Cluster, { vhost, ...flags }: DeleteExchangeFlags, name: string): Promise<void> {
   const request = flags['dry-run'] ? getExchange(api, vhost, name) : deleteExchange(api, vhost, name);
   if (await isFound(request)) return;
   // Rule out a wrong path prefix, for which RabbitMQ returns the same 404.

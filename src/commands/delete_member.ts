@@ -1,8 +1,8 @@
 import { deleteMember } from '../api/quorum-queues.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
-import { has } from '../cluster/capabilities.js';
-import { orRefusedByQueue } from '../cluster/quorum-refusals.js';
+import { hasFeature } from '../cluster/capabilities.js';
+import { explainQuorumRefusal } from '../cluster/quorum-refusals.js';
 import { DataError, NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -23,9 +23,11 @@ export default class DeleteMember extends BaseCommand<typeof DeleteMember> {
     const { api } = this.cluster;
     const { queue, node } = this.args;
     const { vhost } = this.flags;
-    if (!has((await version()).rabbitmq, 'quorum_members_over_http'))
+    if (!hasFeature((await version()).rabbitmq, 'quorum_members_over_http'))
       throw new NotOverHttp('HTTP cannot remove members before 3.12');
-    await orRefusedByQueue(deleteMember(api, { vhost, queue }, node), { queue, vhost, version }).catch(doneIfNowhere);
+    await explainQuorumRefusal(deleteMember(api, { vhost, queue }, node), { queue, vhost, version }).catch(
+      ignoreNonMember,
+    );
     return nothing;
   }
 }
@@ -34,6 +36,6 @@ export default class DeleteMember extends BaseCommand<typeof DeleteMember> {
  * Ignores the error that the HTTP API of 4.3 returns for a node outside the cluster. The node tool succeeds in every
  * version, as there is no member to remove.
  */
-function doneIfNowhere(error: unknown): void {
+function ignoreNonMember(error: unknown): void {
   if (!(error instanceof DataError) || !/not a cluster member/.test(error.message)) throw error;
 }

@@ -1,10 +1,10 @@
 import { hasLineBreak } from '../api/exact-name.js';
-import { orNotFound } from '../api/is-found.js';
-import { deleteQueue, getQueue, readyMessages } from '../api/queues.js';
+import { mapNotFound } from '../api/is-found.js';
+import { countReadyMessages, deleteQueue, getQueue } from '../api/queues.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/input.js';
-import { asAnyone } from '../cluster/as-anyone.js';
-import { has } from '../cluster/capabilities.js';
+import { fallBackIfForbidden } from '../cluster/as-anyone.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import { DataError, NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 
@@ -38,14 +38,14 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
   }
 
   async run(): Promise<Result> {
-    const { settings, flags, face, note } = this.context;
+    const { settings, flags, outputFormat, note } = this.context;
     const { api } = this.cluster;
     const { queue_name: name } = this.args;
     const { vhost, force, 'if-empty': ifEmpty, 'if-unused': ifUnused } = flags;
     if (force) throw new NotOverHttp('HTTP cannot delete protected queues');
     if (hasLineBreak(name))
       throw new NotOverHttp('HTTP would drop the line break from the name and delete a different queue');
-    const queue = await orNotFound(asAnyone(api, getQueue(api, vhost, name)), notFound);
+    const queue = await mapNotFound(fallBackIfForbidden(api, getQueue(api, vhost, name)), notFound);
     if (queue.type === 'quorum') {
       const reason = 'HTTP does not report the current message count of a quorum queue';
       if (!settings.apiOnly.value) throw new NotOverHttp(reason);
@@ -53,18 +53,19 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
     }
     // Fetch the version first, so that a failed lookup cannot make a completed deletion look failed.
     const { rabbitmq } = await this.version();
-    const messages = queue.type === 'stream' ? 0 : (queue.messages_ready ?? (await readyMessages(api, vhost, name)));
+    const messages =
+      queue.type === 'stream' ? 0 : (queue.messages_ready ?? (await countReadyMessages(api, vhost, name)));
     try {
-      await orNotFound(asAnyone(api, deleteQueue(api, vhost, name, { ifEmpty, ifUnused })), notFound);
+      await mapNotFound(fallBackIfForbidden(api, deleteQueue(api, vhost, name, { ifEmpty, ifUnused })), notFound);
     } catch (error) {
       if (!(error instanceof DataError) || error.cause !== undefined) throw error;
       const isProtected = /protected queue/.test(error.message);
-      const exitCode = isProtected || has(rabbitmq, 'delete_queue_refused_with_64') ? 64 : 69;
+      const exitCode = isProtected || hasFeature(rabbitmq, 'delete_queue_refused_with_64') ? 64 : 69;
       throw new DataError(error.message, { exitCode, cause: error });
     }
-    const ready = has(rabbitmq, 'delete_queue_says_ready') ? 'ready ' : '';
+    const ready = hasFeature(rabbitmq, 'delete_queue_says_ready') ? 'ready ' : '';
     const done = `Queue was successfully deleted with ${messages} ${ready}messages`;
-    return value(face === 'json' ? { message: done } : done);
+    return value(outputFormat === 'json' ? { message: done } : done);
   }
 }
 

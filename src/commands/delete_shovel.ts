@@ -4,15 +4,15 @@ import { deleteParameter } from '../api/parameters.js';
 import { listShovels } from '../api/shovels.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/input.js';
-import { orPluginOff } from '../cluster/or-plugin-off.js';
+import { fallBackIfPluginDisabled } from '../cluster/or-plugin-off.js';
 import { CheckFailed, NotOverHttp, NotPermitted } from '../errors.js';
-import { nothing, type Result, silence } from '../format/result.js';
+import { noOutput, nothing, type Result } from '../format/result.js';
 
 export default class DeleteShovel extends BaseCommand<typeof DeleteShovel> {
   static override readonly section = 'plugin';
   static override summary = 'Deletes a dynamic shovel';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override args = { name: text('name of the shovel') };
   static override flags = { vhost, force: flag('delete it even if it is protected; since 4.0') };
   static override examples = ['rabbitctl -n rabbit@mq1 delete_shovel orders'];
@@ -22,26 +22,31 @@ export default class DeleteShovel extends BaseCommand<typeof DeleteShovel> {
   }
 
   async run(): Promise<Result> {
-    const { node, flags, face } = this.context;
+    const { node, flags, outputFormat } = this.context;
     const { name } = this.args;
     if (flags.force) throw new NotOverHttp('HTTP cannot delete a protected shovel');
-    const shovels = await orPluginOff('rabbitmq_shovel_management', orUnseen(listShovels(node.api)));
-    const runs = shovels?.some((shovel) => shovel.name === name && shovel.vhost === flags.vhost);
-    const defined = await isFound(deleteParameter(node.api, { component: 'shovel', vhost: flags.vhost, name }));
-    if (runs ?? defined) return face === 'json' ? silence : nothing;
+    const shovels = await fallBackIfPluginDisabled(
+      'rabbitmq_shovel_management',
+      unlessForbidden(listShovels(node.api)),
+    );
+    const wasRunning = shovels?.some((shovel) => shovel.name === name && shovel.vhost === flags.vhost);
+    const wasDefined = await isFound(deleteParameter(node.api, { component: 'shovel', vhost: flags.vhost, name }));
+    if (wasRunning ?? wasDefined) return outputFormat === 'json' ? noOutput : nothing;
     // Like rabbitmqctl: a shovel that was not running is reported as not found, although it has been deleted.
     throw new CheckFailed(
       `Shovel with the given name was not found on the target node '${node.name}' and/or virtual host '${flags.vhost}'.`,
       {
         node: node.name,
-        hint: defined ? 'The shovel was not running; its definition has been deleted.' : 'The shovel was not defined.',
+        hint: wasDefined
+          ? 'The shovel was not running; its definition has been deleted.'
+          : 'The shovel was not defined.',
       },
     );
   }
 }
 
 /** Returns undefined if listing is forbidden: a policymaker may delete a shovel but not see its status. */
-async function orUnseen<T>(list: Promise<T>): Promise<T | undefined> {
+async function unlessForbidden<T>(list: Promise<T>): Promise<T | undefined> {
   try {
     return await list;
   } catch (error) {

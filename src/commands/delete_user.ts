@@ -2,7 +2,7 @@ import { isProtectedUser } from '../api/change-user.js';
 import { deleteUser } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
-import { has } from '../cluster/capabilities.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import { NoSuchUser, NotFound, NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -27,7 +27,7 @@ export default class DeleteUser extends BaseCommand<typeof DeleteUser> {
         throw new NotOverHttp('HTTP cannot delete users with the tag protected', { cause: error });
       if (!(error instanceof NotFound)) throw error;
       const { rabbitmq } = await this.version();
-      if (has(rabbitmq, 'delete_unknown_user')) return nothing;
+      if (hasFeature(rabbitmq, 'delete_unknown_user')) return nothing;
       throw new NoSuchUser(`User "${args.username}" does not exist`, { cause: error });
     }
     return nothing;

@@ -1,5 +1,5 @@
 import { ApiRefused } from '../api/errors.js';
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
 import { deleteVhost } from '../api/vhosts.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
@@ -19,14 +19,18 @@ export default class DeleteVhost extends BaseCommand<typeof DeleteVhost> {
   }
 
   async run(): Promise<Result> {
-    const { cluster, args, face } = this.context;
+    const { cluster, args, outputFormat } = this.context;
     try {
-      await orNotFound(deleteVhost(cluster.api, args.vhost), noSuchVhost(args.vhost));
+      await mapNotFound(deleteVhost(cluster.api, args.vhost), noSuchVhost(args.vhost));
     } catch (error) {
       // 412 means protected from deletion, which rabbitmqctl reports as a data error.
       if (!(error instanceof ApiRefused) || error.status !== 412) throw error;
       const { message } = error;
-      throw new DataError(message, { exitCode: face === 'json' ? 69 : 65, details: { reason: message }, cause: error });
+      throw new DataError(message, {
+        exitCode: outputFormat === 'json' ? 69 : 65,
+        details: { reason: message },
+        cause: error,
+      });
     }
     return nothing;
   }

@@ -1,5 +1,5 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { flag, option, optional, ours, text } from '../cli/input.js';
+import { flag, option, optional, rabbitctlOnly, text } from '../cli/input.js';
 import type { ObjectKind } from '../cluster/definitions/object-kinds.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
@@ -17,8 +17,8 @@ export default class DiffDefinitions extends BaseCommand<typeof DiffDefinitions>
     second: optional(text('like FIRST; defaults to the cluster selected by -C or -n')),
   };
   static override flags = {
-    'ignore-passwords': ours(flag('ignore password hashes, which change each time a password is set')),
-    ignore: ours(option(`kinds to ignore, separated by commas: ${Object.keys(kinds).join(', ')}`)),
+    'ignore-passwords': rabbitctlOnly(flag('ignore password hashes, which change each time a password is set')),
+    ignore: rabbitctlOnly(option(`kinds to ignore, separated by commas: ${Object.keys(kinds).join(', ')}`)),
   };
   static override examples = [
     'rabbitctl diff-definitions backup.json prod',
@@ -27,19 +27,21 @@ export default class DiffDefinitions extends BaseCommand<typeof DiffDefinitions>
   ];
 
   override validate(): void {
-    ignored(this.flags.ignore);
+    parseIgnoredKinds(this.flags.ignore);
   }
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
     const { runDiff } = await import('../operations/definitions-diff.js');
-    return runDiff(this.context, ignored(this.flags.ignore));
+    return runDiff(this.context, parseIgnoredKinds(this.flags.ignore));
   }
 }
 
-function ignored(words: string | undefined): ReadonlySet<ObjectKind> {
-  const asked = words?.split(',').map((word) => word.trim()) ?? [];
-  const wrong = asked.find((word) => !Object.hasOwn(kinds, word));
-  if (wrong === undefined) return new Set(asked as ObjectKind[]);
-  throw new UsageError(`--ignore: unknown kind ${wrong}`, { hint: `Valid kinds: ${Object.keys(kinds).join(', ')}.` });
+function parseIgnoredKinds(words: string | undefined): ReadonlySet<ObjectKind> {
+  const requested = words?.split(',').map((word) => word.trim()) ?? [];
+  const unknownKind = requested.find((word) => !Object.hasOwn(kinds, word));
+  if (unknownKind === undefined) return new Set(requested as ObjectKind[]);
+  throw new UsageError(`--ignore: unknown kind ${unknownKind}`, {
+    hint: `Valid kinds: ${Object.keys(kinds).join(', ')}.`,
+  });
 }

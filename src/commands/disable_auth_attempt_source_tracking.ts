@@ -4,8 +4,8 @@ export default class DisableAuthAttemptSourceTracking extends NodeToolCommand<ty
   static override readonly section = 'configuration';
   static override summary = 'Stops tracking the source of login attempts';
   static override readonly tool = 'rabbitmq-diagnostics';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
-  static override changes = true;
+  static override modifiesNode = true;
   static override examples = ['rabbitctl -n rabbit@mq1 disable_auth_attempt_source_tracking'];
 }

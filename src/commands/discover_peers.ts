@@ -4,7 +4,7 @@ export default class DiscoverPeers extends NodeToolCommand<typeof DiscoverPeers>
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Shows the peers that the node finds through peer discovery';
   static override readonly tool = 'rabbitmq-diagnostics';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 discover_peers'];
 }

@@ -1,14 +1,14 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { drainNodeFlags, nodeArguments } from '../cli/node-operation-options.js';
 import type { Result } from '../format/result.js';
-import { checkAskedOfNode } from '../operations/asked-node.js';
+import { validateNodeInput } from '../operations/asked-node.js';
 
 export default class DrainNode extends BaseCommand<typeof DrainNode> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Drains a node if the cluster can spare it, waits until it is empty, and leaves it drained';
   static override args = nodeArguments;
   static override flags = drainNodeFlags;
-  static override stopsInOrder = true;
+  static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
@@ -19,7 +19,7 @@ export default class DrainNode extends BaseCommand<typeof DrainNode> {
   ];
 
   override validate(): void {
-    checkAskedOfNode('drain-node', this.args.node, this.flags);
+    validateNodeInput('drain-node', this.args.node, this.flags);
   }
 
   // Loads the implementation lazily.

@@ -4,8 +4,8 @@ export default class EnableAuthAttemptSourceTracking extends NodeToolCommand<typ
   static override readonly section = 'configuration';
   static override summary = 'Starts tracking the source of login attempts';
   static override readonly tool = 'rabbitmq-diagnostics';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
-  static override changes = true;
+  static override modifiesNode = true;
   static override examples = ['rabbitctl -n rabbit@mq1 enable_auth_attempt_source_tracking'];
 }

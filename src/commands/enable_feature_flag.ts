@@ -2,7 +2,7 @@ import { enableFeatureFlag, listFeatureFlags } from '../api/feature-flags.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, text } from '../cli/input.js';
-import { halfDone } from '../cluster/half-done.js';
+import { withPartialProgress } from '../cluster/half-done.js';
 import { DataError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -50,7 +50,7 @@ export default class EnableFeatureFlag extends BaseCommand<typeof EnableFeatureF
 
 /** Checks the opt-in on the client, like rabbitmqctl: the HTTP API enables experimental flags unconditionally. */
 async function enableOne(api: ManagementApi, name: string, optIn: boolean): Promise<void> {
-  const found = (await listFeatureFlags(api)).find((one) => one.name === name);
+  const found = (await listFeatureFlags(api)).find((candidate) => candidate.name === name);
   if (found === undefined) {
     throw new DataError(`Feature flag ${name} is not supported by the cluster`, {
       hint: 'list_feature_flags shows the supported flags.',
@@ -68,27 +68,30 @@ async function enableOne(api: ManagementApi, name: string, optIn: boolean): Prom
   } catch (error) {
     if (!(error instanceof DataError)) throw error;
     const message = `Feature flag ${name} cannot be enabled: ${error.message}`;
-    throw new DataError(message, { exitCode: codeOf(error), cause: error });
+    throw new DataError(message, { exitCode: exitCodeFor(error), cause: error });
   }
 }
 
 /** HTTP has no "all", so this enables the remaining stable flags one by one, as the server would. */
 async function enableAll(api: ManagementApi): Promise<void> {
-  const wanted = (await listFeatureFlags(api)).filter(
+  const pending = (await listFeatureFlags(api)).filter(
     ({ state, stability = 'stable' }) => state !== 'enabled' && stability === 'stable',
   );
   const enabled: string[] = [];
-  for (const { name = '' } of wanted) {
+  for (const { name = '' } of pending) {
     try {
       await enableFeatureFlag(api, name);
       enabled.push(name);
     } catch (cause) {
       const done = `Enabled so far: ${enabled.join(', ') || 'none'}. Fix the cause and run the command again.`;
       const message = `feature flag ${name} could not be enabled: ${cause instanceof Error ? cause.message : cause}`;
-      throw halfDone(cause, done, { message, ...(cause instanceof DataError ? { exitCode: codeOf(cause) } : {}) });
+      throw withPartialProgress(cause, done, {
+        message,
+        ...(cause instanceof DataError ? { exitCode: exitCodeFor(cause) } : {}),
+      });
     }
   }
 }
 
 /** HTTP 400 `unsupported` means that some node of the cluster does not support the flag. */
-const codeOf = ({ message }: DataError): number => (message === 'unsupported' ? 64 : 69);
+const exitCodeFor = ({ message }: DataError): number => (message === 'unsupported' ? 64 : 69);

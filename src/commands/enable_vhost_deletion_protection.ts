@@ -1,9 +1,9 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
 import { protectVhost } from '../api/vhosts.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
-import { has } from '../cluster/capabilities.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import { UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -22,10 +22,10 @@ export default class EnableVhostDeletionProtection extends BaseCommand<typeof En
     const { cluster, args } = this;
     const { rabbitmq } = await this.version();
     // Otherwise the 404 of an old version would look like a missing virtual host.
-    if (!has(rabbitmq, 'vhost_deletion_protection')) {
+    if (!hasFeature(rabbitmq, 'vhost_deletion_protection')) {
       throw new UsageError(`RabbitMQ ${rabbitmq} cannot protect virtual hosts from deletion`);
     }
-    await orNotFound(protectVhost(cluster.api, args.vhost, true), noSuchVhost(args.vhost));
+    await mapNotFound(protectVhost(cluster.api, args.vhost, true), noSuchVhost(args.vhost));
     return nothing;
   }
 }

@@ -1,5 +1,5 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { checkToEncrypt, encryptedTerm, encryptionFlags, passphrase } from '../cli/encryption-input.js';
+import { checkEncryptInput, encryptArgument, encryptionFlags, passphrase } from '../cli/encryption-input.js';
 import { optional, text } from '../cli/input.js';
 import { okValue } from '../cli/ok-value.js';
 import type { Result } from '../format/result.js';
@@ -14,7 +14,7 @@ export default class EncryptConfValue extends BaseCommand<typeof EncryptConfValu
   static override examples = ['rabbitctl encrypt_conf_value \'"text"\' "$PASSPHRASE"'];
 
   override validate(): void {
-    checkToEncrypt(this.args.value, this.flags);
+    checkEncryptInput(this.args.value, this.flags);
   }
 
   override banner(): Banner {
@@ -22,6 +22,6 @@ export default class EncryptConfValue extends BaseCommand<typeof EncryptConfValu
   }
 
   async run(): Promise<Result> {
-    return okValue(this.context, await encryptedTerm(this.context));
+    return okValue(this.context, await encryptArgument(this.context));
   }
 }

@@ -1,6 +1,6 @@
 import { getEffectiveConfiguration } from '../api/effective-configuration.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { has } from '../cluster/capabilities.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import { NotFound, NotOverHttp } from '../errors.js';
 import { charlistsAsText } from '../format/charlists.js';
 import { parseErlang } from '../format/erlang-parse.js';
@@ -11,7 +11,7 @@ export default class Environment extends BaseCommand<typeof Environment> {
   static override summary = 'Shows the configuration of every application of the node, as Erlang terms';
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 environment'];
 
@@ -20,16 +20,17 @@ export default class Environment extends BaseCommand<typeof Environment> {
   }
 
   async run(): Promise<Result> {
-    const { node, face, settings } = this.context;
+    const { node, outputFormat, settings } = this.context;
     // The order in which Erlang prints map keys differs between virtual machines.
-    if (face !== 'json' && !settings.apiOnly.value) throw new NotOverHttp('HTTP returns map keys in a different order');
+    if (outputFormat !== 'json' && !settings.apiOnly.value)
+      throw new NotOverHttp('HTTP returns map keys in a different order');
     const text = await getEffectiveConfiguration(node.api).catch((cause: unknown) => {
       throw cause instanceof NotFound
         ? new NotOverHttp('this version does not report its configuration over HTTP', { cause })
         : cause;
     });
     const term = parseErlang(text);
-    const asText = face === 'json' && has((await this.version()).rabbitmq, 'charlists_are_text_in_json');
+    const asText = outputFormat === 'json' && hasFeature((await this.version()).rabbitmq, 'charlists_are_text_in_json');
     return value(asText ? charlistsAsText(term) : term);
   }
 }

@@ -4,7 +4,7 @@ export default class ErlangCookieHash extends NodeToolCommand<typeof ErlangCooki
   static override readonly section = 'configuration';
   static override summary = 'Shows a hash of the Erlang cookie of the node';
   static override readonly tool = 'rabbitmq-diagnostics';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 erlang_cookie_hash'];
 }

@@ -4,7 +4,7 @@ export default class ErlangCookieSources extends NodeToolCommand<typeof ErlangCo
   static override readonly section = 'configuration';
   static override summary = 'Shows where the node tools look for the Erlang cookie';
   static override readonly tool = 'rabbitmq-diagnostics';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 erlang_cookie_sources'];
 }

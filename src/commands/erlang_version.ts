@@ -10,7 +10,7 @@ export default class ErlangVersion extends BaseCommand<typeof ErlangVersion> {
   static override summary = "Shows the node's Erlang/OTP version";
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override flags = {
     details: flag('include Erlang build details'),
@@ -25,12 +25,12 @@ export default class ErlangVersion extends BaseCommand<typeof ErlangVersion> {
   }
 
   async run(): Promise<Result> {
-    const { node, flags, face } = this.context;
+    const { node, flags, outputFormat } = this.context;
     if (flags.offline) throw new NotOverHttp('only the node tool can report its own Erlang version');
-    const known = flags.details ? await detailsOf(node.api) : `Erlang/OTP ${(await node.version()).erlang}`;
-    return value(face === 'json' ? { result: 'ok', value: known } : known);
+    const versionText = flags.details ? await getFullVersion(node.api) : `Erlang/OTP ${(await node.version()).erlang}`;
+    return value(outputFormat === 'json' ? { result: 'ok', value: versionText } : versionText);
   }
 }
 
-const detailsOf = async (api: ManagementApi): Promise<string> =>
+const getFullVersion = async (api: ManagementApi): Promise<string> =>
   (await getOverview(api, ['erlang_full_version'])).erlang_full_version ?? '';

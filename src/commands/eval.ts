@@ -1,8 +1,8 @@
 import { text as textOf } from 'node:stream/consumers';
-import { askedFormatter } from '../cli/asked-formatter.js';
+import { requestedFormatter } from '../cli/asked-formatter.js';
 import { NodeToolCommand } from '../cli/base-command.js';
 import { optional, text, words } from '../cli/input.js';
-import { has } from '../cluster/capabilities.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 
@@ -10,9 +10,9 @@ export default class Eval extends NodeToolCommand<typeof Eval> {
   static override readonly section = 'operations';
   static override summary = 'Evaluates an Erlang expression on the node';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
-  static override changes = true;
+  static override modifiesNode = true;
   static override args = {
     expression: optional(text('Erlang expression ending in a full stop; if omitted, read from stdin')),
     arguments: words('values for _1, _2 … in the expression'),
@@ -29,11 +29,11 @@ export default class Eval extends NodeToolCommand<typeof Eval> {
   // Arguments are forwarded as arguments: an expression read from stdin gives different exit codes.
   override async run(): Promise<Result> {
     const { args, flags, stdin } = this.context;
-    if (args.expression !== undefined) return this.ownTool();
+    if (args.expression !== undefined) return this.nodeTool();
     const input = await textOf(stdin());
     // The other options need not be forwarded: rabbitctl applies them too.
-    if (askedFormatter(flags) === undefined) return this.ownTool({ input, forward: [] });
-    if (has((await this.version()).rabbitmq, 'stdin_beside_options')) return this.ownTool({ input });
+    if (requestedFormatter(flags) === undefined) return this.nodeTool({ input, forward: [] });
+    if (hasFeature((await this.version()).rabbitmq, 'stdin_beside_options')) return this.nodeTool({ input });
     throw new UsageError('the node tool cannot read an expression from stdin when a formatter is set', {
       hint: 'Pass the expression as an argument, or omit the formatter.',
     });

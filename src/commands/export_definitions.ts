@@ -3,9 +3,9 @@ import { dirname } from 'node:path';
 import { exportDefinitions } from '../api/definitions.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { oneOf, text } from '../cli/input.js';
-import { passedBase64 } from '../cli/passed-base64.js';
-import { passedToFile } from '../cli/passed-to-file.js';
-import { writeFileWhole } from '../cli/write-file-whole.js';
+import { decodeBase64Output } from '../cli/passed-base64.js';
+import { redirectToFile } from '../cli/passed-to-file.js';
+import { writeFileAtomically } from '../cli/write-file-whole.js';
 import { DataError, NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -15,7 +15,7 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
   static override args = { file: text('file to write on this machine; - is stdout') };
-  static override flags = { format: oneOf('format of the file', ['json', 'erlang'], 'json', formatOf) };
+  static override flags = { format: oneOf('format of the file', ['json', 'erlang'], 'json', parseFormat) };
   static override examples = [
     'rabbitctl export_definitions backup.json',
     'rabbitctl export_definitions - | jq .queues',
@@ -32,15 +32,15 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
 
   // The node tool would write to the node's disk, so it writes to stdout and rabbitctl writes the file.
   override fallback(): Result {
-    const { args, flags, face, announced } = this.context;
+    const { args, flags, outputFormat, bannerPrinted: announced } = this.context;
     const inErlang = flags.format === 'erlang' && args.file !== '-';
-    const passed = inErlang
-      ? passedBase64(this.ownTool({ command: 'eval', forward: [externalTerm] }))
-      : this.ownTool({ forward: ['--format', flags.format, '-'] });
-    const quiet = flags.quiet || flags.silent || announced || face === 'json';
+    const toolResult = inErlang
+      ? decodeBase64Output(this.nodeTool({ command: 'eval', forward: [exportExpression] }))
+      : this.nodeTool({ forward: ['--format', flags.format, '-'] });
+    const quiet = flags.quiet || flags.silent || announced || outputFormat === 'json';
     return args.file === '-'
-      ? passed
-      : passedToFile(passed, args.file, quiet ? undefined : bannerOf(args.file, flags.format));
+      ? toolResult
+      : redirectToFile(toolResult, args.file, quiet ? undefined : bannerOf(args.file, flags.format));
   }
 
   async run(): Promise<Result> {
@@ -48,13 +48,13 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
     if (flags.format === 'erlang') throw new NotOverHttp('HTTP exports JSON only');
     const chunks = exportDefinitions(cluster.api, undefined, { signal });
     if (args.file === '-') return { kind: 'bytes', chunks };
-    await writeFileWhole(args.file, chunks);
+    await writeFileAtomically(args.file, chunks);
     return nothing;
   }
 }
 
 /** Produces the node tool's file content as Base64: the tool crashes if it writes binary data to stdout. */
-const externalTerm = 'base64:encode(term_to_binary(rabbit_definitions:all_definitions(), [{compressed, 9}])).';
+const exportExpression = 'base64:encode(term_to_binary(rabbit_definitions:all_definitions(), [{compressed, 9}])).';
 
 function bannerOf(file: string, format: 'json' | 'erlang'): string | undefined {
   if (file === '-') return undefined;
@@ -62,7 +62,7 @@ function bannerOf(file: string, format: 'json' | 'erlang'): string | undefined {
 }
 
 /** Like rabbitmqctl: an unknown format is a data error, not a usage error. */
-function formatOf(word: string): 'json' | 'erlang' {
+function parseFormat(word: string): 'json' | 'erlang' {
   if (word === 'json' || word === 'erlang') return word;
   throw new DataError(`--format takes json or erlang, not "${word}"`);
 }

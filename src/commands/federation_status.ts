@@ -2,15 +2,15 @@ import { type FederationLink, listFederationLinks } from '../api/federation-link
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag } from '../cli/input.js';
 import { mapsAreSorted, mapsAsRows } from '../cli/maps-as-rows.js';
-import { federationWords, printedLinks } from '../cluster/federation-words.js';
-import { orPluginOff } from '../cluster/or-plugin-off.js';
+import { federationLinkFields, formatFederationLinks } from '../cluster/federation-words.js';
+import { fallBackIfPluginDisabled } from '../cluster/or-plugin-off.js';
 import { type Result, value } from '../format/result.js';
 
 export default class FederationStatus extends BaseCommand<typeof FederationStatus> {
   static override readonly section = 'plugin';
   static override summary = 'Shows the federation links of the node';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override repeatable = true;
   static override readonly formatter = 'table';
@@ -22,15 +22,15 @@ export default class FederationStatus extends BaseCommand<typeof FederationStatu
   }
 
   async run(): Promise<Result> {
-    const { node, flags, face, version } = this.context;
-    const links = await orPluginOff('rabbitmq_federation_management', listFederationLinks(node.api));
+    const { node, flags, outputFormat, version } = this.context;
+    const links = await fallBackIfPluginDisabled('rabbitmq_federation_management', listFederationLinks(node.api));
     const wanted = links.filter((link) => link.node === node.name && (!flags['only-down'] || isDown(link)));
     // rabbitmqctl uses the Erlang formatter by default here.
-    if (face === 'text' && flags.formatter === undefined) {
+    if (outputFormat === 'text' && flags.formatter === undefined) {
       const { erlang } = await version();
-      if (wanted.length === 0 || mapsAreSorted(erlang)) return value(printedLinks(wanted, erlang));
+      if (wanted.length === 0 || mapsAreSorted(erlang)) return value(formatFederationLinks(wanted, erlang));
     }
-    return mapsAsRows(wanted.map(federationWords), this.context);
+    return mapsAsRows(wanted.map(federationLinkFields), this.context);
   }
 }
 

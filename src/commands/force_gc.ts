@@ -4,8 +4,8 @@ export default class ForceGc extends NodeToolCommand<typeof ForceGc> {
   static override readonly section = 'operations';
   static override summary = 'Forces garbage collection in every process of the node';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
-  static override changes = true;
+  static override modifiesNode = true;
   static override examples = ['rabbitctl -n rabbit@mq1 force_gc'];
 }

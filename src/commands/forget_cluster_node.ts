@@ -5,7 +5,7 @@ export default class ForgetClusterNode extends NodeToolCommand<typeof ForgetClus
   static override readonly section = 'cluster_management';
   static override summary = 'Removes a stopped node from the cluster';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override args = { member: text('node to remove') };
   static override flags = { offline: flag('edit the database of the target node while it is also stopped') };
   static override examples = ['rabbitctl -n rabbit@mq1 forget_cluster_node rabbit@mq3'];

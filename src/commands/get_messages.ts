@@ -1,8 +1,8 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { ackModes, getMessages, type Message } from '../api/messages.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { integer, oneOf, ours, text, vhost } from '../cli/input.js';
+import { integer, oneOf, rabbitctlOnly, text, vhost } from '../cli/input.js';
 import { DataError, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { AmqpTable, type Properties } from '../format/term.js';
@@ -14,9 +14,9 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
   static override args = { queue: text('name of the queue') };
   static override flags = {
     vhost,
-    count: ours(integer('maximum number of messages', 1)),
-    'ack-mode': ours(oneOf('acknowledgement mode', ackModes, 'ack_requeue_true')),
-    truncate: ours(integer('maximum bytes to show of each payload', undefined)),
+    count: rabbitctlOnly(integer('maximum number of messages', 1)),
+    'ack-mode': rabbitctlOnly(oneOf('acknowledgement mode', ackModes, 'ack_requeue_true')),
+    truncate: rabbitctlOnly(integer('maximum bytes to show of each payload', undefined)),
   };
   static override examples = [
     "rabbitctl get_messages orders -p shop --count 10 --json | jq '.[].payload'",
@@ -36,8 +36,8 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
   async run(): Promise<Result> {
     const { cluster, args, flags } = this;
     const { vhost, count, truncate } = flags;
-    const got = getMessages(cluster.api, vhost, args.queue, { count, ackmode: flags['ack-mode'], truncate });
-    const messages = await orNotFound(got, (cause) =>
+    const request = getMessages(cluster.api, vhost, args.queue, { count, ackmode: flags['ack-mode'], truncate });
+    const messages = await mapNotFound(request, (cause) =>
       cause.message === 'vhost_not_found'
         ? noSuchVhost(vhost)(cause)
         : new DataError(`There is no queue "${args.queue}" in virtual host "${vhost}"`, { cause }),

@@ -1,10 +1,10 @@
-import { orNotFound } from '../api/is-found.js';
-import { growOn, noSuchMember } from '../api/quorum-queues.js';
+import { mapNotFound } from '../api/is-found.js';
+import { growOnNode, noSuchMember } from '../api/quorum-queues.js';
 import { BaseCommand } from '../cli/base-command.js';
 import { flag, option, text } from '../cli/input.js';
 import { checkMembership, checkStrategy, membership } from '../cli/membership-input.js';
-import { outcomeUntold } from '../cli/outcome-untold.js';
-import { has } from '../cluster/capabilities.js';
+import { runWithUnknownOutcome } from '../cli/outcome-untold.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
 
@@ -31,11 +31,12 @@ export default class Grow extends BaseCommand<typeof Grow> {
   async run(): Promise<Result> {
     const { cluster, args, flags } = this.context;
     const { 'vhost-pattern': vhosts, 'queue-pattern': queues, membership } = flags;
-    return outcomeUntold('HTTP does not report the result for each queue', this.context, async () => {
+    return runWithUnknownOutcome('HTTP does not report the result for each queue', this.context, async () => {
       const { rabbitmq } = await this.version();
-      if (!has(rabbitmq, 'quorum_members_over_http')) throw new NotOverHttp('HTTP cannot add members before 3.12');
-      await orNotFound(
-        growOn(cluster.api, args.node, { strategy: args.strategy, vhosts, queues, membership }),
+      if (!hasFeature(rabbitmq, 'quorum_members_over_http'))
+        throw new NotOverHttp('HTTP cannot add members before 3.12');
+      await mapNotFound(
+        growOnNode(cluster.api, args.node, { strategy: args.strategy, vhosts, queues, membership }),
         noSuchMember(args.node),
       );
     });

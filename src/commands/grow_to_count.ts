@@ -7,7 +7,7 @@ export default class GrowToCount extends NodeToolCommand<typeof GrowToCount> {
   static override readonly section = 'cluster_management';
   static override summary = 'Grows quorum queues to the given number of replicas';
   static override readonly tool = 'rabbitmq-queues';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override args = { node_count: text('number of replicas'), strategy: text('all or even') };
   static override flags = {
     'vhost-pattern': option('regular expression for virtual host names'),

@@ -15,7 +15,7 @@ export default class HashPassword extends BaseCommand<typeof HashPassword> {
   static override examples = ['rabbitctl hash_password'];
 
   override validate(): void {
-    algorithmOf(this.flags['hashing-algorithm']);
+    parseAlgorithm(this.flags['hashing-algorithm']);
     refuseEmpty(this.args.cleartext_password);
   }
 
@@ -26,13 +26,13 @@ export default class HashPassword extends BaseCommand<typeof HashPassword> {
 
   // Base64(salt ++ hash(salt ++ password)), as in rabbit_password. Contacts no node.
   async run(): Promise<Result> {
-    const { args, flags, face, readSecret } = this.context;
+    const { args, flags, outputFormat, readSecret } = this.context;
     const password = args.cleartext_password ?? (await readSecret('Password: '));
     refuseEmpty(password);
     const salt = randomBytes(4);
-    const digest = createHash(algorithmOf(flags['hashing-algorithm'])).update(salt).update(password).digest();
+    const digest = createHash(parseAlgorithm(flags['hashing-algorithm'])).update(salt).update(password).digest();
     const hash = Buffer.concat([salt, digest]).toString('base64');
-    return value(face === 'json' ? { result: 'ok', message: hash } : hash);
+    return value(outputFormat === 'json' ? { result: 'ok', message: hash } : hash);
   }
 }
 
@@ -40,8 +40,8 @@ function refuseEmpty(password: string | undefined): void {
   if (password === '') throw new DataError('password cannot be an empty string');
 }
 
-function algorithmOf(name = 'sha256'): string {
-  const plain = name.toLowerCase().replace('-', '');
-  if (['sha256', 'sha512', 'md5'].includes(plain)) return plain;
+function parseAlgorithm(name = 'sha256'): string {
+  const normalized = name.toLowerCase().replace('-', '');
+  if (['sha256', 'sha512', 'md5'].includes(normalized)) return normalized;
   throw new DataError(`unknown hashing algorithm ${name}`, { hint: 'Use sha256, sha512 or md5.' });
 }

@@ -1,6 +1,6 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { thresholdFlags } from '../cli/health-options.js';
-import { flag, option, ours } from '../cli/input.js';
+import { flag, option, rabbitctlOnly } from '../cli/input.js';
 import { CliError } from '../errors.js';
 import type { Result } from '../format/result.js';
 
@@ -9,8 +9,8 @@ export default class Health extends BaseCommand<typeof Health> {
   static override summary =
     'Reports problems across the cluster and how to fix them; exit code 0, 1 (warning) or 2 (critical)';
   static override flags = {
-    nagios: ours(flag('print one line in Nagios plugin format')),
-    skip: ours(option('checks to skip, separated by commas')),
+    nagios: rabbitctlOnly(flag('print one line in Nagios plugin format')),
+    skip: rabbitctlOnly(option('checks to skip, separated by commas')),
     ...thresholdFlags,
   };
   // Per request: a hanging node is reported as a finding rather than waited for.

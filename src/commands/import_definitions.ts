@@ -2,12 +2,12 @@ import { existsSync } from 'node:fs';
 import { commandToType } from '../advice.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { notDeserialised, openDefinitions, openTermDefinitions } from '../cli/definitions-file.js';
-import { flag, oneOf, optional, ours, text } from '../cli/input.js';
-import { has } from '../cluster/capabilities.js';
+import { deserialiseError, openDefinitions, openTermDefinitions } from '../cli/definitions-file.js';
+import { flag, oneOf, optional, rabbitctlOnly, text } from '../cli/input.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import { importWithoutGrants } from '../cluster/definitions/import-without-grants.js';
-import { verification } from '../cluster/definitions/verified-import.js';
-import { orNoMirrors } from '../cluster/no-mirrored-queues.js';
+import { createImportVerifier } from '../cluster/definitions/verified-import.js';
+import { withQuorumQueueHint } from '../cluster/no-mirrored-queues.js';
 import { DataError, Unavailable, UsageError } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
 
@@ -18,9 +18,9 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
   static override mayEndLogin = true;
   static override args = { file: optional(text('local file, optionally gzipped; stdin if - or omitted')) };
   static override flags = {
-    format: oneOf('format of the file', ['json', 'erlang'], 'json', formatOf),
+    format: oneOf('format of the file', ['json', 'erlang'], 'json', parseFormat),
     'skip-if-unchanged': flag('accepted and ignored, as in the node tool'),
-    verify: ours(flag('exit with 69 if the imported definitions differ from the file')),
+    verify: rabbitctlOnly(flag('exit with 69 if the imported definitions differ from the file')),
   };
   static override showsDryRun = true;
   static override examples = [
@@ -41,31 +41,35 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
 
   // The node tool would read a file on the node's machine, and its stdin is closed since 4.0.
   override fallback(): Result {
-    return { kind: 'passed', start: () => Promise.reject(onlyHere()) };
+    return { kind: 'passed', start: () => Promise.reject(localFileError()) };
   }
 
   async run(): Promise<Result> {
-    const { cluster, args, flags, face, signal, stdin, version, note } = this.context;
+    const { cluster, args, flags, outputFormat, signal, stdin, version, note } = this.context;
     if (flags['skip-if-unchanged']) {
       const { rabbitmq } = await version();
-      if (!has(rabbitmq, 'skip_if_unchanged')) throw new UsageError(`RabbitMQ ${rabbitmq} has no --skip-if-unchanged`);
+      if (!hasFeature(rabbitmq, 'skip_if_unchanged'))
+        throw new UsageError(`RabbitMQ ${rabbitmq} has no --skip-if-unchanged`);
     }
     const file = isStdin(args.file) ? undefined : args.file;
     const chunks = await (flags.format === 'json' ? openDefinitions : openTermDefinitions)(file, stdin);
     if (flags['dry-run']) {
-      const { dryImport } = await import('../cluster/definitions/dry-import.js');
-      return dryImport(cluster.api, chunks, { signal, json: face !== 'text', verify: flags.verify });
+      const { dryRunImport } = await import('../cluster/definitions/dry-import.js');
+      return dryRunImport(cluster.api, chunks, { signal, json: outputFormat !== 'text', verify: flags.verify });
     }
-    const { compare, ...sent } = verification(chunks, flags.verify, note);
-    const silent = face === 'json' || flags.quiet || flags.silent;
+    const { compare, ...upload } = createImportVerifier(chunks, flags.verify, note);
+    const silent = outputFormat === 'json' || flags.quiet || flags.silent;
     // Fetch the version first, so that a failed lookup cannot make a completed import look failed. This also renews an
     // expired token before the input is consumed.
     const { rabbitmq } = await version();
-    await orNoMirrors(orRefusedImport(importWithoutGrants(cluster.api, { ...sent, warn: note, signal })), version);
+    await withQuorumQueueHint(
+      mapImportError(importWithoutGrants(cluster.api, { ...upload, warn: note, signal })),
+      version,
+    );
     await compare(cluster.api, signal);
     if (silent) return nothing;
-    const line = has(rabbitmq, 'import_names_node_log') ? `${started} ${watchLog}` : started;
-    return value(face === 'erlang' ? `${line}\n` : line);
+    const line = hasFeature(rabbitmq, 'import_names_node_log') ? `${started} ${watchLog}` : started;
+    return value(outputFormat === 'erlang' ? `${line}\n` : line);
   }
 }
 
@@ -74,41 +78,42 @@ const watchLog = 'Watch target node logs for completion.';
 
 const isStdin = (file: string | undefined): file is undefined | '-' => file === undefined || file === '-';
 
-const onlyHere = (): Unavailable =>
+const localFileError = (): Unavailable =>
   new Unavailable('the file is on this machine, but the node tool can only read files on the node', {
-    hint: `Copy it to a node. Then: ${importThere()}`,
+    hint: `Copy it to a node. Then: ${importOnNodeCommand()}`,
   });
 
 /** Like rabbitmqctl: any case is accepted, other formats exit with 65. */
-function formatOf(word: string): 'json' | 'erlang' {
+function parseFormat(word: string): 'json' | 'erlang' {
   const format = word.trim().toLowerCase();
   if (format === 'json' || format === 'erlang') return format;
   throw new DataError('Bad argument: Format should be either json or erlang');
 }
 
 /** Definitions that the server refuses exit with 69; unparsable ones are a data error. */
-async function orRefusedImport(request: Promise<void>): Promise<void> {
+async function mapImportError(request: Promise<void>): Promise<void> {
   try {
     await request;
   } catch (cause) {
     if (!(cause instanceof DataError) || cause.cause !== undefined) throw cause;
-    if (/^(failed_to_parse_json|not_json)/.test(cause.message)) throw notDeserialised();
+    if (/^(failed_to_parse_json|not_json)/.test(cause.message)) throw deserialiseError();
     // 3.x reports this as an Erlang tuple.
     const [, vhost] = /^no_such_vhost, (.*)$/s.exec(cause.message) ?? [];
     if (vhost !== undefined) throw noSuchVhost(vhost)();
-    const large = /size limit/i.test(cause.message);
-    throw new DataError(large ? 'the definitions are too large for the server' : cause.message, {
+    const isTooLarge = /size limit/i.test(cause.message);
+    throw new DataError(isTooLarge ? 'the definitions are too large for the server' : cause.message, {
       exitCode: 69,
-      ...(large ? { hint: wayOut() } : {}),
+      ...(isTooLarge ? { hint: sizeLimitHint() } : {}),
       cause,
     });
   }
 }
 
-const wayOut = (): string =>
+const sizeLimitHint = (): string =>
   [
     'The limit is management.http.max_body_size in rabbitmq.conf of the node, in bytes: 20 MB by default.',
-    `The node tool has no limit. Copy the file to a node. Then: ${importThere()}`,
+    `The node tool has no limit. Copy the file to a node. Then: ${importOnNodeCommand()}`,
   ].join('\n');
 
-const importThere = () => commandToType('on-node', ['rabbitmqctl', 'import_definitions', 'FILE'], { node: 'NODE' });
+const importOnNodeCommand = () =>
+  commandToType('on-node', ['rabbitmqctl', 'import_definitions', 'FILE'], { node: 'NODE' });

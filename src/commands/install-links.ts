@@ -1,5 +1,5 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { flag, ours, text } from '../cli/input.js';
+import { flag, rabbitctlOnly, text } from '../cli/input.js';
 import { UsageError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 
@@ -11,8 +11,8 @@ export default class InstallLinks extends BaseCommand<typeof InstallLinks> {
     dir: { ...text('directory for the links; put it on the PATH before any installed RabbitMQ tools') },
   };
   static override flags = {
-    force: ours(flag('also replace files that are not links to rabbitctl')),
-    remove: ours(flag('remove the links, leaving other files untouched')),
+    force: rabbitctlOnly(flag('also replace files that are not links to rabbitctl')),
+    remove: rabbitctlOnly(flag('remove the links, leaving other files untouched')),
   };
   static override examples = ['rabbitctl install-links ~/.local/bin', 'rabbitctl install-links --remove ~/.local/bin'];
 
@@ -27,11 +27,11 @@ export default class InstallLinks extends BaseCommand<typeof InstallLinks> {
 
   async run(): Promise<Result> {
     const { args, flags, note } = this.context;
-    const [{ installLinks, removeLinks }, { ownProgram }] = await Promise.all([
+    const [{ installLinks, removeLinks }, { programPath }] = await Promise.all([
       import('../cli/install-links.js'),
       import('../cli/own-program.js'),
     ]);
-    const program = ownProgram();
+    const program = programPath();
     if (flags.remove) return value(await removeLinks(args.dir, program, note));
     return value(await installLinks(args.dir, program, flags.force));
   }

@@ -1,6 +1,6 @@
 import { getOverview } from '../api/overview.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { heardOverHttp } from '../cluster/http-cannot-answer.js';
+import { fallBackIfDisconnected } from '../cluster/http-cannot-answer.js';
 import { type Result, value } from '../format/result.js';
 
 export default class IsRunning extends BaseCommand<typeof IsRunning> {
@@ -8,7 +8,7 @@ export default class IsRunning extends BaseCommand<typeof IsRunning> {
   static override summary = 'Reports whether RabbitMQ is fully booted on the node; exits with 0 either way';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 is_running'];
 
@@ -18,8 +18,8 @@ export default class IsRunning extends BaseCommand<typeof IsRunning> {
 
   // If the management listener is closed, the node tool distinguishes booting, stopped and down.
   async run(): Promise<Result> {
-    await heardOverHttp(getOverview(this.node.api));
+    await fallBackIfDisconnected(getOverview(this.node.api));
     const message = `RabbitMQ on node ${this.node.name} is fully booted and running`;
-    return value(this.context.face === 'json' ? { result: true, message } : message);
+    return value(this.context.outputFormat === 'json' ? { result: true, message } : message);
   }
 }

@@ -1,11 +1,11 @@
 import { commandToType } from '../advice.js';
 import { getOverview } from '../api/overview.js';
 import { BaseCommand } from '../cli/base-command.js';
-import { hintAfter } from '../cli/hint-after.js';
+import { withFailureHint } from '../cli/hint-after.js';
 import { flag, text } from '../cli/input.js';
-import { has } from '../cluster/capabilities.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import type { Node } from '../cluster/cluster.js';
-import { ownApplicationRuns } from '../cluster/own-facts.js';
+import { isRunningViaTool } from '../cluster/own-facts.js';
 import { headOf, hostOf, isLoopback } from '../config/node-name.js';
 import { CliError, DataError, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
@@ -14,7 +14,7 @@ export default class JoinCluster extends BaseCommand<typeof JoinCluster> {
   static override readonly section = 'cluster_management';
   static override summary = 'Joins the node to the cluster of the given member';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override args = { member: text('existing cluster member (node) to join') };
   static override flags = {
     disc: flag('join as a disc node (default)'),
@@ -32,24 +32,24 @@ export default class JoinCluster extends BaseCommand<typeof JoinCluster> {
     // Since 4.0 rabbitmqctl stops a running application without asking. Older versions refuse, so they need no
     // confirmation.
     if (interactive && !settings.apiOnly.value && (await restartsWithoutAsking(node))) {
-      const agreed = await confirm(
+      const confirmed = await confirm(
         `Joining ${args.member} stops RabbitMQ on ${node.name} and deletes all of its data. Continue?`,
       );
-      if (!agreed) throw new UsageError('not joined: nothing was changed', { node: node.name });
+      if (!confirmed) throw new UsageError('not joined: nothing was changed', { node: node.name });
     }
-    return hintAfter(this.ownTool(), note, (said) => whyNotJoined(node.name, args.member, said));
+    return withFailureHint(this.nodeTool(), note, (output) => joinFailureHint(node.name, args.member, output));
   }
 }
 
 /** Returns a hint if the node could not reach the member, or undefined if the node tool's message is enough. */
-function whyNotJoined(node: string, member: string, said: string): string | undefined {
+function joinFailureHint(node: string, member: string, output: string): string | undefined {
   const [machine, ownMachine] = [hostOf(member), hostOf(node)];
   if (isLoopback(machine) && !isLoopback(ownMachine)) {
     const name = `${headOf(member)}@${ownMachine}`;
     if (name === node) return `${member} is ${node} itself. Specify a different node that is already a member.`;
     return `${member} is named ${name}: ${commandToType('join_cluster', [name], { node })}`;
   }
-  if (!/noconnection|nodedown|[Cc]ookie|unable to connect|not responding|cannot_discover_cluster/.test(said))
+  if (!/noconnection|nodedown|[Cc]ookie|unable to connect|not responding|cannot_discover_cluster/.test(output))
     return undefined;
   return `${node} cannot reach ${member}. To find out why: ${commandToType('doctor', [node, member])}`;
 }
@@ -57,7 +57,7 @@ function whyNotJoined(node: string, member: string, said: string): string | unde
 /** 4.0 and later delete the data of a running application, with either metadata store; older versions refuse. */
 async function restartsWithoutAsking(node: Node): Promise<boolean> {
   const { rabbitmq } = (await isRunning(node)) ? await node.version() : { rabbitmq: undefined };
-  return rabbitmq !== undefined && has(rabbitmq, 'join_restarts_application');
+  return rabbitmq !== undefined && hasFeature(rabbitmq, 'join_restarts_application');
 }
 
 /** Asks the node tool if HTTP fails: the node may be stopped, its port unreachable or the login refused. */
@@ -66,7 +66,7 @@ async function isRunning(node: Node): Promise<boolean> {
     await getOverview(node.api);
     return true;
   } catch (error) {
-    if (error instanceof CliError) return ownApplicationRuns(node);
+    if (error instanceof CliError) return isRunningViaTool(node);
     throw error;
   }
 }

@@ -1,5 +1,5 @@
 import { bindingItems } from '../api/bindings.js';
-import { begunOrNone } from '../api/items.js';
+import { prefetchOrEmpty } from '../api/items.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/input.js';
 import { pickColumns } from '../cli/pick-columns.js';
@@ -26,7 +26,7 @@ export default class ListBindings extends ListCommand<typeof ListBindings> {
 
   async run(): Promise<Result> {
     return rowsOverHttp(this.context, bindingColumns, this.args.columns, (fields) =>
-      begunOrNone(this.cluster.api, bindingItems(this.cluster.api, this.flags.vhost, fields)),
+      prefetchOrEmpty(this.cluster.api, bindingItems(this.cluster.api, this.flags.vhost, fields)),
     );
   }
 }

@@ -4,9 +4,9 @@ import { columnsOf } from '../cli/input.js';
 import { pickColumns } from '../cli/pick-columns.js';
 import { rowsOverHttp } from '../cli/rows-over-http.js';
 import { channelColumns, defaultChannelColumns } from '../cluster/channel-columns.js';
-import { asShown } from '../cluster/shown-to-user.js';
+import { warnIfFiltered } from '../cluster/shown-to-user.js';
 import type { Result } from '../format/result.js';
-import { begun } from '../items.js';
+import { prefetchFirstBatch } from '../items.js';
 
 export default class ListChannels extends ListCommand<typeof ListChannels> {
   static override readonly section = 'observability_and_health_checks';
@@ -26,7 +26,7 @@ export default class ListChannels extends ListCommand<typeof ListChannels> {
 
   async run(): Promise<Result> {
     return rowsOverHttp(this.context, channelColumns, this.args.columns, (fields) =>
-      asShown(this.cluster.api, this.context.note, begun(channelItems(this.cluster.api, fields))),
+      warnIfFiltered(this.cluster.api, this.context.note, prefetchFirstBatch(channelItems(this.cluster.api, fields))),
     );
   }
 }

@@ -6,7 +6,7 @@ export default class ListCiphers extends BaseCommand<typeof ListCiphers> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Lists ciphers that Erlang on a node supports';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 list_ciphers'];
 

@@ -4,10 +4,10 @@ import { columnsOf } from '../cli/input.js';
 import { pickColumns } from '../cli/pick-columns.js';
 import { rowsOverHttp } from '../cli/rows-over-http.js';
 import { connectionColumns, defaultConnectionColumns } from '../cluster/connection-columns.js';
-import { asShown } from '../cluster/shown-to-user.js';
+import { warnIfFiltered } from '../cluster/shown-to-user.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
-import { begun, mapped } from '../items.js';
+import { mapBatches, prefetchFirstBatch } from '../items.js';
 
 export default class ListConnections extends ListCommand<typeof ListConnections> {
   static override readonly section = 'observability_and_health_checks';
@@ -28,7 +28,11 @@ export default class ListConnections extends ListCommand<typeof ListConnections>
   async run(): Promise<Result> {
     return rowsOverHttp(this.context, connectionColumns, this.args.columns, (fields) => {
       const all = connectionItems(this.cluster.api, [...fields, 'type', 'protocol']);
-      return asShown(this.cluster.api, this.context.note, begun(mapped(all, (some) => some.filter(isAmqp))));
+      return warnIfFiltered(
+        this.cluster.api,
+        this.context.note,
+        prefetchFirstBatch(mapBatches(all, (batch) => batch.filter(isAmqp))),
+      );
     });
   }
 }

@@ -1,12 +1,12 @@
 import { consumerItems } from '../api/consumers.js';
-import { begunOrNone } from '../api/items.js';
+import { prefetchOrEmpty } from '../api/items.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/input.js';
-import { notInGroups } from '../cli/not-in-groups.js';
+import { rejectGroupingFormatter } from '../cli/not-in-groups.js';
 import { pickColumns } from '../cli/pick-columns.js';
 import { rowsOverHttp } from '../cli/rows-over-http.js';
 import { consumerColumns, defaultConsumerColumns } from '../cluster/consumer-columns.js';
-import { asShown } from '../cluster/shown-to-user.js';
+import { warnIfFiltered } from '../cluster/shown-to-user.js';
 import type { Result } from '../format/result.js';
 
 export default class ListConsumers extends ListCommand<typeof ListConsumers> {
@@ -28,11 +28,11 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
 
   async run(): Promise<Result> {
     const { cluster, settings, args, flags, note } = this.context;
-    notInGroups('consumers', flags.formatter, settings);
+    rejectGroupingFormatter('consumers', flags.formatter, settings);
     // rabbitmqctl prints the columns in a fixed order, regardless of the order requested.
     const names = Object.keys(consumerColumns).filter((name) => args.columns.includes(name));
     return rowsOverHttp(this.context, consumerColumns, names, (fields) =>
-      asShown(cluster.api, note, begunOrNone(cluster.api, consumerItems(cluster.api, flags.vhost, fields))),
+      warnIfFiltered(cluster.api, note, prefetchOrEmpty(cluster.api, consumerItems(cluster.api, flags.vhost, fields))),
     );
   }
 }

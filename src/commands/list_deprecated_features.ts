@@ -6,7 +6,7 @@ import {
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, flag } from '../cli/input.js';
 import { pickColumns, refuseColumns } from '../cli/pick-columns.js';
-import { has } from '../cluster/capabilities.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { Atom, type Term } from '../format/term.js';
@@ -41,7 +41,7 @@ export default class ListDeprecatedFeatures extends ListCommand<typeof ListDepre
     const { cluster, args, flags } = this;
     const features = await (flags.used ? listUsedDeprecatedFeatures : listDeprecatedFeatures)(cluster.api);
     if (features === undefined) throw new UsageError('listing deprecated features requires RabbitMQ 3.13 or later');
-    const hasState = has((await this.version()).rabbitmq, 'state_of_deprecated_features');
+    const hasState = hasFeature((await this.version()).rabbitmq, 'state_of_deprecated_features');
     if (!hasState) refuseColumns(args.columns.filter((name) => name === 'state'));
     const defaults = ['name', 'deprecation_phase', ...(hasState ? ['state'] : [])];
     const names = args.columns.length === 0 ? defaults : [...new Set(args.columns)];

@@ -1,5 +1,5 @@
 import { exchangeItems } from '../api/exchanges.js';
-import { begunOrNone } from '../api/items.js';
+import { prefetchOrEmpty } from '../api/items.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/input.js';
 import { pickColumns } from '../cli/pick-columns.js';
@@ -26,7 +26,7 @@ export default class ListExchanges extends ListCommand<typeof ListExchanges> {
 
   async run(): Promise<Result> {
     return rowsOverHttp(this.context, exchangeColumns, this.args.columns, (fields) =>
-      begunOrNone(this.cluster.api, exchangeItems(this.cluster.api, this.flags.vhost, fields)),
+      prefetchOrEmpty(this.cluster.api, exchangeItems(this.cluster.api, this.flags.vhost, fields)),
     );
   }
 }

@@ -3,7 +3,7 @@ import { columnsOf, verbose } from '../cli/input.js';
 import { pickColumns } from '../cli/pick-columns.js';
 import { rowsOverHttp } from '../cli/rows-over-http.js';
 import { mqttColumns } from '../cluster/mqtt-columns.js';
-import { pluginConnections } from '../cluster/plugin-connections.js';
+import { listPluginConnections } from '../cluster/plugin-connections.js';
 import type { Result } from '../format/result.js';
 
 export default class ListMqttConnections extends ListCommand<typeof ListMqttConnections> {
@@ -27,7 +27,7 @@ export default class ListMqttConnections extends ListCommand<typeof ListMqttConn
     const { rabbitmq } = await this.version();
     const columns = this.flags.verbose ? Object.keys(mqttColumns) : this.args.columns;
     return rowsOverHttp(this.context, mqttColumns, columns, (fields) =>
-      pluginConnections(this.context, { plugin: 'rabbitmq_mqtt', protocol: 'MQTT' }, rabbitmq, fields),
+      listPluginConnections(this.context, { plugin: 'rabbitmq_mqtt', protocol: 'MQTT' }, rabbitmq, fields),
     );
   }
 }

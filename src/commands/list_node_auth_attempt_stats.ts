@@ -1,5 +1,5 @@
 import { listAuthAttempts } from '../api/auth-attempts.js';
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag } from '../cli/input.js';
 import { NotOverHttp } from '../errors.js';
@@ -13,7 +13,7 @@ export default class ListNodeAuthAttemptStats extends BaseCommand<typeof ListNod
   static override summary = 'Lists the counts of login attempts and failures on a node';
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override readonly formatter = 'table';
   static override flags = { 'by-source': flag('group by address and user, if the node tracks them') };
@@ -24,14 +24,14 @@ export default class ListNodeAuthAttemptStats extends BaseCommand<typeof ListNod
   }
 
   async run(): Promise<Result> {
-    const { node, flags, face } = this.context;
+    const { node, flags, outputFormat } = this.context;
     const columns = flags['by-source'] ? [...sources, ...counts] : counts;
-    const attempts = await orNotFound(
+    const attempts = await mapNotFound(
       listAuthAttempts(node.api, node.name, flags['by-source']),
       (cause) => new NotOverHttp('HTTP has no login statistics before RabbitMQ 3.8.10', { cause }),
     );
     const rows = attempts.map((attempt) => columns.map((column) => attempt[column] ?? ''));
-    if (face === 'json' && flags.formatter !== 'json_stream') {
+    if (outputFormat === 'json' && flags.formatter !== 'json_stream') {
       const objects = rows.map((row) => Object.fromEntries(columns.map((column, index) => [column, row[index] ?? ''])));
       return value({ attempts: objects, node: node.name, result: 'ok' });
     }

@@ -1,5 +1,5 @@
 import { type Banner, ListCommand } from '../cli/base-command.js';
-import { policiesThatMirror } from '../cluster/mirroring-policies.js';
+import { listMirroringPolicies } from '../cluster/mirroring-policies.js';
 import { policyRows } from '../cluster/policy-rows.js';
 import type { Result } from '../format/result.js';
 
@@ -17,7 +17,7 @@ export default class ListOperatorPoliciesWithClassicQueueMirroring extends ListC
   }
 
   async run(): Promise<Result> {
-    const policies = await policiesThatMirror(this.context, 'operator-policies');
-    return policies === undefined ? this.ownTool() : policyRows(policies);
+    const policies = await listMirroringPolicies(this.context, 'operator-policies');
+    return policies === undefined ? this.nodeTool() : policyRows(policies);
   }
 }

@@ -1,4 +1,4 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
 import { listVhostPermissions } from '../api/permissions.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
@@ -18,7 +18,7 @@ export default class ListPermissions extends ListCommand<typeof ListPermissions>
   }
 
   async run(): Promise<Result> {
-    const permissions = await orNotFound(
+    const permissions = await mapNotFound(
       listVhostPermissions(this.cluster.api, this.flags.vhost),
       noSuchVhost(this.flags.vhost),
     );

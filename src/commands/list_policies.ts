@@ -1,4 +1,4 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
 import { listPolicies } from '../api/policies.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
@@ -20,7 +20,7 @@ export default class ListPolicies extends ListCommand<typeof ListPolicies> {
 
   async run(): Promise<Result> {
     return policyRows(
-      await orNotFound(listPolicies(this.cluster.api, this.flags.vhost), noSuchVhost(this.flags.vhost)),
+      await mapNotFound(listPolicies(this.cluster.api, this.flags.vhost), noSuchVhost(this.flags.vhost)),
     );
   }
 }

@@ -3,10 +3,10 @@ import { listPolicies, type Policy } from '../api/policies.js';
 import { getQueue, type Queue } from '../api/queues.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { option, text, vhost } from '../cli/input.js';
-import { asAnyone } from '../cluster/as-anyone.js';
+import { fallBackIfForbidden } from '../cluster/as-anyone.js';
 import { noSuchQueue } from '../cluster/no-such-queue.js';
 import { policiesThatMatch } from '../cluster/policies-that-match.js';
-import { policyJson, policyTerms } from '../cluster/policy-terms.js';
+import { policyJson, policyTermRows } from '../cluster/policy-terms.js';
 import { NotFound, UsageError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 
@@ -32,39 +32,39 @@ export default class ListPoliciesThatMatch extends BaseCommand<typeof ListPolici
   }
 
   async run(): Promise<Result> {
-    const { face } = this.context;
+    const { outputFormat } = this.context;
     const { api } = this.cluster;
     const { name } = this.args;
     const { vhost, ...flags } = this.flags;
     const { rabbitmq, erlang } = await this.version();
-    const isJson = face === 'json' && flags.formatter !== 'json_stream';
+    const isJson = outputFormat === 'json' && flags.formatter !== 'json_stream';
     const isQueue = flags['object-type'] !== 'exchange';
-    const queue = isQueue ? await queueIfAny(api, vhost, name) : undefined;
+    const queue = isQueue ? await findQueue(api, vhost, name) : undefined;
     if (isQueue && queue === undefined) {
       if (!isJson) throw noSuchQueue(name, vhost, rabbitmq);
       return value({ result: 'error', message: 'object (queue, exchange) not found', policies: [] });
     }
     const matched = { name, ...(isQueue && { queueType: queue?.type ?? '' }) };
-    const policies = policiesThatMatch(await policiesIfAny(api, vhost), matched, rabbitmq);
+    const policies = policiesThatMatch(await listPoliciesOrEmpty(api, vhost), matched, rabbitmq);
     if (isJson) return value({ result: 'ok', policies: policies.map((policy) => policyJson(policy, rabbitmq)) });
     const isTable = ['pretty_table', undefined].includes(flags.formatter);
-    return policyTerms(policies, {
-      table: face === 'text' && isTable ? { otp: Number.parseInt(erlang, 10) } : undefined,
-      json: face === 'json' ? rabbitmq : undefined,
+    return policyTermRows(policies, {
+      table: outputFormat === 'text' && isTable ? { otp: Number.parseInt(erlang, 10) } : undefined,
+      json: outputFormat === 'json' ? rabbitmq : undefined,
     });
   }
 }
 
-async function queueIfAny(api: ManagementApi, vhost: string, name: string): Promise<Queue | undefined> {
+async function findQueue(api: ManagementApi, vhost: string, name: string): Promise<Queue | undefined> {
   if (name === '') return undefined;
-  return ifAny(asAnyone(api, getQueue(api, vhost, name)));
+  return unlessNotFound(fallBackIfForbidden(api, getQueue(api, vhost, name)));
 }
 
 /** rabbitmqctl does not check that the virtual host exists. */
-const policiesIfAny = async (api: ManagementApi, vhost: string): Promise<readonly Policy[]> =>
-  (await ifAny(listPolicies(api, vhost))) ?? [];
+const listPoliciesOrEmpty = async (api: ManagementApi, vhost: string): Promise<readonly Policy[]> =>
+  (await unlessNotFound(listPolicies(api, vhost))) ?? [];
 
-async function ifAny<T>(request: Promise<T>): Promise<T | undefined> {
+async function unlessNotFound<T>(request: Promise<T>): Promise<T | undefined> {
   try {
     return await request;
   } catch (error) {

@@ -1,5 +1,5 @@
 import { type Banner, ListCommand } from '../cli/base-command.js';
-import { policiesThatMirror } from '../cluster/mirroring-policies.js';
+import { listMirroringPolicies } from '../cluster/mirroring-policies.js';
 import { policyRows } from '../cluster/policy-rows.js';
 import type { Result } from '../format/result.js';
 
@@ -17,7 +17,7 @@ export default class ListPoliciesWithClassicQueueMirroring extends ListCommand<
   }
 
   async run(): Promise<Result> {
-    const policies = await policiesThatMirror(this.context, 'policies');
-    return policies === undefined ? this.ownTool() : policyRows(policies);
+    const policies = await listMirroringPolicies(this.context, 'policies');
+    return policies === undefined ? this.nodeTool() : policyRows(policies);
   }
 }

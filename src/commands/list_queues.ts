@@ -1,18 +1,18 @@
 import { listNodes } from '../api/nodes.js';
 import type { Queue } from '../api/queues.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
-import { hintAfter } from '../cli/hint-after.js';
-import { httpLacks } from '../cli/http-lacks.js';
+import { withFailureHint } from '../cli/hint-after.js';
+import { handleMissingColumns } from '../cli/http-lacks.js';
 import { columnsOf, flag, vhost } from '../cli/input.js';
 import { pickColumns, refuseColumns } from '../cli/pick-columns.js';
-import { has } from '../cluster/capabilities.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import type { Cluster } from '../cluster/cluster.js';
-import { replicatedQueuesOf } from '../cluster/no-mirrored-queues.js';
-import { argumentsAreCertain, httpFields, queueColumns } from '../cluster/queue-columns.js';
+import { quorumQueueHintFor } from '../cluster/no-mirrored-queues.js';
+import { hasExactArguments, httpFields, queueColumns } from '../cluster/queue-columns.js';
 import { queuesWithTotals } from '../cluster/queues-with-totals.js';
-import { withStatistics } from '../cluster/with-statistics.js';
+import { requireStatistics } from '../cluster/with-statistics.js';
 import type { Result } from '../format/result.js';
-import { collected, mapped } from '../items.js';
+import { collectItems, mapBatches } from '../items.js';
 
 export default class ListQueues extends ListCommand<typeof ListQueues> {
   static override readonly section = 'observability_and_health_checks';
@@ -46,34 +46,38 @@ export default class ListQueues extends ListCommand<typeof ListQueues> {
   override fallback(): Result {
     const { args, version, note } = this.context;
     return args.columns.some((name) => /(slave|mirror)_pids$/.test(name))
-      ? hintAfter(this.ownTool(), note, () => replicatedQueuesOf(version))
-      : this.ownTool();
+      ? withFailureHint(this.nodeTool(), note, () => quorumQueueHintFor(version))
+      : this.nodeTool();
   }
 
   async run(): Promise<Result> {
-    const { cluster, settings, args, flags, face, note } = this.context;
+    const { cluster, settings, args, flags, outputFormat, note } = this.context;
     const names = [...new Set(args.columns)];
     const columns = pickColumns(queueColumns, names);
     // HTTP drops the AMQP types of arguments, which every format except table and CSV prints.
-    const typed = face !== 'text' || !['table', 'csv'].includes(flags.formatter ?? 'table');
-    const lacking = (name: string) => queueColumns[name]?.fields === undefined || (name === 'arguments' && typed);
-    httpLacks(names.filter(lacking), { settings, note });
+    const needsTypes = outputFormat !== 'text' || !['table', 'csv'].includes(flags.formatter ?? 'table');
+    const isMissingOverHttp = (name: string) =>
+      queueColumns[name]?.fields === undefined || (name === 'arguments' && needsTypes);
+    handleMissingColumns(names.filter(isMissingOverHttp), { settings, note });
     const fields = httpFields(names, flags.online || flags.offline || flags.local);
-    const [queues, lives, release] = await Promise.all([
-      withStatistics(cluster.api, fields, queuesWithTotals(cluster.api, flags.vhost, fields)),
+    const [queues, matchesLeader, release] = await Promise.all([
+      requireStatistics(cluster.api, fields, queuesWithTotals(cluster.api, flags.vhost, fields)),
       leaderFilter(cluster, flags),
       columns.some((column) => column.versioned === true) ? this.version() : undefined,
     ]);
     const rabbitmq = release?.rabbitmq ?? '';
     refuseColumns(
-      names.filter((name) => queueColumns[name]?.since !== undefined && !has(rabbitmq, queueColumns[name].since)),
+      names.filter(
+        (name) => queueColumns[name]?.since !== undefined && !hasFeature(rabbitmq, queueColumns[name].since),
+      ),
     );
-    const rows = (some: readonly Queue[]) =>
-      some.filter(lives).map((queue) => columns.map((column) => column.term(queue, rabbitmq)));
+    const rows = (batch: readonly Queue[]) =>
+      batch.filter(matchesLeader).map((queue) => columns.map((column) => column.term(queue, rabbitmq)));
     if (!names.includes('arguments'))
-      return { kind: 'rows', columns: names, rows: mapped(queues, rows), streamed: true };
-    const all = await collected(queues);
-    if (!all.every((queue) => argumentsAreCertain(queue, rabbitmq))) httpLacks(['arguments'], { settings, note });
+      return { kind: 'rows', columns: names, rows: mapBatches(queues, rows), streamed: true };
+    const all = await collectItems(queues);
+    if (!all.every((queue) => hasExactArguments(queue, rabbitmq)))
+      handleMissingColumns(['arguments'], { settings, note });
     return { kind: 'rows', columns: names, rows: rows(all), streamed: true };
   }
 }

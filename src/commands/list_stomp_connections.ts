@@ -2,7 +2,7 @@ import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, verbose } from '../cli/input.js';
 import { pickColumns } from '../cli/pick-columns.js';
 import { rowsOverHttp } from '../cli/rows-over-http.js';
-import { pluginConnections } from '../cluster/plugin-connections.js';
+import { listPluginConnections } from '../cluster/plugin-connections.js';
 import { stompColumns } from '../cluster/stomp-columns.js';
 import type { Result } from '../format/result.js';
 
@@ -27,7 +27,7 @@ export default class ListStompConnections extends ListCommand<typeof ListStompCo
     const { rabbitmq } = await this.version();
     const columns = this.flags.verbose ? Object.keys(stompColumns) : this.args.columns;
     return rowsOverHttp(this.context, stompColumns, columns, (fields) =>
-      pluginConnections(this.context, { plugin: 'rabbitmq_stomp', protocol: 'STOMP' }, rabbitmq, fields),
+      listPluginConnections(this.context, { plugin: 'rabbitmq_stomp', protocol: 'STOMP' }, rabbitmq, fields),
     );
   }
 }

@@ -2,7 +2,7 @@ import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, verbose } from '../cli/input.js';
 import { pickColumns } from '../cli/pick-columns.js';
 import { rowsOverHttp } from '../cli/rows-over-http.js';
-import { pluginConnections } from '../cluster/plugin-connections.js';
+import { listPluginConnections } from '../cluster/plugin-connections.js';
 import { streamConnectionColumns } from '../cluster/stream-columns.js';
 import type { Result } from '../format/result.js';
 
@@ -26,8 +26,8 @@ export default class ListStreamConnections extends ListCommand<typeof ListStream
   async run(): Promise<Result> {
     const { rabbitmq } = await this.version();
     const columns = this.flags.verbose ? Object.keys(streamConnectionColumns) : this.args.columns;
-    const ask = (fields: readonly string[]) =>
-      pluginConnections(this.context, { plugin: 'rabbitmq_stream', protocol: 'stream' }, rabbitmq, fields);
-    return rowsOverHttp(this.context, streamConnectionColumns, columns, ask, 'pretty_table');
+    const fetchRows = (fields: readonly string[]) =>
+      listPluginConnections(this.context, { plugin: 'rabbitmq_stream', protocol: 'stream' }, rabbitmq, fields);
+    return rowsOverHttp(this.context, streamConnectionColumns, columns, fetchRows, 'pretty_table');
   }
 }

@@ -1,20 +1,20 @@
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, verbose, vhost } from '../cli/input.js';
-import { notInGroups } from '../cli/not-in-groups.js';
+import { rejectGroupingFormatter } from '../cli/not-in-groups.js';
 import { pickColumns } from '../cli/pick-columns.js';
 import { rowsOverHttp } from '../cli/rows-over-http.js';
-import { streamClients } from '../cluster/stream-clients.js';
+import { fetchStreamClients } from '../cluster/stream-clients.js';
 import { streamPublisherColumns } from '../cluster/stream-columns.js';
 import type { Result } from '../format/result.js';
 
-const all = Object.keys(streamPublisherColumns);
+const allColumns = Object.keys(streamPublisherColumns);
 
 export default class ListStreamPublishers extends ListCommand<typeof ListStreamPublishers> {
   static override readonly section = 'plugin';
   static override summary = 'Lists stream protocol publishers';
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'pretty_table';
-  static override args = { columns: columnsOf(all, all.slice(2)) };
+  static override args = { columns: columnsOf(allColumns, allColumns.slice(2)) };
   static override flags = { vhost, verbose };
   static override examples = ['rabbitctl list_stream_publishers'];
 
@@ -27,10 +27,10 @@ export default class ListStreamPublishers extends ListCommand<typeof ListStreamP
   }
 
   async run(): Promise<Result> {
-    notInGroups('publishers', this.flags.formatter, this.settings);
+    rejectGroupingFormatter('publishers', this.flags.formatter, this.settings);
     const { rabbitmq } = await this.version();
-    const ask = () => streamClients(this.context, 'publishers', this.flags.vhost, rabbitmq);
-    const columns = this.flags.verbose ? all : this.args.columns;
-    return rowsOverHttp(this.context, streamPublisherColumns, columns, ask, 'pretty_table');
+    const fetchRows = () => fetchStreamClients(this.context, 'publishers', this.flags.vhost, rabbitmq);
+    const columns = this.flags.verbose ? allColumns : this.args.columns;
+    return rowsOverHttp(this.context, streamPublisherColumns, columns, fetchRows, 'pretty_table');
   }
 }

@@ -1,4 +1,4 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { getStreamTracking } from '../api/streams.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/input.js';
@@ -32,7 +32,7 @@ export default class ListStreamTracking extends ListCommand<typeof ListStreamTra
 
   async run(): Promise<Result> {
     const { cluster, args, flags } = this;
-    const { offsets, writers } = await orNotFound(
+    const { offsets, writers } = await mapNotFound(
       getStreamTracking(cluster.api, flags.vhost, args.stream),
       (cause) => new NotOverHttp('HTTP cannot find the stream', { cause }),
     );

@@ -1,4 +1,4 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
 import { listVhostTopicPermissions } from '../api/topic-permissions.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
@@ -18,7 +18,7 @@ export default class ListTopicPermissions extends ListCommand<typeof ListTopicPe
   }
 
   async run(): Promise<Result> {
-    const found = await orNotFound(
+    const found = await mapNotFound(
       listVhostTopicPermissions(this.cluster.api, this.flags.vhost),
       noSuchVhost(this.flags.vhost),
     );

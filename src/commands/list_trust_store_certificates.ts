@@ -4,7 +4,7 @@ export default class ListTrustStoreCertificates extends NodeToolCommand<typeof L
   static override readonly section = 'plugin';
   static override summary = 'Lists the certificates of the trust store';
   static override readonly tool = 'rabbitmq-diagnostics';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 list_trust_store_certificates'];
 }

@@ -1,11 +1,11 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { printJson } from '../api/json.js';
 import { listUserLimits } from '../api/limits.js';
 import { noSuchUser } from '../api/no-such-user.js';
 import { getUser } from '../api/users.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { flag, option, withDefault } from '../cli/input.js';
-import { orNoUserLimits } from '../cluster/or-no-user-limits.js';
+import { explainUnsupportedUserLimits } from '../cluster/or-no-user-limits.js';
 import { type Result, value } from '../format/result.js';
 
 export default class ListUserLimits extends ListCommand<typeof ListUserLimits> {
@@ -27,13 +27,13 @@ export default class ListUserLimits extends ListCommand<typeof ListUserLimits> {
     const { flags, version } = this;
     const { api } = this.cluster;
     if (flags.global) {
-      const limited = await orNoUserLimits(listUserLimits(api), version);
+      const limited = await explainUnsupportedUserLimits(listUserLimits(api), version);
       const rows = limited.map(({ user = '', value: limits = {} }) => [user, printJson(limits)]);
       return { kind: 'rows', columns: ['user', 'limits'], rows, streamed: false };
     }
     const name = flags.user ?? 'guest';
-    await orNotFound(getUser(api, name), noSuchUser(name, 69));
-    const [limited] = await orNoUserLimits(listUserLimits(api, name), version);
+    await mapNotFound(getUser(api, name), noSuchUser(name, 69));
+    const [limited] = await explainUnsupportedUserLimits(listUserLimits(api, name), version);
     return value(printJson(limited?.value ?? {}));
   }
 }

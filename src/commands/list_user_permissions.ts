@@ -1,4 +1,4 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { noSuchUser } from '../api/no-such-user.js';
 import { listUserPermissions } from '../api/permissions.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
@@ -18,7 +18,7 @@ export default class ListUserPermissions extends ListCommand<typeof ListUserPerm
   }
 
   async run(): Promise<Result> {
-    const permissions = await orNotFound(
+    const permissions = await mapNotFound(
       listUserPermissions(this.cluster.api, this.args.username),
       noSuchUser(this.args.username, 69),
     );

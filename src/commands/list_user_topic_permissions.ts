@@ -1,4 +1,4 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { noSuchUser } from '../api/no-such-user.js';
 import { listUserTopicPermissions } from '../api/topic-permissions.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
@@ -20,7 +20,7 @@ export default class ListUserTopicPermissions extends ListCommand<typeof ListUse
   }
 
   async run(): Promise<Result> {
-    const found = await orNotFound(
+    const found = await mapNotFound(
       listUserTopicPermissions(this.cluster.api, this.args.username),
       noSuchUser(this.args.username, 69),
     );

@@ -4,7 +4,7 @@ import { listVhostLimits } from '../api/limits.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { flag, vhost } from '../cli/input.js';
 import { okValue } from '../cli/ok-value.js';
-import { asShown } from '../cluster/shown-to-user.js';
+import { warnIfFiltered } from '../cluster/shown-to-user.js';
 import type { Result } from '../format/result.js';
 
 export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits> {
@@ -22,13 +22,13 @@ export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits>
   }
 
   async run(): Promise<Result> {
-    const { cluster, face, flags, note } = this.context;
+    const { cluster, outputFormat, flags, note } = this.context;
     if (!flags.global) await checkVhost(cluster.api, flags.vhost);
-    const listed = listVhostLimits(cluster.api, flags.global ? undefined : flags.vhost);
-    const found = await (flags.global ? asShown(cluster.api, note, listed) : listed);
+    const request = listVhostLimits(cluster.api, flags.global ? undefined : flags.vhost);
+    const found = await (flags.global ? warnIfFiltered(cluster.api, note, request) : request);
     const limited = found.filter(({ value }) => Object.keys(value ?? {}).length > 0);
     const [only] = limited;
-    if (!flags.global && only !== undefined) return okValue({ cluster, face }, printJson(only.value));
+    if (!flags.global && only !== undefined) return okValue({ cluster, outputFormat }, printJson(only.value));
     const rows = limited.map(({ vhost = '', value = {} }) => [vhost, printJson(value)]);
     return { kind: 'rows', columns: ['vhost', 'limits'], rows, streamed: false };
   }

@@ -1,11 +1,11 @@
 import { tagsOf } from '../api/users.js';
 import { listVhosts, type Vhost } from '../api/vhosts.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
-import { httpLacks } from '../cli/http-lacks.js';
+import { handleMissingColumns } from '../cli/http-lacks.js';
 import { columnsOf } from '../cli/input.js';
 import { pickColumns, refuseColumns } from '../cli/pick-columns.js';
-import { type Feature, has } from '../cluster/capabilities.js';
-import { asShown } from '../cluster/shown-to-user.js';
+import { type Feature, hasFeature } from '../cluster/capabilities.js';
+import { warnIfFiltered } from '../cluster/shown-to-user.js';
 import type { Result } from '../format/result.js';
 import { Atom, type Term } from '../format/term.js';
 
@@ -24,7 +24,7 @@ const columns: Readonly<Record<string, (vhost: Vhost) => Term>> = {
 };
 
 /** The feature that each column requires. Versions without it refuse the column. */
-const since: Readonly<Record<string, Feature>> = {
+const requiredFeatures: Readonly<Record<string, Feature>> = {
   default_queue_type: 'default_queue_type',
   protected_from_deletion: 'vhost_deletion_protection',
   metadata: 'vhost_deletion_protection',
@@ -47,22 +47,24 @@ export default class ListVhosts extends ListCommand<typeof ListVhosts> {
   }
 
   async run(): Promise<Result> {
-    const { cluster, args, settings, face, note } = this.context;
+    const { cluster, args, settings, outputFormat, note } = this.context;
     const names = [...new Set(args.columns)];
     // `metadata` is a map, and every format except JSON shows the order of its keys.
-    if (face !== 'json')
-      httpLacks(
+    if (outputFormat !== 'json')
+      handleMissingColumns(
         names.filter((name) => name === 'metadata'),
         { settings, note },
       );
-    if (names.some((name) => Object.hasOwn(since, name))) {
+    if (names.some((name) => Object.hasOwn(requiredFeatures, name))) {
       const { rabbitmq } = await this.version();
-      refuseColumns(names.filter((name) => since[name] !== undefined && !has(rabbitmq, since[name])));
+      refuseColumns(
+        names.filter((name) => requiredFeatures[name] !== undefined && !hasFeature(rabbitmq, requiredFeatures[name])),
+      );
     }
     return {
       kind: 'rows',
       columns: names,
-      rows: (await asShown(cluster.api, note, listVhosts(cluster.api))).map((vhost) =>
+      rows: (await warnIfFiltered(cluster.api, note, listVhosts(cluster.api))).map((vhost) =>
         pickColumns(columns, names).map((column) => column(vhost)),
       ),
       streamed: true,

@@ -9,7 +9,7 @@ export default class Listeners extends BaseCommand<typeof Listeners> {
   static override summary = 'Lists the listeners of the node: interface, port, protocol and purpose';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 listeners'];
 
@@ -18,11 +18,11 @@ export default class Listeners extends BaseCommand<typeof Listeners> {
   }
 
   async run(): Promise<Result> {
-    const { node, face, flags } = this.context;
+    const { node, outputFormat, flags } = this.context;
     const [listeners, { rabbitmq }] = await Promise.all([localListeners(node), this.version()]);
-    const told = listeners.map(listenerJson(rabbitmq));
-    if (face === 'json') return value({ result: 'ok', node: node.name, listeners: told });
-    const rows = told.map(({ node: name, protocol, interface: address, port, purpose }) => [
+    const records = listeners.map(listenerJson(rabbitmq));
+    if (outputFormat === 'json') return value({ result: 'ok', node: node.name, listeners: records });
+    const rows = records.map(({ node: name, protocol, interface: address, port, purpose }) => [
       ...[new Atom(name), new Atom(protocol), address, port, purpose],
     ]);
     const columns = ['node', 'protocol', 'interface', 'port', 'purpose'];

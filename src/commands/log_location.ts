@@ -9,7 +9,7 @@ export default class LogLocation extends BaseCommand<typeof LogLocation> {
   static override summary = 'Shows where the node writes its logs';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override flags = { all: flag('every log, not only the default one', 'a') };
   static override examples = ['rabbitctl -n rabbit@mq1 log_location'];
@@ -19,13 +19,13 @@ export default class LogLocation extends BaseCommand<typeof LogLocation> {
   }
 
   async run(): Promise<Result> {
-    const { node, face, flags } = this.context;
+    const { node, outputFormat, flags } = this.context;
     const nodes = await listNodes(node.api, ['name', 'log_files']);
     const files = nodes.find(({ name }) => name === node.name)?.log_files ?? [];
     // HTTP lists no log files until the first statistics are collected.
     if (files.length === 0) throw new NotOverHttp('HTTP does not report the log files yet');
     const paths = flags.all ? files : files.slice(0, 1);
-    if (face === 'json') return value({ result: 'ok', node_name: node.name, paths });
+    if (outputFormat === 'json') return value({ result: 'ok', node_name: node.name, paths });
     return value(paths.join('\n'));
   }
 }

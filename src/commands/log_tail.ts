@@ -5,7 +5,7 @@ export default class LogTail extends NodeToolCommand<typeof LogTail> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = "Shows the last lines of the node's log";
   static override readonly tool = 'rabbitmq-diagnostics';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override flags = { number: integer('number of lines', undefined, 'N') };
   static override examples = ['rabbitctl -n rabbit@mq1 log_tail'];

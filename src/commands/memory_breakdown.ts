@@ -2,9 +2,9 @@ import { getNodeWithMemory } from '../api/nodes.js';
 import { asRecord } from '../api/shapes.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { oneOf } from '../cli/input.js';
-import { has } from '../cluster/capabilities.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import { memoryCategories } from '../cluster/status/memory-categories.js';
-import { bytesIn, decimal, type Unit } from '../cluster/status/node-status-text.js';
+import { bytesPerUnit, formatDecimal, type MemoryUnit } from '../cluster/status/node-status-text.js';
 import { UsageError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 import { Float } from '../format/term.js';
@@ -14,9 +14,9 @@ export default class MemoryBreakdown extends BaseCommand<typeof MemoryBreakdown>
   static override summary = 'Shows the memory usage of the node by category';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
-  static override flags = { unit: oneOf('unit for sizes', Object.keys(bytesIn) as readonly Unit[], 'gb') };
+  static override flags = { unit: oneOf('unit for sizes', Object.keys(bytesPerUnit) as readonly MemoryUnit[], 'gb') };
   static override examples = ['rabbitctl -n rabbit@mq1 memory_breakdown'];
 
   override banner(): Banner {
@@ -24,16 +24,16 @@ export default class MemoryBreakdown extends BaseCommand<typeof MemoryBreakdown>
   }
 
   async run(): Promise<Result> {
-    const { node, face } = this.context;
+    const { node, outputFormat } = this.context;
     const { unit } = this.flags;
     if (!oldUnits.includes(unit)) {
       const { rabbitmq } = await this.version();
-      if (!has(rabbitmq, 'binary_units')) throw new UsageError(`RabbitMQ ${rabbitmq} has no unit ${unit}`);
+      if (!hasFeature(rabbitmq, 'binary_units')) throw new UsageError(`RabbitMQ ${rabbitmq} has no unit ${unit}`);
     }
     const { memory } = await getNodeWithMemory(node.api, node.name);
     const categories = memoryCategories(asRecord(memory));
-    const percentage = (share: number) => decimal(share * 1e4, 100);
-    if (face !== 'text') {
+    const percentage = (share: number) => formatDecimal(share * 1e4, 100);
+    if (outputFormat !== 'text') {
       const entries = categories.map(({ name, bytes, share }) => [
         ...[name, { bytes, percentage: new Float(Number(percentage(share))) }],
       ]);
@@ -48,7 +48,7 @@ export default class MemoryBreakdown extends BaseCommand<typeof MemoryBreakdown>
 }
 
 /** Units that every version supports. */
-const oldUnits: readonly Unit[] = ['bytes', 'kb', 'mb', 'gb', 'tb'];
+const oldUnits: readonly MemoryUnit[] = ['bytes', 'kb', 'mb', 'gb', 'tb'];
 
-const amountIn = (unit: Unit, bytes: number): string =>
-  unit === 'bytes' ? String(bytes) : decimal((bytes / bytesIn[unit]) * 1e4, 1e4);
+const amountIn = (unit: MemoryUnit, bytes: number): string =>
+  unit === 'bytes' ? String(bytes) : formatDecimal((bytes / bytesPerUnit[unit]) * 1e4, 1e4);

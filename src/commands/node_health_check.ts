@@ -1,52 +1,53 @@
 import { ApiRefused } from '../api/errors.js';
 import { path } from '../api/management-api.js';
-import { objectOf } from '../api/shapes.js';
+import { expectObject } from '../api/shapes.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { has } from '../cluster/capabilities.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import { CheckFailed } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
 
-const instead = 'Use one of the options covered in https://www.rabbitmq.com/monitoring.html#health-checks instead.';
+const alternativesHint =
+  'Use one of the options covered in https://www.rabbitmq.com/monitoring.html#health-checks instead.';
 
 export default class NodeHealthCheck extends BaseCommand<typeof NodeHealthCheck> {
   static override readonly section = 'deprecated';
   static override summary = 'Up to 3.x: runs a broad health check of the node; does nothing since 4.0';
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override timeout = 70;
   static override examples = ['rabbitctl -n rabbit@mq1 node_health_check'];
 
   override async banner(): Promise<Banner> {
-    return has((await this.version()).rabbitmq, 'node_health_check')
+    return hasFeature((await this.version()).rabbitmq, 'node_health_check')
       ? [
           'This command is DEPRECATED and will be removed in a future version.',
           'It performs intrusive, opinionated health checks and requires a fully booted node.',
-          instead,
+          alternativesHint,
           `Timeout: ${this.settings.timeout.value ?? 70} seconds ...`,
           `Checking health of node ${this.node.name} ...`,
         ]
-      : ['This command is DEPRECATED and is a no-op. It will be removed in a future version. ', instead];
+      : ['This command is DEPRECATED and is a no-op. It will be removed in a future version. ', alternativesHint];
   }
 
   async run(): Promise<Result> {
-    const { node, face } = this.context;
-    if (!has((await this.version()).rabbitmq, 'node_health_check')) return nothing;
-    const answer = await node.api.request('GET', path`healthchecks/node/${node.name}`).catch(failure);
-    const { status, reason } = objectOf<{ readonly status?: string; readonly reason?: unknown }>(node.api, answer);
+    const { node, outputFormat } = this.context;
+    if (!hasFeature((await this.version()).rabbitmq, 'node_health_check')) return nothing;
+    const answer = await node.api.request('GET', path`healthchecks/node/${node.name}`).catch(recoverFailedResponse);
+    const { status, reason } = expectObject<{ readonly status?: string; readonly reason?: unknown }>(node.api, answer);
     if (status !== 'ok') {
       throw new CheckFailed(`healthcheck failed. Message: ${String(reason)}`, {
         ...{ node: node.name, exitCode: 70, sameInJson: true },
       });
     }
     const message = 'Health check passed';
-    return value(face === 'json' ? { message } : message);
+    return value(outputFormat === 'json' ? { message } : message);
   }
 }
 
 /** Recovers the response of an unhealthy node, which has status 200 or, as in 3.10.8, 503. */
-function failure(error: unknown): unknown {
+function recoverFailedResponse(error: unknown): unknown {
   if (error instanceof ApiRefused && error.answer.status === 'failed') return error.answer;
   throw error;
 }

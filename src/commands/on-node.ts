@@ -1,8 +1,8 @@
 import { commandToType } from '../advice.js';
 import { BaseCommand } from '../cli/base-command.js';
-import { optionalFlag, ours, verbatim } from '../cli/input.js';
+import { optionalFlag, rabbitctlOnly, verbatim } from '../cli/input.js';
 import { onManyNodes } from '../cli/many-nodes.js';
-import { passedTool } from '../cli/passed-tool.js';
+import { passThroughTool } from '../cli/passed-tool.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 
@@ -18,11 +18,11 @@ const tools = [
 export default class OnNode extends BaseCommand<typeof OnNode> {
   static override readonly section = 'whole_cluster';
   static override summary = "Runs one of RabbitMQ's CLI tools on a node, or on every node";
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override args = { command: verbatim(`${tools.join(', ')}, then its arguments`) };
   static override flags = {
-    terminal: ours(optionalFlag('give the tool a terminal; the default if rabbitctl runs in one')),
+    terminal: rabbitctlOnly(optionalFlag('give the tool a terminal; the default if rabbitctl runs in one')),
   };
   static override examples = [
     'rabbitctl on-node -n rabbit@mq2 -- rabbitmq-diagnostics observer',
@@ -43,6 +43,6 @@ export default class OnNode extends BaseCommand<typeof OnNode> {
     const { node, args, flags, onTerminal, signal } = this.context;
     const [tool = '', ...words] = args.command;
     const terminal = onManyNodes({ allNodes: true }, flags) ? false : (flags.terminal ?? onTerminal);
-    return { ...passedTool(node, tool, ['--node', node.name, ...words], { terminal, signal }), verbatim: true };
+    return { ...passThroughTool(node, tool, ['--node', node.name, ...words], { terminal, signal }), verbatim: true };
   }
 }

@@ -1,6 +1,6 @@
 import { getOverview } from '../api/overview.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { heardOverHttp } from '../cluster/http-cannot-answer.js';
+import { fallBackIfDisconnected } from '../cluster/http-cannot-answer.js';
 import { type Result, value } from '../format/result.js';
 
 export default class Ping extends BaseCommand<typeof Ping> {
@@ -8,7 +8,7 @@ export default class Ping extends BaseCommand<typeof Ping> {
   static override summary = 'Checks that the node is running and reachable';
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override timeout = 60;
   static override examples = ['rabbitctl -n rabbit@mq1 ping'];
@@ -19,7 +19,7 @@ export default class Ping extends BaseCommand<typeof Ping> {
 
   // An HTTP response proves more than a ping. Without one, the node tool decides.
   async run(): Promise<Result> {
-    await heardOverHttp(getOverview(this.node.api));
+    await fallBackIfDisconnected(getOverview(this.node.api));
     return value('Ping succeeded');
   }
 }

@@ -1,13 +1,13 @@
 import { rebalanceLeaders } from '../api/quorum-queues.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { outcomeUntold } from '../cli/outcome-untold.js';
+import { runWithUnknownOutcome } from '../cli/outcome-untold.js';
 import type { Result } from '../format/result.js';
 
 export default class PostUpgrade extends BaseCommand<typeof PostUpgrade> {
   static override readonly section = 'upgrade';
   static override summary = 'Runs post-upgrade tasks: rebalances queue leaders';
   static override readonly tool = 'rabbitmq-upgrade';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override examples = ['rabbitctl -n rabbit@mq1 post_upgrade'];
 
   override banner(): Banner {
@@ -15,7 +15,7 @@ export default class PostUpgrade extends BaseCommand<typeof PostUpgrade> {
   }
 
   async run(): Promise<Result> {
-    return outcomeUntold('HTTP does not report the resulting leader count of each node', this.context, () =>
+    return runWithUnknownOutcome('HTTP does not report the resulting leader count of each node', this.context, () =>
       rebalanceLeaders(this.node.api),
     );
   }

@@ -1,10 +1,10 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { publish } from '../api/messages.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
-import { typedObject } from '../api/typed-object.js';
+import { parseObjectArgument } from '../api/typed-object.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { option, ours, vhost } from '../cli/input.js';
-import { checkProperties, payloadOf } from '../cli/message-input.js';
+import { option, rabbitctlOnly, vhost } from '../cli/input.js';
+import { checkProperties, readPayload } from '../cli/message-input.js';
 import { jsonOption } from '../cli/topology-input.js';
 import { CheckFailed, DataError, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
@@ -14,12 +14,12 @@ export default class PublishMessage extends BaseCommand<typeof PublishMessage> {
   static override summary = 'Publishes a message; fails if it is not routed to any queue';
   static override flags = {
     vhost,
-    exchange: ours(option('exchange to publish to; if omitted, the default exchange (routes by queue name)')),
-    'routing-key': ours(option('routing key; empty by default')),
-    payload: ours(option('message body; if omitted, read from --file or stdin')),
-    file: ours(option('file with the message body, sent byte for byte')),
-    properties: ours(jsonOption('properties, as JSON: content_type, delivery_mode, expiration …')),
-    headers: ours(jsonOption('headers, as JSON')),
+    exchange: rabbitctlOnly(option('exchange to publish to; if omitted, the default exchange (routes by queue name)')),
+    'routing-key': rabbitctlOnly(option('routing key; empty by default')),
+    payload: rabbitctlOnly(option('message body; if omitted, read from --file or stdin')),
+    file: rabbitctlOnly(option('file with the message body, sent byte for byte')),
+    properties: rabbitctlOnly(jsonOption('properties, as JSON: content_type, delivery_mode, expiration …')),
+    headers: rabbitctlOnly(jsonOption('headers, as JSON')),
   };
   static override examples = [
     "rabbitctl publish_message --routing-key orders --payload 'hello' -p shop",
@@ -40,17 +40,17 @@ export default class PublishMessage extends BaseCommand<typeof PublishMessage> {
     const { cluster, flags, stdin } = this.context;
     const { vhost, 'routing-key': routing_key = '' } = flags;
     const exchange = flags.exchange === 'amq.default' ? '' : (flags.exchange ?? '');
-    const properties = flags.properties === undefined ? {} : typedObject(flags.properties, 'properties');
-    const headers = flags.headers === undefined ? undefined : typedObject(flags.headers, 'headers');
+    const properties = flags.properties === undefined ? {} : parseObjectArgument(flags.properties, 'properties');
+    const headers = flags.headers === undefined ? undefined : parseObjectArgument(flags.headers, 'headers');
     checkProperties(properties);
     const sent = publish(cluster.api, vhost, {
-      ...{ exchange, routing_key, payload: await payloadOf(flags, stdin) },
+      ...{ exchange, routing_key, payload: await readPayload(flags, stdin) },
       properties:
         headers === undefined
           ? properties
           : { ...properties, headers: { ...(properties.headers as object | undefined), ...headers } },
     });
-    const routed = await orNotFound(sent, (cause) =>
+    const routed = await mapNotFound(sent, (cause) =>
       cause.message === 'vhost_not_found'
         ? noSuchVhost(vhost)(cause)
         : new DataError(`There is no exchange "${exchange}" in virtual host "${vhost}"`, { cause }),

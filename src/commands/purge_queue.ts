@@ -1,9 +1,9 @@
 import { isFound } from '../api/is-found.js';
 import { purgeQueue } from '../api/queues.js';
-import { orRefused } from '../api/refused.js';
+import { withRefusalExitCode } from '../api/refused.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
-import { asAnyone } from '../cluster/as-anyone.js';
+import { fallBackIfForbidden } from '../cluster/as-anyone.js';
 import { noSuchQueue } from '../cluster/no-such-queue.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -22,7 +22,8 @@ export default class PurgeQueue extends BaseCommand<typeof PurgeQueue> {
   async run(): Promise<Result> {
     const { cluster, args, flags } = this;
     const purged =
-      args.queue !== '' && orRefused(isFound(asAnyone(cluster.api, purgeQueue(cluster.api, flags.vhost, args.queue))));
+      args.queue !== '' &&
+      withRefusalExitCode(isFound(fallBackIfForbidden(cluster.api, purgeQueue(cluster.api, flags.vhost, args.queue))));
     if (!(await purged)) throw noSuchQueue(args.queue, flags.vhost, (await this.version()).rabbitmq);
     return nothing;
   }

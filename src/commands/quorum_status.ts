@@ -1,8 +1,8 @@
 import { quorumStatus } from '../api/quorum-queues.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
-import { has } from '../cluster/capabilities.js';
-import { orRefusedByQueue } from '../cluster/quorum-refusals.js';
+import { hasFeature } from '../cluster/capabilities.js';
+import { explainQuorumRefusal } from '../cluster/quorum-refusals.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { Atom, type Term } from '../format/term.js';
@@ -18,36 +18,36 @@ export default class QuorumStatus extends BaseCommand<typeof QuorumStatus> {
   static override examples = ['rabbitctl quorum_status -p shop orders'];
 
   override async banner(): Promise<Banner> {
-    const kind = has((await this.version()).rabbitmq, 'members_of_any_queue') ? 'queue' : 'quorum queue';
+    const kind = hasFeature((await this.version()).rabbitmq, 'members_of_any_queue') ? 'queue' : 'quorum queue';
     return `Status of ${kind} ${this.args.queue} on node ${(await this.cluster.answering()).name} ...`;
   }
 
   async run(): Promise<Result> {
-    const { cluster, settings, flags, face, version } = this.context;
+    const { cluster, settings, flags, outputFormat, version } = this.context;
     const { queue } = this.args;
     const { vhost, formatter = 'pretty_table' } = flags;
     const { rabbitmq } = await version();
-    if (!has(rabbitmq, 'quorum_status_over_http'))
+    if (!hasFeature(rabbitmq, 'quorum_status_over_http'))
       throw new NotOverHttp('HTTP does not report quorum status before 3.13.7');
-    if (face !== 'json' && formatter !== 'pretty_table' && !settings.apiOnly.value)
+    if (outputFormat !== 'json' && formatter !== 'pretty_table' && !settings.apiOnly.value)
       throw new NotOverHttp('HTTP lacks the Erlang terms that the node tool prints');
-    const members = await orRefusedByQueue(quorumStatus(cluster.api, { vhost, queue }), { queue, vhost, version });
+    const members = await explainQuorumRefusal(quorumStatus(cluster.api, { vhost, queue }), { queue, vhost, version });
     // An unreachable member has different keys.
     const columns = [...new Set(members.flatMap((member) => Object.keys(member)))];
-    const isWhole = members.every((member) => columns.every((column) => isPlain(member[column])));
-    if (!isWhole && !settings.apiOnly.value)
+    const isComplete = members.every((member) => columns.every((column) => isScalar(member[column])));
+    if (!isComplete && !settings.apiOnly.value)
       throw new NotOverHttp('HTTP reports this status differently from the node tool');
     return {
       kind: 'rows',
       columns,
-      rows: members.map((member) => columns.map((column) => plain(member[column]))),
+      rows: members.map((member) => columns.map((column) => toCell(member[column]))),
       streamed: true,
     };
   }
 }
 
-type Plain = string | number | bigint;
+type ScalarCell = string | number | bigint;
 
-const isPlain = (value: unknown): value is Plain => ['string', 'number', 'bigint'].includes(typeof value);
+const isScalar = (value: unknown): value is ScalarCell => ['string', 'number', 'bigint'].includes(typeof value);
 
-const plain = (value: unknown): Term => (isPlain(value) ? value : new Atom(''));
+const toCell = (value: unknown): Term => (isScalar(value) ? value : new Atom(''));

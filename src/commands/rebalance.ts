@@ -1,7 +1,7 @@
 import { rebalanceLeaders } from '../api/quorum-queues.js';
 import { BaseCommand } from '../cli/base-command.js';
 import { option, text } from '../cli/input.js';
-import { outcomeUntold } from '../cli/outcome-untold.js';
+import { runWithUnknownOutcome } from '../cli/outcome-untold.js';
 import { DataError, NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
 
@@ -33,9 +33,10 @@ export default class Rebalance extends BaseCommand<typeof Rebalance> {
   async run(): Promise<Result> {
     const { args, flags, cluster } = this.context;
     // HTTP can only rebalance all queues.
-    const isPart = args.type !== 'all' || flags['vhost-pattern'] !== undefined || flags['queue-pattern'] !== undefined;
-    if (isPart) throw new NotOverHttp('HTTP can only rebalance all queues');
-    return outcomeUntold(reason, this.context, () => rebalanceLeaders(cluster.api));
+    const isSubset =
+      args.type !== 'all' || flags['vhost-pattern'] !== undefined || flags['queue-pattern'] !== undefined;
+    if (isSubset) throw new NotOverHttp('HTTP can only rebalance all queues');
+    return runWithUnknownOutcome(reason, this.context, () => rebalanceLeaders(cluster.api));
   }
 }
 

@@ -4,8 +4,8 @@ export default class RefreshTrustStore extends NodeToolCommand<typeof RefreshTru
   static override readonly section = 'plugin';
   static override summary = 'Reloads the trust store';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
-  static override changes = true;
+  static override modifiesNode = true;
   static override examples = ['rabbitctl -n rabbit@mq1 refresh_trust_store'];
 }

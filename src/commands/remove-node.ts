@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { nodeArguments, removeNodeFlags } from '../cli/node-operation-options.js';
 import type { Result } from '../format/result.js';
-import { checkAskedOfNode } from '../operations/asked-node.js';
+import { validateNodeInput } from '../operations/asked-node.js';
 
 export default class RemoveNode extends BaseCommand<typeof RemoveNode> {
   static override readonly section = 'whole_cluster';
@@ -9,7 +9,7 @@ export default class RemoveNode extends BaseCommand<typeof RemoveNode> {
     'Removes a running or dead member from the cluster without losing data or leaving anything behind';
   static override args = nodeArguments;
   static override flags = removeNodeFlags;
-  static override stopsInOrder = true;
+  static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
@@ -19,7 +19,7 @@ export default class RemoveNode extends BaseCommand<typeof RemoveNode> {
   ];
 
   override validate(): void {
-    checkAskedOfNode('remove-node', this.args.node, this.flags);
+    validateNodeInput('remove-node', this.args.node, this.flags);
   }
 
   // Loads the implementation lazily.

@@ -1,5 +1,5 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { policiesThatMirror, stopMirroring } from '../cluster/mirroring-policies.js';
+import { listMirroringPolicies, stopMirroring } from '../cluster/mirroring-policies.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class RemoveClassicQueueMirroringFromPolicies extends BaseCommand<
@@ -17,8 +17,8 @@ export default class RemoveClassicQueueMirroringFromPolicies extends BaseCommand
   async run(): Promise<Result> {
     // Same order as rabbitmqctl, because a failure leaves the remaining policies unchanged.
     for (const kind of ['policies', 'operator-policies'] as const) {
-      const policies = await policiesThatMirror(this.context, kind);
-      if (policies === undefined) return this.ownTool();
+      const policies = await listMirroringPolicies(this.context, kind);
+      if (policies === undefined) return this.nodeTool();
       for (const policy of policies) await stopMirroring(this.context, kind, policy);
     }
     return nothing;

@@ -5,7 +5,7 @@ export default class RenameClusterNode extends NodeToolCommand<typeof RenameClus
   static override readonly section = 'deprecated';
   static override summary = 'Up to 3.x: renames members; does nothing since 4.0';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override args = {
     oldnode1: text('current node name'),
     newnode1: text('new node name'),

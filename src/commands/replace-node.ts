@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { replaceArguments, replaceNodeFlags } from '../cli/node-operation-options.js';
 import type { Result } from '../format/result.js';
-import { checkAskedOfNode } from '../operations/asked-node.js';
+import { validateNodeInput } from '../operations/asked-node.js';
 
 export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
   static override readonly section = 'whole_cluster';
@@ -9,7 +9,7 @@ export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
     'Replaces a running or dead member with a new node, which gets all replicas before the old one leaves';
   static override args = replaceArguments;
   static override flags = replaceNodeFlags;
-  static override stopsInOrder = true;
+  static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
@@ -19,7 +19,7 @@ export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
   ];
 
   override validate(): void {
-    checkAskedOfNode('replace-node', this.args.node, this.flags);
+    validateNodeInput('replace-node', this.args.node, this.flags);
   }
 
   // Loads the implementation lazily.

@@ -1,5 +1,5 @@
 import { resetAuthAttempts } from '../api/auth-attempts.js';
-import { orNoRoute } from '../api/or-no-route.js';
+import { mapMissingRoute } from '../api/or-no-route.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
@@ -8,7 +8,7 @@ export default class ResetNodeAuthAttemptMetrics extends BaseCommand<typeof Rese
   static override readonly section = 'configuration';
   static override summary = 'Resets the login attempt counters of a node';
   static override readonly tool = 'rabbitmq-diagnostics';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 reset_node_auth_attempt_metrics'];
 
@@ -17,7 +17,7 @@ export default class ResetNodeAuthAttemptMetrics extends BaseCommand<typeof Rese
   }
 
   async run(): Promise<Result> {
-    await orNoRoute(
+    await mapMissingRoute(
       resetAuthAttempts(this.node.api, this.node.name),
       (cause) => new NotOverHttp('HTTP has no login statistics before RabbitMQ 3.8.10', { cause }),
     );

@@ -1,15 +1,15 @@
 import { path } from '../api/management-api.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag } from '../cli/input.js';
-import { nothing, type Result, silence } from '../format/result.js';
+import { noOutput, nothing, type Result } from '../format/result.js';
 
 export default class ResetStatsDb extends BaseCommand<typeof ResetStatsDb> {
   static override readonly section = 'plugin';
   static override summary = 'Resets the statistics of the management plugin on one or all nodes';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
-  static override changes = true;
+  static override modifiesNode = true;
   static override flags = { all: flag('on every node') };
   static override examples = ['rabbitctl -n rabbit@mq1 reset_stats_db'];
 
@@ -20,8 +20,8 @@ export default class ResetStatsDb extends BaseCommand<typeof ResetStatsDb> {
   }
 
   async run(): Promise<Result> {
-    const { node, flags, face } = this.context;
+    const { node, flags, outputFormat } = this.context;
     await node.api.request('DELETE', flags.all ? path`reset` : path`reset/${node.name}`);
-    return face === 'json' ? silence : nothing;
+    return outputFormat === 'json' ? noOutput : nothing;
   }
 }

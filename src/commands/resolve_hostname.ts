@@ -6,7 +6,7 @@ export default class ResolveHostname extends NodeToolCommand<typeof ResolveHostn
   static override readonly section = 'configuration';
   static override summary = 'Resolves a host name as the node does';
   static override readonly tool = 'rabbitmq-diagnostics';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override args = { hostname: text('host name') };
   static override flags = {

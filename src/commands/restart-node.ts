@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { nodeArguments, restartNodeFlags } from '../cli/node-operation-options.js';
 import type { Result } from '../format/result.js';
-import { checkAskedOfNode } from '../operations/asked-node.js';
+import { validateNodeInput } from '../operations/asked-node.js';
 
 export default class RestartNode extends BaseCommand<typeof RestartNode> {
   static override readonly section = 'whole_cluster';
@@ -9,7 +9,7 @@ export default class RestartNode extends BaseCommand<typeof RestartNode> {
     'Restarts one node: drains, stops and starts it, then waits until its replicas have caught up';
   static override args = nodeArguments;
   static override flags = restartNodeFlags;
-  static override stopsInOrder = true;
+  static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
@@ -19,7 +19,7 @@ export default class RestartNode extends BaseCommand<typeof RestartNode> {
   ];
 
   override validate(): void {
-    checkAskedOfNode('restart-node', this.args.node, this.flags);
+    validateNodeInput('restart-node', this.args.node, this.flags);
   }
 
   // Loads the implementation lazily.

@@ -1,16 +1,16 @@
 import { listFederationLinks, restartFederationLink } from '../api/federation-links.js';
-import { orNoRoute } from '../api/or-no-route.js';
+import { mapMissingRoute } from '../api/or-no-route.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
-import { orPluginOff } from '../cluster/or-plugin-off.js';
+import { fallBackIfPluginDisabled } from '../cluster/or-plugin-off.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
-import { nothing, type Result, silence } from '../format/result.js';
+import { noOutput, nothing, type Result } from '../format/result.js';
 
 export default class RestartFederationLink extends BaseCommand<typeof RestartFederationLink> {
   static override readonly section = 'plugin';
   static override summary = 'Restarts a federation link of the node';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override args = { link_id: text('id of the link, as federation_status shows it') };
   static override examples = ['rabbitctl -n rabbit@mq1 restart_federation_link 8e1f7a2b'];
 
@@ -19,8 +19,8 @@ export default class RestartFederationLink extends BaseCommand<typeof RestartFed
   }
 
   async run(): Promise<Result> {
-    const { node, args, face } = this.context;
-    const links = await orPluginOff('rabbitmq_federation_management', listFederationLinks(node.api));
+    const { node, args, outputFormat } = this.context;
+    const links = await fallBackIfPluginDisabled('rabbitmq_federation_management', listFederationLinks(node.api));
     const link = links.find(({ id, node: runsOn }) => id === args.link_id && runsOn === node.name);
     if (link === undefined) {
       const others = links.filter(({ id }) => id === args.link_id).map(({ node: runsOn = '' }) => runsOn);
@@ -29,10 +29,10 @@ export default class RestartFederationLink extends BaseCommand<typeof RestartFed
         ...(others.length > 0 && { hint: `It runs on ${others.join(', ')}.` }),
       });
     }
-    await orNoRoute(
+    await mapMissingRoute(
       restartFederationLink(node.api, link),
       (cause) => new NotOverHttp('HTTP cannot restart federation links before RabbitMQ 3.8.10', { cause }),
     );
-    return face === 'json' ? silence : nothing;
+    return outputFormat === 'json' ? noOutput : nothing;
   }
 }

@@ -1,17 +1,17 @@
-import { orNoRoute } from '../api/or-no-route.js';
+import { mapMissingRoute } from '../api/or-no-route.js';
 import { listShovels, restartShovel } from '../api/shovels.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
-import { has } from '../cluster/capabilities.js';
-import { orPluginOff } from '../cluster/or-plugin-off.js';
+import { hasFeature } from '../cluster/capabilities.js';
+import { fallBackIfPluginDisabled } from '../cluster/or-plugin-off.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
-import { nothing, type Result, silence } from '../format/result.js';
+import { noOutput, nothing, type Result } from '../format/result.js';
 
 export default class RestartShovel extends BaseCommand<typeof RestartShovel> {
   static override readonly section = 'plugin';
   static override summary = 'Restarts a dynamic shovel on the node; since 3.10, on any node';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override args = { name: text('name of the shovel') };
   static override flags = { vhost };
   static override examples = ['rabbitctl -n rabbit@mq1 restart_shovel orders'];
@@ -21,22 +21,22 @@ export default class RestartShovel extends BaseCommand<typeof RestartShovel> {
   }
 
   async run(): Promise<Result> {
-    const { node, args, flags, face } = this.context;
-    const shovels = await orPluginOff('rabbitmq_shovel_management', listShovels(node.api));
-    const anywhere = has((await this.version()).rabbitmq, 'restart_shovel_of_any_node');
-    const isThere = shovels.some(
+    const { node, args, flags, outputFormat } = this.context;
+    const shovels = await fallBackIfPluginDisabled('rabbitmq_shovel_management', listShovels(node.api));
+    const anywhere = hasFeature((await this.version()).rabbitmq, 'restart_shovel_of_any_node');
+    const exists = shovels.some(
       (shovel) => shovel.name === args.name && shovel.vhost === flags.vhost && (anywhere || shovel.node === node.name),
     );
-    if (!isThere) {
+    if (!exists) {
       throw new CheckFailed(
         `Shovel with the given name was not found on the target node '${node.name}' and / or virtual host '${flags.vhost}'`,
         { node: node.name },
       );
     }
-    await orNoRoute(
+    await mapMissingRoute(
       restartShovel(node.api, flags.vhost, args.name),
       (cause) => new NotOverHttp('HTTP cannot restart shovels before RabbitMQ 3.8.10', { cause }),
     );
-    return face === 'json' ? silence : nothing;
+    return outputFormat === 'json' ? noOutput : nothing;
   }
 }

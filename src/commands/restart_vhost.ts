@@ -1,4 +1,4 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { getVhost, startVhost } from '../api/vhosts.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { vhost } from '../cli/input.js';
@@ -9,7 +9,7 @@ export default class RestartVhost extends BaseCommand<typeof RestartVhost> {
   static override readonly section = 'virtual_hosts';
   static override summary = 'Restarts a virtual host on a node where it has failed';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override flags = { vhost };
   static override examples = ['rabbitctl -n rabbit@mq1 restart_vhost -p shop'];
 
@@ -22,7 +22,7 @@ export default class RestartVhost extends BaseCommand<typeof RestartVhost> {
     const { name: node } = this.node;
     const { vhost } = this.flags;
     // The response to a start request does not show whether the virtual host was already running.
-    const { cluster_state: states = {} } = await orNotFound(getVhost(api, vhost), (cause) => {
+    const { cluster_state: states = {} } = await mapNotFound(getVhost(api, vhost), (cause) => {
       // Exit code 70 with every formatter: rabbitmqctl treats this as a failed start.
       return new Unavailable(`Virtual host '${vhost}' does not exist`, { exitCode: 70, reached: true, cause });
     });

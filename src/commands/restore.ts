@@ -1,7 +1,7 @@
 import { restoreArguments, restoreFlags } from '../cli/backup-options.js';
 import { BaseCommand } from '../cli/base-command.js';
 import type { Result } from '../format/result.js';
-import { checkBackup } from '../operations/backup/asked-backup.js';
+import { validateBackupInput } from '../operations/backup/asked-backup.js';
 
 export default class Restore extends BaseCommand<typeof Restore> {
   static override readonly section = 'whole_cluster';
@@ -9,7 +9,7 @@ export default class Restore extends BaseCommand<typeof Restore> {
     'Restores a backup: definitions and configuration files to a running cluster, data to a stopped one';
   static override args = restoreArguments;
   static override flags = restoreFlags;
-  static override stopsInOrder = true;
+  static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
@@ -20,7 +20,7 @@ export default class Restore extends BaseCommand<typeof Restore> {
   ];
 
   override validate(): void {
-    checkBackup('restore', this);
+    validateBackupInput('restore', this);
   }
 
   // Loads the implementation lazily.

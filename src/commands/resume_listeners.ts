@@ -4,8 +4,8 @@ export default class ResumeListeners extends NodeToolCommand<typeof ResumeListen
   static override readonly section = 'operations';
   static override summary = 'Lets clients connect to the node again';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
-  static override changes = true;
+  static override modifiesNode = true;
   static override examples = ['rabbitctl -n rabbit@mq1 resume_listeners'];
 }

@@ -1,14 +1,14 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { rollingArguments, rollingFlags } from '../cli/rolling-options.js';
 import type { Result } from '../format/result.js';
-import { checkAsked, runOptionsOf } from '../operations/asked-options.js';
+import { runOptionsOf, validateOperationInput } from '../operations/asked-options.js';
 
 export default class RollingRestart extends BaseCommand<typeof RollingRestart> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Restarts every node of a cluster, one by one: plan, run, status, resume, abort, history';
   static override args = rollingArguments;
   static override flags = rollingFlags;
-  static override stopsInOrder = true;
+  static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
@@ -18,7 +18,7 @@ export default class RollingRestart extends BaseCommand<typeof RollingRestart> {
   ];
 
   override validate(): void {
-    checkAsked('restart', this);
+    validateOperationInput('restart', this);
   }
 
   // Loads the implementation lazily.

@@ -1,16 +1,16 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { rollingArguments, rollingFlags, upgradeFlags } from '../cli/rolling-options.js';
 import type { Result } from '../format/result.js';
-import { checkAsked, runOptionsOf } from '../operations/asked-options.js';
+import { runOptionsOf, validateOperationInput } from '../operations/asked-options.js';
 
-const { to, ...ofUpgrade } = upgradeFlags;
+const { to, ...otherUpgradeFlags } = upgradeFlags;
 
 export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Upgrades a cluster node by node: plan, run, status, resume, abort, history';
   static override args = rollingArguments;
-  static override flags = { to, ...rollingFlags, ...ofUpgrade };
-  static override stopsInOrder = true;
+  static override flags = { to, ...rollingFlags, ...otherUpgradeFlags };
+  static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
@@ -21,7 +21,7 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
   ];
 
   override validate(): void {
-    checkAsked('upgrade', this);
+    validateOperationInput('upgrade', this);
   }
 
   // Loads the implementation lazily.

@@ -4,8 +4,8 @@ export default class RotateLogs extends NodeToolCommand<typeof RotateLogs> {
   static override readonly section = 'node_management';
   static override summary = 'Rotates the log files of the node; does nothing since 3.9';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
-  static override changes = true;
+  static override modifiesNode = true;
   static override examples = ['rabbitctl -n rabbit@mq1 rotate_logs'];
 }

@@ -6,7 +6,7 @@ export default class RuntimeThreadStats extends NodeToolCommand<typeof RuntimeTh
   static override summary = 'Shows activity statistics of the runtime threads';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override readonly toolFormatter = 'msacc';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override flags = { 'sample-interval': integer('seconds to measure for', undefined, 'i') };
   static override examples = ['rabbitctl -n rabbit@mq1 runtime_thread_stats'];

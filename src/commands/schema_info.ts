@@ -17,7 +17,7 @@ export default class SchemaInfo extends NodeToolCommand<typeof SchemaInfo> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Lists the Mnesia tables';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override args = {
     columns: {

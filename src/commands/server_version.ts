@@ -5,7 +5,7 @@ export default class ServerVersion extends BaseCommand<typeof ServerVersion> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = "Shows the node's RabbitMQ version";
   static override readonly tool = 'rabbitmq-diagnostics';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 server_version'];
 
@@ -15,6 +15,6 @@ export default class ServerVersion extends BaseCommand<typeof ServerVersion> {
 
   async run(): Promise<Result> {
     const { rabbitmq } = await this.node.version();
-    return value(this.context.face === 'json' ? { result: 'ok', value: rabbitmq } : rabbitmq);
+    return value(this.context.outputFormat === 'json' ? { result: 'ok', value: rabbitmq } : rabbitmq);
   }
 }

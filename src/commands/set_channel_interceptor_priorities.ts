@@ -6,9 +6,9 @@ export default class SetChannelInterceptorPriorities extends NodeToolCommand<typ
   static override readonly section = 'configuration';
   static override summary = 'Sets the order of channel interceptors, until the node restarts';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
-  static override changes = true;
+  static override modifiesNode = true;
   static override args = {
     interceptor: text('module name of the interceptor'),
     priority: words('integer, lowest runs first; more pairs may follow'),

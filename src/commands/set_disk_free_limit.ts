@@ -1,4 +1,4 @@
-import { fractionOf, isAmount, needed, refuse } from '../cli/amount-input.js';
+import { isAmount, parseFraction, requireArgument, throwBadArgument } from '../cli/amount-input.js';
 import { NodeToolCommand } from '../cli/base-command.js';
 import { optional, text } from '../cli/input.js';
 import { UsageError } from '../errors.js';
@@ -7,9 +7,9 @@ export default class SetDiskFreeLimit extends NodeToolCommand<typeof SetDiskFree
   static override readonly section = 'configuration';
   static override summary = 'Sets how much free disk space the node needs, until it restarts';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
-  static override changes = true;
+  static override modifiesNode = true;
   static override args = {
     disk_limit: optional(text('bytes, a size with a unit, or the word mem_relative')),
     fraction: optional(text("multiple of the node's memory, after mem_relative")),
@@ -18,14 +18,14 @@ export default class SetDiskFreeLimit extends NodeToolCommand<typeof SetDiskFree
 
   override validate(): void {
     const { disk_limit, fraction } = this.args;
-    const limit = needed(disk_limit, 'disk_limit');
+    const limit = requireArgument(disk_limit, 'disk_limit');
     if (limit === 'mem_relative') {
-      const share = needed(fraction, 'fraction');
-      if (!(fractionOf(share) >= 0)) refuse(`"${share}" is not a valid memory ratio, such as 1.5`);
+      const share = requireArgument(fraction, 'fraction');
+      if (!(parseFraction(share) >= 0)) throwBadArgument(`"${share}" is not a valid memory ratio, such as 1.5`);
     } else if (fraction !== undefined) {
       throw new UsageError(`too many arguments: "${fraction}"`);
     } else if (!isAmount(limit)) {
-      refuse(`"${limit}" is not a valid size, such as 50MB or 1GiB`);
+      throwBadArgument(`"${limit}" is not a valid size, such as 50MB or 1GiB`);
     }
   }
 }

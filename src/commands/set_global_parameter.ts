@@ -1,6 +1,6 @@
 import { putGlobalParameter } from '../api/global-parameters.js';
 import { parseJson } from '../api/json.js';
-import { orRefused } from '../api/refused.js';
+import { withRefusalExitCode } from '../api/refused.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { json, text } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';
@@ -18,7 +18,7 @@ export default class SetGlobalParameter extends BaseCommand<typeof SetGlobalPara
 
   async run(): Promise<Result> {
     const value = this.args.value.parse((typed) => parseJson(typed, true));
-    await orRefused(putGlobalParameter(this.cluster.api, this.args.name, value));
+    await withRefusalExitCode(putGlobalParameter(this.cluster.api, this.args.name, value));
     return nothing;
   }
 }

@@ -8,9 +8,9 @@ export default class SetLogLevel extends NodeToolCommand<typeof SetLogLevel> {
   static override readonly section = 'configuration';
   static override summary = 'Sets the log level of the node, until it restarts';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
-  static override changes = true;
+  static override modifiesNode = true;
   static override args = { log_level: text(levels.join(', ')) };
   static override examples = ['rabbitctl -n rabbit@mq1 set_log_level debug'];
 

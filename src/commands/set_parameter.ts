@@ -1,11 +1,11 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { parseJson } from '../api/json.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
 import { putParameter } from '../api/parameters.js';
-import { orRefused } from '../api/refused.js';
+import { withRefusalExitCode } from '../api/refused.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { json, text, vhost } from '../cli/input.js';
-import { asAnyone } from '../cluster/as-anyone.js';
+import { fallBackIfForbidden } from '../cluster/as-anyone.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class SetParameter extends BaseCommand<typeof SetParameter> {
@@ -31,8 +31,11 @@ export default class SetParameter extends BaseCommand<typeof SetParameter> {
     const { component_name: component, name, value: typed } = this.args;
     const { vhost } = this.flags;
     const value = typed.parse((text) => parseJson(text, true));
-    const put = asAnyone(this.cluster.api, putParameter(this.cluster.api, { component, vhost, name, value }));
-    await orRefused(orNotFound(put, noSuchVhost(vhost)));
+    const put = fallBackIfForbidden(
+      this.cluster.api,
+      putParameter(this.cluster.api, { component, vhost, name, value }),
+    );
+    await withRefusalExitCode(mapNotFound(put, noSuchVhost(vhost)));
     return nothing;
   }
 }

@@ -1,5 +1,5 @@
 import { putPermission } from '../api/permissions.js';
-import { refusedPermission } from '../api/refused-permission.js';
+import { explainRejectedPermission } from '../api/refused-permission.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';
@@ -25,7 +25,7 @@ export default class SetPermissions extends BaseCommand<typeof SetPermissions> {
     const { api } = this.cluster;
     const { username: user, ...rights } = this.args;
     const { vhost } = this.flags;
-    await refusedPermission(api, putPermission(api, vhost, user, rights), { user, vhost });
+    await explainRejectedPermission(api, putPermission(api, vhost, user, rights), { user, vhost });
     return nothing;
   }
 }

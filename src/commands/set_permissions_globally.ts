@@ -1,12 +1,12 @@
-import { isFound, orNotFound } from '../api/is-found.js';
+import { isFound, mapNotFound } from '../api/is-found.js';
 import { noSuchUser } from '../api/no-such-user.js';
 import { putPermission } from '../api/permissions.js';
-import { refusedPermission } from '../api/refused-permission.js';
+import { explainRejectedPermission } from '../api/refused-permission.js';
 import { getUser } from '../api/users.js';
 import { getVhost, listVhosts } from '../api/vhosts.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
-import { halfDone } from '../cluster/half-done.js';
+import { withPartialProgress } from '../cluster/half-done.js';
 import { DataError, NotOverHttp, Unavailable } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -29,20 +29,20 @@ export default class SetPermissionsGlobally extends BaseCommand<typeof SetPermis
   async run(): Promise<Result> {
     const { api } = this.cluster;
     const { username: user, ...rights } = this.args;
-    await orNotFound(getUser(api, user), noSuchUser(user));
+    await mapNotFound(getUser(api, user), noSuchUser(user));
     const vhosts = (await listVhosts(api, ['name'])).map(({ name = '' }) => name);
     if (vhosts.includes('')) throw new NotOverHttp('HTTP cannot address a virtual host with an empty name');
     const done: string[] = [];
     for (const vhost of vhosts) {
       try {
-        await refusedPermission(api, putPermission(api, vhost, user, rights), { user, vhost });
+        await explainRejectedPermission(api, putPermission(api, vhost, user, rights), { user, vhost });
         done.push(vhost);
       } catch (error) {
         // The virtual host was deleted in the meantime.
         if (error instanceof DataError && !(await isFound(getVhost(api, vhost)))) continue;
         // Unavailable triggers the fallback, and the node tool then sets all permissions.
         if (done.length === 0 || (error instanceof Unavailable && !this.settings.apiOnly.value)) throw error;
-        throw halfDone(error, `Permissions were set in ${done.length} of ${vhosts.length} virtual hosts.`);
+        throw withPartialProgress(error, `Permissions were set in ${done.length} of ${vhosts.length} virtual hosts.`);
       }
     }
     return nothing;

@@ -1,11 +1,11 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
 import { putPolicy } from '../api/policies.js';
-import { typedPolicy } from '../api/policy-definition.js';
-import { orRefused } from '../api/refused.js';
+import { parsePolicy } from '../api/policy-definition.js';
+import { withRefusalExitCode } from '../api/refused.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { policyArguments, policyBanner, policyOptions } from '../cli/policy-input.js';
-import { orNoMirrors } from '../cluster/no-mirrored-queues.js';
+import { withQuorumQueueHint } from '../cluster/no-mirrored-queues.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class SetPolicy extends BaseCommand<typeof SetPolicy> {
@@ -22,9 +22,9 @@ export default class SetPolicy extends BaseCommand<typeof SetPolicy> {
 
   async run(): Promise<Result> {
     const { cluster, args, flags, version } = this;
-    const policy = typedPolicy({ args, flags });
+    const policy = parsePolicy({ args, flags });
     const put = putPolicy(cluster.api, flags.vhost, args.name, policy);
-    await orNoMirrors(orRefused(orNotFound(put, noSuchVhost(flags.vhost))), version);
+    await withQuorumQueueHint(withRefusalExitCode(mapNotFound(put, noSuchVhost(flags.vhost))), version);
     return nothing;
   }
 }

@@ -1,4 +1,4 @@
-import { refusedPermission } from '../api/refused-permission.js';
+import { explainRejectedPermission } from '../api/refused-permission.js';
 import { putTopicPermission } from '../api/topic-permissions.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
@@ -25,7 +25,7 @@ export default class SetTopicPermissions extends BaseCommand<typeof SetTopicPerm
     const { api } = this.cluster;
     const { username: user, ...rights } = this.args;
     const { vhost } = this.flags;
-    await refusedPermission(api, putTopicPermission(api, vhost, user, rights), { user, vhost });
+    await explainRejectedPermission(api, putTopicPermission(api, vhost, user, rights), { user, vhost });
     return nothing;
   }
 }

@@ -1,12 +1,12 @@
-import { orNotFound } from '../api/is-found.js';
-import { type Limits, putUserLimit } from '../api/limits.js';
+import { mapNotFound } from '../api/is-found.js';
+import { type LimitValues, putUserLimit } from '../api/limits.js';
 import { noSuchUser } from '../api/no-such-user.js';
-import { orRefused } from '../api/refused.js';
-import { typedObject } from '../api/typed-object.js';
+import { withRefusalExitCode } from '../api/refused.js';
+import { parseObjectArgument } from '../api/typed-object.js';
 import { getUser } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { json, text } from '../cli/input.js';
-import { orNoUserLimits } from '../cluster/or-no-user-limits.js';
+import { explainUnsupportedUserLimits } from '../cluster/or-no-user-limits.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class SetUserLimits extends BaseCommand<typeof SetUserLimits> {
@@ -26,19 +26,19 @@ export default class SetUserLimits extends BaseCommand<typeof SetUserLimits> {
   async run(): Promise<Result> {
     const { args, version } = this;
     const { api } = this.cluster;
-    const limits = typedObject(args.definition, 'limits');
-    await orNotFound(getUser(api, args.username), noSuchUser(args.username, 69));
-    for (const [limit, value] of doubtfulFirst(limits)) {
-      await orRefused(orNoUserLimits(putUserLimit(api, args.username, limit, value), version));
+    const limits = parseObjectArgument(args.definition, 'limits');
+    await mapNotFound(getUser(api, args.username), noSuchUser(args.username, 69));
+    for (const [limit, value] of sortInvalidFirst(limits)) {
+      await withRefusalExitCode(explainUnsupportedUserLimits(putUserLimit(api, args.username, limit, value), version));
     }
     return nothing;
   }
 }
 
 /** Puts possibly invalid limits first. HTTP sets one limit at a time, and a refusal should come before any change. */
-function doubtfulFirst(limits: Limits): readonly (readonly [string, unknown])[] {
-  const isUsual = (limit: string, value: unknown) =>
+function sortInvalidFirst(limits: LimitValues): readonly (readonly [string, unknown])[] {
+  const isValid = (limit: string, value: unknown) =>
     ['max-connections', 'max-channels'].includes(limit) && Number.isInteger(value);
   const entries = Object.entries(limits);
-  return [...entries.filter((entry) => !isUsual(...entry)), ...entries.filter((entry) => isUsual(...entry))];
+  return [...entries.filter((entry) => !isValid(...entry)), ...entries.filter((entry) => isValid(...entry))];
 }

@@ -1,14 +1,14 @@
 import { changeUser } from '../api/change-user.js';
 import { noSuchUser } from '../api/no-such-user.js';
-import { keptPassword } from '../api/users.js';
+import { existingPasswordFields } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, words } from '../cli/input.js';
-import { has } from '../cluster/capabilities.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import { UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
 /** rabbit_auth_backend_internal MAX_USER_TAGS. */
-const mostTags = 32;
+const maxTags = 32;
 
 export default class SetUserTags extends BaseCommand<typeof SetUserTags> {
   static override readonly section = 'user_management';
@@ -27,11 +27,16 @@ export default class SetUserTags extends BaseCommand<typeof SetUserTags> {
 
   async run(): Promise<Result> {
     const { username, tag: tags } = this.args;
-    if (tags.length > mostTags && has((await this.version()).rabbitmq, 'limit_of_user_tags')) {
-      const reason = `A user can have at most ${mostTags} tags (received ${tags.length})`;
+    if (tags.length > maxTags && hasFeature((await this.version()).rabbitmq, 'limit_of_user_tags')) {
+      const reason = `A user can have at most ${maxTags} tags (received ${tags.length})`;
       throw new UsageError(reason, { exitCode: 65 });
     }
-    await changeUser(this.cluster.api, username, (user) => ({ ...keptPassword(user), tags }), noSuchUser(username));
+    await changeUser(
+      this.cluster.api,
+      username,
+      (user) => ({ ...existingPasswordFields(user), tags }),
+      noSuchUser(username),
+    );
     return nothing;
   }
 }

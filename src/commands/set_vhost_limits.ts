@@ -1,8 +1,8 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { putVhostLimits } from '../api/limits.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
-import { orRefused } from '../api/refused.js';
-import { typedObject } from '../api/typed-object.js';
+import { withRefusalExitCode } from '../api/refused.js';
+import { parseObjectArgument } from '../api/typed-object.js';
 import { getVhost } from '../api/vhosts.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { json, vhost } from '../cli/input.js';
@@ -23,9 +23,9 @@ export default class SetVhostLimits extends BaseCommand<typeof SetVhostLimits> {
   async run(): Promise<Result> {
     const { args, flags } = this;
     const { api } = this.cluster;
-    const limits = typedObject(args.definition, 'limits');
-    await orNotFound(getVhost(api, flags.vhost), noSuchVhost(flags.vhost));
-    await orRefused(putVhostLimits(api, flags.vhost, limits));
+    const limits = parseObjectArgument(args.definition, 'limits');
+    await mapNotFound(getVhost(api, flags.vhost), noSuchVhost(flags.vhost));
+    await withRefusalExitCode(putVhostLimits(api, flags.vhost, limits));
     return nothing;
   }
 }

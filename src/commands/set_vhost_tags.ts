@@ -1,8 +1,8 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, words } from '../cli/input.js';
-import { has } from '../cluster/capabilities.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import { changeVhost } from '../cluster/change-vhost.js';
 import { NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
@@ -19,12 +19,15 @@ export default class SetVhostTags extends BaseCommand<typeof SetVhostTags> {
   }
 
   async run(): Promise<Result> {
-    const { cluster, args, face } = this.context;
-    if (!has((await this.version()).rabbitmq, 'vhost_metadata_over_http')) {
+    const { cluster, args, outputFormat } = this.context;
+    if (!hasFeature((await this.version()).rabbitmq, 'vhost_metadata_over_http')) {
       throw new NotOverHttp('HTTP cannot change the tags of a virtual host in this version');
     }
     const tags = args.tag.length === 0 ? '' : args.tag;
-    await orNotFound(changeVhost(cluster, args.vhost, { tags }), noSuchVhost(args.vhost, face === 'json' ? 69 : 65));
+    await mapNotFound(
+      changeVhost(cluster, args.vhost, { tags }),
+      noSuchVhost(args.vhost, outputFormat === 'json' ? 69 : 65),
+    );
     return nothing;
   }
 }

@@ -1,4 +1,4 @@
-import { fractionOf, isAmount, needed, refuse } from '../cli/amount-input.js';
+import { isAmount, parseFraction, requireArgument, throwBadArgument } from '../cli/amount-input.js';
 import { NodeToolCommand } from '../cli/base-command.js';
 import { optional, text } from '../cli/input.js';
 import { UsageError } from '../errors.js';
@@ -7,9 +7,9 @@ export default class SetVmMemoryHighWatermark extends NodeToolCommand<typeof Set
   static override readonly section = 'configuration';
   static override summary = 'Sets how much memory the node may use, until it restarts';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
-  static override changes = true;
+  static override modifiesNode = true;
   static override args = {
     fraction: optional(text("fraction of the machine's memory, or the word absolute")),
     amount: optional(text('bytes or a size with a unit, after absolute')),
@@ -18,14 +18,14 @@ export default class SetVmMemoryHighWatermark extends NodeToolCommand<typeof Set
 
   override validate(): void {
     const { fraction, amount } = this.args;
-    const share = needed(fraction, 'fraction');
+    const share = requireArgument(fraction, 'fraction');
     if (share === 'absolute') {
-      const limit = needed(amount, 'amount');
-      if (!isAmount(limit)) refuse(`"${limit}" is not a valid size, such as 2GB`);
+      const limit = requireArgument(amount, 'amount');
+      if (!isAmount(limit)) throwBadArgument(`"${limit}" is not a valid size, such as 2GB`);
     } else if (amount !== undefined) {
       throw new UsageError(`too many arguments: "${amount}"`);
-    } else if (!(fractionOf(share) >= 0 && fractionOf(share) <= 1)) {
-      refuse('The threshold should be a fraction between 0.0 and 1.0');
+    } else if (!(parseFraction(share) >= 0 && parseFraction(share) <= 1)) {
+      throwBadArgument('The threshold should be a fraction between 0.0 and 1.0');
     }
   }
 }

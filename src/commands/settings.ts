@@ -1,5 +1,5 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { option, ours } from '../cli/input.js';
+import { option, rabbitctlOnly } from '../cli/input.js';
 import { settingsReport } from '../config/settings-report.js';
 import { type Result, value } from '../format/result.js';
 
@@ -7,8 +7,10 @@ export default class Settings extends BaseCommand<typeof Settings> {
   static override readonly section = 'help';
   static override summary = 'Shows each setting and where it came from; --import converts a rabbitmqadmin.conf';
   static override readonly formatter = 'table';
-  static override lists = true;
-  static override flags = { import: ours(option('rabbitmqadmin.conf (v1 or v2) to print as a rabbitctl config file')) };
+  static override returnsRows = true;
+  static override flags = {
+    import: rabbitctlOnly(option('rabbitmqadmin.conf (v1 or v2) to print as a rabbitctl config file')),
+  };
   static override examples = ['rabbitctl -C prod settings', 'rabbitctl settings --import ~/.rabbitmqadmin.conf'];
 
   async run(): Promise<Result> {

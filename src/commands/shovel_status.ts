@@ -1,16 +1,16 @@
 import { listShovels } from '../api/shovels.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { mapsAsRows } from '../cli/maps-as-rows.js';
-import { has } from '../cluster/capabilities.js';
-import { orPluginOff } from '../cluster/or-plugin-off.js';
-import { shovelWords } from '../cluster/shovel-words.js';
+import { hasFeature } from '../cluster/capabilities.js';
+import { fallBackIfPluginDisabled } from '../cluster/or-plugin-off.js';
+import { shovelFields } from '../cluster/shovel-words.js';
 import type { Result } from '../format/result.js';
 
 export default class ShovelStatus extends BaseCommand<typeof ShovelStatus> {
   static override readonly section = 'plugin';
   static override summary = 'Shows the shovels running on the node; since 3.13.2, on all nodes';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override repeatable = true;
   static override readonly formatter = 'table';
@@ -22,11 +22,13 @@ export default class ShovelStatus extends BaseCommand<typeof ShovelStatus> {
 
   async run(): Promise<Result> {
     const { node } = this.context;
-    const all = await orPluginOff('rabbitmq_shovel_management', listShovels(node.api));
+    const all = await fallBackIfPluginDisabled('rabbitmq_shovel_management', listShovels(node.api));
     const { rabbitmq } = await this.version();
-    const shovels = has(rabbitmq, 'shovel_status_of_cluster') ? all : all.filter((shovel) => shovel.node === node.name);
+    const shovels = hasFeature(rabbitmq, 'shovel_status_of_cluster')
+      ? all
+      : all.filter((shovel) => shovel.node === node.name);
     return mapsAsRows(
-      shovels.map((shovel) => shovelWords(shovel, rabbitmq)),
+      shovels.map((shovel) => shovelFields(shovel, rabbitmq)),
       this.context,
     );
   }

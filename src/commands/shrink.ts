@@ -1,9 +1,9 @@
-import { orNotFound } from '../api/is-found.js';
-import { noSuchMember, shrinkOn } from '../api/quorum-queues.js';
+import { mapNotFound } from '../api/is-found.js';
+import { noSuchMember, shrinkOnNode } from '../api/quorum-queues.js';
 import { BaseCommand } from '../cli/base-command.js';
 import { flag, text } from '../cli/input.js';
-import { outcomeUntold } from '../cli/outcome-untold.js';
-import { has } from '../cluster/capabilities.js';
+import { runWithUnknownOutcome } from '../cli/outcome-untold.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
 
@@ -17,10 +17,11 @@ export default class Shrink extends BaseCommand<typeof Shrink> {
   static override examples = ['rabbitctl shrink rabbit@mq3'];
 
   async run(): Promise<Result> {
-    return outcomeUntold('HTTP does not report the result for each queue', this.context, async () => {
+    return runWithUnknownOutcome('HTTP does not report the result for each queue', this.context, async () => {
       const { rabbitmq } = await this.version();
-      if (!has(rabbitmq, 'quorum_members_over_http')) throw new NotOverHttp('HTTP cannot remove members before 3.12');
-      await orNotFound(shrinkOn(this.cluster.api, this.args.node), noSuchMember(this.args.node));
+      if (!hasFeature(rabbitmq, 'quorum_members_over_http'))
+        throw new NotOverHttp('HTTP cannot remove members before 3.12');
+      await mapNotFound(shrinkOnNode(this.cluster.api, this.args.node), noSuchMember(this.args.node));
     });
   }
 }

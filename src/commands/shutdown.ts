@@ -5,7 +5,7 @@ export default class Shutdown extends NodeToolCommand<typeof Shutdown> {
   static override readonly section = 'node_management';
   static override summary = 'Stops RabbitMQ and the runtime of the node';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override flags = { wait: { ...flag('do not wait for the process to exit'), default: true } };
   static override examples = ['rabbitctl -n rabbit@mq1 shutdown'];
 }

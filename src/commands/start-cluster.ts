@@ -1,21 +1,21 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { startFlags, stopArguments } from '../cli/stop-options.js';
 import type { Result } from '../format/result.js';
-import { checkStop, stopOptionsOf } from '../operations/asked-options.js';
+import { stopOptionsOf, validateStopInput } from '../operations/asked-options.js';
 
 export default class StartCluster extends BaseCommand<typeof StartCluster> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Starts a stopped cluster using only SSH: in reverse stop order, or all nodes in parallel';
   static override args = stopArguments;
   static override flags = startFlags;
-  static override stopsInOrder = true;
+  static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = ['rabbitctl -C prod start-cluster plan', 'rabbitctl -C prod start-cluster --yes'];
 
   override validate(): void {
-    checkStop('start-cluster', this);
+    validateStopInput('start-cluster', this);
   }
 
   // Loads the implementation lazily.

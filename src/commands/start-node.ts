@@ -1,6 +1,6 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { integer, ours, text } from '../cli/input.js';
-import { ownCommandFlags } from '../cli/node-operation-options.js';
+import { integer, rabbitctlOnly, text } from '../cli/input.js';
+import { customCommandFlags } from '../cli/node-operation-options.js';
 import type { Result } from '../format/result.js';
 
 export default class StartNode extends BaseCommand<typeof StartNode> {
@@ -9,9 +9,9 @@ export default class StartNode extends BaseCommand<typeof StartNode> {
     'Starts the broker of one node, clustered or not: the service or process with exactly that node name';
   static override args = { node: text('node name, such as rabbit@mq2') };
   static override flags = {
-    wait: ours(integer('seconds to wait for the node to start', 600)),
-    'start-command': ownCommandFlags['start-command'],
-    'commands-on': ownCommandFlags['commands-on'],
+    wait: rabbitctlOnly(integer('seconds to wait for the node to start', 600)),
+    'start-command': customCommandFlags['start-command'],
+    'commands-on': customCommandFlags['commands-on'],
   };
   static override readonly formatter = 'table';
   static override examples = ['rabbitctl -C prod start-node rabbit@mq2'];

@@ -1,7 +1,7 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { oneOf } from '../cli/input.js';
 import { gatherNodeStatus, nodeStatusJson } from '../cluster/status/node-status.js';
-import { bytesIn, nodeStatusText, type Unit } from '../cluster/status/node-status-text.js';
+import { bytesPerUnit, type MemoryUnit, nodeStatusText } from '../cluster/status/node-status-text.js';
 import { NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 
@@ -10,10 +10,10 @@ export default class Status extends BaseCommand<typeof Status> {
   static override summary = 'Shows the runtime, plugins, files, memory, alarms and listeners of a node';
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override timeout = 60;
-  static override flags = { unit: oneOf('unit for sizes', Object.keys(bytesIn) as readonly Unit[], 'gb') };
+  static override flags = { unit: oneOf('unit for sizes', Object.keys(bytesPerUnit) as readonly MemoryUnit[], 'gb') };
   static override examples = ['rabbitctl -n rabbit@mq1 status'];
 
   override banner(): Banner {
@@ -21,7 +21,7 @@ export default class Status extends BaseCommand<typeof Status> {
   }
 
   async run(): Promise<Result> {
-    const { node, settings, flags, face, note } = this.context;
+    const { node, settings, flags, outputFormat, note } = this.context;
     if (!settings.apiOnly.value) {
       throw new NotOverHttp(
         'HTTP does not report the operating system, the data directories and the memory settings of a node',
@@ -31,6 +31,6 @@ export default class Status extends BaseCommand<typeof Status> {
       'Some details are not available over HTTP: the operating system, the configured memory limit, the crypto library …',
     );
     const status = await gatherNodeStatus(node);
-    return value(face === 'text' ? nodeStatusText(status, flags.unit) : nodeStatusJson(status));
+    return value(outputFormat === 'text' ? nodeStatusText(status, flags.unit) : nodeStatusJson(status));
   }
 }

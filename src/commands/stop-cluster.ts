@@ -1,14 +1,14 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { stopArguments, stopFlags } from '../cli/stop-options.js';
 import type { Result } from '../format/result.js';
-import { checkStop, stopOptionsOf } from '../operations/asked-options.js';
+import { stopOptionsOf, validateStopInput } from '../operations/asked-options.js';
 
 export default class StopCluster extends BaseCommand<typeof StopCluster> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Stops all nodes one by one and records the order on every machine for start-cluster';
   static override args = stopArguments;
   static override flags = stopFlags;
-  static override stopsInOrder = true;
+  static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
@@ -19,7 +19,7 @@ export default class StopCluster extends BaseCommand<typeof StopCluster> {
   ];
 
   override validate(): void {
-    checkStop('stop-cluster', this);
+    validateStopInput('stop-cluster', this);
   }
 
   // Loads the implementation lazily.

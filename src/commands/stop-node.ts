@@ -1,6 +1,6 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { flag, integer, ours, text } from '../cli/input.js';
-import { ownCommandFlags } from '../cli/node-operation-options.js';
+import { flag, integer, rabbitctlOnly, text } from '../cli/input.js';
+import { customCommandFlags } from '../cli/node-operation-options.js';
 import type { Result } from '../format/result.js';
 
 export default class StopNode extends BaseCommand<typeof StopNode> {
@@ -8,10 +8,10 @@ export default class StopNode extends BaseCommand<typeof StopNode> {
   static override summary = 'Stops the broker of one node, clustered or not; other brokers on its machine keep running';
   static override args = { node: text('node name, such as rabbit@mq2') };
   static override flags = {
-    wait: ours(integer('seconds to wait for the node to stop', 600)),
-    'allow-unavailable-queues': ours(flag('continue even if queues become unavailable without this node')),
-    'stop-command': ownCommandFlags['stop-command'],
-    'commands-on': ownCommandFlags['commands-on'],
+    wait: rabbitctlOnly(integer('seconds to wait for the node to stop', 600)),
+    'allow-unavailable-queues': rabbitctlOnly(flag('continue even if queues become unavailable without this node')),
+    'stop-command': customCommandFlags['stop-command'],
+    'commands-on': customCommandFlags['commands-on'],
   };
   static override readonly formatter = 'table';
   static override examples = ['rabbitctl -C prod stop-node rabbit@mq2 --yes'];

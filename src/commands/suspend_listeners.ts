@@ -4,6 +4,6 @@ export default class SuspendListeners extends NodeToolCommand<typeof SuspendList
   static override readonly section = 'operations';
   static override summary = 'Stops the node from accepting new client connections';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override examples = ['rabbitctl -n rabbit@mq1 suspend_listeners'];
 }

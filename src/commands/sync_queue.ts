@@ -1,9 +1,9 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { getQueue, synchroniseQueue } from '../api/queues.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
-import { has } from '../cluster/capabilities.js';
-import { declareReplicated } from '../cluster/no-mirrored-queues.js';
+import { hasFeature } from '../cluster/capabilities.js';
+import { declareQuorumCommand } from '../cluster/no-mirrored-queues.js';
 import { noSuchQueue } from '../cluster/no-such-queue.js';
 import { DataError, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
@@ -25,13 +25,13 @@ export default class SyncQueue extends BaseCommand<typeof SyncQueue> {
     const { queue: name } = this.args;
     const { vhost } = this.flags;
     const { rabbitmq } = await this.version();
-    if (!has(rabbitmq, 'mirrored_queues'))
+    if (!hasFeature(rabbitmq, 'mirrored_queues'))
       throw new UsageError('mirrored queues were removed in RabbitMQ 4.0', {
-        hint: `For a replicated queue: ${declareReplicated('NAME')}`,
+        hint: `For a replicated queue: ${declareQuorumCommand('NAME')}`,
       });
     const missing = () => noSuchQueue(name, vhost, rabbitmq);
     if (name === '') throw missing();
-    const queue = await orNotFound(getQueue(api, vhost, name), missing);
+    const queue = await mapNotFound(getQueue(api, vhost, name), missing);
     // HTTP accepts the request even for a queue that is not mirrored.
     if (!Array.isArray(queue.slave_nodes)) throw new DataError(`queue '${name}' is not mirrored`, { exitCode: 69 });
     await synchroniseQueue(api, vhost, name);

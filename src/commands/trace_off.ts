@@ -17,9 +17,9 @@ export default class TraceOff extends BaseCommand<typeof TraceOff> {
   }
 
   async run(): Promise<Result> {
-    const { cluster, face, flags } = this.context;
+    const { cluster, outputFormat, flags } = this.context;
     // rabbitmqctl does not check that the virtual host exists.
     await isFound(changeVhost(cluster, flags.vhost, { tracing: false }));
-    return okValue({ cluster, face }, `Trace disabled for vhost ${flags.vhost}`);
+    return okValue({ cluster, outputFormat }, `Trace disabled for vhost ${flags.vhost}`);
   }
 }

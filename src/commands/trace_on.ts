@@ -17,9 +17,9 @@ export default class TraceOn extends BaseCommand<typeof TraceOn> {
   }
 
   async run(): Promise<Result> {
-    const { cluster, face, flags } = this.context;
+    const { cluster, outputFormat, flags } = this.context;
     // rabbitmqctl does not check that the virtual host exists.
     await isFound(changeVhost(cluster, flags.vhost, { tracing: true }));
-    return okValue({ cluster, face }, `Trace enabled for vhost ${flags.vhost}`);
+    return okValue({ cluster, outputFormat }, `Trace enabled for vhost ${flags.vhost}`);
   }
 }

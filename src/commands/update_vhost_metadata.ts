@@ -1,10 +1,10 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/is-found.js';
 import { noSuchVhost } from '../api/no-such-vhost.js';
 import { protectVhost } from '../api/vhosts.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { option, optionalFlag, text } from '../cli/input.js';
 import { checkQueueType, defaultQueueType } from '../cli/queue-type-input.js';
-import { has } from '../cluster/capabilities.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import { changeVhost } from '../cluster/change-vhost.js';
 import { NotOverHttp, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
@@ -43,13 +43,13 @@ export default class UpdateVhostMetadata extends BaseCommand<typeof UpdateVhostM
     const { cluster, args, flags } = this;
     const { description, tags, 'default-queue-type': type, 'protected-from-deletion': isProtected } = flags;
     const { rabbitmq } = await this.version();
-    if (!has(rabbitmq, 'vhost_metadata_over_http')) {
+    if (!hasFeature(rabbitmq, 'vhost_metadata_over_http')) {
       throw new NotOverHttp('HTTP cannot change the metadata of a virtual host in this version');
     }
-    if (type !== undefined && !has(rabbitmq, 'queue_type_of_vhost_over_http')) {
+    if (type !== undefined && !hasFeature(rabbitmq, 'queue_type_of_vhost_over_http')) {
       throw new NotOverHttp('HTTP cannot change the default queue type of a virtual host in this version');
     }
-    if (isProtected !== undefined && !has(rabbitmq, 'vhost_deletion_protection')) {
+    if (isProtected !== undefined && !hasFeature(rabbitmq, 'vhost_deletion_protection')) {
       throw new UsageError(`RabbitMQ ${rabbitmq} cannot protect virtual hosts from deletion`);
     }
     const change = {
@@ -58,10 +58,10 @@ export default class UpdateVhostMetadata extends BaseCommand<typeof UpdateVhostM
       ...(type === undefined ? {} : { default_queue_type: type, defaultqueuetype: type }),
     };
     if (Object.keys(change).length > 0) {
-      await orNotFound(changeVhost(cluster, args.vhost, change), noSuchVhost(args.vhost));
+      await mapNotFound(changeVhost(cluster, args.vhost, change), noSuchVhost(args.vhost));
     }
     if (isProtected !== undefined) {
-      await orNotFound(protectVhost(cluster.api, args.vhost, isProtected), noSuchVhost(args.vhost));
+      await mapNotFound(protectVhost(cluster.api, args.vhost, isProtected), noSuchVhost(args.vhost));
     }
     return nothing;
   }

@@ -1,7 +1,7 @@
 import { getOverview } from '../api/overview.js';
 import { BaseCommand } from '../cli/base-command.js';
 import { type ClientVersion, clientVersion } from '../cli/client-version.js';
-import { flag, ours } from '../cli/input.js';
+import { flag, rabbitctlOnly } from '../cli/input.js';
 import { onManyNodes } from '../cli/many-nodes.js';
 import { UsageError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
@@ -11,9 +11,9 @@ export default class Version extends BaseCommand<typeof Version> {
   static override summary = "Shows the node's RabbitMQ version; with --client, rabbitctl's version, commit and build";
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
-  static override flags = { client: ours(flag('show the version of rabbitctl itself')) };
+  static override flags = { client: rabbitctlOnly(flag('show the version of rabbitctl itself')) };
   static override examples = ['rabbitctl -n rabbit@mq1 version'];
 
   override withoutSettings(): boolean {
@@ -27,14 +27,16 @@ export default class Version extends BaseCommand<typeof Version> {
 
   // If HTTP does not answer, the node tool reports its own version: that of the installed package.
   async run(): Promise<Result> {
-    const { node, flags, face } = this.context;
-    if (flags.client) return ofClient(await clientVersion(), face);
+    const { node, flags, outputFormat } = this.context;
+    if (flags.client) return clientVersionResult(await clientVersion(), outputFormat);
     const { rabbitmq_version: rabbitmq = '' } = await getOverview(node.api);
     if (flags.formatter === 'csv') return { kind: 'rows', columns: ['version'], rows: [[rabbitmq]], streamed: true };
-    return value(face === 'json' ? { node: node.name, result: 'ok', value: { version: rabbitmq } } : rabbitmq);
+    return value(outputFormat === 'json' ? { node: node.name, result: 'ok', value: { version: rabbitmq } } : rabbitmq);
   }
 }
 
 /** The first line contains only the version, for scripts. */
-const ofClient = ({ version, commit, build }: ClientVersion, face: string): Result =>
-  face === 'text' ? value([version, `commit: ${commit}`, `build: ${build}`]) : value({ version, commit, build });
+const clientVersionResult = ({ version, commit, build }: ClientVersion, outputFormat: string): Result =>
+  outputFormat === 'text'
+    ? value([version, `commit: ${commit}`, `build: ${build}`])
+    : value({ version, commit, build });

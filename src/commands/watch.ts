@@ -1,6 +1,6 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { duration } from '../cli/duration-input.js';
-import { option, ours } from '../cli/input.js';
+import { option, rabbitctlOnly } from '../cli/input.js';
 import { checkWatch, speed } from '../cli/watch-options.js';
 import type { Result } from '../format/result.js';
 
@@ -11,10 +11,10 @@ export default class Watch extends BaseCommand<typeof Watch> {
   static override flags = {
     interval: duration('time between updates: 5, 500ms, 1m; default 2 seconds', 2000),
     for: duration('stop after this duration: 90s, 15m, 1h', undefined),
-    record: ours(option('file to which each interval is appended, for --replay')),
-    replay: ours(option('file to replay instead of watching a cluster')),
+    record: rabbitctlOnly(option('file to which each interval is appended, for --replay')),
+    replay: rabbitctlOnly(option('file to replay instead of watching a cluster')),
     speed,
-    report: ours(option('file for an HTML report with charts of the whole session')),
+    report: rabbitctlOnly(option('file for an HTML report with charts of the whole session')),
   };
   static override outlivesTerminal = true;
   // Per request: a hanging node times out and is polled again.

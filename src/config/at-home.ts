@@ -1,5 +1,5 @@
 import { homedir } from 'node:os';
 
 /** Expands a leading `~` like a shell. */
-export const atHome = (path: string): string =>
+export const expandHome = (path: string): string =>
   path === '~' || path.startsWith('~/') ? `${homedir()}${path.slice(1)}` : path;

@@ -1,12 +1,12 @@
 import { ConfigError, DataError } from '../errors.js';
-import { byLikeness, nearest } from '../nearest.js';
+import { nearest, sortBySimilarity } from '../nearest.js';
 import type { ClusterEntry, Config } from './config.js';
 import type { Layer, Setting } from './layer.js';
 import { completeNodeName, hostOf, isThisMachine, type Machine, matchingNode } from './node-name.js';
 import type { Environment, SettingsFlags } from './outer-layers.js';
 
 /** The cluster entry and the node that a command line targets. */
-export interface Choice {
+export interface TargetChoice {
   readonly entry?: ClusterEntry;
   readonly entryOrigin?: string;
   /** Full node name; absent if none was given. */
@@ -19,42 +19,43 @@ export interface Choice {
  * so that it is not sent the entry's password.
  * Throws ConfigError for an unknown cluster, DataError for a node name that is invalid or is in two clusters.
  */
-export function choose(
+export function chooseTarget(
   flags: SettingsFlags,
   env: Environment,
   config: Config,
   machine: Machine,
   outer: readonly Layer[],
-): Choice {
+): TargetChoice {
   const longnames =
     outer.map((layer) => layer.general.longnames).find((setting) => setting !== undefined)?.value ?? false;
   // --url overrides the environment's cluster, whose password must not go to that address.
   const named = flags.url !== undefined && flags.cluster === undefined ? undefined : namedCluster(flags, env, config);
-  const addressed = outer.some((layer) => layer.api.url !== undefined);
-  const given = givenNode(flags, env, named !== undefined || addressed);
+  const hasUrl = outer.some((layer) => layer.api.url !== undefined);
+  const requestedNode = givenNode(flags, env, named !== undefined || hasUrl);
   const complete = (name: string): string => completeNodeName(name, machine, longnames);
 
   if (named) {
-    if (given === undefined) return named;
-    return { ...named, node: { ...given, value: memberOf(named.entry, given.value, complete) } };
+    if (requestedNode === undefined) return named;
+    return { ...named, node: { ...requestedNode, value: resolveMember(named.entry, requestedNode.value, complete) } };
   }
   const fallback = defaultCluster(config);
-  if (given === undefined) return (!addressed && (entryOfSome(flags.nodes, config, fallback?.entry) ?? fallback)) || {};
-  const listed = addressed ? undefined : entryWith(given.value, config, fallback?.entry);
-  if (listed) return { ...listed, node: { ...given, value: listed.node } };
-  const node = { ...given, value: complete(given.value) };
+  if (requestedNode === undefined)
+    return (!hasUrl && (findEntryForNodes(flags.nodes, config, fallback?.entry) ?? fallback)) || {};
+  const match = hasUrl ? undefined : findEntryForNode(requestedNode.value, config, fallback?.entry);
+  if (match) return { ...match, node: { ...requestedNode, value: match.node } };
+  const node = { ...requestedNode, value: complete(requestedNode.value) };
   const local = isThisMachine(hostOf(node.value), machine);
-  return addressed || local || fallback === undefined ? { node } : { ...fallback, node };
+  return hasUrl || local || fallback === undefined ? { node } : { ...fallback, node };
 }
 
 function namedCluster(flags: SettingsFlags, env: Environment, config: Config) {
-  if (flags.cluster !== undefined) return entryCalled(flags.cluster, 'flag --cluster', config);
+  if (flags.cluster !== undefined) return requireEntry(flags.cluster, 'flag --cluster', config);
   const name = env.RABBITCTL_CLUSTER;
-  return name ? entryCalled(name, 'environment RABBITCTL_CLUSTER', config) : undefined;
+  return name ? requireEntry(name, 'environment RABBITCTL_CLUSTER', config) : undefined;
 }
 
 function defaultCluster(config: Config) {
-  return config.default && entryCalled(config.default.value, config.default.origin, config);
+  return config.default && requireEntry(config.default.value, config.default.origin, config);
 }
 
 /**
@@ -62,7 +63,7 @@ function defaultCluster(config: Config) {
  * wins.
  * Throws DataError if none of them is the default, because a guess could affect the wrong cluster.
  */
-function entryWith(name: string, config: Config, fallback: ClusterEntry | undefined) {
+function findEntryForNode(name: string, config: Config, fallback: ClusterEntry | undefined) {
   const exact = [...config.clusters.values()].filter((entry) => entry.nodes.includes(name));
   const matches = (exact.length > 0 ? exact : [...config.clusters.values()]).flatMap((entry) => {
     // Like rabbitmqctl: a bare `-n rabbit` means the local node.
@@ -71,32 +72,32 @@ function entryWith(name: string, config: Config, fallback: ClusterEntry | undefi
   });
   const [first, second] = matches;
   if (second === undefined) return first;
-  const standard = matches.find(({ entry }) => entry === fallback);
-  if (standard) return standard;
+  const defaultMatch = matches.find(({ entry }) => entry === fallback);
+  if (defaultMatch) return defaultMatch;
   throw new DataError(
     `'${name}' is ambiguous: ${matches.map(({ entry, node }) => `${node} of ${entry.name}`).join(' or ')}. Add -C CLUSTER`,
   );
 }
 
-/** Returns the entry of the first name that any entry lists. Throws DataError like `entryWith`. */
-function entryOfSome(names: readonly string[] = [], config: Config, fallback: ClusterEntry | undefined) {
+/** Returns the entry of the first name that any entry lists. Throws DataError like `findEntryForNode`. */
+function findEntryForNodes(names: readonly string[] = [], config: Config, fallback: ClusterEntry | undefined) {
   for (const name of names) {
-    const listed = entryWith(name, config, fallback);
-    if (listed) return { entry: listed.entry, entryOrigin: listed.entryOrigin };
+    const match = findEntryForNode(name, config, fallback);
+    if (match) return { entry: match.entry, entryOrigin: match.entryOrigin };
   }
   return undefined;
 }
 
-function givenNode(flags: SettingsFlags, env: Environment, elsewhere: boolean): Setting<string> | undefined {
+function givenNode(flags: SettingsFlags, env: Environment, hasOtherTarget: boolean): Setting<string> | undefined {
   if (flags.node !== undefined) return { value: flags.node, origin: 'flag --node' };
   if (env.RABBITCTL_NODE) return { value: env.RABBITCTL_NODE, origin: 'environment RABBITCTL_NODE' };
   // RABBITMQ_NODENAME names the local node, so it is ignored once a cluster or an address is chosen.
-  if (env.RABBITMQ_NODENAME && !elsewhere)
+  if (env.RABBITMQ_NODENAME && !hasOtherTarget)
     return { value: env.RABBITMQ_NODENAME, origin: 'environment RABBITMQ_NODENAME' };
   return undefined;
 }
 
-function memberOf(entry: ClusterEntry, name: string, complete: (name: string) => string): string {
+function resolveMember(entry: ClusterEntry, name: string, complete: (name: string) => string): string {
   const match = matchingNode(name, entry.nodes, true);
   if (match !== undefined) return match;
   // Completing the name with the local host name would not give a member of a remote cluster.
@@ -108,16 +109,16 @@ function memberOf(entry: ClusterEntry, name: string, complete: (name: string) =>
   return complete(name);
 }
 
-function entryCalled(name: string, origin: string, config: Config): { entry: ClusterEntry; entryOrigin: string } {
+function requireEntry(name: string, origin: string, config: Config): { entry: ClusterEntry; entryOrigin: string } {
   const entry = config.clusters.get(name);
   if (entry) return { entry, entryOrigin: origin };
-  const names = byLikeness(name, config.clusters.keys());
-  const meant = nearest(name, names);
+  const names = sortBySimilarity(name, config.clusters.keys());
+  const suggestion = nearest(name, names);
   const where = config.file ?? 'the config file (no file found)';
   throw new ConfigError(`there is no cluster '${name}' in ${where}`, {
     hint:
       names.length === 0
         ? 'No cluster is configured.'
-        : `${meant ? `Did you mean ${meant}? ` : ''}Known: ${names.join(', ')}.`,
+        : `${suggestion ? `Did you mean ${suggestion}? ` : ''}Known: ${names.join(', ')}.`,
   });
 }

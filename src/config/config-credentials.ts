@@ -1,34 +1,37 @@
 import type { ConfigSection } from './config-section.js';
-import type { OAuthClient, OutsideSource, PasswordSource, TokenSource } from './layer.js';
+import type { OAuthClient, PasswordSource, SecretSource, TokenSource } from './layer.js';
 
 export const passwordKeys = ['password', 'password_env', 'password_file', 'password_command'] as const;
 export const tokenKeys = ['token_env', 'token_file', 'token_command', 'oauth'] as const;
 const secretKeys = ['client_secret_env', 'client_secret_file', 'client_secret_command'] as const;
 
 /** Returns the section's password source and the key that sets it. */
-export function passwordOf(section: ConfigSection): [PasswordSource, string] | [] {
-  const key = onlyOne(section, passwordKeys);
+export function readPasswordSource(section: ConfigSection): [PasswordSource, string] | [] {
+  const key = findExclusiveKey(section, passwordKeys);
   if (key === 'password') return [{ from: 'text', text: section.text(key) ?? '' }, key];
-  return key === undefined ? [] : [outside(section, key), key];
+  return key === undefined ? [] : [readSecretSource(section, key), key];
 }
 
 /** Returns the section's token source and the key that sets it. */
-export function tokenOf(section: ConfigSection): [TokenSource, string] | [] {
-  const key = onlyOne(section, tokenKeys);
+export function readTokenSource(section: ConfigSection): [TokenSource, string] | [] {
+  const key = findExclusiveKey(section, tokenKeys);
   if (key === undefined) return [];
   const client = key === 'oauth' ? section.child(key) : undefined;
-  return [client === undefined ? outside(section, key) : { from: 'oauth', client: oauthClient(client) }, key];
+  return [
+    client === undefined ? readSecretSource(section, key) : { from: 'oauth', client: readOAuthClient(client) },
+    key,
+  ];
 }
 
-function oauthClient(section: ConfigSection): OAuthClient {
+function readOAuthClient(section: ConfigSection): OAuthClient {
   section.allow(
     ...['flow', 'issuer', 'token_url', 'device_url', 'client_id', ...secretKeys, 'client_auth'],
     ...['scopes', 'audience', 'ca'],
   );
-  const secret = onlyOne(section, secretKeys);
+  const secret = findExclusiveKey(section, secretKeys);
   const flow = section.oneOf('flow', ['client_credentials', 'device_code']);
   const clientId = section.text('client_id');
-  const [issuer, tokenUrl, deviceUrl] = ['issuer', 'token_url', 'device_url'].map((key) => urlOf(section, key));
+  const [issuer, tokenUrl, deviceUrl] = ['issuer', 'token_url', 'device_url'].map((key) => readUrl(section, key));
   if (clientId === undefined) throw section.error('client_id', 'client_id is missing');
   const chosen = flow ?? (secret === undefined ? 'device_code' : 'client_credentials');
   if (chosen === 'client_credentials' && secret === undefined) {
@@ -47,13 +50,13 @@ function oauthClient(section: ConfigSection): OAuthClient {
     ...(issuer !== undefined && { issuer }),
     ...(tokenUrl !== undefined && { tokenUrl }),
     ...(deviceUrl !== undefined && { deviceUrl }),
-    ...(secret !== undefined && { clientSecret: outside(section, secret) }),
+    ...(secret !== undefined && { clientSecret: readSecretSource(section, secret) }),
     ...(audience !== undefined && { audience }),
     ...(ca !== undefined && { ca }),
   };
 }
 
-function urlOf(section: ConfigSection, key: string): string | undefined {
+function readUrl(section: ConfigSection, key: string): string | undefined {
   const text = section.text(key);
   const url = text !== undefined && URL.canParse(text) ? new URL(text) : undefined;
   if (text === undefined) return undefined;
@@ -63,14 +66,14 @@ function urlOf(section: ConfigSection, key: string): string | undefined {
   return text;
 }
 
-function onlyOne<K extends string>(section: ConfigSection, keys: readonly K[]): K | undefined {
+function findExclusiveKey<K extends string>(section: ConfigSection, keys: readonly K[]): K | undefined {
   const [key, second] = keys.filter((name) => section.keys.includes(name));
   if (second !== undefined) throw section.error(second, `${key} and ${second} cannot be combined`);
   return key;
 }
 
 /** Reads a key that ends in `_env`, `_file` or `_command`. */
-function outside(section: ConfigSection, key: string): OutsideSource {
+function readSecretSource(section: ConfigSection, key: string): SecretSource {
   if (key.endsWith('_env')) return { from: 'environment', variable: section.text(key) ?? '' };
   if (key.endsWith('_file')) return { from: 'file', file: section.path(key) ?? '' };
   return { from: 'command', argv: section.argv(key) ?? [] };

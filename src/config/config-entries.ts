@@ -1,35 +1,43 @@
 import { tlsVersions } from '../api/api-settings.js';
 import { nearest } from '../nearest.js';
 import type { ClusterEntry, Config } from './config.js';
-import { passwordKeys, passwordOf, tokenKeys, tokenOf } from './config-credentials.js';
-import { healthValues } from './config-health.js';
+import { passwordKeys, readPasswordSource, readTokenSource, tokenKeys } from './config-credentials.js';
+import { readHealthValues } from './config-health.js';
 import type { ConfigSection } from './config-section.js';
-import { type ApiValues, emptyLayer, type Known, known, type Layer, longestTimeout, type SshValues } from './layer.js';
+import {
+  type ApiValues,
+  emptyLayer,
+  type Layer,
+  maxTimeoutSeconds,
+  type PartialSettings,
+  type SshValues,
+  withOrigins,
+} from './layer.js';
 import { isFullName } from './node-name.js';
 import { passwordIn, splitUrl } from './url.js';
 
-const shared = ['timeout', 'accept_new_host_keys', 'api_only', 'longnames', 'api', 'ssh', 'health'] as const;
+const sharedKeys = ['timeout', 'accept_new_host_keys', 'api_only', 'longnames', 'api', 'ssh', 'health'] as const;
 
 /** Reads and validates the whole file. Throws ConfigError with file and line. */
 export function readEntries(file: string, top: ConfigSection): Config {
   top.allow('default', 'defaults', 'clusters');
   const clusters = top.child('clusters');
-  const entries = (clusters?.keys ?? []).flatMap((name) => clusterEntry(name, clusters?.child(name)));
-  const defaults = top.child('defaults')?.allow(...shared);
-  const standard = top.text('default');
+  const entries = (clusters?.keys ?? []).flatMap((name) => readClusterEntry(name, clusters?.child(name)));
+  const defaults = top.child('defaults')?.allow(...sharedKeys);
+  const defaultName = top.text('default');
   const names = entries.map((entry) => entry.name);
-  if (standard !== undefined && !names.includes(standard)) {
-    const meant = nearest(standard, names);
+  if (defaultName !== undefined && !names.includes(defaultName)) {
+    const suggestion = nearest(defaultName, names);
     throw top.error(
       'default',
-      `there is no cluster '${standard}'`,
-      meant ? `Did you mean ${meant}?` : 'Define it as [clusters.NAME].',
+      `there is no cluster '${defaultName}'`,
+      suggestion ? `Did you mean ${suggestion}?` : 'Define it as [clusters.NAME].',
     );
   }
   return {
     file,
-    ...(standard !== undefined && { default: { value: standard, origin: top.origin('default', 'default') } }),
-    defaults: defaults ? layerOf(defaults, defaults.name) : emptyLayer,
+    ...(defaultName !== undefined && { default: { value: defaultName, origin: top.origin('default', 'default') } }),
+    defaults: defaults ? readLayer(defaults, defaults.name) : emptyLayer,
     clusters: new Map(entries.map((entry) => [entry.name, entry])),
     warnings: [],
   };
@@ -42,27 +50,27 @@ export function holdsPassword({ defaults, clusters }: Config): boolean {
   return layers.some(({ api }) => api.password?.value.from === 'text');
 }
 
-function clusterEntry(name: string, section: ConfigSection | undefined): ClusterEntry[] {
+function readClusterEntry(name: string, section: ConfigSection | undefined): ClusterEntry[] {
   if (section === undefined) return [];
-  section.allow('nodes', ...shared, 'node');
+  section.allow('nodes', ...sharedKeys, 'node');
   const nodes = section.texts('nodes') ?? [];
-  const wrong = nodes.find((node) => !isFullName(node));
-  if (wrong !== undefined) throw section.error('nodes', `'${wrong}' is not a full node name, such as rabbit@mq1`);
-  const twice = nodes.find((node, index) => nodes.indexOf(node) !== index);
-  if (twice !== undefined) throw section.error('nodes', `${twice} is listed twice`);
+  const invalid = nodes.find((node) => !isFullName(node));
+  if (invalid !== undefined) throw section.error('nodes', `'${invalid}' is not a full node name, such as rabbit@mq1`);
+  const duplicate = nodes.find((node, index) => nodes.indexOf(node) !== index);
+  if (duplicate !== undefined) throw section.error('nodes', `${duplicate} is listed twice`);
   const overrides = section.child('node');
   return [
     {
       name,
       origin: section.origin('nodes'),
       nodes,
-      layer: layerOf(section, section.name),
-      overrides: new Map((overrides?.keys ?? []).map((node) => [node, override(node, overrides)])),
+      layer: readLayer(section, section.name),
+      overrides: new Map((overrides?.keys ?? []).map((node) => [node, readNodeOverride(node, overrides)])),
     },
   ];
 }
 
-function override(node: string, overrides: ConfigSection | undefined): Layer {
+function readNodeOverride(node: string, overrides: ConfigSection | undefined): Layer {
   const section = overrides?.child(node)?.allow('api', 'ssh');
   if (section === undefined) return emptyLayer;
   if (!isFullName(node)) {
@@ -74,30 +82,30 @@ function override(node: string, overrides: ConfigSection | undefined): Layer {
   }
   return {
     ...emptyLayer,
-    api: apiValues(section.child('api'), section.name),
-    ssh: sshValues(section.child('ssh'), section.name),
+    api: readApiValues(section.child('api'), section.name),
+    ssh: readSshValues(section.child('ssh'), section.name),
   };
 }
 
-function layerOf(section: ConfigSection, name: string): Layer {
+function readLayer(section: ConfigSection, name: string): Layer {
   const origins: Readonly<Record<string, string>> = { apiOnly: 'api_only', acceptNewHostKeys: 'accept_new_host_keys' };
   const origin = (key: string): string => section.origin(origins[key] ?? key);
   return {
-    api: apiValues(section.child('api'), name),
+    api: readApiValues(section.child('api'), name),
     ssh: {
-      ...sshValues(section.child('ssh'), name),
-      ...known(origin, { acceptNewHostKeys: section.flag('accept_new_host_keys') }),
+      ...readSshValues(section.child('ssh'), name),
+      ...withOrigins(origin, { acceptNewHostKeys: section.flag('accept_new_host_keys') }),
     },
-    general: known(origin, {
-      timeout: section.integer('timeout', 1, longestTimeout),
+    general: withOrigins(origin, {
+      timeout: section.integer('timeout', 1, maxTimeoutSeconds),
       apiOnly: section.flag('api_only'),
       longnames: section.flag('longnames'),
     }),
-    health: healthValues(section.child('health'), name),
+    health: readHealthValues(section.child('health'), name),
   };
 }
 
-function apiValues(section: ConfigSection | undefined, owner: string): Known<ApiValues> {
+function readApiValues(section: ConfigSection | undefined, owner: string): PartialSettings<ApiValues> {
   if (section === undefined) return {};
   section.allow(
     ...['url', 'port', 'username', ...passwordKeys, ...tokenKeys],
@@ -105,8 +113,8 @@ function apiValues(section: ConfigSection | undefined, owner: string): Known<Api
   );
   const text = section.text('url');
   const url = text === undefined ? undefined : splitUrl(text, (why) => section.error('url', `url ${why}`));
-  const [password, passwordKey] = passwordOf(section);
-  const [token, tokenKey] = tokenOf(section);
+  const [password, passwordKey] = readPasswordSource(section);
+  const [token, tokenKey] = readTokenSource(section);
   if (token !== undefined && (password ?? section.text('username') ?? url?.username) !== undefined) {
     throw section.error(tokenKey ?? '', `${tokenKey} cannot be combined with a username or password: remove them`);
   }
@@ -116,7 +124,7 @@ function apiValues(section: ConfigSection | undefined, owner: string): Known<Api
     serverName: 'server_name',
     tlsMinVersion: 'tls_min_version',
   };
-  return known((key) => section.origin(origins[key] ?? key, owner), {
+  return withOrigins((key) => section.origin(origins[key] ?? key, owner), {
     url: url?.url,
     port: section.integer('port', 1, 65_535),
     username: section.text('username') ?? url?.username,
@@ -127,12 +135,12 @@ function apiValues(section: ConfigSection | undefined, owner: string): Known<Api
     token,
     serverName: section.text('server_name'),
     tlsMinVersion: section.oneOf('tls_min_version', tlsVersions),
-    proxy: proxyOf(section),
+    proxy: readProxy(section),
     tunnel: section.flag('tunnel'),
   });
 }
 
-function proxyOf(section: ConfigSection): string | undefined {
+function readProxy(section: ConfigSection): string | undefined {
   const text = section.text('proxy');
   if (text !== undefined && text !== 'none' && !/^https?:\/\/./.test(text)) {
     throw section.error('proxy', 'proxy must be a URL such as http://proxy:3128, or none');
@@ -140,15 +148,15 @@ function proxyOf(section: ConfigSection): string | undefined {
   return text;
 }
 
-function sshValues(section: ConfigSection | undefined, owner: string): Known<SshValues> {
+function readSshValues(section: ConfigSection | undefined, owner: string): PartialSettings<SshValues> {
   if (section === undefined) return {};
   section.allow('host', 'port', 'user', 'jump', 'sudo', 'identity', 'known_hosts', 'config_file', 'exec');
   const origins: Readonly<Record<string, string>> = { knownHosts: 'known_hosts', configFile: 'config' };
-  return known((key) => section.origin(origins[key] ?? key, owner), {
-    host: word(section, 'host'),
+  return withOrigins((key) => section.origin(origins[key] ?? key, owner), {
+    host: readSshArgument(section, 'host'),
     port: section.integer('port', 1, 65_535),
-    user: word(section, 'user'),
-    jump: word(section, 'jump'),
+    user: readSshArgument(section, 'user'),
+    jump: readSshArgument(section, 'jump'),
     sudo: section.flag('sudo'),
     identity: section.paths('identity'),
     knownHosts: section.paths('known_hosts'),
@@ -158,7 +166,7 @@ function sshValues(section: ConfigSection | undefined, owner: string): Known<Ssh
 }
 
 /** Reads a value that becomes an argument of ssh and so must not look like an option. */
-function word(section: ConfigSection, key: string): string | undefined {
+function readSshArgument(section: ConfigSection, key: string): string | undefined {
   const value = section.text(key);
   if (value !== undefined && (value.startsWith('-') || /\s/.test(value)))
     throw section.error(key, `${key} cannot be '${value}'`);

@@ -1,7 +1,7 @@
 import { dirname, resolve } from 'node:path';
 import { ConfigError } from '../errors.js';
 import { nearest } from '../nearest.js';
-import { atHome } from './at-home.js';
+import { expandHome } from './at-home.js';
 import { isTable, type Table } from './toml.js';
 
 export interface ConfigSource {
@@ -38,11 +38,11 @@ export class ConfigSection {
   /** Refuses every other key. */
   allow(...names: readonly string[]): this {
     for (const key of this.keys.filter((name) => !names.includes(name))) {
-      const meant = nearest(key, names);
+      const suggestion = nearest(key, names);
       throw this.error(
         key,
         `unknown key '${key}'${this.name && ` in ${this.name}`}`,
-        `${meant ? `Did you mean ${meant}? ` : ''}Known: ${names.join(', ')}.`,
+        `${suggestion ? `Did you mean ${suggestion}? ` : ''}Known: ${names.join(', ')}.`,
       );
     }
     return this;
@@ -129,15 +129,15 @@ export class ConfigSection {
   }
 
   #absolute(path: string): string {
-    return resolve(dirname(this.#source.file), atHome(path));
+    return resolve(dirname(this.#source.file), expandHome(path));
   }
 
   #line(key: string): number {
     return this.#source.line([...this.#path, key]);
   }
 
-  #wrongType(key: string, wanted: string): ConfigError {
-    return this.error(key, `${key} must be ${wanted}, not ${typeName(this.#table[key])}`);
+  #wrongType(key: string, expected: string): ConfigError {
+    return this.error(key, `${key} must be ${expected}, not ${typeName(this.#table[key])}`);
   }
 }
 

@@ -8,7 +8,7 @@ import { lineFinder } from './toml-lines.js';
  * Parses and validates the text of a config file. Throws ConfigError with file and line, plus the column for a syntax
  * error.
  */
-export async function configFrom(text: string, file: string): Promise<{ config: Config; holdsPassword: boolean }> {
+export async function parseConfig(text: string, file: string): Promise<{ config: Config; holdsPassword: boolean }> {
   const table = await parseToml(text, file);
   const config = readEntries(file, new ConfigSection({ file, line: lineFinder(text) }, [], table));
   return { config, holdsPassword: holdsPassword(config) };

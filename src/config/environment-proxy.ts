@@ -9,32 +9,34 @@ export function environmentProxy(url: string, env: Environment): Setting<string>
   const { protocol, hostname, port } = new URL(url);
   const host = hostname.replace(/^\[(.*)\]$/, '$1').toLowerCase();
   if (isLoopback(host)) return undefined;
-  const names = protocol === 'https:' ? ['https_proxy', 'all_proxy'] : ['http_proxy', 'all_proxy'];
-  const name = names.flatMap((small) => [small, small.toUpperCase()]).find((candidate) => env[candidate]);
+  const variables = protocol === 'https:' ? ['https_proxy', 'all_proxy'] : ['http_proxy', 'all_proxy'];
+  const name = variables
+    .flatMap((lowerCase) => [lowerCase, lowerCase.toUpperCase()])
+    .find((candidate) => env[candidate]);
   if (name === undefined) return undefined;
   const usedPort = port || (protocol === 'https:' ? '443' : '80');
-  if (excepted(host, usedPort, env.no_proxy || env.NO_PROXY || '')) return undefined;
+  if (matchesNoProxy(host, usedPort, env.no_proxy || env.NO_PROXY || '')) return undefined;
   const value = env[name] ?? '';
   return { value: value.includes('://') ? value : `http://${value}`, origin: `environment ${name}` };
 }
 
-function excepted(host: string, port: string, list: string): boolean {
+function matchesNoProxy(host: string, port: string, list: string): boolean {
   return list
     .toLowerCase()
     .split(/[\s,]+/)
     .filter((entry) => entry !== '')
-    .some((entry) => entry === '*' || names(entry, host, port));
+    .some((entry) => entry === '*' || matchesEntry(entry, host, port));
 }
 
 /**
  * Matches a NO_PROXY entry. `example.com` and `.example.com` include subdomains, `mq1:15671` matches one port, and IP
  * addresses and networks match only themselves.
  */
-function names(entry: string, host: string, port: string): boolean {
+function matchesEntry(entry: string, host: string, port: string): boolean {
   const network = /^([\da-f.:]+)\/(\d+)$/.exec(entry);
   if (network) return inNetwork(host, network[1] ?? '', Number(network[2]));
-  const [, bracketed, plain, ownPort] = /^(?:\[(.*)\]|([^:]*|[\da-f:]+))(?::(\d+))?$/.exec(entry) ?? [];
-  if (ownPort !== undefined && ownPort !== port) return false;
+  const [, bracketed, plain, entryPort] = /^(?:\[(.*)\]|([^:]*|[\da-f:]+))(?::(\d+))?$/.exec(entry) ?? [];
+  if (entryPort !== undefined && entryPort !== port) return false;
   const name = (bracketed ?? plain ?? entry).replace(/^\*?\./, '');
   return host === name || (net().isIP(host) === 0 && host.endsWith(`.${name}`));
 }

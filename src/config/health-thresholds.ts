@@ -4,7 +4,7 @@ export interface Threshold {
   readonly critical: number | undefined;
 }
 
-interface Measure {
+interface HealthMetric {
   /** Description of the measured quantity. */
   readonly says: string;
   readonly unit: string;
@@ -25,39 +25,43 @@ export const thresholds = {
   'channel-churn': { says: 'new channels/s on a node', unit: '/s', worse: 'more', usual: [100] },
   certificates: { says: 'days until a certificate expires', unit: 'days', worse: 'less', usual: [30, 7] },
   clock: { says: 'clock skew in seconds', unit: 's', worse: 'more', usual: [2, 60] },
-} as const satisfies Readonly<Record<string, Measure>>;
+} as const satisfies Readonly<Record<string, HealthMetric>>;
 
 export type ThresholdName = keyof typeof thresholds;
 export const thresholdNames = Object.keys(thresholds) as readonly ThresholdName[];
 
 /** A configured threshold: `[80]`, `[80, 95]`, or `[]` for off. */
-export type Given = readonly number[];
+export type ThresholdValues = readonly number[];
 
 /** Parses `80`, `80,95` or `off`. Returns undefined for invalid text. */
-export function readThreshold(text: string): Given | undefined {
+export function parseThreshold(text: string): ThresholdValues | undefined {
   if (text === 'off') return [];
   const numbers = text.split(',').map((part) => part.trim());
   return numbers.every((part) => /^\d+(\.\d+)?$/.test(part)) ? numbers.map(Number) : undefined;
 }
 
 /** Returns why a threshold is invalid, or undefined if it is valid. */
-export function wrongThreshold(name: ThresholdName, [warning, critical, ...rest]: Given): string | undefined {
+export function findThresholdProblem(
+  name: ThresholdName,
+  [warning, critical, ...rest]: ThresholdValues,
+): string | undefined {
   if (rest.length > 0) return `${name} takes at most two values: warning and critical`;
   if (warning === undefined || critical === undefined || !isWorse(name, warning, critical)) return undefined;
-  const way = thresholds[name].worse === 'more' ? 'above' : 'below';
-  return `the warning value of ${name} (${warning}) must not be ${way} the critical value (${critical})`;
+  const direction = thresholds[name].worse === 'more' ? 'above' : 'below';
+  return `the warning value of ${name} (${warning}) must not be ${direction} the critical value (${critical})`;
 }
 
 /**
  * If only the warning is set, the critical value keeps its default. If the warning is beyond that default, both get the
  * warning's value.
  */
-export function thresholdOf(name: ThresholdName, given: Given | undefined): Threshold {
-  const usual: Given = thresholds[name].usual;
-  if (given !== undefined && given.length === 0) return { warning: undefined, critical: undefined };
-  const [warning, critical] = given ?? usual;
-  const kept = critical ?? usual[1];
-  if (kept === undefined || warning === undefined || !isWorse(name, warning, kept)) return { warning, critical: kept };
+export function resolveThreshold(name: ThresholdName, configured: ThresholdValues | undefined): Threshold {
+  const defaults: ThresholdValues = thresholds[name].usual;
+  if (configured !== undefined && configured.length === 0) return { warning: undefined, critical: undefined };
+  const [warning, critical] = configured ?? defaults;
+  const effectiveCritical = critical ?? defaults[1];
+  if (effectiveCritical === undefined || warning === undefined || !isWorse(name, warning, effectiveCritical))
+    return { warning, critical: effectiveCritical };
   return { warning, critical: warning };
 }
 

@@ -1,5 +1,5 @@
 import type { TlsVersion } from '../api/api-settings.js';
-import type { Given, ThresholdName } from './health-thresholds.js';
+import type { ThresholdName, ThresholdValues } from './health-thresholds.js';
 
 /** A value, and where it came from: `flag --url`, `environment RABBITCTL_URL`, `clusters.prod in FILE:7`, `built in`. */
 export interface Setting<T> {
@@ -8,20 +8,20 @@ export interface Setting<T> {
 }
 
 /** The source of a secret stored outside the command line and the config file. */
-export type OutsideSource =
+export type SecretSource =
   | { readonly from: 'environment'; readonly variable: string }
   | { readonly from: 'file'; readonly file: string }
   | { readonly from: 'command'; readonly argv: readonly string[] };
 
 /** The source of a password. It is read lazily, at the first request. */
 export type PasswordSource =
-  | OutsideSource
+  | SecretSource
   | { readonly from: 'text'; readonly text: string }
   | { readonly from: 'stdin' }
   | { readonly from: 'prompt' };
 
 /** The source of a bearer token. */
-export type TokenSource = OutsideSource | { readonly from: 'oauth'; readonly client: OAuthClient };
+export type TokenSource = SecretSource | { readonly from: 'oauth'; readonly client: OAuthClient };
 
 /** Settings of an OAuth 2 client: its identity and the access it requests. */
 export interface OAuthClient {
@@ -32,7 +32,7 @@ export interface OAuthClient {
   readonly tokenUrl?: string;
   readonly deviceUrl?: string;
   readonly clientId: string;
-  readonly clientSecret?: OutsideSource;
+  readonly clientSecret?: SecretSource;
   /** Where the secret is sent: in the header, which every server must support, or in the form. */
   readonly clientAuth: 'basic' | 'post';
   readonly scopes: readonly string[];
@@ -76,7 +76,7 @@ export interface SshValues {
 }
 
 /** Maximum timeout in seconds (11 days). It fits in a Node.js timer, which fires after 1 ms on overflow. */
-export const longestTimeout = 1_000_000;
+export const maxTimeoutSeconds = 1_000_000;
 
 export interface GeneralValues {
   /** Seconds. */
@@ -86,29 +86,29 @@ export interface GeneralValues {
 }
 
 /** Thresholds and other settings of `health`. */
-export type HealthValues = { readonly [Name in ThresholdName]: Given } & {
+export type HealthValues = { readonly [Name in ThresholdName]: ThresholdValues } & {
   /** Checks to skip. */
   readonly skip: readonly string[];
 };
 
-export type Known<T> = { readonly [K in keyof T]?: Setting<T[K]> };
+export type PartialSettings<T> = { readonly [K in keyof T]?: Setting<T[K]> };
 
 /** One source of settings: the flags, the environment or a section of the config file. */
 export interface Layer {
-  readonly api: Known<ApiValues>;
-  readonly ssh: Known<SshValues>;
-  readonly general: Known<GeneralValues>;
+  readonly api: PartialSettings<ApiValues>;
+  readonly ssh: PartialSettings<SshValues>;
+  readonly general: PartialSettings<GeneralValues>;
   /** Set only by the config file; the matching flags belong to the `health` command. */
-  readonly health?: Known<HealthValues>;
+  readonly health?: PartialSettings<HealthValues>;
 }
 
 export const emptyLayer: Layer = { api: {}, ssh: {}, general: {} };
 
 /** Pairs each value with its origin and omits undefined values. */
-export function known<T>(
+export function withOrigins<T>(
   origin: (key: keyof T) => string,
   values: { readonly [K in keyof T]?: T[K] | undefined },
-): Known<T> {
+): PartialSettings<T> {
   const entries = (Object.entries(values) as [keyof T, unknown][]).filter(([, value]) => value !== undefined);
-  return Object.fromEntries(entries.map(([key, value]) => [key, { value, origin: origin(key) }])) as Known<T>;
+  return Object.fromEntries(entries.map(([key, value]) => [key, { value, origin: origin(key) }])) as PartialSettings<T>;
 }

@@ -3,10 +3,10 @@ import type { Machine } from './node-name.js';
 
 /** Describes this machine as rabbitmqctl sees it. Looking up the FQDN spawns a process, so it is done only for --longnames. */
 export async function thisMachine(longnames: boolean): Promise<Machine> {
-  return { hostname: hostname(), user: userName(), ...(longnames && { fqdn: await fullName() }) };
+  return { hostname: hostname(), user: userName(), ...(longnames && { fqdn: await lookUpFqdn() }) };
 }
 
-async function fullName(): Promise<string | undefined> {
+async function lookUpFqdn(): Promise<string | undefined> {
   const { execFile } = await import('node:child_process');
   return new Promise((resolve) => {
     execFile('hostname', ['-f'], { timeout: 5_000 }, (error, stdout) => {

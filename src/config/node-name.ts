@@ -58,9 +58,11 @@ export const shortHost = (host: string): string => (isAddress(host) ? host : (ho
 export function isThisMachine(host: string, machine: Machine): boolean {
   const name = host.toLowerCase();
   if (isLoopback(name)) return true;
-  const ours = machine.hostname.toLowerCase();
+  const localName = machine.hostname.toLowerCase();
   // A dotted name must match in full: mq1.staging and mq1.production share the short name mq1.
-  return name === ours || name === machine.fqdn?.toLowerCase() || (!name.includes('.') && name === shortHost(ours));
+  return (
+    name === localName || name === machine.fqdn?.toLowerCase() || (!name.includes('.') && name === shortHost(localName))
+  );
 }
 
 /** True for a loopback name or address. */

@@ -1,6 +1,6 @@
 import { type TlsVersion, tlsVersions } from '../api/api-settings.js';
 import { ConfigError, UsageError } from '../errors.js';
-import { known, type Layer, longestTimeout, type PasswordSource, type TokenSource } from './layer.js';
+import { type Layer, maxTimeoutSeconds, type PasswordSource, type TokenSource, withOrigins } from './layer.js';
 import { parseSshTarget } from './ssh-target.js';
 import { passwordIn, splitUrl } from './url.js';
 
@@ -37,7 +37,7 @@ export function flagLayer(flags: SettingsFlags): Layer {
   if (flags['password-stdin'] && flags['password-file'] !== undefined) {
     throw new UsageError('--password-file and --password-stdin cannot be combined');
   }
-  const url = flags.url === undefined ? undefined : splitUrl(flags.url, reject(UsageError, '--url'));
+  const url = flags.url === undefined ? undefined : splitUrl(flags.url, errorFactory(UsageError, '--url'));
   const tokenFile = flags['token-file'];
   const file = flags['password-file'];
   const password: PasswordSource | undefined = flags['password-stdin']
@@ -48,7 +48,7 @@ export function flagLayer(flags: SettingsFlags): Layer {
   if (tokenFile !== undefined && (flags.username ?? url?.username ?? password) !== undefined) {
     throw new UsageError('--token-file cannot be combined with a username or password');
   }
-  const ssh = flags.ssh === undefined ? undefined : parseSshTarget(flags.ssh, reject(UsageError, '--ssh'));
+  const ssh = flags.ssh === undefined ? undefined : parseSshTarget(flags.ssh, errorFactory(UsageError, '--ssh'));
   const names: Readonly<Record<string, string>> = {
     password: flags['password-stdin'] ? 'password-stdin' : file === undefined ? 'url' : 'password-file',
     username: flags.username === undefined ? 'url' : 'username',
@@ -60,9 +60,10 @@ export function flagLayer(flags: SettingsFlags): Layer {
   const origin = (key: string): string => `flag --${names[key] ?? key}`;
   const { ca, cert, key, tunnel, timeout, longnames } = flags;
   if (timeout !== undefined && timeout < 0) throw new UsageError('--timeout must be a number of seconds, 0 or more');
-  if (timeout !== undefined && timeout > longestTimeout) throw new UsageError(tooLong('--timeout', timeout));
+  if (timeout !== undefined && timeout > maxTimeoutSeconds)
+    throw new UsageError(timeoutTooLongMessage('--timeout', timeout));
   return {
-    api: known(origin, {
+    api: withOrigins(origin, {
       url: url?.url,
       username: flags.username ?? url?.username,
       password,
@@ -74,10 +75,10 @@ export function flagLayer(flags: SettingsFlags): Layer {
       tunnel,
     }),
     ssh: {
-      ...known(() => 'flag --ssh', ssh ?? {}),
-      ...known(origin, { acceptNewHostKeys: flags['accept-new-host-keys'] }),
+      ...withOrigins(() => 'flag --ssh', ssh ?? {}),
+      ...withOrigins(origin, { acceptNewHostKeys: flags['accept-new-host-keys'] }),
     },
-    general: known(origin, { timeout, apiOnly: flags['api-only'], longnames }),
+    general: withOrigins(origin, { timeout, apiOnly: flags['api-only'], longnames }),
   };
 }
 
@@ -86,8 +87,8 @@ export function environmentLayer(env: Environment): Layer {
   const text = (name: string): string | undefined => env[name] || undefined;
   const rawUrl = text('RABBITCTL_URL');
   const rawSsh = text('RABBITCTL_SSH');
-  const url = rawUrl === undefined ? undefined : splitUrl(rawUrl, reject(ConfigError, 'RABBITCTL_URL'));
-  const ssh = rawSsh === undefined ? undefined : parseSshTarget(rawSsh, reject(ConfigError, 'RABBITCTL_SSH'));
+  const url = rawUrl === undefined ? undefined : splitUrl(rawUrl, errorFactory(ConfigError, 'RABBITCTL_URL'));
+  const ssh = rawSsh === undefined ? undefined : parseSshTarget(rawSsh, errorFactory(ConfigError, 'RABBITCTL_SSH'));
   const file = text('RABBITCTL_PASSWORD_FILE');
   const username = text('RABBITCTL_USERNAME');
   const [password, passwordName] = ((): [PasswordSource | undefined, string] => {
@@ -95,41 +96,45 @@ export function environmentLayer(env: Environment): Layer {
     if (file !== undefined) return [{ from: 'file', file }, 'PASSWORD_FILE'];
     return [passwordIn(url, username), 'URL'];
   })();
-  const [token, tokenName] = tokenOf(text);
-  const named = (name: string) => () => `environment RABBITCTL_${name}`;
-  const longnames = switchOf(env, 'RABBITMQ_USE_LONGNAME');
+  const [token, tokenName] = readTokenSource(text);
+  const originOf = (name: string) => () => `environment RABBITCTL_${name}`;
+  const longnames = readBoolean(env, 'RABBITMQ_USE_LONGNAME');
   return {
     api: {
-      ...known(named('URL'), { url: url?.url }),
-      ...known(named(username === undefined ? 'URL' : 'USERNAME'), { username: username ?? url?.username }),
-      ...known(named(passwordName), { password }),
-      ...known(named(tokenName), { token }),
-      ...known(named('TLS_MIN_VERSION'), { tlsMinVersion: tlsVersionOf(text('RABBITCTL_TLS_MIN_VERSION')) }),
-      ...known(named('CA'), { ca: text('RABBITCTL_CA') }),
-      ...known(named('CERT'), { cert: text('RABBITCTL_CERT') }),
-      ...known(named('KEY'), { key: text('RABBITCTL_KEY') }),
-      ...known(named('SERVER_NAME'), { serverName: text('RABBITCTL_SERVER_NAME') }),
-      ...known(named('TUNNEL'), { tunnel: switchOf(env, 'RABBITCTL_TUNNEL') }),
+      ...withOrigins(originOf('URL'), { url: url?.url }),
+      ...withOrigins(originOf(username === undefined ? 'URL' : 'USERNAME'), { username: username ?? url?.username }),
+      ...withOrigins(originOf(passwordName), { password }),
+      ...withOrigins(originOf(tokenName), { token }),
+      ...withOrigins(originOf('TLS_MIN_VERSION'), {
+        tlsMinVersion: parseTlsVersion(text('RABBITCTL_TLS_MIN_VERSION')),
+      }),
+      ...withOrigins(originOf('CA'), { ca: text('RABBITCTL_CA') }),
+      ...withOrigins(originOf('CERT'), { cert: text('RABBITCTL_CERT') }),
+      ...withOrigins(originOf('KEY'), { key: text('RABBITCTL_KEY') }),
+      ...withOrigins(originOf('SERVER_NAME'), { serverName: text('RABBITCTL_SERVER_NAME') }),
+      ...withOrigins(originOf('TUNNEL'), { tunnel: readBoolean(env, 'RABBITCTL_TUNNEL') }),
     },
     ssh: {
-      ...known(named('SSH'), ssh ?? {}),
-      ...known(named('ACCEPT_NEW_HOST_KEYS'), { acceptNewHostKeys: switchOf(env, 'RABBITCTL_ACCEPT_NEW_HOST_KEYS') }),
+      ...withOrigins(originOf('SSH'), ssh ?? {}),
+      ...withOrigins(originOf('ACCEPT_NEW_HOST_KEYS'), {
+        acceptNewHostKeys: readBoolean(env, 'RABBITCTL_ACCEPT_NEW_HOST_KEYS'),
+      }),
     },
     general: {
-      ...known(named('TIMEOUT'), { timeout: secondsOf(env, 'RABBITCTL_TIMEOUT') }),
-      ...known(named('API_ONLY'), { apiOnly: switchOf(env, 'RABBITCTL_API_ONLY') }),
-      ...known(() => 'environment RABBITMQ_USE_LONGNAME', { longnames }),
+      ...withOrigins(originOf('TIMEOUT'), { timeout: readSeconds(env, 'RABBITCTL_TIMEOUT') }),
+      ...withOrigins(originOf('API_ONLY'), { apiOnly: readBoolean(env, 'RABBITCTL_API_ONLY') }),
+      ...withOrigins(() => 'environment RABBITMQ_USE_LONGNAME', { longnames }),
     },
   };
 }
 
-function tokenOf(text: (name: string) => string | undefined): [TokenSource | undefined, string] {
+function readTokenSource(text: (name: string) => string | undefined): [TokenSource | undefined, string] {
   if (text('RABBITCTL_TOKEN')) return [{ from: 'environment', variable: 'RABBITCTL_TOKEN' }, 'TOKEN'];
   const file = text('RABBITCTL_TOKEN_FILE');
   return [file === undefined ? undefined : { from: 'file', file }, 'TOKEN_FILE'];
 }
 
-function tlsVersionOf(text: string | undefined): TlsVersion | undefined {
+function parseTlsVersion(text: string | undefined): TlsVersion | undefined {
   const version = tlsVersions.find((known) => known === text);
   if (text !== undefined && version === undefined) {
     throw new ConfigError(`RABBITCTL_TLS_MIN_VERSION must be ${tlsVersions.join(' or ')}, not '${text}'`);
@@ -137,7 +142,7 @@ function tlsVersionOf(text: string | undefined): TlsVersion | undefined {
   return version;
 }
 
-function switchOf(env: Environment, name: string): boolean | undefined {
+function readBoolean(env: Environment, name: string): boolean | undefined {
   const text = env[name]?.toLowerCase();
   if (text === undefined || text === '') return undefined;
   if (['1', 'true', 'yes', 'on'].includes(text)) return true;
@@ -145,18 +150,18 @@ function switchOf(env: Environment, name: string): boolean | undefined {
   throw new ConfigError(`${name} must be true or false, not '${env[name]}'`);
 }
 
-function secondsOf(env: Environment, name: string): number | undefined {
+function readSeconds(env: Environment, name: string): number | undefined {
   const text = env[name];
   if (text === undefined || text === '') return undefined;
   // 0 would mean no timeout over HTTP, but an immediate timeout for the node tool.
   if (!/^0*[1-9]\d*$/.test(text))
     throw new ConfigError(`${name} must be a number of seconds, 1 or more, not '${text}'`);
-  if (Number(text) > longestTimeout) throw new ConfigError(tooLong(name, Number(text)));
+  if (Number(text) > maxTimeoutSeconds) throw new ConfigError(timeoutTooLongMessage(name, Number(text)));
   return Number(text);
 }
 
-const tooLong = (name: string, seconds: number): string =>
-  `${name} must be at most ${longestTimeout} seconds, not ${seconds}`;
+const timeoutTooLongMessage = (name: string, seconds: number): string =>
+  `${name} must be at most ${maxTimeoutSeconds} seconds, not ${seconds}`;
 
-const reject = (Kind: typeof UsageError | typeof ConfigError, name: string) => (why: string) =>
+const errorFactory = (Kind: typeof UsageError | typeof ConfigError, name: string) => (why: string) =>
   new Kind(`${name}: ${why}`);

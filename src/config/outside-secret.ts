@@ -1,59 +1,59 @@
 import { ConfigError } from '../errors.js';
-import type { OutsideSource, Setting } from './layer.js';
+import type { SecretSource, Setting } from './layer.js';
 import type { Environment } from './outer-layers.js';
-import { readWhole } from './read-whole.js';
+import { readFileOrPipe } from './read-whole.js';
 
-/** Fetches a secret; `what` names it in messages. Throws ConfigError (missing file, empty value, failed command). */
-export async function outsideSecret(
-  { value, origin }: Setting<OutsideSource>,
-  what: 'password' | 'token' | 'client secret',
+/** Fetches a secret; `kind` names it in messages. Throws ConfigError (missing file, empty value, failed command). */
+export async function readSecretFromSource(
+  { value, origin }: Setting<SecretSource>,
+  kind: 'password' | 'token' | 'client secret',
   env: Environment,
 ): Promise<string> {
   switch (value.from) {
     case 'environment':
-      return env[value.variable] || refuseSecret(`the environment variable ${value.variable} is not set`, origin);
+      return env[value.variable] || throwSecretError(`the environment variable ${value.variable} is not set`, origin);
     case 'file':
       return (
-        firstLine(await readSecretFile(value.file, what, origin)) ||
-        refuseSecret(`the ${what} file ${value.file} is empty`, origin)
+        firstLine(await readSecretFile(value.file, kind, origin)) ||
+        throwSecretError(`the ${kind} file ${value.file} is empty`, origin)
       );
     case 'command':
       return (
-        firstLine(await commandOutput(value.argv, what, origin)) ||
-        refuseSecret(`the ${what} command ${value.argv[0]} printed nothing`, origin)
+        firstLine(await commandOutput(value.argv, kind, origin)) ||
+        throwSecretError(`the ${kind} command ${value.argv[0]} printed nothing`, origin)
       );
   }
 }
 
-async function readSecretFile(file: string, what: string, origin: string): Promise<string> {
+async function readSecretFile(file: string, kind: string, origin: string): Promise<string> {
   try {
-    return await readWhole(file);
+    return await readFileOrPipe(file);
   } catch (cause) {
-    return refuseSecret(`the ${what} file ${file} cannot be read: ${reason(cause)}`, origin, cause);
+    return throwSecretError(`the ${kind} file ${file} cannot be read: ${describeErrno(cause)}`, origin, cause);
   }
 }
 
-async function commandOutput([command, ...args]: readonly string[], what: string, origin: string): Promise<string> {
+async function commandOutput([command, ...args]: readonly string[], kind: string, origin: string): Promise<string> {
   const { execFile } = await import('node:child_process');
-  const { ourStream } = await import('../ssh/terminal.js');
+  const { localStream } = await import('../ssh/terminal.js');
   return new Promise((resolve, reject) => {
     // Runs without a shell. Prompts on stderr (touch a key, enter a passphrase) reach the user.
     const child = execFile(command ?? '', args, { timeout: 60_000, maxBuffer: 1 << 20 }, (error, stdout) => {
       if (error === null) resolve(stdout);
-      else reject(failure(`the ${what} command ${command} failed: ${commandFailure(error)}`, origin, error));
+      else reject(secretError(`the ${kind} command ${command} failed: ${commandFailure(error)}`, origin, error));
     });
-    child.stderr?.pipe(ourStream('stderr'));
+    child.stderr?.pipe(localStream('stderr'));
     child.stdin?.end();
   });
 }
 
 function commandFailure(error: Error & { code?: unknown; killed?: boolean; signal?: unknown }): string {
   if (error.killed) return 'it took longer than 60 s';
-  return typeof error.code === 'number' ? `exit code ${error.code}` : reason(error);
+  return typeof error.code === 'number' ? `exit code ${error.code}` : describeErrno(error);
 }
 
 // Avoid error.message: for a child process it contains the whole command line.
-const reason = (cause: unknown): string => {
+const describeErrno = (cause: unknown): string => {
   const code = (cause as NodeJS.ErrnoException).code;
   const words: Readonly<Record<string, string>> = {
     ENOENT: 'no such file',
@@ -65,10 +65,10 @@ const reason = (cause: unknown): string => {
 
 const firstLine = (text: string): string => text.split(/\r?\n/, 1)[0] ?? '';
 
-const failure = (message: string, origin: string, cause?: unknown): ConfigError =>
+const secretError = (message: string, origin: string, cause?: unknown): ConfigError =>
   new ConfigError(message, { hint: `Configured by ${origin}.`, cause });
 
 /** Throws ConfigError with a hint that says where the source is configured. */
-export function refuseSecret(message: string, origin: string, cause?: unknown): never {
-  throw failure(message, origin, cause);
+export function throwSecretError(message: string, origin: string, cause?: unknown): never {
+  throw secretError(message, origin, cause);
 }

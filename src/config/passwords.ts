@@ -1,10 +1,10 @@
 import { UsageError } from '../errors.js';
 import type { PasswordSource, Setting } from './layer.js';
 import type { Environment } from './outer-layers.js';
-import { outsideSecret, refuseSecret } from './outside-secret.js';
+import { readSecretFromSource, throwSecretError } from './outside-secret.js';
 
 /** The available ways to fetch a password. */
-export interface PasswordMeans {
+export interface PasswordInputs {
   readonly env: Environment;
   /** Asks without echo; absent when there is no terminal. */
   readonly askSecret?: ((prompt: string) => Promise<string>) | undefined;
@@ -14,19 +14,19 @@ export interface PasswordMeans {
 
 /** Fetches each password once for all nodes that share its source and user. Shows one prompt at a time. */
 export class Passwords {
-  readonly #means: PasswordMeans;
+  readonly #means: PasswordInputs;
   readonly #fetched = new Map<string, Promise<string>>();
   #asking: Promise<unknown> = Promise.resolve();
 
-  constructor(means: PasswordMeans) {
-    this.#means = means;
+  constructor(inputs: PasswordInputs) {
+    this.#means = inputs;
   }
 
   /** Throws ConfigError (no file, empty, the command failed) or UsageError (no terminal to ask on). */
   fetch(source: Setting<PasswordSource>, username: string): Promise<string> {
     const key = JSON.stringify([source.value, username]);
-    const known = this.#fetched.get(key);
-    if (known) return known;
+    const cached = this.#fetched.get(key);
+    if (cached) return cached;
     const fetched = source.value.from === 'prompt' ? this.#ask(source, username) : this.#fetch(source, username);
     this.#fetched.set(key, fetched);
     return fetched;
@@ -34,9 +34,9 @@ export class Passwords {
 
   /** Queues prompts, because concurrent ones would compete for input. */
   #ask(source: Setting<PasswordSource>, username: string): Promise<string> {
-    const asked = this.#asking.then(() => this.#fetch(source, username));
-    this.#asking = asked.catch(() => undefined);
-    return asked;
+    const prompted = this.#asking.then(() => this.#fetch(source, username));
+    this.#asking = prompted.catch(() => undefined);
+    return prompted;
   }
 
   #fetch(source: Setting<PasswordSource>, username: string): Promise<string> {
@@ -47,19 +47,19 @@ export class Passwords {
 async function fetchPassword(
   { value, origin }: Setting<PasswordSource>,
   username: string,
-  means: PasswordMeans,
+  inputs: PasswordInputs,
 ): Promise<string> {
   switch (value.from) {
     case 'text':
       return value.text;
     case 'stdin':
-      return (await means.readFirstLine?.()) || refuseSecret('no password on stdin', origin);
+      return (await inputs.readFirstLine?.()) || throwSecretError('no password on stdin', origin);
     case 'prompt':
-      if (means.askSecret) return means.askSecret(`Password for ${username}: `);
+      if (inputs.askSecret) return inputs.askSecret(`Password for ${username}: `);
       throw new UsageError(`the password of ${username} is missing, and there is no terminal to ask for it`, {
         hint: 'Provide it with --password-file, --password-stdin or RABBITCTL_PASSWORD.',
       });
     default:
-      return outsideSecret({ value, origin }, 'password', means.env);
+      return readSecretFromSource({ value, origin }, 'password', inputs.env);
   }
 }

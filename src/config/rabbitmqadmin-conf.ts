@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { ConfigError, DataError } from '../errors.js';
-import { atHome } from './at-home.js';
+import { expandHome } from './at-home.js';
 import { isTable, parseToml, type Table } from './toml.js';
 
 /** A section of rabbitmqadmin's config file. The keys of v1 and v2 are distinguished by name. */
@@ -8,7 +8,7 @@ type Section = Readonly<Record<string, string | undefined>>;
 
 /** Reads and converts a rabbitmqadmin config file. Throws DataError if it is unreadable or invalid. */
 export async function importRabbitmqadminConf(file: string): Promise<string> {
-  const path = atHome(file);
+  const path = expandHome(file);
   const text = await readFile(path, 'utf8').catch((cause: NodeJS.ErrnoException) => {
     throw new DataError(`${file} cannot be read: ${cause.code === 'ENOENT' ? 'there is no such file' : cause.code}`, {
       cause,
@@ -23,7 +23,7 @@ export async function importRabbitmqadminConf(file: string): Promise<string> {
  * Throws DataError for any other format.
  */
 export async function convertRabbitmqadminConf(text: string, file: string): Promise<string> {
-  const { sections, generation } = await sectionsOf(text, file);
+  const { sections, generation } = await parseSections(text, file);
   if (sections.size === 0) throw new DataError(`${file} has no section`, { hint: 'Sections look like [production].' });
   const clusters = [...sections].map(([name, section]) => clusterText(name, section, generation));
   return [`# Imported from ${file} (rabbitmqadmin ${generation}).`, ...clusters].join('\n\n').concat('\n');
@@ -31,7 +31,7 @@ export async function convertRabbitmqadminConf(text: string, file: string): Prom
 
 type Generation = 'v1' | 'v2';
 
-async function sectionsOf(
+async function parseSections(
   text: string,
   file: string,
 ): Promise<{ sections: Map<string, Section>; generation: Generation }> {
@@ -83,7 +83,7 @@ function iniSections(text: string): Map<string, Section> | undefined {
 }
 
 // Maps rabbitctl's key to rabbitmqadmin's keys: [v1, v2].
-const files = {
+const tlsFileKeys = {
   ca: ['ssl_ca_cert_file', 'ca_certificate_bundle_path'],
   cert: ['ssl_cert_file', 'client_certificate_file_path'],
   key: ['ssl_key_file', 'client_private_key_file_path'],
@@ -92,20 +92,20 @@ const files = {
 function clusterText(name: string, section: Section, generation: Generation): string {
   const { username = 'guest', password = 'guest' } = section;
   const variable = `${name.toUpperCase().replace(/\W+/g, '_')}_RABBITMQ_PASSWORD`;
-  const ownDefault = username === 'guest' && password === 'guest';
+  const isGuest = username === 'guest' && password === 'guest';
   const api: Record<string, string | undefined> = {
-    url: urlOf(section, generation),
+    url: buildUrl(section, generation),
     username,
-    password_env: ownDefault ? undefined : variable,
+    password_env: isGuest ? undefined : variable,
     ...Object.fromEntries(
-      Object.entries(files).map(([ours, theirs]) => [ours, section[theirs[0]] ?? section[theirs[1]]]),
+      Object.entries(tlsFileKeys).map(([key, adminKeys]) => [key, section[adminKeys[0]] ?? section[adminKeys[1]]]),
     ),
   };
   return [
-    ...(ownDefault
+    ...(isGuest
       ? []
       : [`# The password is not copied: set ${variable}, or use password_file or password_command instead.`]),
-    ...notTaken(section),
+    ...describeSkippedKeys(section),
     `[clusters.${/^[\w-]+$/.test(name) ? name : JSON.stringify(name)}]`,
     `api = { ${Object.entries(api)
       .filter(([, value]) => value !== undefined)
@@ -114,15 +114,15 @@ function clusterText(name: string, section: Section, generation: Generation): st
   ].join('\n');
 }
 
-function urlOf(section: Section, generation: Generation): string {
+function buildUrl(section: Section, generation: Generation): string {
   const { hostname = 'localhost', base_uri: base } = section;
   const secure = generation === 'v1' ? section.ssl === 'True' : section.tls === 'true' || section.scheme === 'https';
-  const given = base === undefined ? undefined : tryUrl(base);
-  const isSecure = secure || given?.protocol === 'https:';
-  const host = given?.hostname ?? (hostname.includes(':') && !hostname.startsWith('[') ? `[${hostname}]` : hostname);
+  const baseUrl = base === undefined ? undefined : tryUrl(base);
+  const isSecure = secure || baseUrl?.protocol === 'https:';
+  const host = baseUrl?.hostname ?? (hostname.includes(':') && !hostname.startsWith('[') ? `[${hostname}]` : hostname);
   // v1 has the same default port with and without TLS.
-  const usual = isSecure && generation === 'v2' ? '15671' : '15672';
-  const port = given ? given.port || usual : (section.port ?? usual);
+  const defaultPort = isSecure && generation === 'v2' ? '15671' : '15672';
+  const port = baseUrl ? baseUrl.port || defaultPort : (section.port ?? defaultPort);
   // v2's prefix includes the final /api; v1's does not.
   const prefix = (section.path_prefix ?? '')
     .replace(/\/+$/, '')
@@ -139,7 +139,7 @@ function tryUrl(text: string): URL | undefined {
   }
 }
 
-const reasons: Readonly<Record<string, string>> = {
+const skipReasons: Readonly<Record<string, string>> = {
   vhost: 'use --vhost',
   virtual_host: 'use --vhost',
   declare_vhost: 'use --vhost',
@@ -151,18 +151,18 @@ const reasons: Readonly<Record<string, string>> = {
 };
 
 /** Keys that are converted to rabbitctl settings. */
-const taken: ReadonlySet<string> = new Set([
+const importedKeys: ReadonlySet<string> = new Set([
   ...['hostname', 'port', 'path_prefix', 'base_uri', 'scheme', 'ssl', 'tls', 'username', 'password'],
-  ...Object.values(files).flat(),
+  ...Object.values(tlsFileKeys).flat(),
 ]);
 
-function notTaken(section: Section): string[] {
-  const lines = Object.keys(reasons).flatMap((key) =>
+function describeSkippedKeys(section: Section): string[] {
+  const lines = Object.keys(skipReasons).flatMap((key) =>
     section[key] === undefined || section[key] === 'False'
       ? []
-      : [`# Not imported: ${key} = ${JSON.stringify(section[key])} (${reasons[key]}).`],
+      : [`# Not imported: ${key} = ${JSON.stringify(section[key])} (${skipReasons[key]}).`],
   );
   // Omit the values of unknown keys: they may be secrets.
-  const unknown = Object.keys(section).filter((key) => !taken.has(key) && reasons[key] === undefined);
+  const unknown = Object.keys(section).filter((key) => !importedKeys.has(key) && skipReasons[key] === undefined);
   return [...lines, ...unknown.map((key) => `# Not imported: ${key.replaceAll(/[^\w-]/g, '?')} (unknown key).`)];
 }

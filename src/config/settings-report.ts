@@ -1,4 +1,4 @@
-import { withoutLogin } from '../api/without-login.js';
+import { redactUrlCredentials } from '../api/without-login.js';
 import type { PasswordSource, Setting, TokenSource } from './layer.js';
 import type { NodeSettings } from './node-settings.js';
 import type { Settings } from './settings.js';
@@ -16,7 +16,7 @@ export interface SettingRow {
 export function settingsReport(settings: Settings): SettingRow[] {
   const [first, ...others] = settings.nodes;
   const firstRows = nodeRows(first);
-  const same = new Set(firstRows.map(likeness));
+  const firstRowKeys = new Set(firstRows.map(rowKey));
   return [
     row('config', settings.config),
     row('cluster', settings.cluster),
@@ -28,7 +28,7 @@ export function settingsReport(settings: Settings): SettingRow[] {
       row(`health ${name}`, { value: value.length === 0 ? 'off' : value.map(String), origin }),
     ),
     ...firstRows,
-    ...others.flatMap((node) => nodeRows(node).filter((line) => !same.has(likeness(line)))),
+    ...others.flatMap((node) => nodeRows(node).filter((line) => !firstRowKeys.has(rowKey(line)))),
   ];
 }
 
@@ -40,15 +40,15 @@ function nodeRows(settings: NodeSettings): SettingRow[] {
     ...(api.token.value === undefined
       ? [
           row('username', api.username),
-          row('password', { value: shownSecret(api.password.value), origin: api.password.origin }),
+          row('password', { value: describeSecretSource(api.password.value), origin: api.password.origin }),
         ]
-      : [row('token', { value: shownSecret(api.token.value), origin: api.token.origin })]),
+      : [row('token', { value: describeSecretSource(api.token.value), origin: api.token.origin })]),
     row('ca', api.ca),
     row('cert', api.cert),
     row('key', api.key),
     row('server_name', api.serverName),
     row('tls_min_version', api.tlsMinVersion),
-    row('proxy', { value: api.proxy.value && withoutLogin(api.proxy.value), origin: api.proxy.origin }),
+    row('proxy', { value: api.proxy.value && redactUrlCredentials(api.proxy.value), origin: api.proxy.origin }),
     row('tunnel', api.tunnel),
     row('ssh host', { value: ssh.host.value ?? 'this machine', origin: ssh.host.origin }),
     row('ssh port', ssh.port),
@@ -65,7 +65,7 @@ function nodeRows(settings: NodeSettings): SettingRow[] {
 }
 
 /** Describes the source of a secret, never its value. */
-function shownSecret(source: PasswordSource | TokenSource): string {
+function describeSecretSource(source: PasswordSource | TokenSource): string {
   switch (source.from) {
     case 'text':
       return '(set)';
@@ -86,4 +86,4 @@ function shownSecret(source: PasswordSource | TokenSource): string {
 
 const row = (name: string, { value, origin }: Setting<SettingRow['value']>): SettingRow => ({ name, value, origin });
 
-const likeness = ({ name, value, origin }: SettingRow): string => JSON.stringify([name, value, origin]);
+const rowKey = ({ name, value, origin }: SettingRow): string => JSON.stringify([name, value, origin]);

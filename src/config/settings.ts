@@ -1,8 +1,8 @@
-import { choose } from './choice.js';
+import { chooseTarget } from './choice.js';
 import type { ClusterEntry, Config } from './config.js';
-import type { HealthValues, Known, Layer, Setting } from './layer.js';
+import type { HealthValues, Layer, PartialSettings, Setting } from './layer.js';
 import { completeNodeName, isThisMachine, type Machine } from './node-name.js';
-import { builtIn, first, type NodeSettings, nodeSettings } from './node-settings.js';
+import { builtIn, firstSetting, type NodeSettings, nodeSettings } from './node-settings.js';
 import { type Environment, environmentLayer, flagLayer, type SettingsFlags } from './outer-layers.js';
 
 export type { Setting } from './layer.js';
@@ -26,7 +26,7 @@ export interface Settings {
   readonly timeout: Setting<number | undefined>;
   readonly longnames: Setting<boolean>;
   /** The config file's settings for `health`. */
-  readonly health: Known<HealthValues>;
+  readonly health: PartialSettings<HealthValues>;
   /** The config file that was read. */
   readonly config: Setting<string | undefined>;
   /** Derives settings for an unconfigured member in the same way as for the others. */
@@ -51,19 +51,19 @@ export interface SettingsInput {
  */
 export function resolveSettings({ flags, env, config, machine, commandTimeout }: SettingsInput): Settings {
   const outer = [flagLayer(flags), environmentLayer(env)];
-  const { entry, entryOrigin, node } = choose(flags, env, config, machine, outer);
+  const { entry, entryOrigin, node } = chooseTarget(flags, env, config, machine, outer);
   const shared = entry ? [entry.layer, config.defaults] : [config.defaults];
   const general = [...outer, ...shared].map((layer) => layer.general);
-  const longnames = first(general, 'longnames') ?? builtIn(false);
+  const longnames = firstSetting(general, 'longnames') ?? builtIn(false);
   const target =
     targetName(entry, node, outer, shared) ?? builtIn(completeNodeName('rabbit', machine, longnames.value));
 
   const settingsOf = (name: Setting<string | undefined>): NodeSettings => {
     const override = name.value === undefined ? undefined : entry?.overrides.get(name.value);
     const isTarget = name.value === target.value;
-    const given = isTarget ? outer : outer.map((layer) => forOthers(layer, machine));
-    const own = override ? [...given, override] : given;
-    const fixed = [...(isTarget ? outer : []), ...(override ? [override] : [])].some(namesAddress);
+    const nodeLayers = isTarget ? outer : outer.map((layer) => layerForOtherNodes(layer, machine));
+    const own = override ? [...nodeLayers, override] : nodeLayers;
+    const fixed = [...(isTarget ? outer : []), ...(override ? [override] : [])].some(hasFixedAddress);
     return nodeSettings(name, { fixed, own, shared }, machine, env);
   };
   const others = node === undefined && target.value !== undefined ? (entry?.nodes.slice(1) ?? []) : [];
@@ -75,15 +75,15 @@ export function resolveSettings({ flags, env, config, machine, commandTimeout }:
     entry: entry?.name,
     nodes: [chosen, ...others.map((name) => settingsOf({ value: name, origin: target.origin }))],
     nodeGiven: node !== undefined,
-    apiOnly: first(general, 'apiOnly') ?? builtIn(false),
+    apiOnly: firstSetting(general, 'apiOnly') ?? builtIn(false),
     timeout:
-      first(general, 'timeout') ??
+      firstSetting(general, 'timeout') ??
       (commandTimeout === undefined ? builtIn(undefined) : { value: commandTimeout, origin: 'default of the command' }),
     longnames,
     health: { ...config.defaults.health, ...entry?.layer.health },
     config: { value: config.file, origin: configOrigin(flags, env) },
     forMember: (name) => settingsOf({ value: name, origin: 'named by the cluster' }),
-    warnings: [...config.warnings, ...overruled(entry, flags, outer)],
+    warnings: [...config.warnings, ...overrideWarnings(entry, flags, outer)],
   };
 }
 
@@ -105,7 +105,7 @@ function targetName(
 }
 
 /** --url and --ssh address one node. The other members get the same scheme, port and user with their own host. */
-function forOthers(layer: Layer, machine: Machine): Layer {
+function layerForOtherNodes(layer: Layer, machine: Machine): Layer {
   const { host: _, port: __, ...ssh } = layer.ssh;
   const url = layer.api.url;
   if (url === undefined || url.value.includes('{host}')) return { ...layer, ssh };
@@ -117,18 +117,22 @@ function forOthers(layer: Layer, machine: Machine): Layer {
 }
 
 /** Warns if a leftover environment variable redirects `-C prod` to another broker. */
-function overruled(entry: ClusterEntry | undefined, flags: SettingsFlags, [given, env]: readonly Layer[]): string[] {
+function overrideWarnings(
+  entry: ClusterEntry | undefined,
+  flags: SettingsFlags,
+  [given, env]: readonly Layer[],
+): string[] {
   if (entry === undefined || flags.cluster === undefined) return [];
-  const overrules = [
+  const overrides = [
     given?.api.url === undefined ? env?.api.url : undefined,
     given?.ssh.host === undefined ? env?.ssh.host : undefined,
   ];
-  return overrules.flatMap((setting) =>
+  return overrides.flatMap((setting) =>
     setting ? [`${setting.origin} (${setting.value}) overrides the setting of cluster ${entry.name}`] : [],
   );
 }
 
-const namesAddress = ({ api }: Layer): boolean =>
+const hasFixedAddress = ({ api }: Layer): boolean =>
   api.port !== undefined || (api.url !== undefined && !api.url.value.includes('{host}'));
 
 function configOrigin(flags: SettingsFlags, env: Environment): string {

@@ -4,8 +4,8 @@ export interface SshTarget {
   readonly port?: number;
 }
 
-/** Parses `[user@]host[:port]`; an IPv6 address with a port needs brackets. Throws the error that `refuse` builds. */
-export function parseSshTarget(text: string, refuse: (why: string) => Error): SshTarget {
+/** Parses `[user@]host[:port]`; an IPv6 address with a port needs brackets. Throws the error that `makeError` builds. */
+export function parseSshTarget(text: string, makeError: (why: string) => Error): SshTarget {
   const at = text.lastIndexOf('@');
   const user = at === -1 ? undefined : text.slice(0, at);
   const rest = text.slice(at + 1);
@@ -16,8 +16,8 @@ export function parseSshTarget(text: string, refuse: (why: string) => Error): Ss
   const [, host, port] = match ?? [];
   // A host that begins with a dash would be an option of ssh.
   if (!host || user === '' || host.startsWith('-') || /\s/.test(text)) {
-    throw refuse(`must be [user@]host[:port], not '${text}'`);
+    throw makeError(`must be [user@]host[:port], not '${text}'`);
   }
-  if (port && (Number(port) < 1 || Number(port) > 65_535)) throw refuse(`invalid port ${port}`);
+  if (port && (Number(port) < 1 || Number(port) > 65_535)) throw makeError(`invalid port ${port}`);
   return { host, ...(user !== undefined && { user }), ...(port && { port: Number(port) }) };
 }

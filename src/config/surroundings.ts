@@ -2,10 +2,10 @@ import type { ApiSettings } from '../api/api-settings.js';
 import type { ManagementApi } from '../api/management-api.js';
 import type { Host } from '../ssh/host.js';
 import type { NodeSettings } from './node-settings.js';
-import type { PasswordMeans } from './passwords.js';
+import type { PasswordInputs } from './passwords.js';
 
 /** The process facilities that a cluster needs. */
-export interface Surroundings extends PasswordMeans {
+export interface ProcessContext extends PasswordInputs {
   /** Prints a line on stderr. */
   readonly warn: (line: string) => void;
   /** Aborted by Ctrl-C: ends every request and every remote command. */

@@ -22,14 +22,14 @@ export function lineFinder(text: string): (path: readonly string[]) => number {
   return (path) => {
     for (let length = path.length; length > 0; length--) {
       const line = found.get(JSON.stringify(path.slice(0, length)));
-      if (line !== undefined) return length === path.length ? line : inside(lines, line, path.at(-1) ?? '');
+      if (line !== undefined) return length === path.length ? line : findInInlineTable(lines, line, path.at(-1) ?? '');
     }
     return 1;
   };
 }
 
 /** Finds a key in an inline table, which may span several lines. */
-function inside(lines: readonly string[], start: number, key: string): number {
+function findInInlineTable(lines: readonly string[], start: number, key: string): number {
   const pattern = new RegExp(`(^|[\\s,{."'])${key.replace(/[^\w]/g, '\\$&')}["']?\\s*[=.]`);
   for (let line = start; line <= lines.length; line++) {
     const text = lines[line - 1] ?? '';

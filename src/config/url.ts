@@ -8,19 +8,20 @@ export interface SplitUrl {
 }
 
 /**
- * Separates the credentials from an http(s) URL. Throws the error that `refuse` builds; the reason never contains a
+ * Separates the credentials from an http(s) URL. Throws the error that `makeError` builds; the reason never contains a
  * password.
  */
-export function splitUrl(text: string, refuse: (why: string) => Error): SplitUrl {
+export function splitUrl(text: string, makeError: (why: string) => Error): SplitUrl {
   const example = 'such as https://mq1:15671';
-  if (!/^[a-z][a-z0-9+.-]*:\/\//i.test(text)) throw refuse(`must be a URL, ${example}`);
-  const parsed = parse(text.replaceAll('{host}', marker));
-  if (parsed === undefined) throw refuse(`must be a valid URL, ${example}`);
-  if (!['http:', 'https:'].includes(parsed.protocol)) throw refuse(`must begin with http:// or https://, ${example}`);
-  if (parsed.search || parsed.hash) throw refuse('must not contain a query (?) or fragment (#)');
+  if (!/^[a-z][a-z0-9+.-]*:\/\//i.test(text)) throw makeError(`must be a URL, ${example}`);
+  const parsed = tryParseUrl(text.replaceAll('{host}', hostPlaceholder));
+  if (parsed === undefined) throw makeError(`must be a valid URL, ${example}`);
+  if (!['http:', 'https:'].includes(parsed.protocol))
+    throw makeError(`must begin with http:// or https://, ${example}`);
+  if (parsed.search || parsed.hash) throw makeError('must not contain a query (?) or fragment (#)');
   const path = parsed.pathname.replace(/\/+$/, '').replace(/\/api$/, '');
   return {
-    url: `${parsed.protocol}//${parsed.host}${path}`.replaceAll(marker, '{host}'),
+    url: `${parsed.protocol}//${parsed.host}${path}`.replaceAll(hostPlaceholder, '{host}'),
     ...(parsed.username && { username: decodeURIComponent(parsed.username) }),
     ...(parsed.password && { password: { from: 'text', text: decodeURIComponent(parsed.password) } as const }),
   };
@@ -38,9 +39,9 @@ export function withPort(url: string, port: number): string {
 }
 
 // Not a real host name. Lower case, because URL lowercases hosts.
-const marker = 'rabbitctl-host-placeholder';
+const hostPlaceholder = 'rabbitctl-host-placeholder';
 
-function parse(text: string): URL | undefined {
+function tryParseUrl(text: string): URL | undefined {
   try {
     const url = new URL(text);
     decodeURIComponent(url.username + url.password);

@@ -16,19 +16,19 @@ export interface DoctorContext {
   readonly cluster: Cluster;
   readonly settings: Settings;
   readonly args: { readonly nodes: readonly string[] };
-  readonly face: 'text' | 'json' | 'erlang';
+  readonly outputFormat: 'text' | 'json' | 'erlang';
   readonly colour: StreamColours;
 }
 
 /** Examines the nodes and prints the report. Exits with 0, or 69 if a check failed. */
-export function runDoctor({ cluster, settings, args, face, colour }: DoctorContext): Result {
+export function runDoctor({ cluster, settings, args, outputFormat, colour }: DoctorContext): Result {
   return {
     kind: 'passed',
     verbatim: true,
     start: async (sink) => {
       const nodes = await examine(cluster, settings, args.nodes);
       const json = () => visibleJson(JSON.stringify({ version: 1, nodes: nodes.map(nodeJson) }, null, 2));
-      await sink('stdout', Buffer.from(`${face === 'json' ? json() : treeText(nodes, colour.stdout)}\n`));
+      await sink('stdout', Buffer.from(`${outputFormat === 'json' ? json() : treeText(nodes, colour.stdout)}\n`));
       return nodes.some((node) => firstFailure(node) !== undefined) ? 69 : 0;
     },
   };

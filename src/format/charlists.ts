@@ -12,26 +12,27 @@ export function charlistsAsText(term: Term): Term {
   const items = term as readonly Term[];
   // A list that starts with a string is a list of strings.
   if (typeof items[0] === 'string' || arePorts(items)) return items.map(charlistsAsText);
-  return characters(items) ?? items.map(charlistsAsText);
+  return charlistText(items) ?? items.map(charlistsAsText);
 }
 
 const arePorts = (items: readonly Term[]): boolean =>
   items.length <= 2 && items.every((item) => typeof item === 'number' && item > 255);
 
-function characters(items: readonly Term[]): string | undefined {
+function charlistText(items: readonly Term[]): string | undefined {
   let text = '';
   for (const item of items) {
-    const part = typeof item === 'number' ? character(item) : typeof item === 'string' ? item : nested(item);
+    const part =
+      typeof item === 'number' ? codePointText(item) : typeof item === 'string' ? item : nestedCharlistText(item);
     if (part === undefined) return undefined;
     text += part;
   }
   return text;
 }
 
-const nested = (item: Term): string | undefined => (Array.isArray(item) ? characters(item) : undefined);
+const nestedCharlistText = (item: Term): string | undefined => (Array.isArray(item) ? charlistText(item) : undefined);
 
 /** Excludes UTF-16 surrogates, which are not characters. */
-const character = (code: number): string | undefined =>
+const codePointText = (code: number): string | undefined =>
   Number.isInteger(code) && code >= 0 && code <= 0x10ffff && (code < 0xd800 || code > 0xdfff)
     ? String.fromCodePoint(code)
     : undefined;

@@ -6,17 +6,17 @@ import type { Term } from './term.js';
 /** Like the node tools for a single value: their CSV library ends lines with CRLF, and their printer adds a newline. */
 export function formatValue(value: Term): string {
   const pairs = keysAndValues(value);
-  if (pairs !== undefined) return `${[record(pairs.columns), record(pairs.row)].join('\r\n')}\r\n\n`;
+  if (pairs !== undefined) return `${[formatRecord(pairs.columns), formatRecord(pairs.row)].join('\r\n')}\r\n\n`;
   if (Array.isArray(value) && value.length === 0) return emptyList;
-  return `${record(Array.isArray(value) ? value : [value])}\r\n\n`;
+  return `${formatRecord(Array.isArray(value) ? value : [value])}\r\n\n`;
 }
 
 /** A header and one record a line, every field in quotes. */
 export function formatRows({ columns, streamed }: Heading): RowFormatter {
-  let header = `${record(columns)}\n`;
+  let header = `${formatRecord(columns)}\n`;
   return {
     row(row) {
-      const text = `${header}${record(row)}\n`;
+      const text = `${header}${formatRecord(row)}\n`;
       header = '';
       return text;
     },
@@ -27,5 +27,5 @@ export function formatRows({ columns, streamed }: Heading): RowFormatter {
 /** An empty header and an empty record. */
 const emptyList = '\r\n\r\n\n';
 
-const record = (fields: readonly Term[]): string =>
+const formatRecord = (fields: readonly Term[]): string =>
   fields.map((field) => `"${tableCell(field).replaceAll('"', '""')}"`).join(',');

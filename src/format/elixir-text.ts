@@ -25,9 +25,9 @@ export function inspectTerm(term: Term, { otp }: { readonly otp: number }): stri
   if (term instanceof Opaque) return /^<[\d.]+>$/.test(term.text) ? `#PID${term.text}` : term.text;
   if (term instanceof Tuple) return `{${term.items.map(inspect).join(', ')}}`;
   if (term instanceof ImproperList) return `[${term.items.map(inspect).join(', ')} | ${inspect(term.tail)}]`;
-  if (term instanceof Dictionary) return `%{${pairs(sorted(term), inspect)}}`;
+  if (term instanceof Dictionary) return `%{${formatPairs(sortedEntries(term), inspect)}}`;
   if (term instanceof AmqpTable) return inspect(Object.entries(term.fields).map(([key, item]) => new Tuple(key, item)));
-  if (isProperties(term)) return listText(properties(term), inspect, otp);
+  if (isProperties(term)) return listText(toKeywordList(term), inspect, otp);
   if (Array.isArray(term)) return listText(term, inspect, otp);
   return printErlangLine(term);
 }
@@ -49,14 +49,14 @@ type Inspect = (term: Term) => string;
 type KeyValue = readonly [Term, Term];
 
 function listText(items: readonly Term[], inspect: Inspect, otp: number): string {
-  if (items.length > 0 && items.every(isPrintableAscii)) return charactersText(items, otp);
+  if (items.length > 0 && items.every(isPrintableAscii)) return charlistText(items, otp);
   const entries = items.map((item) => (item instanceof Tuple && item.items.length === 2 ? item.items : undefined));
   const keyword = items.length > 0 && entries.every((entry) => isKey(entry?.[0]));
-  return keyword ? `[${pairs(entries as unknown as KeyValue[], inspect)}]` : `[${items.map(inspect).join(', ')}]`;
+  return keyword ? `[${formatPairs(entries as unknown as KeyValue[], inspect)}]` : `[${items.map(inspect).join(', ')}]`;
 }
 
 /** `a: 1` when every key is an atom, else `"a" => 1`. */
-function pairs(entries: readonly KeyValue[], inspect: Inspect): string {
+function formatPairs(entries: readonly KeyValue[], inspect: Inspect): string {
   const short = entries.every(([key]) => isKey(key));
   return entries.map(([key, item]) => (short ? keyText(key) : `${inspect(key)} => `) + inspect(item)).join(', ');
 }
@@ -69,21 +69,21 @@ const keyText = (key: Term): string =>
 function atomText(name: string): string {
   if (['true', 'false', 'nil'].includes(name)) return name;
   if (/^Elixir(\.\p{Lu}\w*)+$/u.test(name)) return name.slice('Elixir.'.length);
-  return /^[\p{L}_][\p{L}\p{N}_@]*[?!]?$/u.test(name) ? `:${name}` : `:"${escaped(name, '"')}"`;
+  return /^[\p{L}_][\p{L}\p{N}_@]*[?!]?$/u.test(name) ? `:${name}` : `:"${escapeText(name, '"')}"`;
 }
 
 function binaryText(bytes: Uint8Array): string {
   const text = Buffer.from(bytes).toString('utf8');
   const printable = Buffer.from(text).equals(bytes) && !/[\x00-\x06\x0e-\x1a\x1c-\x1f\x80-\x9f]/.test(text);
-  return printable ? `"${escaped(text, '"')}"` : `<<${bytes.join(', ')}>>`;
+  return printable ? `"${escapeText(text, '"')}"` : `<<${bytes.join(', ')}>>`;
 }
 
 const isPrintableAscii = (term: Term): term is number =>
   typeof term === 'number' && ((term >= 32 && term <= 126) || (term >= 7 && term <= 13) || term === 27);
 
-function charactersText(items: readonly number[], otp: number): string {
+function charlistText(items: readonly number[], otp: number): string {
   const text = String.fromCharCode(...items);
-  return otp < firstOtpWithSigil ? `'${escaped(text, "'")}'` : `~c"${escaped(text, '"')}"`;
+  return otp < firstOtpWithSigil ? `'${escapeText(text, "'")}'` : `~c"${escapeText(text, '"')}"`;
 }
 
 const escapes: Readonly<Record<string, string>> = {
@@ -100,14 +100,14 @@ const escapes: Readonly<Record<string, string>> = {
   '#{': '\\#{',
 };
 
-const escaped = (text: string, delimiter: string): string =>
+const escapeText = (text: string, delimiter: string): string =>
   text.replace(
     /[\x07-\x0d\x1b\x7f\\"']|#\{/g,
     (found) => escapes[found] ?? (found === delimiter ? `\\${found}` : found),
   );
 
-const properties = (term: Properties): Term[] =>
+const toKeywordList = (term: Properties): Term[] =>
   Object.entries(term).map(([key, item]) => new Tuple(new Atom(key), item));
 
-const sorted = (term: Dictionary): readonly KeyValue[] =>
+const sortedEntries = (term: Dictionary): readonly KeyValue[] =>
   term.entries.toSorted(([one], [other]) => (printErlangLine(one) < printErlangLine(other) ? -1 : 1));

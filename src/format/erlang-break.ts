@@ -1,6 +1,6 @@
-import type { Node } from './erlang-node.js';
+import type { LayoutNode } from './erlang-node.js';
 
-export interface Page {
+export interface LayoutPage {
   readonly columns: number;
   /** Indentation of a tagged tuple's items; if undefined, they align after the tag. */
   readonly tupleIndent: number | undefined;
@@ -9,7 +9,7 @@ export interface Page {
 }
 
 /** The position of a node in the layout. */
-interface Place {
+interface LayoutPosition {
   /** The 1-based column as Erlang counts it, which may differ from the actual column. */
   readonly column: number;
   /** Indentation of the node's continuation lines. */
@@ -20,43 +20,48 @@ interface Place {
   readonly purpose: 'print' | 'check' | 'both';
 }
 
-export interface Placed extends Place {
-  readonly node: Node;
+export interface PlacedNode extends LayoutPosition {
+  readonly node: LayoutNode;
 }
 
 /** Text, a node still to be laid out, or a node to be written on one line. */
-export type Piece = string | Placed | Node;
+export type LayoutPiece = string | PlacedNode | LayoutNode;
 
 /** Breaks a node that does not fit on its line. Returns its children with positions, to be laid out next. */
-export function breakNode(place: Placed, page: Page): Piece[] {
+export function breakNode(place: PlacedNode, page: LayoutPage): LayoutPiece[] {
   switch (place.node.shape) {
     case 'text':
       return [place.node.text];
     case 'bytes':
       return [breakBytes(place, page)];
     case 'list':
-      return ['[', ...sequence(place.node, moved(place, 1), page), ']'];
+      return ['[', ...layOutItems(place.node, shiftRight(place, 1), page), ']'];
     case 'tuple':
-      return ['{', ...sequence(place.node, moved(place, 1), page), '}'];
+      return ['{', ...layOutItems(place.node, shiftRight(place, 1), page), '}'];
     case 'taggedTuple':
       return ['{', ...taggedItems(place, page), '}'];
     case 'map':
-      return ['#{', ...sequence(place.node, moved(place, 2), page), '}'];
+      return ['#{', ...layOutItems(place.node, shiftRight(place, 2), page), '}'];
     case 'pair':
       return breakPair(place, page);
   }
 }
 
 /** True for a tagged tuple whose items would start too far to the right. */
-export function isTooDeep({ node, column, purpose }: Placed, page: Page): boolean {
+export function isTooDeep({ node, column, purpose }: PlacedNode, page: LayoutPage): boolean {
   if (node.shape !== 'taggedTuple' || purpose === 'print') return false;
   const { behindTag, indent } = tupleIndent(node, page);
   return behindTag ? column + indent >= page.middle : column + indent > page.middle;
 }
 
 /** Lays out items: atomic ones share lines, others get their own. `reached` is the end column of any preceding text. */
-function sequence(parent: Pick<Node, 'items' | 'tail'>, at: Place, page: Page, reached?: number): Piece[] {
-  const pieces: Piece[] = [];
+function layOutItems(
+  parent: Pick<LayoutNode, 'items' | 'tail'>,
+  at: LayoutPosition,
+  page: LayoutPage,
+  reached?: number,
+): LayoutPiece[] {
+  const pieces: LayoutPiece[] = [];
   let end = reached;
   for (const [index, node] of parent.items.entries()) {
     const closing = index === parent.items.length - 1 ? at.closing + 1 : 0;
@@ -74,39 +79,39 @@ function sequence(parent: Pick<Node, 'items' | 'tail'>, at: Place, page: Page, r
   return pieces;
 }
 
-function improperTail(node: Node, at: Place, page: Page, end: number): Piece[] {
+function improperTail(node: LayoutNode, at: LayoutPosition, page: LayoutPage, end: number): LayoutPiece[] {
   const closing = at.closing + 1;
   if (node.atomic && node.length + 1 < page.columns - end - closing) return [node];
-  const printed: Placed = { ...at, node, closing, purpose: 'print' };
+  const printed: PlacedNode = { ...at, node, closing, purpose: 'print' };
   // Erlang checks a tail's depth at the end of the current line, but prints it on the next.
-  const checked: Placed = { ...at, node, closing, column: end, purpose: 'check' };
+  const checked: PlacedNode = { ...at, node, closing, column: end, purpose: 'check' };
   if (at.purpose === 'check') return [checked];
   return at.purpose === 'print' ? [newLine(at.indent), printed] : [newLine(at.indent), printed, checked];
 }
 
-function taggedItems(place: Placed, page: Page): Piece[] {
+function taggedItems(place: PlacedNode, page: LayoutPage): LayoutPiece[] {
   const [tag, ...items] = place.node.items;
   if (tag === undefined) return [];
   const { behindTag, indent } = tupleIndent(place.node, page);
-  if (behindTag) return [tag, ',', ...sequence({ items }, moved(place, indent), page)];
-  return [tag, ...sequence({ items }, moved(place, indent), page, place.column + tag.length + 2)];
+  if (behindTag) return [tag, ',', ...layOutItems({ items }, shiftRight(place, indent), page)];
+  return [tag, ...layOutItems({ items }, shiftRight(place, indent), page, place.column + tag.length + 2)];
 }
 
-function tupleIndent(tuple: Node, page: Page): { readonly behindTag: boolean; readonly indent: number } {
+function tupleIndent(tuple: LayoutNode, page: LayoutPage): { readonly behindTag: boolean; readonly indent: number } {
   const behindTag = (tuple.items[0]?.length ?? 0) + 2;
   if (page.tupleIndent === undefined || behindTag <= page.tupleIndent) return { behindTag: true, indent: behindTag };
   return { behindTag: false, indent: page.tupleIndent };
 }
 
-function breakPair(place: Placed, page: Page): Piece[] {
+function breakPair(place: PlacedNode, page: LayoutPage): LayoutPiece[] {
   const [key, value] = place.node.items;
   if (key === undefined || value === undefined) return [];
-  const valuePlace = moved(place, page.tupleIndent ?? 4);
+  const valuePlace = shiftRight(place, page.tupleIndent ?? 4);
   return [{ ...place, node: key }, ' =>', newLine(valuePlace.indent), { ...valuePlace, node: value }];
 }
 
 /** Wraps bytes after commas, at a width of at least eight characters. */
-function breakBytes({ node, column, indent, closing }: Placed, page: Page): string {
+function breakBytes({ node, column, indent, closing }: PlacedNode, page: LayoutPage): string {
   const width = Math.max(8, page.columns - column - 2 - closing);
   const parts = node.text.slice(2, -2).match(/[^,]+,?/g) ?? [];
   let text = '<<';
@@ -122,7 +127,7 @@ function breakBytes({ node, column, indent, closing }: Placed, page: Page): stri
   return `${text}>>`;
 }
 
-function moved(place: Placed, columns: number): Place {
+function shiftRight(place: PlacedNode, columns: number): LayoutPosition {
   const { column, indent, closing, purpose } = place;
   return { column: column + columns, indent: indent + columns, closing, purpose };
 }

@@ -1,24 +1,24 @@
-import { breakNode, isTooDeep, type Page, type Piece, type Placed } from './erlang-break.js';
-import type { Node } from './erlang-node.js';
+import { breakNode, isTooDeep, type LayoutPage, type LayoutPiece, type PlacedNode } from './erlang-break.js';
+import type { LayoutNode } from './erlang-node.js';
 
 /**
  * Breaks a term over lines as Erlang does. The items of a tagged tuple align after the tag. If that pushes any of them
  * to the middle of the page, all tuples indent by four instead, or by one as a last resort.
  */
-export function layOut(root: Node, columns: number): string {
+export function layOut(root: LayoutNode, columns: number): string {
   const middle = Math.floor(columns / 2);
   return (
-    print(root, { columns, tupleIndent: undefined, middle }) ??
-    print(root, { columns, tupleIndent: 4, middle }) ??
-    print(root, { columns, tupleIndent: 1, middle: Number.POSITIVE_INFINITY }) ??
+    tryLayout(root, { columns, tupleIndent: undefined, middle }) ??
+    tryLayout(root, { columns, tupleIndent: 4, middle }) ??
+    tryLayout(root, { columns, tupleIndent: 1, middle: Number.POSITIVE_INFINITY }) ??
     ''
   );
 }
 
 /** Returns undefined if a tuple indents too far. Uses an explicit stack, because terms may be deeply nested. */
-function print(root: Node, page: Page): string | undefined {
+function tryLayout(root: LayoutNode, page: LayoutPage): string | undefined {
   const output: string[] = [];
-  const pending: Piece[] = [{ node: root, column: 1, indent: 0, closing: 0, purpose: 'both' }];
+  const pending: LayoutPiece[] = [{ node: root, column: 1, indent: 0, closing: 0, purpose: 'both' }];
   for (let piece = pending.pop(); piece !== undefined; piece = pending.pop()) {
     if (typeof piece === 'string') {
       output.push(piece);
@@ -35,19 +35,19 @@ function print(root: Node, page: Page): string | undefined {
   return output.join('');
 }
 
-function isPlaced(piece: Piece): piece is Placed {
+function isPlaced(piece: LayoutPiece): piece is PlacedNode {
   return typeof piece === 'object' && 'node' in piece;
 }
 
-function fits({ node, column, closing }: Placed, page: Page): boolean {
+function fits({ node, column, closing }: PlacedNode, page: LayoutPage): boolean {
   return node.length < page.columns - column - closing;
 }
 
-function pushAll(pending: Piece[], pieces: readonly Piece[]): void {
+function pushAll(pending: LayoutPiece[], pieces: readonly LayoutPiece[]): void {
   for (const piece of pieces.toReversed()) pending.push(piece);
 }
 
-const frames = {
+const delimiters = {
   list: ['[', ',', ']'],
   tuple: ['{', ',', '}'],
   taggedTuple: ['{', ',', '}'],
@@ -56,12 +56,12 @@ const frames = {
 } as const;
 
 /** Pushes the parts of a node in reverse order. Leaves are pushed directly as text. */
-function pushOnOneLine(pending: Piece[], node: Node): void {
+function pushOnOneLine(pending: LayoutPiece[], node: LayoutNode): void {
   if (node.shape === 'text' || node.shape === 'bytes') {
     pending.push(node.text);
     return;
   }
-  const [open, separator, close] = frames[node.shape];
+  const [open, separator, close] = delimiters[node.shape];
   pending.push(close);
   if (node.tail !== undefined) pending.push(node.tail, '|');
   for (let index = node.items.length - 1; index >= 0; index -= 1) {

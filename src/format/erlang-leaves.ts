@@ -43,7 +43,7 @@ export function printFloat(value: number, otp: number): string {
 export function printQuoted(codes: Iterable<number>, quote: '"' | "'", unicode: boolean): string {
   const quoteCode = quote.charCodeAt(0);
   let text = quote;
-  for (const code of codes) text += code === quoteCode ? `\\${quote}` : escaped(code, unicode);
+  for (const code of codes) text += code === quoteCode ? `\\${quote}` : escapeCharacter(code, unicode);
   return text + quote;
 }
 
@@ -62,7 +62,7 @@ function decimalForm(digits: string, exponent: number): string {
   return `${whole}.${digits.slice(exponent + 1) || '0'}`;
 }
 
-function escaped(code: number, unicode: boolean): string {
+function escapeCharacter(code: number, unicode: boolean): string {
   const named = namedEscapes.get(code);
   if (named !== undefined) return named;
   if (code < 32 || (code > 126 && code < 160)) return `\\${code.toString(8).padStart(3, '0')}`;

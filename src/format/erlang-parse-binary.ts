@@ -1,7 +1,7 @@
 import type { Scanner } from './erlang-scan.js';
 import { Opaque, type Term } from './term.js';
 
-const integer = /(-?\d+)(?::(\d+))?/y;
+const integerSegment = /(-?\d+)(?::(\d+))?/y;
 const typeSuffix = /\/([a-z\d-]+)/y;
 const widestSegment = 64;
 const encoder = new TextEncoder();
@@ -12,18 +12,18 @@ export function parseBinary(scanner: Scanner): Term {
   const bytes: number[] = [];
   if (scanner.take('>>')) return '';
   for (;;) {
-    const bits = scanner.take('"') ? parseText(scanner, bytes) : parseInteger(scanner, bytes);
+    const bits = scanner.take('"') ? parseTextSegment(scanner, bytes) : parseIntegerSegment(scanner, bytes);
     if (bits !== undefined) {
       scanner.expect('>>');
       return new Opaque(`<<${[...bytes, bits].join(',')}>>`);
     }
-    if (scanner.take('>>')) return binary(Uint8Array.from(bytes));
+    if (scanner.take('>>')) return toBinaryTerm(Uint8Array.from(bytes));
     scanner.expect(',');
   }
 }
 
 /** Each character is one byte, unless the string has `/utf8` or a character above 255. */
-function parseText(scanner: Scanner, bytes: number[]): undefined {
+function parseTextSegment(scanner: Scanner, bytes: number[]): undefined {
   const text = scanner.quoted('"');
   const type = scanner.match(typeSuffix)?.[1];
   if (type !== undefined && type !== 'utf8') throw scanner.error(`unknown type ${type}`);
@@ -35,18 +35,18 @@ function parseText(scanner: Scanner, bytes: number[]): undefined {
 }
 
 /** Appends the whole bytes of an integer. Returns the remaining bits in Erlang notation: `5:3`. */
-function parseInteger(scanner: Scanner, bytes: number[]): string | undefined {
-  const match = scanner.match(integer);
+function parseIntegerSegment(scanner: Scanner, bytes: number[]): string | undefined {
+  const match = scanner.match(integerSegment);
   if (match === undefined) throw scanner.error('expected a binary segment');
   const [, digits = '0', bits = '8'] = match;
   const value = BigInt(digits);
-  let left = Number(bits);
-  if (left > widestSegment) throw scanner.error(`a segment of ${bits} bits is too wide`);
-  for (; left >= 8; left -= 8) bytes.push(Number((value >> BigInt(left - 8)) & 255n));
-  return left === 0 ? undefined : `${value & ((1n << BigInt(left)) - 1n)}:${left}`;
+  let bitsLeft = Number(bits);
+  if (bitsLeft > widestSegment) throw scanner.error(`a segment of ${bits} bits is too wide`);
+  for (; bitsLeft >= 8; bitsLeft -= 8) bytes.push(Number((value >> BigInt(bitsLeft - 8)) & 255n));
+  return bitsLeft === 0 ? undefined : `${value & ((1n << BigInt(bitsLeft)) - 1n)}:${bitsLeft}`;
 }
 
-function binary(bytes: Uint8Array): Term {
+function toBinaryTerm(bytes: Uint8Array): Term {
   try {
     return strictDecoder.decode(bytes);
   } catch {

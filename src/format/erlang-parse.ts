@@ -12,7 +12,7 @@ import { Dictionary, ImproperList, type Term, Tuple } from './term.js';
  */
 export function parseErlang(text: string): Term {
   const scanner = new Scanner(text);
-  const open: Container[] = [];
+  const open: OpenContainer[] = [];
   for (;;) {
     const container = startOfContainer(scanner);
     if (container !== undefined) open.push(container);
@@ -24,7 +24,7 @@ export function parseErlang(text: string): Term {
 }
 
 /** A list, tuple or map that is still open. A map's items alternate between keys and values. */
-interface Container {
+interface OpenContainer {
   readonly close: ']' | '}';
   readonly kind: 'list' | 'tuple' | 'map';
   readonly items: Term[];
@@ -37,7 +37,7 @@ const openings = [
   { token: '#{', close: '}', kind: 'map' },
 ] as const;
 
-function startOfContainer(scanner: Scanner): Container | undefined {
+function startOfContainer(scanner: Scanner): OpenContainer | undefined {
   for (const { token, close, kind } of openings) {
     if (scanner.take(token)) return { close, kind, items: [], hasTail: false };
   }
@@ -49,7 +49,7 @@ function parseScalar(scanner: Scanner): Term {
 }
 
 /** Adds a value to its container and closes all containers that end here. Returns the whole term once it is complete. */
-function closeContainers(scanner: Scanner, open: Container[], first: Term | undefined): Term | undefined {
+function closeContainers(scanner: Scanner, open: OpenContainer[], first: Term | undefined): Term | undefined {
   let value = first;
   for (;;) {
     const container = open.at(-1);
@@ -63,12 +63,12 @@ function closeContainers(scanner: Scanner, open: Container[], first: Term | unde
     }
     scanner.expect(container.close);
     open.pop();
-    value = finished(container);
+    value = containerToTerm(container);
   }
 }
 
 /** True if another item follows in this container. */
-function takeSeparator(scanner: Scanner, container: Container): boolean {
+function takeSeparator(scanner: Scanner, container: OpenContainer): boolean {
   if (container.kind === 'map' && container.items.length % 2 === 1) {
     scanner.expect('=>');
     return true;
@@ -79,7 +79,7 @@ function takeSeparator(scanner: Scanner, container: Container): boolean {
   return container.hasTail;
 }
 
-function finished({ kind, items, hasTail }: Container): Term {
+function containerToTerm({ kind, items, hasTail }: OpenContainer): Term {
   if (kind === 'tuple') return new Tuple(...items);
   if (kind === 'map') return new Dictionary(entriesOf(items));
   const tail = hasTail ? items.pop() : undefined;

@@ -9,24 +9,24 @@ export function propertyList(properties: Properties): Tuple[] {
 
 /** Converts arguments to the server's `{Key,Type,Value}` form, guessing the types from JSON. */
 export function typedArguments(table: AmqpTable): Term {
-  return Object.entries(table.fields).map(([key, value]) => new Tuple(key, ...typed(value)));
+  return Object.entries(table.fields).map(([key, value]) => new Tuple(key, ...withAmqpType(value)));
 }
 
 /** Converts arguments to the form in rabbitmqctl's table cells: no types, strings as charlists. */
 export function plainArguments(table: AmqpTable): Term {
-  return plain(table.fields);
+  return toPlainValue(table.fields);
 }
 
-function typed(value: Term): [Term, Term] {
+function withAmqpType(value: Term): [Term, Term] {
   if (typeof value === 'string' || value instanceof Uint8Array) return [new Atom('longstr'), value];
   if (typeof value === 'boolean') return [new Atom('bool'), value];
   if (value === null) return [new Atom('void'), value];
   if (value instanceof Float) return [new Atom('double'), value];
   if (typeof value === 'bigint') return [new Atom('long'), value];
   if (typeof value === 'number') return [new Atom(numberType(value)), value];
-  if (Array.isArray(value)) return [new Atom('array'), value.map((item) => new Tuple(...typed(item)))];
+  if (Array.isArray(value)) return [new Atom('array'), value.map((item) => new Tuple(...withAmqpType(item)))];
   if (isProperties(value)) {
-    return [new Atom('table'), Object.entries(value).map(([key, field]) => new Tuple(key, ...typed(field)))];
+    return [new Atom('table'), Object.entries(value).map(([key, field]) => new Tuple(key, ...withAmqpType(field)))];
   }
   return [new Atom('longstr'), value];
 }
@@ -36,11 +36,11 @@ function numberType(value: number): string {
   return Math.abs(value) <= largestSignedInt ? 'signedint' : 'long';
 }
 
-function plain(value: Term): Term {
+function toPlainValue(value: Term): Term {
   if (typeof value === 'string') return codePoints(value);
-  if (Array.isArray(value)) return value.map(plain);
+  if (Array.isArray(value)) return value.map(toPlainValue);
   if (isProperties(value)) {
-    return Object.entries(value).map(([key, field]) => new Tuple(codePoints(key), plain(field)));
+    return Object.entries(value).map(([key, field]) => new Tuple(codePoints(key), toPlainValue(field)));
   }
   return value;
 }

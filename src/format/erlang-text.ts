@@ -1,5 +1,5 @@
 import { layOut } from './erlang-layout.js';
-import { buildNode } from './erlang-node.js';
+import { buildLayoutTree } from './erlang-node.js';
 import { plainArguments, typedArguments } from './erlang-proplist.js';
 import type { Term } from './term.js';
 
@@ -17,10 +17,10 @@ const newestKnownOtp = 29;
 /** Formats a term byte for byte like Erlang's `io:format("~p", [Term])`, with line breaks but no final newline. */
 export function printErlang(term: Term, options: ErlangTextOptions): string {
   const { otp, unicode = false, columns = 80 } = options;
-  return layOut(buildNode(term, { otp, unicode, argumentsAs: typedArguments }), columns);
+  return layOut(buildLayoutTree(term, { otp, unicode, argumentsAs: typedArguments }), columns);
 }
 
 /** Like `printErlang`, but on one line and in Unicode, as in rabbitmqctl's table cells: `[{"x-queue-type","quorum"}]`. */
 export function printErlangLine(term: Term, otp: number = newestKnownOtp): string {
-  return layOut(buildNode(term, { otp, unicode: true, argumentsAs: plainArguments }), Number.POSITIVE_INFINITY);
+  return layOut(buildLayoutTree(term, { otp, unicode: true, argumentsAs: plainArguments }), Number.POSITIVE_INFINITY);
 }

@@ -4,7 +4,7 @@ import { jsonText } from './json-value.js';
 import type { Properties } from './term.js';
 import { visibleLines } from './visible.js';
 
-export interface ErrorOptions {
+export interface ErrorTextOptions {
   /** A JSON formatter was asked for. */
   readonly json: boolean;
   readonly colour: boolean;
@@ -16,10 +16,10 @@ export interface ErrorOptions {
 }
 
 /** Formats an error for stderr, with a final newline: as text, or as one object for a JSON formatter. */
-export function errorText(error: unknown, options: ErrorOptions): string {
-  const facts = factsOf(error, options);
+export function errorText(error: unknown, options: ErrorTextOptions): string {
+  const facts = errorFields(error, options);
   if (options.json) return `${jsonText({ result: 'error', ...facts, ...detailsOf(error) })}\n`;
-  return prose(facts, painter(options.colour), options.terminal ? visibleLines : (text) => text);
+  return formatAsText(facts, painter(options.colour), options.terminal ? visibleLines : (text) => text);
 }
 
 /** Any exception other than a CliError is a bug in rabbitctl. */
@@ -27,17 +27,17 @@ const bugExitCode = 70;
 
 export const exitCodeOf = (error: unknown): number => (error instanceof CliError ? error.exitCode : bugExitCode);
 
-interface Facts {
+interface ErrorFields {
   readonly node?: string;
   readonly message: string;
   readonly hint?: string;
   readonly stack?: string;
 }
 
-function factsOf(error: unknown, options: ErrorOptions): Facts & Record<string, string> {
-  const known = error instanceof CliError;
-  const node = (known ? error.node : undefined) ?? options.node;
-  const hint = known ? error.hint : bugHint(options);
+function errorFields(error: unknown, options: ErrorTextOptions): ErrorFields & Record<string, string> {
+  const isCliError = error instanceof CliError;
+  const node = (isCliError ? error.node : undefined) ?? options.node;
+  const hint = isCliError ? error.hint : bugHint(options);
   return {
     ...(node === undefined ? {} : { node }),
     message: error instanceof Error ? error.message : String(error),
@@ -49,26 +49,26 @@ function factsOf(error: unknown, options: ErrorOptions): Facts & Record<string, 
 /** Returns the error fields that appear only in JSON. */
 const detailsOf = (error: unknown): Properties => (error instanceof CliError ? (error.details as Properties) : {});
 
-const bugHint = ({ stack }: ErrorOptions): string =>
+const bugHint = ({ stack }: ErrorTextOptions): string =>
   `This is a bug in rabbitctl${stack ? '' : '; --print-stacktrace shows the stack trace'}`;
 
-function prose({ message, hint, stack }: Facts, paint: Paint, safe: (text: string) => string): string {
+function formatAsText({ message, hint, stack }: ErrorFields, paint: Paint, sanitize: (text: string) => string): string {
   // A silent check reports failure only through its exit code.
   if (message === '') return '';
-  const lines = [`${paint('Error:', 'bad')} ${safe(message)}`];
+  const lines = [`${paint('Error:', 'bad')} ${sanitize(message)}`];
   if (hint !== undefined)
     lines.push(
-      ...safe(hint)
+      ...sanitize(hint)
         .split('\n')
         .map((line) => `  ${line}`),
     );
-  if (stack !== undefined) lines.push(paint(safe(stack), 'faint'));
+  if (stack !== undefined) lines.push(paint(sanitize(stack), 'faint'));
   return `${lines.join('\n')}\n`;
 }
 
 /** Returns the stack trace, including the chain of causes. */
 function stackOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  const own = error.stack ?? error.message;
-  return error.cause === undefined ? own : `${own}\nCaused by: ${stackOf(error.cause)}`;
+  const stack = error.stack ?? error.message;
+  return error.cause === undefined ? stack : `${stack}\nCaused by: ${stackOf(error.cause)}`;
 }

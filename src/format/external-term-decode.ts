@@ -5,12 +5,12 @@ import { Atom, Dictionary, Float, ImproperList, type Term, Tuple } from './term.
  * terms and pids.
  */
 export function decodeTerm(bytes: Uint8Array): Term {
-  const reader = new Reader(Buffer.from(bytes));
+  const reader = new ByteReader(Buffer.from(bytes));
   if (reader.unsigned(1) !== 131) throw new RangeError('not an Erlang term');
   return decode(reader);
 }
 
-class Reader {
+class ByteReader {
   readonly #bytes: Buffer;
   #at = 0;
 
@@ -31,7 +31,7 @@ class Reader {
   }
 }
 
-function decode(reader: Reader): Term {
+function decode(reader: ByteReader): Term {
   const tag = reader.unsigned(1);
   switch (tag) {
     case 70:
@@ -41,58 +41,59 @@ function decode(reader: Reader): Term {
     case 98:
       return reader.take(4).readInt32BE();
     case 100:
-      return atom(reader.take(reader.unsigned(2)).toString('latin1'));
+      return decodeAtom(reader.take(reader.unsigned(2)).toString('latin1'));
     case 104:
-      return new Tuple(...many(reader, reader.unsigned(1)));
+      return new Tuple(...decodeItems(reader, reader.unsigned(1)));
     case 105:
-      return new Tuple(...many(reader, reader.unsigned(4)));
+      return new Tuple(...decodeItems(reader, reader.unsigned(4)));
     case 106:
       return [];
     case 107:
       return [...reader.take(reader.unsigned(2))];
     case 108:
-      return list(reader);
+      return decodeList(reader);
     case 109:
-      return binary(reader.take(reader.unsigned(4)));
+      return decodeBinary(reader.take(reader.unsigned(4)));
     case 110:
-      return big(reader, reader.unsigned(1));
+      return decodeBigInteger(reader, reader.unsigned(1));
     case 111:
-      return big(reader, reader.unsigned(4));
+      return decodeBigInteger(reader, reader.unsigned(4));
     case 115:
-      return atom(reader.take(reader.unsigned(1)).toString('latin1'));
+      return decodeAtom(reader.take(reader.unsigned(1)).toString('latin1'));
     case 116:
       return new Dictionary(
         Array.from({ length: reader.unsigned(4) }, () => [decode(reader), decode(reader)] as const),
       );
     case 118:
-      return atom(reader.take(reader.unsigned(2)).toString());
+      return decodeAtom(reader.take(reader.unsigned(2)).toString());
     case 119:
-      return atom(reader.take(reader.unsigned(1)).toString());
+      return decodeAtom(reader.take(reader.unsigned(1)).toString());
     default:
       throw new RangeError(`unsupported Erlang term tag ${tag}`);
   }
 }
 
-const many = (reader: Reader, count: number): readonly Term[] => Array.from({ length: count }, () => decode(reader));
+const decodeItems = (reader: ByteReader, count: number): readonly Term[] =>
+  Array.from({ length: count }, () => decode(reader));
 
-function list(reader: Reader): Term {
-  const items = many(reader, reader.unsigned(4));
+function decodeList(reader: ByteReader): Term {
+  const items = decodeItems(reader, reader.unsigned(4));
   const tail = decode(reader);
   return Array.isArray(tail) && tail.length === 0 ? items : new ImproperList(items, tail);
 }
 
-function atom(name: string): Term {
+function decodeAtom(name: string): Term {
   if (name === 'true' || name === 'false') return name === 'true';
   return name === 'undefined' ? null : new Atom(name);
 }
 
 /** Returns a string for valid UTF-8, like `parseErlang`. */
-function binary(bytes: Buffer): Term {
+function decodeBinary(bytes: Buffer): Term {
   const text = bytes.toString();
   return Buffer.from(text).equals(bytes) ? text : new Uint8Array(bytes);
 }
 
-function big(reader: Reader, size: number): Term {
+function decodeBigInteger(reader: ByteReader, size: number): Term {
   const negative = reader.unsigned(1) === 1;
   const value = reader.take(size).reduceRight((sum, digit) => (sum << 8n) | BigInt(digit), 0n as bigint);
   const signed = negative ? -value : value;

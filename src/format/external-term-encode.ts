@@ -7,18 +7,18 @@ import { Atom, Dictionary, Float, ImproperList, isProperties, type Term, Tuple }
 export const encodeTerm = (term: Term): Buffer => Buffer.concat([Buffer.from([131]), encode(term)]);
 
 function encode(term: Term): Buffer {
-  if (typeof term === 'string') return binary(Buffer.from(term));
-  if (term instanceof Uint8Array) return binary(Buffer.from(term));
-  if (typeof term === 'boolean') return atom(String(term));
-  if (term === null) return atom('undefined');
-  if (term instanceof Atom) return atom(term.name);
-  if (term instanceof Float) return float(term.value);
-  if (typeof term === 'number') return Number.isInteger(term) ? integer(BigInt(term)) : float(term);
-  if (typeof term === 'bigint') return integer(term);
-  if (term instanceof Tuple) return tuple(term.items);
-  if (term instanceof ImproperList) return list(term.items, encode(term.tail));
+  if (typeof term === 'string') return encodeBinary(Buffer.from(term));
+  if (term instanceof Uint8Array) return encodeBinary(Buffer.from(term));
+  if (typeof term === 'boolean') return encodeAtom(String(term));
+  if (term === null) return encodeAtom('undefined');
+  if (term instanceof Atom) return encodeAtom(term.name);
+  if (term instanceof Float) return encodeFloat(term.value);
+  if (typeof term === 'number') return Number.isInteger(term) ? encodeInteger(BigInt(term)) : encodeFloat(term);
+  if (typeof term === 'bigint') return encodeInteger(term);
+  if (term instanceof Tuple) return encodeTuple(term.items);
+  if (term instanceof ImproperList) return encodeListWithTail(term.items, encode(term.tail));
   if (term instanceof Dictionary) {
-    return Buffer.concat([tagged(116, 4, term.entries.length), ...term.entries.flat().map(encode)]);
+    return Buffer.concat([encodeHeader(116, 4, term.entries.length), ...term.entries.flat().map(encode)]);
   }
   if (Array.isArray(term)) return encodeList(term);
   if (isProperties(term)) {
@@ -34,35 +34,38 @@ function encodeList(items: readonly Term[]): Buffer {
   if (items.length === 0) return nil;
   const bytes = items.filter((item) => typeof item === 'number' && Number.isInteger(item) && item >= 0 && item < 256);
   if (bytes.length === items.length && items.length < 65536) {
-    return Buffer.concat([tagged(107, 2, items.length), Buffer.from(bytes as number[])]);
+    return Buffer.concat([encodeHeader(107, 2, items.length), Buffer.from(bytes as number[])]);
   }
-  return list(items, nil);
+  return encodeListWithTail(items, nil);
 }
 
-const list = (items: readonly Term[], tail: Buffer): Buffer =>
-  Buffer.concat([tagged(108, 4, items.length), ...items.map(encode), tail]);
+const encodeListWithTail = (items: readonly Term[], tail: Buffer): Buffer =>
+  Buffer.concat([encodeHeader(108, 4, items.length), ...items.map(encode), tail]);
 
-const tuple = (items: readonly Term[]): Buffer =>
+const encodeTuple = (items: readonly Term[]): Buffer =>
   Buffer.concat([
-    items.length < 256 ? tagged(104, 1, items.length) : tagged(105, 4, items.length),
+    items.length < 256 ? encodeHeader(104, 1, items.length) : encodeHeader(105, 4, items.length),
     ...items.map(encode),
   ]);
 
-const binary = (bytes: Buffer): Buffer => Buffer.concat([tagged(109, 4, bytes.length), bytes]);
+const encodeBinary = (bytes: Buffer): Buffer => Buffer.concat([encodeHeader(109, 4, bytes.length), bytes]);
 
 /** Up to OTP 25 Latin-1 names have another tag; every version reads this one. */
-function atom(name: string): Buffer {
+function encodeAtom(name: string): Buffer {
   const bytes = Buffer.from(name);
-  return Buffer.concat([bytes.length < 256 ? tagged(119, 1, bytes.length) : tagged(118, 2, bytes.length), bytes]);
+  return Buffer.concat([
+    bytes.length < 256 ? encodeHeader(119, 1, bytes.length) : encodeHeader(118, 2, bytes.length),
+    bytes,
+  ]);
 }
 
-function float(value: number): Buffer {
+function encodeFloat(value: number): Buffer {
   const bytes = Buffer.alloc(9, 70);
   bytes.writeDoubleBE(value, 1);
   return bytes;
 }
 
-function integer(value: bigint): Buffer {
+function encodeInteger(value: bigint): Buffer {
   if (value >= 0n && value < 256n) return Buffer.from([97, Number(value)]);
   if (value >= -(2n ** 31n) && value < 2n ** 31n) {
     const bytes = Buffer.alloc(5, 98);
@@ -71,11 +74,11 @@ function integer(value: bigint): Buffer {
   }
   const digits: number[] = [];
   for (let rest = value < 0n ? -value : value; rest > 0n; rest >>= 8n) digits.push(Number(rest & 255n));
-  const head = digits.length < 256 ? tagged(110, 1, digits.length) : tagged(111, 4, digits.length);
+  const head = digits.length < 256 ? encodeHeader(110, 1, digits.length) : encodeHeader(111, 4, digits.length);
   return Buffer.concat([head, Buffer.from([value < 0n ? 1 : 0, ...digits])]);
 }
 
-function tagged(tag: number, width: 1 | 2 | 4, size: number): Buffer {
+function encodeHeader(tag: number, width: 1 | 2 | 4, size: number): Buffer {
   const bytes = Buffer.alloc(1 + width, tag);
   bytes.writeUIntBE(size, 1, width);
   return bytes;

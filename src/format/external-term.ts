@@ -5,17 +5,17 @@ import { inflateSync } from 'node:zlib';
  * and atoms become strings, maps become objects, floats stay floats. Throws RangeError or Error for invalid input.
  */
 export function externalTermJson(bytes: Uint8Array): string {
-  const whole = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  if (whole[0] !== 131) throw new Error('the Erlang term header is missing');
-  const packed = whole[1] === 80;
-  const reader = new Reader(packed ? inflateSync(whole.subarray(6)) : whole.subarray(1));
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  if (buffer[0] !== 131) throw new Error('the Erlang term header is missing');
+  const isCompressed = buffer[1] === 80;
+  const reader = new TermJsonReader(isCompressed ? inflateSync(buffer.subarray(6)) : buffer.subarray(1));
   const text = reader.term();
   if (!reader.atEnd) throw new Error('unexpected data after the term');
   return text;
 }
 
 /** Reads terms in the external term format one by one and returns each as JSON. */
-class Reader {
+class TermJsonReader {
   readonly #bytes: Buffer;
   #at = 0;
 

@@ -63,8 +63,8 @@ export const isJson = (formatter: string): boolean => ['json', 'json_stream'].in
 /** Throws UsageError for an unknown formatter. Called before any request to the cluster. */
 export function requireFormatter(name: string): void {
   if (formatterNames.includes(name)) return;
-  const likely = nearest(name, formatterNames);
+  const suggestion = nearest(name, formatterNames);
   throw new UsageError(`Formatter '${name}' does not exist`, {
-    hint: `${likely === undefined ? '' : `Did you mean '${likely}'?\n`}Formatters: ${formatterNames.join(', ')}`,
+    hint: `${suggestion === undefined ? '' : `Did you mean '${suggestion}'?\n`}Formatters: ${formatterNames.join(', ')}`,
   });
 }

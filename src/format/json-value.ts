@@ -60,11 +60,11 @@ const sortedEntries = (dictionary: Dictionary): [string, Term][] =>
     .map(([key, value]): [string, Term] => [tableCell(key), value])
     .sort(([one], [other]) => (one < other ? -1 : one > other ? 1 : 0));
 
-type Pair = Tuple & { readonly items: readonly [Atom, Term] };
+type ProplistPair = Tuple & { readonly items: readonly [Atom, Term] };
 
 /** True for `[{key,Value}]`, as found in terms parsed from a node's output. */
-const isProplist = (list: readonly Term[]): list is readonly Pair[] =>
+const isProplist = (list: readonly Term[]): list is readonly ProplistPair[] =>
   list.length > 0 &&
   list.every((item) => item instanceof Tuple && item.items.length === 2 && item.items[0] instanceof Atom);
 
-const proplistEntry = ({ items: [key, value] }: Pair): [string, Term] => [key.name, value];
+const proplistEntry = ({ items: [key, value] }: ProplistPair): [string, Term] => [key.name, value];

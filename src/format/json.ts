@@ -1,6 +1,6 @@
 import type { Heading, RowFormatter } from './formatter.js';
 import { jsonObject, jsonText } from './json-value.js';
-import { list } from './list.js';
+import { bracketedList } from './list.js';
 import type { Row } from './result.js';
 import type { Term } from './term.js';
 
@@ -10,7 +10,7 @@ export const formatValue = (value: Term): string =>
 
 /** Prints a single JSON array with one object per line. */
 export const formatRows = ({ columns, streamed }: Heading): RowFormatter =>
-  list(streamed, (row) => rowObject(columns, row));
+  bracketedList(streamed, (row) => rowObject(columns, row));
 
 export const rowObject = (columns: readonly string[], row: Row): string =>
   jsonObject(row.map((value, index) => [columns[index] ?? String(index), value]));

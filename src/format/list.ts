@@ -2,16 +2,16 @@ import type { RowFormatter } from './formatter.js';
 import type { Row } from './result.js';
 
 /** `[`, the elements on lines of their own with a comma before all but the first, `]`. */
-export function list(streamed: boolean, element: (row: Row) => string): RowFormatter {
-  let lead = '[\n';
+export function bracketedList(streamed: boolean, formatElement: (row: Row) => string): RowFormatter {
+  let separator = '[\n';
   return {
     row(row) {
-      const text = `${lead}${element(row)}\n`;
-      lead = ',';
+      const text = `${separator}${formatElement(row)}\n`;
+      separator = ',';
       return text;
     },
     end() {
-      if (lead === ',') return ']\n';
+      if (separator === ',') return ']\n';
       return streamed ? '[\n]\n' : '[]\n';
     },
   };

@@ -1,9 +1,9 @@
 import type { Outlet } from './outlet.js';
 
 /** Forwards complete lines, each with the prefix. `end` flushes an unterminated last line. */
-export function linesTo(target: Outlet, prefix: string): Outlet & { end(): Promise<void> } {
-  const before = Buffer.from(prefix);
-  let open: Buffer[] = [];
+export function prefixedOutlet(target: Outlet, prefix: string): Outlet & { end(): Promise<void> } {
+  const prefixBytes = Buffer.from(prefix);
+  let partialLine: Buffer[] = [];
   return {
     terminal: target.terminal,
     gone: target.gone,
@@ -14,19 +14,19 @@ export function linesTo(target: Outlet, prefix: string): Outlet & { end(): Promi
       // Copy the chunk, because the writer may reuse it.
       const bytes = Buffer.from(chunk);
       const end = bytes.lastIndexOf(lineEnd) + 1;
-      const lines = end === 0 ? Buffer.alloc(0) : Buffer.concat([...open, bytes.subarray(0, end)]);
-      if (end > 0) open = [];
-      if (end < bytes.length) open.push(bytes.subarray(end));
-      return target.write(prefixed(lines, before));
+      const lines = end === 0 ? Buffer.alloc(0) : Buffer.concat([...partialLine, bytes.subarray(0, end)]);
+      if (end > 0) partialLine = [];
+      if (end < bytes.length) partialLine.push(bytes.subarray(end));
+      return target.write(prefixLines(lines, prefixBytes));
     },
     async end() {
-      if (open.length > 0) await target.write(Buffer.concat([before, ...open, Buffer.of(lineEnd)]));
+      if (partialLine.length > 0) await target.write(Buffer.concat([prefixBytes, ...partialLine, Buffer.of(lineEnd)]));
     },
   };
 }
 
 /** Returns an outlet that buffers its output in memory. */
-export function memory({ gone }: Pick<Outlet, 'gone'>): Outlet & { text(): string } {
+export function memoryOutlet({ gone }: Pick<Outlet, 'gone'>): Outlet & { text(): string } {
   const chunks: Buffer[] = [];
   return {
     terminal: false,
@@ -42,7 +42,7 @@ export function memory({ gone }: Pick<Outlet, 'gone'>): Outlet & { text(): strin
 const lineEnd = 0x0a;
 
 /** Works on bytes: a tool need not print UTF-8. */
-function prefixed(lines: Buffer, prefix: Buffer): Buffer {
+function prefixLines(lines: Buffer, prefix: Buffer): Buffer {
   const parts: Buffer[] = [];
   for (let start = 0; start < lines.length; ) {
     const end = lines.indexOf(lineEnd, start) + 1;

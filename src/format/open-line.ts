@@ -1,5 +1,5 @@
 /** Buffers streamed text so that certain sequences are not split between chunks. */
-export interface OpenLine {
+export interface PartialLineBuffer {
   /** Adds a chunk and returns the text that is ready for processing. */
   take(text: string): string;
   /** Returns the remaining text at the end of the stream. */
@@ -7,7 +7,7 @@ export interface OpenLine {
 }
 
 /** Holds back an unterminated line from the first match of `sign`, because the rest of the sequence may still arrive. */
-export function openLine(sign: RegExp): OpenLine {
+export function partialLineBuffer(sign: RegExp): PartialLineBuffer {
   let held: string[] = [];
   const release = (): string => {
     const text = held.join('');

@@ -27,16 +27,16 @@ export interface OutStream {
   on(event: 'close', listener: () => void): unknown;
 }
 
-const known = new WeakMap<OutStream, Outlet>();
+const outletCache = new WeakMap<OutStream, Outlet>();
 
 /** Returns the stream's outlet. It is cached, because its error listener must outlive a single print. */
 export function outlet(stream: OutStream): Outlet {
-  const found = known.get(stream) ?? open(stream);
-  known.set(stream, found);
+  const found = outletCache.get(stream) ?? createOutlet(stream);
+  outletCache.set(stream, found);
   return found;
 }
 
-function open(stream: OutStream): Outlet {
+function createOutlet(stream: OutStream): Outlet {
   let closed = false;
   let close: () => void = () => {};
   const gone = new Promise<void>((resolve) => {
@@ -47,7 +47,7 @@ function open(stream: OutStream): Outlet {
   });
   if (stream.destroyed) close();
   // The callback of the failed write also gets every error, but without a listener the error would end the process.
-  stream.on('error', (error) => isGone(error) && close());
+  stream.on('error', (error) => isClosedPipe(error) && close());
   stream.on('close', close);
   return {
     terminal: stream.isTTY === true,
@@ -60,7 +60,7 @@ function open(stream: OutStream): Outlet {
       return new Promise((resolve, reject) => {
         stream.write(chunk, (error) => {
           if (!error) return resolve();
-          if (!isGone(error)) return reject(fileError(error, 'the output', 'write'));
+          if (!isClosedPipe(error)) return reject(fileError(error, 'the output', 'write'));
           close();
           resolve();
         });
@@ -69,5 +69,5 @@ function open(stream: OutStream): Outlet {
   };
 }
 
-const isGone = (error: Error & { code?: string }): boolean =>
+const isClosedPipe = (error: Error & { code?: string }): boolean =>
   ['EPIPE', 'ECONNRESET', 'ERR_STREAM_DESTROYED', 'ERR_STREAM_WRITE_AFTER_END'].includes(error.code ?? '');

@@ -1,21 +1,25 @@
 import type { Outlet, Outlets } from './outlet.js';
-import { plainCopy } from './plain-copy.js';
-import type { Passed, Sink } from './result.js';
-import { screenCopy } from './screen-copy.js';
+import { pipeFilter } from './plain-copy.js';
+import type { PassThroughResult, Sink } from './result.js';
+import { terminalFilter } from './screen-copy.js';
 
 /**
  * Streams a tool's output. If the reader closes the pipe, the sink throws and the tool gets time to exit, so that it
  * leaves no remote process behind.
  */
-export async function pass({ start, verbatim, writesFiles }: Passed, outlets: Outlets): Promise<number> {
-  const filterFor = ({ terminal }: Outlet) => (verbatim === true ? undefined : terminal ? screenCopy() : plainCopy());
+export async function streamToolOutput(
+  { start, verbatim, writesFiles }: PassThroughResult,
+  outlets: Outlets,
+): Promise<number> {
+  const filterFor = ({ terminal }: Outlet) =>
+    verbatim === true ? undefined : terminal ? terminalFilter() : pipeFilter();
   const filters = { stdout: filterFor(outlets.stdout), stderr: filterFor(outlets.stderr) };
   let copied: Promise<unknown> = Promise.resolve();
-  let told = false;
+  let sinkHasThrown = false;
   const copy = async (stream: 'stdout' | 'stderr', chunk: Uint8Array) => {
     await outlets[stream].write(filters[stream]?.take(chunk) ?? chunk);
     if (!outlets.stdout.closed) return;
-    told = true;
+    sinkHasThrown = true;
     throw new ReaderGone('the reader closed stdout');
   };
   const sink: Sink = (stream, chunk) => {
@@ -39,10 +43,10 @@ export async function pass({ start, verbatim, writesFiles }: Passed, outlets: Ou
     }
     // A full disk also closes stdout, but unlike a closed pipe it is an error.
     const failure: unknown = await copied.catch((error: unknown) => error);
-    const isUnwritten = failure instanceof Error && !(failure instanceof ReaderGone);
+    const isWriteError = failure instanceof Error && !(failure instanceof ReaderGone);
     if (writesFiles === true) await ended;
-    else if (told || isUnwritten) await endOr(13_000, ended);
-    if (isUnwritten) throw failure;
+    else if (sinkHasThrown || isWriteError) await waitAtMost(13_000, ended);
+    if (isWriteError) throw failure;
     return 0;
   } catch (error) {
     if (error instanceof ReaderGone) return 0;
@@ -56,10 +60,10 @@ export async function pass({ start, verbatim, writesFiles }: Passed, outlets: Ou
 class ReaderGone extends Error {}
 
 /** Waits for `ended`, at most `time` ms. TERM, KILL and detaching take up to twelve seconds on a busy host. */
-async function endOr(time: number, ended: Promise<unknown>): Promise<void> {
+async function waitAtMost(time: number, ended: Promise<unknown>): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<void>((resolve) => {
+  const timeout = new Promise<void>((resolve) => {
     timer = setTimeout(resolve, time);
   });
-  await Promise.race([ended, late]).finally(() => clearTimeout(timer));
+  await Promise.race([ended, timeout]).finally(() => clearTimeout(timer));
 }

@@ -3,78 +3,92 @@ import { displayWidth } from './display-width.js';
 import { errorText, exitCodeOf } from './error-text.js';
 import { isJson } from './formatter.js';
 import { jsonText } from './json-value.js';
-import { linesTo, memory } from './node-outlets.js';
+import { memoryOutlet, prefixedOutlet } from './node-outlets.js';
 import type { Outlets } from './outlet.js';
 import type { PrintOptions } from './print.js';
 import type { PerNode, Result } from './result.js';
 import { visibleJson, visibleLines } from './visible.js';
 
-type Print = (result: Result, options: PrintOptions, outlets: Outlets) => Promise<number>;
+type ResultPrinter = (result: Result, options: PrintOptions, outlets: Outlets) => Promise<number>;
 
 /** Runs and prints the nodes' results in parallel, then lists the failed nodes. Returns the highest exit code. */
 export async function printPerNode(
   { results, parallel }: PerNode,
   options: PrintOptions,
   outlets: Outlets,
-  print: Print,
+  print: ResultPrinter,
 ): Promise<number> {
   const nodes = [...results];
   const printNodes = isJson(options.formatter) ? printObject : printLines;
   const codes = await printNodes(nodes, { ...options, parallel }, outlets, print);
   const failed = nodes.flatMap(([node], index) => (codes[index] === 0 ? [] : ([[node, codes[index] ?? 0]] as const)));
-  if (failed.length > 0 && nodes.length > 1) await outlets.stderr.write(summary(failed, nodes.length, options));
+  if (failed.length > 0 && nodes.length > 1) await outlets.stderr.write(failureSummary(failed, nodes.length, options));
   return Math.max(0, ...codes);
 }
 
-type Entry = readonly [node: string, ask: () => Result | Promise<Result>];
-type Options = PrintOptions & Pick<PerNode, 'parallel'>;
+type NodeTask = readonly [node: string, ask: () => Result | Promise<Result>];
+type PerNodePrintOptions = PrintOptions & Pick<PerNode, 'parallel'>;
 
 /** Prefixes each line with its node. Whole lines are interleaved in order of arrival. */
-async function printLines(nodes: Entry[], options: Options, outlets: Outlets, print: Print): Promise<number[]> {
+async function printLines(
+  nodes: NodeTask[],
+  options: PerNodePrintOptions,
+  outlets: Outlets,
+  print: ResultPrinter,
+): Promise<number[]> {
   const widest = options.forPeople ? Math.max(0, ...nodes.map(([node]) => displayWidth(node))) : 0;
-  const onStdout = prefixes(widest, options.colour.stdout && outlets.stdout.terminal);
-  const onStderr = prefixes(widest, options.colour.stderr);
+  const onStdout = nodePrefixer(widest, options.colour.stdout && outlets.stdout.terminal);
+  const onStderr = nodePrefixer(widest, options.colour.stderr);
   const width = options.width - widest - 2;
-  return sideBySide(nodes, options, async ([node, ask]) => {
-    const stdout = linesTo(outlets.stdout, onStdout(node));
-    const stderr = linesTo(outlets.stderr, onStderr(node));
-    const code = await printNode(ask, { ...options, node, width }, { stdout, stderr }, print);
+  return mapConcurrently(nodes, options, async ([node, getResult]) => {
+    const stdout = prefixedOutlet(outlets.stdout, onStdout(node));
+    const stderr = prefixedOutlet(outlets.stderr, onStderr(node));
+    const code = await printNode(getResult, { ...options, node, width }, { stdout, stderr }, print);
     await Promise.all([stdout.end(), stderr.end()]);
     return code;
   });
 }
 
 /** Runs `work` for at most `parallel` nodes at a time. Returns the results in the order of `nodes`. */
-async function sideBySide<T>(
-  nodes: Entry[],
-  { parallel = nodes.length }: Options,
-  work: (entry: Entry) => Promise<T>,
+async function mapConcurrently<T>(
+  nodes: NodeTask[],
+  { parallel = nodes.length }: PerNodePrintOptions,
+  work: (entry: NodeTask) => Promise<T>,
 ): Promise<T[]> {
   const done: T[] = [];
-  const left = nodes.entries();
+  const pending = nodes.entries();
   const worker = async () => {
-    for (const [index, entry] of left) done[index] = await work(entry);
+    for (const [index, entry] of pending) done[index] = await work(entry);
   };
   await Promise.all(Array.from({ length: Math.min(parallel, nodes.length) }, worker));
   return done;
 }
 
-function summary(failed: readonly (readonly [string, number])[], all: number, { formatter }: PrintOptions): string {
-  const message = `Failed on ${failed.length} of ${all} nodes`;
+function failureSummary(
+  failed: readonly (readonly [string, number])[],
+  total: number,
+  { formatter }: PrintOptions,
+): string {
+  const message = `Failed on ${failed.length} of ${total} nodes`;
   if (isJson(formatter)) return `${jsonText({ result: 'error', message, codes: Object.fromEntries(failed) })}\n`;
   return `${message}: ${failed.map(([node, code]) => `${node} (exit code ${code})`).join(', ')}\n`;
 }
 
-function prefixes(widest: number, colour: boolean) {
+function nodePrefixer(widest: number, colour: boolean) {
   const paint = painter(colour);
   return (node: string): string =>
     `${paint(`${node}:`, 'label')}${' '.repeat(Math.max(0, widest - displayWidth(node)))} `;
 }
 
 /** Prints a node's result or error, so that an unreachable node does not stop the others. */
-async function printNode(ask: Entry[1], options: PrintOptions, outlets: Outlets, print: Print): Promise<number> {
+async function printNode(
+  getResult: NodeTask[1],
+  options: PrintOptions,
+  outlets: Outlets,
+  print: ResultPrinter,
+): Promise<number> {
   try {
-    return await print(await ask(), options, outlets);
+    return await print(await getResult(), options, outlets);
   } catch (error) {
     const { terminal } = outlets.stderr;
     await outlets.stderr.write(errorText(error, { json: false, colour: options.colour.stderr, terminal }));
@@ -83,19 +97,24 @@ async function printNode(ask: Entry[1], options: PrintOptions, outlets: Outlets,
 }
 
 /** Prints one JSON object keyed by node, after all nodes have finished. */
-async function printObject(nodes: Entry[], options: Options, outlets: Outlets, print: Print): Promise<number[]> {
-  const members = await sideBySide(nodes, options, (entry) => collect(entry, options, outlets, print));
+async function printObject(
+  nodes: NodeTask[],
+  options: PerNodePrintOptions,
+  outlets: Outlets,
+  print: ResultPrinter,
+): Promise<number[]> {
+  const members = await mapConcurrently(nodes, options, (entry) => collectJson(entry, options, outlets, print));
   const object = `{${members.map(({ node, json }) => `${jsonText(node)}:${json}`).join(',')}}\n`;
   await outlets.stdout.write(outlets.stdout.terminal ? visibleJson(object) : object);
   for (const { node, warnings } of members) {
-    const stderr = linesTo(outlets.stderr, `${node}: `);
+    const stderr = prefixedOutlet(outlets.stderr, `${node}: `);
     await stderr.write(stderr.terminal ? visibleLines(warnings) : warnings);
     await stderr.end();
   }
   return members.map(({ code }) => code);
 }
 
-interface Member {
+interface NodeJsonResult {
   readonly node: string;
   readonly code: number;
   readonly json: string;
@@ -104,12 +123,17 @@ interface Member {
 }
 
 /** Returns the node's JSON as text, so that large numbers are not rounded. Falls back to the tool's raw output or the error. */
-async function collect([node, ask]: Entry, options: PrintOptions, outlets: Outlets, print: Print): Promise<Member> {
-  const stdout = memory(outlets.stdout);
-  const stderr = memory(outlets.stdout);
+async function collectJson(
+  [node, getResult]: NodeTask,
+  options: PrintOptions,
+  outlets: Outlets,
+  print: ResultPrinter,
+): Promise<NodeJsonResult> {
+  const stdout = memoryOutlet(outlets.stdout);
+  const stderr = memoryOutlet(outlets.stdout);
   try {
-    const code = await print(await ask(), { ...options, node, formatter: 'json' }, { stdout, stderr });
-    const value = code === 0 ? asJson(stdout.text()) : undefined;
+    const code = await print(await getResult(), { ...options, node, formatter: 'json' }, { stdout, stderr });
+    const value = code === 0 ? compactJson(stdout.text()) : undefined;
     if (value !== undefined) return { node, code, json: value, warnings: stderr.text() };
     return { node, code, json: jsonText({ code, stdout: stdout.text(), stderr: stderr.text() }), warnings: '' };
   } catch (error) {
@@ -120,7 +144,7 @@ async function collect([node, ask]: Entry, options: PrintOptions, outlets: Outle
 }
 
 /** Joins valid JSON into one line, else returns undefined. This is safe because JSON strings contain no raw newlines. */
-function asJson(text: string): string | undefined {
+function compactJson(text: string): string | undefined {
   try {
     JSON.parse(text);
     return text.trim().replace(/\s*\n\s*/g, '');

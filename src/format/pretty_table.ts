@@ -10,9 +10,9 @@ import { visible, visibleLines } from './visible.js';
 /** A map or proplist as a table of one row, anything else in a box of its own. */
 export function formatValue(value: Term, options: FormatOptions): string {
   const pairs = keysAndValues(value);
-  if (pairs !== undefined) return box(pairs.columns, [pairs.row.map(cell)], options);
+  if (pairs !== undefined) return drawTable(pairs.columns, [pairs.row.map(formatCell)], options);
   const text = typeof value === 'string' ? value : printErlang(value, { otp: options.otp });
-  return box(['Output'], [[visibleLines(text)]], options);
+  return drawTable(['Output'], [[visibleLines(text)]], options);
 }
 
 /** Draws Unicode borders around every cell, like rabbitmqctl. Buffers all rows to compute the widths. */
@@ -20,42 +20,42 @@ export function formatRows({ columns, streamed }: Heading, options: FormatOption
   const cells: string[][] = [];
   return {
     row(row: Row) {
-      cells.push(row.map(cell));
+      cells.push(row.map(formatCell));
       return '';
     },
     end() {
-      if (cells.length > 0) return box(columns, cells, options);
+      if (cells.length > 0) return drawTable(columns, cells, options);
       return streamed ? '' : formatValue([], options);
     },
   };
 }
 
-const cell = (value: Term): string => visible(tableCell(value));
+const formatCell = (value: Term): string => visible(tableCell(value));
 
 /** cli-table3 needs quadratic time in the number of rows, so the table is drawn in pieces with shared column widths. */
 const rowsPerPiece = 250;
 
-function box(columns: readonly string[], cells: readonly string[][], { paint }: FormatOptions): string {
+function drawTable(columns: readonly string[], cells: readonly string[][], { paint }: FormatOptions): string {
   const head = columns.map((column) => paint(visible(column), 'title'));
-  const pieces: Piece[] = [];
+  const pieces: TablePiece[] = [];
   for (let start = 0; start < cells.length; start += rowsPerPiece) {
     const rows = cells.slice(start, start + rowsPerPiece);
     pieces.push({ rows, head: start === 0 ? head : [], last: start + rowsPerPiece >= cells.length });
   }
   const widths = pieces.length === 1 ? [] : widestOf(pieces.map(widthsOf));
-  return pieces.map((piece) => `${draw(piece, widths)}\n`).join('');
+  return pieces.map((piece) => `${drawPiece(piece, widths)}\n`).join('');
 }
 
-interface Piece {
+interface TablePiece {
   readonly rows: readonly string[][];
   /** Empty except in the first piece. */
   readonly head: string[];
   readonly last: boolean;
 }
 
-const draw = (piece: Piece, widths: number[]): string => tableOf(piece, widths).toString();
+const drawPiece = (piece: TablePiece, widths: number[]): string => tableOf(piece, widths).toString();
 
-function widthsOf(piece: Piece): readonly (number | null)[] {
+function widthsOf(piece: TablePiece): readonly (number | null)[] {
   const table = tableOf(piece, []);
   table.toString();
   return table.options.colWidths;
@@ -64,7 +64,7 @@ function widthsOf(piece: Piece): readonly (number | null)[] {
 const widestOf = (all: readonly (readonly (number | null)[])[]): number[] =>
   (all[0] ?? []).map((_, column) => Math.max(...all.map((widths) => widths[column] ?? 0)));
 
-function tableOf({ rows, head, last }: Piece, colWidths: number[]): Table.Table {
+function tableOf({ rows, head, last }: TablePiece, colWidths: number[]): Table.Table {
   const chars = { ...(head.length > 0 ? {} : ruleAbove), ...(last ? {} : noBottom) };
   // cli-table3 adds its own colours unless both styles are empty.
   const table = new Table({ head, chars, colWidths, style: { head: [], border: [] } });

@@ -1,9 +1,9 @@
 import { painter, type StreamColours } from './colours.js';
 import { type FormatOptions, type Formatter, isJson, isMachineReadable, loadFormatter } from './formatter.js';
 import { type Outlet, type Outlets, type OutStream, outlet } from './outlet.js';
-import { pass } from './pass.js';
+import { streamToolOutput } from './pass.js';
 import type { Result, Rows } from './result.js';
-import { screenCopy } from './screen-copy.js';
+import { terminalFilter } from './screen-copy.js';
 import type { Term } from './term.js';
 
 export interface PrintOptions {
@@ -43,7 +43,7 @@ export async function printBanner(options: PrintOptions, streams: Streams): Prom
 async function printTo(result: Result, options: PrintOptions, outlets: Outlets): Promise<number> {
   switch (result.kind) {
     case 'nothing':
-      return isJson(options.formatter) ? printValue(done(options.node), options, outlets) : 0;
+      return isJson(options.formatter) ? printValue(successValue(options.node), options, outlets) : 0;
     case 'value':
       return printValue(result.value, options, outlets);
     case 'rows':
@@ -51,7 +51,7 @@ async function printTo(result: Result, options: PrintOptions, outlets: Outlets):
     case 'bytes':
       return printBytes(result.chunks, outlets);
     case 'passed':
-      return pass(result, outlets);
+      return streamToolOutput(result, outlets);
     case 'perNode': {
       const { printPerNode } = await import('./per-node.js');
       return printPerNode(result, options, outlets, printTo);
@@ -59,7 +59,7 @@ async function printTo(result: Result, options: PrintOptions, outlets: Outlets):
   }
 }
 
-const done = (node: string | undefined): Term => ({ ...(node === undefined ? {} : { node }), result: 'ok' });
+const successValue = (node: string | undefined): Term => ({ ...(node === undefined ? {} : { node }), result: 'ok' });
 
 async function printValue(value: Term, options: PrintOptions, { stdout }: Outlets): Promise<number> {
   const formatter = await formatterFor(options, stdout);
@@ -70,7 +70,7 @@ async function printValue(value: Term, options: PrintOptions, { stdout }: Outlet
 async function printRows(list: Rows, options: PrintOptions, { stdout }: Outlets): Promise<number> {
   const formatter = await formatterFor(options, stdout);
   const format = formatter.formatRows(list, formatOptions(options, stdout));
-  for await (const text of texts(list.rows, format.row)) {
+  for await (const text of formatBatches(list.rows, format.row)) {
     await stdout.write(text);
     if (stdout.closed) return 0;
   }
@@ -79,9 +79,9 @@ async function printRows(list: Rows, options: PrintOptions, { stdout }: Outlets)
 }
 
 /** Formats rows in batches. Asynchronous rows are yielded as soon as they arrive. */
-async function* texts(rows: Rows['rows'], format: (row: readonly Term[]) => string): AsyncGenerator<string> {
+async function* formatBatches(rows: Rows['rows'], format: (row: readonly Term[]) => string): AsyncGenerator<string> {
   if (Symbol.asyncIterator in rows) {
-    for await (const some of rows) yield some.map(format).join('');
+    for await (const rowBatch of rows) yield rowBatch.map(format).join('');
     return;
   }
   let batch = '';
@@ -95,7 +95,7 @@ async function* texts(rows: Rows['rows'], format: (row: readonly Term[]) => stri
 }
 
 async function printBytes(chunks: AsyncIterable<Uint8Array>, { stdout }: Outlets): Promise<number> {
-  const filter = stdout.terminal ? screenCopy() : undefined;
+  const filter = stdout.terminal ? terminalFilter() : undefined;
   for await (const chunk of chunks) {
     await stdout.write(filter?.take(chunk) ?? chunk);
     if (stdout.closed) break;

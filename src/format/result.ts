@@ -12,7 +12,7 @@ export type Result =
   | Rows
   /** Raw bytes for stdout, streamed; control characters are escaped on a terminal. */
   | { readonly kind: 'bytes'; readonly chunks: AsyncIterable<Uint8Array> }
-  | Passed
+  | PassThroughResult
   | PerNode;
 
 /** One result per node. Each is computed lazily, and an error affects only its node. */
@@ -24,7 +24,7 @@ export interface PerNode {
 }
 
 /** Pass-through output of a node tool: `start` runs it, forwards its output and resolves to its exit code. */
-export interface Passed {
+export interface PassThroughResult {
   readonly kind: 'passed';
   readonly start: (sink: Sink) => Promise<number>;
   /**
@@ -51,6 +51,6 @@ export interface Rows {
 }
 
 /** No output, even in JSON, like rabbitmqctl for a plugin command without a result. */
-export const silence: Result = { kind: 'bytes', chunks: (async function* () {})() };
+export const noOutput: Result = { kind: 'bytes', chunks: (async function* () {})() };
 export const nothing: Result = { kind: 'nothing' };
 export const value = (term: Term): Result => ({ kind: 'value', value: term });

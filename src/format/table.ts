@@ -8,7 +8,7 @@ import type { Term } from './term.js';
 /** Prints a map or proplist as a one-row table, a list with one item per line, and other values directly. */
 export function formatValue(value: Term, options: FormatOptions): string {
   const pairs = keysAndValues(value);
-  if (pairs !== undefined) return oneRow(pairs.columns, pairs.row, options);
+  if (pairs !== undefined) return formatSingleRow(pairs.columns, pairs.row, options);
   if (Array.isArray(value) && value.length > 0) return value.map((item) => formatValue(item, options)).join('');
   if (Array.isArray(value)) return '\n';
   return `${typeof value === 'string' ? value : inspectTerm(value, options)}\n`;
@@ -16,12 +16,12 @@ export function formatValue(value: Term, options: FormatOptions): string {
 
 /** Cells with tabs between them, neither aligned nor escaped, and the header before the first row. */
 export function formatRows({ columns, streamed }: Heading, options: FormatOptions): RowFormatter {
-  let before = options.silent || !options.tableHeaders ? '' : line(columns);
+  let header = options.silent || !options.tableHeaders ? '' : formatLine(columns);
   let empty = true;
   return {
     row(row) {
-      const text = before + line(row.map((value, index) => cell(value, columns[index] ?? '', options)));
-      before = '';
+      const text = header + formatLine(row.map((value, index) => formatCell(value, columns[index] ?? '', options)));
+      header = '';
       empty = false;
       return text;
     },
@@ -29,14 +29,14 @@ export function formatRows({ columns, streamed }: Heading, options: FormatOption
   };
 }
 
-function oneRow(columns: readonly string[], row: readonly Term[], options: FormatOptions): string {
+function formatSingleRow(columns: readonly string[], row: readonly Term[], options: FormatOptions): string {
   const rows = formatRows({ columns, streamed: false }, options);
   return rows.row(row) + rows.end();
 }
 
-const line = (cells: readonly string[]): string => `${cells.join('\t')}\n`;
+const formatLine = (cells: readonly string[]): string => `${cells.join('\t')}\n`;
 
-function cell(value: Term, column: string, { padToHeader }: FormatOptions): string {
+function formatCell(value: Term, column: string, { padToHeader }: FormatOptions): string {
   const text = tableCell(value);
   return padToHeader ? text + ' '.repeat(Math.max(0, graphemeCount(column) - graphemeCount(text))) : text;
 }

@@ -17,12 +17,12 @@ export function forPeople(name: string, plain: Formatter): Formatter {
 export function forTerminal(name: string, plain: Formatter): Formatter {
   // pretty_table already escapes its cells, and it styles its titles.
   if (name === 'pretty_table') return plain;
-  const shown = isJson(name) ? visibleJson : visibleText;
+  const sanitize = isJson(name) ? visibleJson : visibleText;
   return {
-    formatValue: (value, options) => shown(plain.formatValue(value, options)),
+    formatValue: (value, options) => sanitize(plain.formatValue(value, options)),
     formatRows(heading, options) {
       const rows = plain.formatRows(heading, options);
-      return { row: (row) => shown(rows.row(row)), end: () => shown(rows.end()) };
+      return { row: (row) => sanitize(rows.row(row)), end: () => sanitize(rows.end()) };
     },
   };
 }
@@ -30,7 +30,7 @@ export function forTerminal(name: string, plain: Formatter): Formatter {
 function formatValue(value: Term, options: FormatOptions): string {
   const pairs = keysAndValues(value);
   if (pairs === undefined) return visibleLines(table.formatValue(value, options));
-  return draw(pairs.columns, [pairs.row], options);
+  return drawTable(pairs.columns, [pairs.row], options);
 }
 
 function formatRows({ columns }: Heading, options: FormatOptions): RowFormatter {
@@ -41,13 +41,13 @@ function formatRows({ columns }: Heading, options: FormatOptions): RowFormatter 
       return '';
     },
     end() {
-      if (rows.length > 0) return draw(columns, rows, options);
+      if (rows.length > 0) return drawTable(columns, rows, options);
       return options.silent ? '' : `${options.paint('(none)', 'faint')}\n`;
     },
   };
 }
 
-interface Column {
+interface TerminalColumn {
   readonly title: string;
   readonly cells: readonly string[];
   readonly numeric: boolean;
@@ -56,14 +56,14 @@ interface Column {
 
 const gap = '  ';
 
-function draw(names: readonly string[], rows: readonly Row[], options: FormatOptions): string {
-  const headed = options.tableHeaders && !options.silent;
-  const columns = names.map((name, index) => column(name, index, rows, headed));
-  narrow(columns, options.width);
-  const lines = rows.map((_, row) => line(columns, ({ cells }) => cells[row] ?? ''));
-  if (headed)
+function drawTable(names: readonly string[], rows: readonly Row[], options: FormatOptions): string {
+  const hasHeader = options.tableHeaders && !options.silent;
+  const columns = names.map((name, index) => column(name, index, rows, hasHeader));
+  shrinkToFit(columns, options.width);
+  const lines = rows.map((_, row) => drawLine(columns, ({ cells }) => cells[row] ?? ''));
+  if (hasHeader)
     lines.unshift(
-      line(
+      drawLine(
         columns,
         ({ title }) => title,
         (title) => options.paint(title, 'title'),
@@ -72,35 +72,39 @@ function draw(names: readonly string[], rows: readonly Row[], options: FormatOpt
   return lines.map((text) => `${text}\n`).join('');
 }
 
-function column(name: string, index: number, rows: readonly Row[], headed: boolean): Column {
+function column(name: string, index: number, rows: readonly Row[], hasHeader: boolean): TerminalColumn {
   const values = rows.map((row) => row[index] ?? '');
   const numeric = values.some(isNumber) && values.every((value) => isNumber(value) || tableCell(value) === '');
   const show = numeric ? numberStyle(name) : tableCell;
   const cells = values.map((value) => visible(show(value)));
   const title = visible(name);
-  const width = [...cells, headed ? title : ''].reduce((widest, text) => Math.max(widest, displayWidth(text)), 0);
+  const width = [...cells, hasHeader ? title : ''].reduce((widest, text) => Math.max(widest, displayWidth(text)), 0);
   return { title, cells, numeric, width };
 }
 
-const narrowest = 8;
+const minColumnWidth = 8;
 
 /** Shrinks the widest text column until the table fits. Numbers are never truncated, so a numeric table may overflow. */
-function narrow(columns: readonly Column[], width: number): void {
+function shrinkToFit(columns: readonly TerminalColumn[], width: number): void {
   let excess = columns.reduce((sum, column) => sum + column.width + gap.length, -gap.length) - width;
   const texts = columns.filter(({ numeric }) => !numeric);
   while (excess > 0) {
-    const widest = texts.reduce<Column | undefined>(
+    const widest = texts.reduce<TerminalColumn | undefined>(
       (one, other) => (one && one.width >= other.width ? one : other),
       undefined,
     );
-    if (widest === undefined || widest.width <= narrowest) return;
+    if (widest === undefined || widest.width <= minColumnWidth) return;
     widest.width--;
     excess--;
   }
 }
 
 /** cli-table3 needs quadratic time in the number of rows, so it draws each row as a table with fixed column widths. */
-function line(columns: readonly Column[], text: (column: Column) => string, paint = (cell: string) => cell): string {
+function drawLine(
+  columns: readonly TerminalColumn[],
+  text: (column: TerminalColumn) => string,
+  paint = (cell: string) => cell,
+): string {
   const cells = columns.map((column) => shorten(text(column), column.width));
   const row = new Table({
     ...borderless,

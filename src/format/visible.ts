@@ -2,27 +2,27 @@
 const unsafe = /[\x00-\x1f\x7f-\x9f\u061c\u200b\u200e\u200f\u2028-\u202e\u2060-\u206f\ufeff]|\p{Surrogate}/gu;
 
 /** Escapes characters that could move the cursor, change colours or reverse the writing direction. */
-export const visible = (text: string): string => text.replace(unsafe, escaped);
+export const visible = (text: string): string => text.replace(unsafe, escapeCharacter);
 
 /** Like `visible`, but keeps newlines and tabs. */
-export const visibleLines = keeping(/[\n\t]/);
+export const visibleLines = escapeExcept(/[\n\t]/);
 
 /** Like `visibleLines`, for formatter output: also keeps the CRLF of CSV. */
-export const visibleText = keeping(/\r?\n|\t/);
+export const visibleText = escapeExcept(/\r?\n|\t/);
 
 /** Like `visibleText`, for node tool output: also keeps colours and box sequences that close on the same line. */
-export const visibleOutput = keeping(/\r?\n|\t|\x1b\[[\d;:]*m|\x1b\(0[j-x]+\x1b\(B/);
+export const visibleOutput = escapeExcept(/\r?\n|\t|\x1b\[[\d;:]*m|\x1b\(0[j-x]+\x1b\(B/);
 
 /** Like `visibleLines`, but the result stays valid JSON. */
 export const visibleJson = (text: string): string =>
   text.replace(unsafe, (found) => (/[\n\t]/.test(found) ? found : `\\u${hexadecimal(found).padStart(4, '0')}`));
 
-function keeping(kept: RegExp): (text: string) => string {
+function escapeExcept(kept: RegExp): (text: string) => string {
   const pattern = new RegExp(`(${kept.source})|${unsafe.source}`, 'gu');
-  return (text) => text.replace(pattern, (found, keep: string | undefined) => keep ?? escaped(found));
+  return (text) => text.replace(pattern, (found, keep: string | undefined) => keep ?? escapeCharacter(found));
 }
 
-function escaped(character: string): string {
+function escapeCharacter(character: string): string {
   const short = shortEscapes[character];
   if (short !== undefined) return short;
   const code = hexadecimal(character);

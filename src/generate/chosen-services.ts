@@ -1,4 +1,4 @@
-import type { ProtocolWord } from '../cluster/protocol-words.js';
+import type { BalancerProtocol } from '../cluster/protocol-words.js';
 import { DataError } from '../errors.js';
 import type { ClusterServices, Service } from './cluster-services.js';
 
@@ -11,15 +11,15 @@ export interface BoundService extends Service {
  * Selects the services for the requested protocols. Throws DataError if no node listens for an explicitly named
  * protocol, or if two services would share a port.
  */
-export function chosenServices(
+export function selectServices(
   { services, cluster }: ClusterServices,
   {
     protocols,
     usual,
     ports,
   }: {
-    readonly protocols: readonly ProtocolWord[] | undefined;
-    readonly usual: readonly ProtocolWord[];
+    readonly protocols: readonly BalancerProtocol[] | undefined;
+    readonly usual: readonly BalancerProtocol[];
     readonly ports: Readonly<Record<string, number>>;
   },
 ): readonly BoundService[] {
@@ -37,10 +37,10 @@ export function chosenServices(
       hint: `Services: ${chosen.map(({ name }) => name).join(', ')}.`,
     });
   const bound = chosen.map((service) => ({ ...service, bind: ports[service.name] ?? service.port }));
-  const twice = bound.find(({ bind }, at) => bound.findIndex((other) => other.bind === bind) < at);
-  if (twice !== undefined)
-    throw new DataError(`port ${twice.bind} for ${twice.name} is already used by another service`, {
-      hint: `Choose a different port: --port ${twice.name}=PORT`,
+  const conflict = bound.find(({ bind }, at) => bound.findIndex((other) => other.bind === bind) < at);
+  if (conflict !== undefined)
+    throw new DataError(`port ${conflict.bind} for ${conflict.name} is already used by another service`, {
+      hint: `Choose a different port: --port ${conflict.name}=PORT`,
     });
   return bound;
 }

@@ -1,16 +1,16 @@
 import { getListeners, type Listener } from '../api/overview.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { memberNames } from '../cluster/members.js';
-import { type ProtocolWord, protocolNames, protocolWords } from '../cluster/protocol-words.js';
+import { type BalancerProtocol, listenerProtocols, protocolNames } from '../cluster/protocol-words.js';
 import { hostOf } from '../config/node-name.js';
 import { CheckFailed } from '../errors.js';
-import { toldAddress, toldPort } from './told.js';
+import { validateAddress, validatePort } from './told.js';
 
 /** One protocol of the cluster and each node's endpoint for it. */
 export interface Service {
   /** `amqp`; `amqp-2` where every node has a second port for it. */
   readonly name: string;
-  readonly protocol: ProtocolWord;
+  readonly protocol: BalancerProtocol;
   /** The port that most nodes use. */
   readonly port: number;
   readonly servers: readonly Server[];
@@ -52,29 +52,29 @@ export async function clusterServices(cluster: Cluster): Promise<ClusterServices
 }
 
 function servicesOf(
-  protocol: ProtocolWord,
+  protocol: BalancerProtocol,
   members: readonly string[],
   listeners: readonly Listener[],
   addresses: ReadonlyMap<string, string>,
 ): readonly Service[] {
-  const open = new Map(members.map((node) => [node, endpointsOf(node, protocol, listeners)]));
-  const most = Math.max(0, ...[...open.values()].map(({ length }) => length));
-  return Array.from({ length: most }, (_, at): Service => {
-    const ports = [...open.values()].flatMap((endpoints) => endpoints[at]?.port ?? []);
+  const endpointsByNode = new Map(members.map((node) => [node, endpointsOf(node, protocol, listeners)]));
+  const maxEndpoints = Math.max(0, ...[...endpointsByNode.values()].map(({ length }) => length));
+  return Array.from({ length: maxEndpoints }, (_, index): Service => {
+    const ports = [...endpointsByNode.values()].flatMap((endpoints) => endpoints[index]?.port ?? []);
     const port = mostFrequent(ports);
     const isDown = (node: string) => !listeners.some((listener) => listener.node === node);
     // Nodes of one machine cannot have the same port.
-    const isAlone = (node: string) => members.filter((other) => hostOf(other) === hostOf(node)).length === 1;
-    const isLikeOthers = (node: string) => new Set(ports).size === 1 && isAlone(node);
+    const isAloneOnHost = (node: string) => members.filter((other) => hostOf(other) === hostOf(node)).length === 1;
+    const canAssumePort = (node: string) => new Set(ports).size === 1 && isAloneOnHost(node);
     const servers = members.flatMap((node): readonly Server[] => {
-      const assumed = isDown(node) && isLikeOthers(node);
-      const endpoint = open.get(node)?.[at] ?? (assumed ? { port, address: undefined } : undefined);
+      const assumed = isDown(node) && canAssumePort(node);
+      const endpoint = endpointsByNode.get(node)?.[index] ?? (assumed ? { port, address: undefined } : undefined);
       if (endpoint === undefined) return [];
-      const address = toldAddress(node, endpoint.address ?? addresses.get(node) ?? hostOf(node));
+      const address = validateAddress(node, endpoint.address ?? addresses.get(node) ?? hostOf(node));
       return [{ node, address, port: endpoint.port, assumed }];
     });
-    const leftOut = members.filter((node) => isDown(node) && !isLikeOthers(node));
-    return { name: at === 0 ? protocol : `${protocol}-${at + 1}`, protocol, port, servers, leftOut };
+    const leftOut = members.filter((node) => isDown(node) && !canAssumePort(node));
+    return { name: index === 0 ? protocol : `${protocol}-${index + 1}`, protocol, port, servers, leftOut };
   });
 }
 
@@ -85,15 +85,16 @@ interface Endpoint {
 }
 
 /** Returns a node's endpoints for a protocol, lowest port first. Omits loopback listeners. */
-function endpointsOf(node: string, protocol: ProtocolWord, listeners: readonly Listener[]): readonly Endpoint[] {
+function endpointsOf(node: string, protocol: BalancerProtocol, listeners: readonly Listener[]): readonly Endpoint[] {
   const byPort = new Map<number, Endpoint>();
-  for (const { node: of, protocol: spoken, port: told, ip_address = '' } of listeners) {
-    if (of !== node || spoken !== protocolWords[protocol] || told === undefined) continue;
-    const port = toldPort(node, told);
-    const address = ['', '::', '0.0.0.0'].includes(ip_address) ? undefined : toldAddress(node, ip_address);
+  for (const { node: listenerNode, protocol: listenerProtocol, port: reportedPort, ip_address = '' } of listeners) {
+    if (listenerNode !== node || listenerProtocol !== listenerProtocols[protocol] || reportedPort === undefined)
+      continue;
+    const port = validatePort(node, reportedPort);
+    const address = ['', '::', '0.0.0.0'].includes(ip_address) ? undefined : validateAddress(node, ip_address);
     if (address !== undefined && isLoopback(address)) continue;
-    const known = byPort.get(port);
-    if (known === undefined || (address === undefined && known.address !== undefined))
+    const existing = byPort.get(port);
+    if (existing === undefined || (address === undefined && existing.address !== undefined))
       byPort.set(port, { port, address });
   }
   return [...byPort.values()].toSorted((a, b) => a.port - b.port);

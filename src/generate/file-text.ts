@@ -5,26 +5,26 @@ import type { ClusterServices, Server, Service } from './cluster-services.js';
  * Builds the header comment that names the file's source and any missing nodes. It has no timestamp, so the output is
  * reproducible.
  */
-export function madeOf(
-  what: string,
+export function headerComment(
+  generator: string,
   { cluster, members }: ClusterServices,
   services: readonly Service[],
-  more: readonly string[] = [],
+  extraLines: readonly string[] = [],
 ): string {
   const lines = [
-    `Created by rabbitctl generate ${what} for ${cluster}: ${members.join(', ')}`,
-    ...nodesDown(services, 'at generation time'),
-    ...more,
+    `Created by rabbitctl generate ${generator} for ${cluster}: ${members.join(', ')}`,
+    ...describeDownNodes(services, 'at generation time'),
+    ...extraLines,
   ];
   return lines.map((line) => `# ${visible(line)}\n`).join('');
 }
 
 /** Describes the nodes that are down: one line for those with an assumed port, one for those omitted. */
-export function nodesDown(services: readonly Service[], when: 'now' | 'at generation time'): readonly string[] {
+export function describeDownNodes(services: readonly Service[], when: 'now' | 'at generation time'): readonly string[] {
   const assumed = services.flatMap(({ servers }) => servers.filter((server) => server.assumed).map(({ node }) => node));
   const leftOut = services.flatMap((service) => service.leftOut);
-  const line = (nodes: readonly string[], what: string) =>
-    nodes.length === 0 ? [] : [`Down ${when}, and ${what}: ${[...new Set(nodes)].join(', ')}`];
+  const line = (nodes: readonly string[], treatment: string) =>
+    nodes.length === 0 ? [] : [`Down ${when}, and ${treatment}: ${[...new Set(nodes)].join(', ')}`];
   return [
     ...line(assumed, 'assumed to use the same ports as the other nodes'),
     ...line(leftOut, 'omitted until this file is regenerated, because their ports are unknown'),
@@ -39,5 +39,5 @@ export function serverName({ node }: Server, all: readonly Server[]): string {
 }
 
 /** `mq1:5672`, `[fe80::1]:5672`. */
-export const endpoint = ({ address, port }: Pick<Server, 'address' | 'port'>): string =>
+export const formatEndpoint = ({ address, port }: Pick<Server, 'address' | 'port'>): string =>
   `${address.includes(':') ? `[${address}]` : address}:${port}`;

@@ -1,7 +1,7 @@
 import { isPlainHttp } from '../cluster/protocol-words.js';
 import type { BoundService } from './chosen-services.js';
 import type { ClusterServices } from './cluster-services.js';
-import { endpoint, madeOf, serverName } from './file-text.js';
+import { formatEndpoint, headerComment, serverName } from './file-text.js';
 
 export interface HaproxyOptions {
   readonly bindAddress: string;
@@ -12,10 +12,12 @@ export interface HaproxyOptions {
  * Generates sections for haproxy.cfg (2.4 and later): one frontend and backend per service, with TLS passthrough. A
  * drained node closes its listeners, so the port check removes it.
  */
-export function haproxy(of: ClusterServices, services: readonly BoundService[], options: HaproxyOptions): string {
-  return [madeOf('haproxy', of, services), defaults, ...services.map((service) => sections(service, options))].join(
-    '\n',
-  );
+export function haproxy(topology: ClusterServices, services: readonly BoundService[], options: HaproxyOptions): string {
+  return [
+    headerComment('haproxy', topology, services),
+    defaults,
+    ...services.map((service) => sections(service, options)),
+  ].join('\n');
 }
 
 /** Idle connections are normal; AMQP heartbeats (60 s) detect dead ones. */
@@ -52,5 +54,5 @@ ${maxConnections === undefined ? '' : `    maxconn ${maxConnections}\n`}${http ?
 backend rabbitmq_${name}
     balance leastconn
 ${http ? `    mode http\n    option httpchk GET ${path}\n` : ''}    default-server init-addr last,libc,none inter 5s fastinter 1s rise 2 fall 3 on-marked-down shutdown-sessions
-${servers.map((server) => `    server ${serverName(server, servers).padEnd(width)} ${endpoint(server)} check\n`).join('')}`;
+${servers.map((server) => `    server ${serverName(server, servers).padEnd(width)} ${formatEndpoint(server)} check\n`).join('')}`;
 }

@@ -1,6 +1,6 @@
 import type { BoundService } from './chosen-services.js';
 import type { ClusterServices } from './cluster-services.js';
-import { endpoint, madeOf } from './file-text.js';
+import { formatEndpoint, headerComment } from './file-text.js';
 
 export interface NginxOptions {
   readonly bindAddress: string;
@@ -11,10 +11,10 @@ export interface NginxOptions {
  * Generates a `stream` block for the top level of nginx.conf: one upstream and server per service, with TLS
  * passthrough. nginx detects that a node is down when a client's connection fails, and then tries the next node.
  */
-export function nginx(of: ClusterServices, services: readonly BoundService[], options: NginxOptions): string {
+export function nginx(topology: ClusterServices, services: readonly BoundService[], options: NginxOptions): string {
   const note = ['Include this file at the top level of nginx.conf, next to http { }; it needs the stream module.'];
   const blocks = services.map((service) => block(service, options)).join('\n');
-  return `${madeOf('nginx', of, services, note)}
+  return `${headerComment('nginx', topology, services, note)}
 stream {
     proxy_connect_timeout 5s;
     proxy_timeout 3h;
@@ -31,7 +31,7 @@ function block({ name, bind, servers }: BoundService, { bindAddress, maxConnecti
   return `    upstream rabbitmq_${name} {
         zone rabbitmq_${name} 64k;
         least_conn;
-${servers.map((server) => `        server ${endpoint(server)} max_fails=2 fail_timeout=10s${limit};\n`).join('')}    }
+${servers.map((server) => `        server ${formatEndpoint(server)} max_fails=2 fail_timeout=10s${limit};\n`).join('')}    }
 
     server {
         listen ${address}:${bind} so_keepalive=on;

@@ -1,7 +1,7 @@
 import { commandToType } from '../advice.js';
 import { DataError } from '../errors.js';
 import type { ClusterServices, Service } from './cluster-services.js';
-import { endpoint, madeOf } from './file-text.js';
+import { formatEndpoint, headerComment } from './file-text.js';
 
 export interface PrometheusOptions {
   readonly job: string;
@@ -18,33 +18,33 @@ export interface PrometheusOptions {
  * Generates `scrape_configs`, which is also a complete prometheus.yml. Each node is a separate target, because metrics
  * are per node. Throws DataError if no node has a Prometheus listener.
  */
-export function prometheus(of: ClusterServices, options: PrometheusOptions): string {
+export function prometheus(topology: ClusterServices, options: PrometheusOptions): string {
   const { job, interval, path, caFile } = options;
-  const service = chosenService(of, options.tls);
+  const service = selectMetricsService(topology, options.tls);
   const isTls = service.protocol === 'prometheus-tls';
   const lines = [
     ['scrape_configs:'],
     [`  - job_name: ${quoted(job)}`],
-    [`    scrape_interval: ${seconds(interval)}`, `    metrics_path: ${quoted(path)}`],
+    [`    scrape_interval: ${formatInterval(interval)}`, `    metrics_path: ${quoted(path)}`],
     [`    scheme: ${isTls ? 'https' : 'http'}`],
     isTls && caFile !== undefined ? ['    tls_config:', `      ca_file: ${quoted(caFile)}`] : [],
     ['    static_configs:'],
     service.servers.flatMap((server) => [
-      `      - targets: [${quoted(endpoint(server))}]`,
-      `        labels: { cluster: ${quoted(of.cluster)}, node: ${quoted(server.node)} }`,
+      `      - targets: [${quoted(formatEndpoint(server))}]`,
+      `        labels: { cluster: ${quoted(topology.cluster)}, node: ${quoted(server.node)} }`,
     ]),
   ];
-  return `${madeOf('prometheus', of, [service])}${lines.flat().join('\n')}\n`;
+  return `${headerComment('prometheus', topology, [service])}${lines.flat().join('\n')}\n`;
 }
 
 /** Returns the nodes that have no target because their plugin is disabled. */
-export function withoutMetrics(of: ClusterServices, tls: boolean): readonly string[] {
-  const { servers, leftOut } = chosenService(of, tls);
-  return of.members.filter((name) => !leftOut.includes(name) && !servers.some(({ node }) => node === name));
+export function nodesWithoutMetrics(topology: ClusterServices, tls: boolean): readonly string[] {
+  const { servers, leftOut } = selectMetricsService(topology, tls);
+  return topology.members.filter((name) => !leftOut.includes(name) && !servers.some(({ node }) => node === name));
 }
 
 /** The listeners that Prometheus reads from. Throws DataError where no node has one. */
-export function chosenService({ services, cluster }: ClusterServices, tls: boolean): Service {
+export function selectMetricsService({ services, cluster }: ClusterServices, tls: boolean): Service {
   const find = (name: string) => services.find((service) => service.name === name);
   const service = tls ? find('prometheus-tls') : (find('prometheus') ?? find('prometheus-tls'));
   if (service !== undefined) return service;
@@ -56,4 +56,4 @@ export function chosenService({ services, cluster }: ClusterServices, tls: boole
 /** A JSON string is also a valid YAML string. */
 const quoted = (text: string): string => JSON.stringify(text);
 
-const seconds = (ms: number): string => (ms % 1000 === 0 ? `${ms / 1000}s` : `${ms}ms`);
+const formatInterval = (ms: number): string => (ms % 1000 === 0 ? `${ms / 1000}s` : `${ms}ms`);

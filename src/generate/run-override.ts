@@ -4,7 +4,7 @@ import type { Result } from '../format/result.js';
 import { fileResult } from './file-result.js';
 import { systemdOverride } from './systemd-override.js';
 
-export interface AskedOverride {
+export interface SystemdOverrideContext {
   readonly cluster: Cluster;
   readonly flags: {
     readonly 'file-descriptors': number | undefined;
@@ -19,15 +19,15 @@ export interface AskedOverride {
 }
 
 /** Generates one systemd drop-in for all nodes. Warns on stderr about limits that are too low for their current use. */
-export async function runOverride({ cluster, flags, note }: AskedOverride): Promise<Result> {
+export async function runOverride({ cluster, flags, note }: SystemdOverrideContext): Promise<Result> {
   const nodes = await listNodes(cluster.api, ['name', 'running', 'fd_used', 'fd_total', 'mem_limit']);
   const descriptors = flags['file-descriptors'];
   for (const { name, fd_used: used } of nodes)
     if (descriptors !== undefined && used !== undefined && used * 2 > descriptors)
       note(`${name} has ${used} file descriptors open: a limit of ${descriptors} leaves little headroom`);
-  const most = bytesOf(flags['memory-max']);
+  const maxBytes = parseBytes(flags['memory-max']);
   for (const { name, mem_limit: limit } of nodes)
-    if (most !== undefined && limit !== undefined && most <= limit)
+    if (maxBytes !== undefined && limit !== undefined && maxBytes <= limit)
       note(
         `${name} blocks publishers at ${limit} bytes of memory: with ${flags['memory-max']} the kernel kills it first`,
       );
@@ -39,7 +39,7 @@ export async function runOverride({ cluster, flags, note }: AskedOverride): Prom
 }
 
 /** Parses a size such as `12G`. Returns undefined for a percentage, because the machine's memory is unknown. */
-function bytesOf(amount: string | undefined): number | undefined {
+function parseBytes(amount: string | undefined): number | undefined {
   const [, number, unit = ''] = /^(\d+)([KMGT]?)$/.exec(amount ?? '') ?? [];
   return number === undefined ? undefined : Number(number) * 1024 ** ' KMGT'.indexOf(unit || ' ');
 }

@@ -2,10 +2,10 @@ import type { Cluster } from '../cluster/cluster.js';
 import type { Result } from '../format/result.js';
 import { clusterServices } from './cluster-services.js';
 import { fileResult } from './file-result.js';
-import { nodesDown } from './file-text.js';
-import { chosenService, prometheus, withoutMetrics } from './prometheus.js';
+import { describeDownNodes } from './file-text.js';
+import { nodesWithoutMetrics, prometheus, selectMetricsService } from './prometheus.js';
 
-export interface AskedPrometheus {
+export interface PrometheusContext {
   readonly cluster: Cluster;
   readonly flags: {
     readonly job: string;
@@ -19,11 +19,11 @@ export interface AskedPrometheus {
 }
 
 /** Generates the Prometheus configuration for the current cluster. Lists nodes without metrics on stderr. */
-export async function runPrometheus({ cluster, flags, note }: AskedPrometheus): Promise<Result> {
-  const of = await clusterServices(cluster);
-  const text = prometheus(of, { ...flags, caFile: flags['ca-file'] });
-  const without = withoutMetrics(of, flags.tls);
-  if (without.length > 0) note(`Omitted nodes without a Prometheus listener: ${without.join(', ')}`);
-  for (const line of nodesDown([chosenService(of, flags.tls)], 'now')) note(line);
+export async function runPrometheus({ cluster, flags, note }: PrometheusContext): Promise<Result> {
+  const topology = await clusterServices(cluster);
+  const text = prometheus(topology, { ...flags, caFile: flags['ca-file'] });
+  const omitted = nodesWithoutMetrics(topology, flags.tls);
+  if (omitted.length > 0) note(`Omitted nodes without a Prometheus listener: ${omitted.join(', ')}`);
+  for (const line of describeDownNodes([selectMetricsService(topology, flags.tls)], 'now')) note(line);
   return fileResult(text);
 }

@@ -14,23 +14,23 @@ export interface OverrideOptions {
 }
 
 /** The minimum from RabbitMQ's production checklist. */
-const least = 65_536;
+const minDescriptors = 65_536;
 
 /** File descriptors: twice what the busiest node has open now, at least 65,536, a power of two. */
-export function enoughDescriptors(nodes: readonly ClusterNode[]): number {
+export function recommendedDescriptors(nodes: readonly ClusterNode[]): number {
   const busiest = Math.max(0, ...nodes.map(({ fd_used }) => (typeof fd_used === 'number' ? fd_used : 0)));
-  return Math.max(least, 2 ** Math.ceil(Math.log2(Math.max(1, busiest * 2))));
+  return Math.max(minDescriptors, 2 ** Math.ceil(Math.log2(Math.max(1, busiest * 2))));
 }
 
 /** Generates a drop-in for rabbitmq-server.service, with each node's current limits as comments. */
 export function systemdOverride(cluster: string, nodes: readonly ClusterNode[], options: OverrideOptions): string {
   const { fileDescriptors, memoryMax, tasks, startSeconds, stopSeconds, restart, coreDumps } = options;
-  const now = nodes.map(
+  const usageComments = nodes.map(
     ({ name, fd_used, fd_total }) =>
-      `# ${visible(String(name))}: ${count(fd_used)} of ${count(fd_total)} file descriptors in use\n`,
+      `# ${visible(String(name))}: ${formatCount(fd_used)} of ${formatCount(fd_total)} file descriptors in use\n`,
   );
   const lines = [
-    `LimitNOFILE=${fileDescriptors ?? enoughDescriptors(nodes)}`,
+    `LimitNOFILE=${fileDescriptors ?? recommendedDescriptors(nodes)}`,
     ...(memoryMax === undefined ? [] : [`MemoryMax=${memoryMax}`]),
     ...(tasks === undefined ? [] : [`TasksMax=${tasks}`]),
     ...(coreDumps ? ['LimitCORE=infinity'] : []),
@@ -39,7 +39,7 @@ export function systemdOverride(cluster: string, nodes: readonly ClusterNode[], 
     ...[`Restart=${restart}`, ...(restart === 'no' ? [] : ['RestartSec=10'])],
   ];
   return `# Created by rabbitctl generate systemd-override for ${visible(cluster)}
-${now.join('')}# Install on each node as /etc/systemd/system/rabbitmq-server.service.d/limits.conf, then: systemctl daemon-reload.
+${usageComments.join('')}# Install on each node as /etc/systemd/system/rabbitmq-server.service.d/limits.conf, then: systemctl daemon-reload.
 # The limits take effect when the node next starts, for example in a rolling-restart.
 [Service]
 ${lines.join('\n')}
@@ -47,4 +47,4 @@ ${lines.join('\n')}
 }
 
 /** Accepts only numbers, so that a forged response cannot break out of the generated comment. */
-const count = (value: unknown): string => (typeof value === 'number' ? String(value) : '?');
+const formatCount = (value: unknown): string => (typeof value === 'number' ? String(value) : '?');

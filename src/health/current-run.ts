@@ -5,12 +5,12 @@ import type { HealthFinding } from '../checks/finding.js';
 import { answering, membersOf, type NodeAnswers } from '../checks/snapshot.js';
 import { CliError, Interrupted, NotPermitted } from '../errors.js';
 import {
-  beatEvery,
+  heartbeatIntervalMs,
   isDeadHere,
   type LockRecord,
   lockParameter,
   lockRecordOf,
-  mayStartBeside,
+  mayStartDuringRun,
   thisOwner,
 } from '../operations/lock-record.js';
 import { commandOf, type RunKind } from '../operations/run-kind.js';
@@ -77,7 +77,7 @@ export async function runUnderWay(api: ManagementApi, members: readonly string[]
   const held = lockRecordOf(await getGlobalParameter(api, lockParameter), members);
   if (held === undefined) return undefined;
   const { run, kind, owner, started, node, state } = held;
-  const isSilent = isDeadHere(held) || Date.now() - Date.parse(held.heartbeat) > beatEvery * 3;
+  const isSilent = isDeadHere(held) || Date.now() - Date.parse(held.heartbeat) > heartbeatIntervalMs * 3;
   const standing = held.paused ? 'paused' : isSilent ? 'silent' : 'at-work';
   return { run, command: commandOf[kind] ?? kind, standing, owner, started, node, state };
 }
@@ -88,7 +88,7 @@ export async function runUnderWay(api: ManagementApi, members: readonly string[]
  */
 export function waitsFor({ command, node, state }: RunUnderWay, name: string): boolean {
   const kind = (Object.keys(commandOf) as RunKind[]).find((candidate) => commandOf[candidate] === command);
-  return kind !== undefined && mayStartBeside({ kind, node, state }, name);
+  return kind !== undefined && mayStartDuringRun({ kind, node, state }, name);
 }
 
 /** True if this user started the run on this machine: `resume` needs no --take-over. */

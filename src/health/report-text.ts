@@ -2,7 +2,7 @@ import type { HealthFinding, NotChecked } from '../checks/finding.js';
 import { type Paint, painter } from '../format/colours.js';
 import { counted, paragraph } from '../format/prose.js';
 import { visible } from '../format/visible.js';
-import { type Grouped, grouped } from '../operations/progress/grouped.js';
+import { type Grouped, groupByMessage } from '../operations/progress/grouped.js';
 import { runText } from './current-run.js';
 import type { HealthReport } from './report.js';
 
@@ -12,7 +12,7 @@ export function reportText(report: HealthReport, colour: boolean): string {
   const { findings, passed, notChecked } = report;
   const groupsAt = (level: HealthFinding['level']) => {
     const found = findings.filter((finding) => finding.level === level);
-    return grouped(found, groupKey).map((group) => ({
+    return groupByMessage(found, groupKey).map((group) => ({
       ...group,
       advice: found
         .filter((other) => groupKey(other).join() === groupKey(group.said).join())
@@ -28,7 +28,7 @@ export function reportText(report: HealthReport, colour: boolean): string {
       : [paint(paragraph(`${counted(passed.length, 'check')} passed: ${passed.join(', ')}`), 'faint')],
     notChecked.length === 0
       ? []
-      : ['not checked', ...grouped(notChecked, ({ check, reason }) => [check, reason]).map(notCheckedLine)],
+      : ['not checked', ...groupByMessage(notChecked, ({ check, reason }) => [check, reason]).map(notCheckedLine)],
   ];
   return sections
     .filter((section) => section.length > 0)

@@ -1,7 +1,12 @@
 import { checkNames, type Level } from '../checks/finding.js';
 import type { Thresholds } from '../checks/thresholds.js';
 import type { Cluster } from '../cluster/cluster.js';
-import { type Given, type ThresholdName, thresholdNames, thresholdOf } from '../config/health-thresholds.js';
+import {
+  resolveThreshold,
+  type ThresholdName,
+  type ThresholdValues,
+  thresholdNames,
+} from '../config/health-thresholds.js';
 import type { Settings } from '../config/settings.js';
 import { ConfigError, UsageError } from '../errors.js';
 import type { StreamColours } from '../format/colours.js';
@@ -17,17 +22,17 @@ import { takeHealth } from './take-health.js';
 export interface HealthContext {
   readonly cluster: Cluster;
   readonly settings: Settings;
-  readonly flags: { readonly [Name in ThresholdName]?: Given | undefined } & {
+  readonly flags: { readonly [Name in ThresholdName]?: ThresholdValues | undefined } & {
     readonly skip: string | undefined;
     readonly nagios: boolean;
   };
-  readonly face: 'text' | 'json' | 'erlang';
+  readonly outputFormat: 'text' | 'json' | 'erlang';
   readonly colour: StreamColours;
 }
 
 /** Runs the checks, prints the report and exits with 0, 1 or 2. Throws UsageError or ConfigError for an unknown check. */
 export function runHealth(context: HealthContext): Result {
-  const { cluster, settings, flags, face, colour } = context;
+  const { cluster, settings, flags, outputFormat, colour } = context;
   const options = { limits: limitsOf(context), skip: skippedBy(context), apiOnly: settings.apiOnly.value };
   return {
     kind: 'passed',
@@ -36,7 +41,7 @@ export function runHealth(context: HealthContext): Result {
       const print = (text: string) => sink('stdout', Buffer.from(`${text}\n`));
       const report = await takeHealth(cluster, options);
       if (flags.nagios) await print(visibleLines(nagiosLine(report, options.limits)));
-      else if (face === 'json') await print(visibleJson(JSON.stringify(reportJson(report), null, 2)));
+      else if (outputFormat === 'json') await print(visibleJson(JSON.stringify(reportJson(report), null, 2)));
       else await print(reportText(report, colour.stdout));
       return exitCodeOf[report.level];
     },
@@ -45,7 +50,10 @@ export function runHealth(context: HealthContext): Result {
 
 /** Precedence: flag, config file, default. */
 function limitsOf({ settings, flags }: HealthContext): Thresholds {
-  const entries = thresholdNames.map((name) => [name, thresholdOf(name, flags[name] ?? settings.health[name]?.value)]);
+  const entries = thresholdNames.map((name) => [
+    name,
+    resolveThreshold(name, flags[name] ?? settings.health[name]?.value),
+  ]);
   return Object.fromEntries(entries) as Thresholds;
 }
 

@@ -1,16 +1,16 @@
 import { commandToType } from '../advice.js';
 import { Interrupted, TimedOut, Unavailable } from '../errors.js';
-import { mayBeLeft, release } from './after-nodes.js';
+import { maySkipNode, release } from './after-nodes.js';
 import { nothingChanged } from './changed-options.js';
-import type { Console } from './console.js';
+import type { RunConsole } from './console.js';
 import type { Engine } from './engine.js';
 import { openEngine } from './open-engine.js';
-import { openParties } from './open-parties.js';
+import { openRunNodes } from './open-parties.js';
 import { exitCodeOf } from './outcome.js';
 import type { NodePlan } from './plan.js';
-import type { NodeEnd, Retreat } from './procedure.js';
+import type { NodeAfterAbort, Rollback } from './procedure.js';
 import { procedureOf } from './procedure-of.js';
-import { lockMachine, resumable } from './resume-run.js';
+import { findResumableRun, lockMachine } from './resume-run.js';
 import { commandOf, type RunKind } from './run-kind.js';
 
 /**
@@ -18,27 +18,27 @@ import { commandOf, type RunKind } from './run-kind.js';
  * Resolves to the exit code. Throws the errors of `resumeRun` and of a rollback; the run then remains open.
  */
 export async function abortRun(
-  console: Console,
+  console: RunConsole,
   kind: RunKind,
   takeOver: boolean,
   changed = nothingChanged,
 ): Promise<number> {
   const machineLock = await lockMachine(console, kind);
   try {
-    const { run, plan } = await resumable(console, kind, takeOver, changed);
-    const engine = openEngine(console, run, plan, await openParties(console.cluster, plan.options));
+    const { run, plan } = await findResumableRun(console, kind, takeOver, changed);
+    const engine = openEngine(console, run, plan, await openRunNodes(console.cluster, plan.options));
     try {
-      const { retreat, retreatsFromTheEnd } = procedureOf(kind);
+      const { planRollback: retreat, rollsBackInReverse: retreatsFromTheEnd } = procedureOf(kind);
       const nodes = retreatsFromTheEnd === true ? plan.nodes.toReversed() : plan.nodes;
-      const ways = await Promise.all(
-        nodes.map((node) => retreat(engine, node).catch((error) => unlessLeft(engine, node, error, takeOver))),
+      const rollbacks = await Promise.all(
+        nodes.map((node) => retreat(engine, node).catch((error) => skipUnreachableNode(engine, node, error, takeOver))),
       );
-      if (!(await console.confirm(questionOf(ways)))) {
+      if (!(await console.confirm(abortQuestion(rollbacks)))) {
         console.print('Nothing was changed: the run is still open.\n');
         return exitCodeOf({ outcome: 'paused' }, false);
       }
       await engine.lock.take(plan);
-      return await giveUp(engine, ways);
+      return await rollBackAndRelease(engine, rollbacks);
     } finally {
       engine.close();
     }
@@ -47,16 +47,16 @@ export async function abortRun(
   }
 }
 
-async function giveUp(engine: Engine, ways: readonly Retreat[]): Promise<number> {
+async function rollBackAndRelease(engine: Engine, rollbacks: readonly Rollback[]): Promise<number> {
   const { plan, stopwatch } = engine;
   try {
-    for (const way of ways) await way.go();
-    const { endOf } = procedureOf(plan.options.kind);
+    for (const rollback of rollbacks) await rollback.go();
+    const { stateAfterAbort: endOf } = procedureOf(plan.options.kind);
     const ends = await Promise.all(
       plan.nodes.map(async (node) => ({
         name: node.name,
-        ...(await endOf(engine, node).catch((error: unknown): NodeEnd => {
-          if (!mayBeLeft(engine, error)) throw error;
+        ...(await endOf(engine, node).catch((error: unknown): NodeAfterAbort => {
+          if (!maySkipNode(engine, error)) throw error;
           return { standing: 'half-way', inService: false };
         })),
       })),
@@ -65,8 +65,8 @@ async function giveUp(engine: Engine, ways: readonly Retreat[]): Promise<number>
     await release(engine);
     const { seconds, waited } = stopwatch;
     const nodes = Object.fromEntries(ends.map(({ name, standing }) => [name, standing]));
-    const out = ends.filter(({ inService }) => !inService).map(({ name }) => name);
-    const message = `the run was aborted; ${out.length === 0 ? 'every node is in service' : `not in service: ${out.join(', ')}`}`;
+    const outOfService = ends.filter(({ inService }) => !inService).map(({ name }) => name);
+    const message = `the run was aborted; ${outOfService.length === 0 ? 'every node is in service' : `not in service: ${outOfService.join(', ')}`}`;
     engine.emit({ event: 'ended', outcome: 'aborted', message, nodes, seconds, waited });
     return exitCodeOf({ outcome: 'aborted' }, false);
   } catch (error) {
@@ -80,8 +80,8 @@ async function giveUp(engine: Engine, ways: readonly Retreat[]): Promise<number>
  * With --allow-unreached-node, skips an unreachable node: its machine may be permanently gone. Otherwise throws,
  * suggesting that option.
  */
-function unlessLeft(engine: Engine, { name }: NodePlan, error: unknown, takeOver: boolean): Retreat {
-  if (mayBeLeft(engine, error)) {
+function skipUnreachableNode(engine: Engine, { name }: NodePlan, error: unknown, takeOver: boolean): Rollback {
+  if (maySkipNode(engine, error)) {
     return { words: `${name} is unreachable and will be left as it is: ${error.message}`, go: async () => {} };
   }
   if (!(error instanceof Unavailable || error instanceof TimedOut)) throw error;
@@ -89,13 +89,13 @@ function unlessLeft(engine: Engine, { name }: NodePlan, error: unknown, takeOver
     'take-over': takeOver,
     'allow-unreached-node': true,
   });
-  const way = `If it does not come back, abort the run and leave ${name} as it is: ${command}`;
+  const abortHint = `If it does not come back, abort the run and leave ${name} as it is: ${command}`;
   throw new Unavailable(`${name} could not be checked: ${error.message}`, {
-    ...{ node: name, cause: error, hint: error.hint === undefined ? way : `${error.hint}\n${way}` },
+    ...{ node: name, cause: error, hint: error.hint === undefined ? abortHint : `${error.hint}\n${abortHint}` },
   });
 }
 
-function questionOf(ways: readonly Retreat[]): string {
-  const lines = ways.flatMap(({ words }) => words ?? []);
+function abortQuestion(rollbacks: readonly Rollback[]): string {
+  const lines = rollbacks.flatMap(({ words }) => words ?? []);
   return [...lines, 'Nodes that are done stay as they are.', 'Abort this run?'].join('\n');
 }

@@ -1,11 +1,11 @@
 import { path } from '../api/management-api.js';
 import { listQueues } from '../api/queues.js';
 import { TimedOut, Unavailable } from '../errors.js';
-import { clusterState } from './cluster-state.js';
-import { dropDataCopy, leftCopy, wantsDataCopy } from './data-copy.js';
+import { runClusterState } from './cluster-state.js';
+import { dropDataCopy, findDataCopy, wantsDataCopy } from './data-copy.js';
 import type { Engine } from './engine.js';
 import { enableFlags } from './feature-flags.js';
-import { inTime } from './in-time.js';
+import { withTimeLimit } from './in-time.js';
 import { jobName } from './job.js';
 import { type Member, memberNamed } from './member.js';
 import { nodeContext } from './node-context.js';
@@ -14,12 +14,12 @@ import { verify } from './verify.js';
 import { waitUntil } from './wait-until.js';
 
 /** Runs the final steps after all nodes are done: feature flags, rebalancing, comparison with the baseline, release. */
-export async function afterNodes(engine: Engine): Promise<void> {
+export async function runFinalSteps(engine: Engine): Promise<void> {
   if (engine.plan.options.kind === 'upgrade')
-    await clusterState(engine, 'flags', (timeout) => enableFlags(engine, timeout));
-  await clusterState(engine, 'rebalance', (timeout) => rebalance(engine, timeout));
-  await clusterState(engine, 'verify', (timeout) => verify(engine, timeout));
-  await clusterState(engine, 'release', (timeout) => inTime(engine.clock, timeout, release(engine)));
+    await runClusterState(engine, 'flags', (timeout) => enableFlags(engine, timeout));
+  await runClusterState(engine, 'rebalance', (timeout) => rebalance(engine, timeout));
+  await runClusterState(engine, 'verify', (timeout) => verify(engine, timeout));
+  await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine)));
 }
 
 /**
@@ -65,8 +65,8 @@ export async function release(engine: Engine): Promise<void> {
     plan.nodes.map(async (node) => {
       const member = memberNamed(engine, node.name);
       if (member === undefined) return;
-      await letGo(engine, member, node).catch((error: unknown) => {
-        if (!mayBeLeft(engine, error)) throw error;
+      await cleanUpNode(engine, member, node).catch((error: unknown) => {
+        if (!maySkipNode(engine, error)) throw error;
         engine.emit({ event: 'warning', node: node.name, message: `left as it is: ${error.message}` });
       });
     }),
@@ -74,34 +74,34 @@ export async function release(engine: Engine): Promise<void> {
   await engine.lock.release();
 }
 
-async function letGo(engine: Engine, member: Member, node: NodePlan): Promise<void> {
+async function cleanUpNode(engine: Engine, member: Member, node: NodePlan): Promise<void> {
   const { kind, hold } = engine.plan.options;
   // Renew existing holds too: dnf locks the exact installed version.
   if (kind === 'upgrade') await member.packages.hold(node.held || hold);
-  await dropLeftCopy(engine, member, node);
-  await forgetUnits(member, engine).catch((error: unknown) => {
+  await dropUnusedCopy(engine, member, node);
+  await clearJobUnits(member, engine).catch((error: unknown) => {
     // The machine of a former member may be permanently gone.
-    if (!isUnreached(error) || !engine.outsiders.includes(member)) throw error;
+    if (!isUnreachable(error) || !engine.outsiders.includes(member)) throw error;
   });
 }
 
-const isUnreached = (error: unknown): error is Unavailable | TimedOut =>
+const isUnreachable = (error: unknown): error is Unavailable | TimedOut =>
   error instanceof Unavailable || error instanceof TimedOut;
 
 /** True if the node's machine is unreachable and the operator allows skipping it. */
-export const mayBeLeft = ({ plan }: Engine, error: unknown): error is Unavailable | TimedOut =>
-  isUnreached(error) && plan.options.overrides.includes('unreached-node');
+export const maySkipNode = ({ plan }: Engine, error: unknown): error is Unavailable | TimedOut =>
+  isUnreachable(error) && plan.options.overrides.includes('unreached-node');
 
 /** Removes the unused rollback copy of a running node. A node that is down keeps its copy, with a warning. */
-async function dropLeftCopy(engine: Engine, member: Member, node: NodePlan): Promise<void> {
+async function dropUnusedCopy(engine: Engine, member: Member, node: NodePlan): Promise<void> {
   const context = nodeContext(engine, member, node, 'backup');
   if (!wantsDataCopy(context)) return;
   if ((await member.service.probe()).service === 'active') return dropDataCopy(context);
-  const left = await leftCopy(context);
-  if (left !== undefined)
-    context.warn(`the node is down; a copy of its data remains in ${left}: remove it once the node is up`);
+  const copyPath = await findDataCopy(context);
+  if (copyPath !== undefined)
+    context.warn(`the node is down; a copy of its data remains in ${copyPath}: remove it once the node is up`);
 }
 
-async function forgetUnits({ launcher, name }: Member, engine: Engine): Promise<void> {
+async function clearJobUnits({ launcher, name }: Member, engine: Engine): Promise<void> {
   for (const job of ['stop', 'install', 'start', 'way-back'] as const) await launcher.clear(jobName(engine, job, name));
 }

@@ -1,11 +1,18 @@
 import { commandToType } from '../advice.js';
 import { UsageError } from '../errors.js';
-import { type Action, type AskedOptions, actions, checkOptions, nothingAsked, runOptionsOf } from './asked-options.js';
+import {
+  type Action,
+  actions,
+  checkOptions,
+  defaultOperationFlags,
+  type OperationFlags,
+  runOptionsOf,
+} from './asked-options.js';
 import { commandOf, type NodeKind } from './run-kind.js';
 import type { RunOptions } from './run-options.js';
 
 /** Parsed arguments of a node operation: `NODE`, `plan NODE`, `status`, `history RUN` … */
-export interface AskedOfNode {
+export interface NodeArguments {
   readonly action: Action;
   readonly nodes: readonly string[];
   /** The run that `history` shows. */
@@ -13,11 +20,11 @@ export interface AskedOfNode {
 }
 
 /** Options of node operations; each command has a subset. */
-export type NodeOptions = Partial<Omit<AskedOptions, 'nodes' | 'canary'>>;
+export type NodeOperationFlags = Partial<Omit<OperationFlags, 'nodes' | 'canary'>>;
 
 /** Parses the command-line arguments. Throws UsageError. */
-export function askedOfNode(kind: NodeKind, words: readonly string[]): AskedOfNode {
-  const { least, most } = countOf(kind);
+export function parseNodeArguments(kind: NodeKind, words: readonly string[]): NodeArguments {
+  const { least, most } = nodeCountRange(kind);
   const [first = '', ...rest] = words;
   // A node named like a subcommand needs its full name: rabbit@plan.
   const action = actions.find((known) => known === first);
@@ -31,7 +38,7 @@ export function askedOfNode(kind: NodeKind, words: readonly string[]): AskedOfNo
   return { action: action ?? 'run', nodes, run: action === 'history' ? rest[0] : undefined };
 }
 
-function countOf(kind: NodeKind): { readonly least: number; readonly most: number } {
+function nodeCountRange(kind: NodeKind): { readonly least: number; readonly most: number } {
   if (kind === 'create-cluster') return { least: 2, most: Number.POSITIVE_INFINITY };
   return kind === 'replace-node' ? { least: 2, most: 2 } : { least: 1, most: 1 };
 }
@@ -46,12 +53,12 @@ function usage(kind: NodeKind): string {
 }
 
 /** Validates the command line without contacting the cluster. Throws UsageError. */
-export function checkAskedOfNode(kind: NodeKind, words: readonly string[], flags: NodeOptions): void {
-  const { action, nodes } = askedOfNode(kind, words);
+export function validateNodeInput(kind: NodeKind, words: readonly string[], flags: NodeOperationFlags): void {
+  const { action, nodes } = parseNodeArguments(kind, words);
   checkOptions(action, flags, () => nodeOptionsOf(kind, nodes, flags));
 }
 
 /** Builds the run options. Throws UsageError for invalid combinations. */
-export function nodeOptionsOf(kind: NodeKind, nodes: readonly string[], flags: NodeOptions): RunOptions {
-  return runOptionsOf(kind, { ...nothingAsked, ...flags, nodes });
+export function nodeOptionsOf(kind: NodeKind, nodes: readonly string[], flags: NodeOperationFlags): RunOptions {
+  return runOptionsOf(kind, { ...defaultOperationFlags, ...flags, nodes });
 }

@@ -12,7 +12,7 @@ export const actions = ['plan', 'run', 'status', 'resume', 'abort', 'history'] a
 export type Action = (typeof actions)[number];
 
 /** The options of a rolling operation as they were typed. */
-export interface AskedOptions {
+export interface OperationFlags {
   readonly to?: string | undefined;
   readonly nodes: readonly string[] | undefined;
   readonly canary: number | undefined;
@@ -47,107 +47,117 @@ export interface AskedOptions {
 }
 
 /** Validates the command line without contacting the cluster. Throws UsageError. */
-export function checkAsked(
+export function validateOperationInput(
   kind: RunKind,
-  { args, flags }: { readonly args: { readonly action: Action | undefined }; readonly flags: AskedOptions },
+  { args, flags }: { readonly args: { readonly action: Action | undefined }; readonly flags: OperationFlags },
 ): void {
   checkOptions(args.action, flags, () => runOptionsOf(kind, flags));
 }
 
 /** Validates the options of a new run, or those that `resume` and `abort` can change. Throws UsageError. */
-export function checkOptions(action: Action = 'run', flags: Partial<AskedOptions>, ofRun: () => unknown): void {
-  if (action === 'plan' || action === 'run') ofRun();
+export function checkOptions(
+  action: Action = 'run',
+  flags: Partial<OperationFlags>,
+  buildRunOptions: () => unknown,
+): void {
+  if (action === 'plan' || action === 'run') buildRunOptions();
   if (action === 'resume' || action === 'abort') timeoutsOf(flags['state-timeout'] ?? {});
 }
 
 /** Options for stopping or starting all nodes; each command has a subset. */
-export type StopOptions = Partial<Omit<AskedOptions, 'nodes' | 'canary'>>;
+export type ClusterStopFlags = Partial<Omit<OperationFlags, 'nodes' | 'canary'>>;
 
 /** Validates the command line of a cluster stop or start. Throws UsageError. */
-export function checkStop(
+export function validateStopInput(
   kind: StopKind,
-  { args, flags }: { readonly args: { readonly action: Action | undefined }; readonly flags: StopOptions },
+  { args, flags }: { readonly args: { readonly action: Action | undefined }; readonly flags: ClusterStopFlags },
 ): void {
   checkOptions(args.action, flags, () => stopOptionsOf(kind, flags));
 }
 
 /** Builds the run options of a cluster stop or start. Throws UsageError. */
-export const stopOptionsOf = (kind: StopKind, flags: StopOptions): RunOptions =>
-  runOptionsOf(kind, { ...nothingAsked, ...flags, nodes: undefined });
+export const stopOptionsOf = (kind: StopKind, flags: ClusterStopFlags): RunOptions =>
+  runOptionsOf(kind, { ...defaultOperationFlags, ...flags, nodes: undefined });
 
 /** Defaults for commands that lack these options. */
-export const nothingAsked: AskedOptions = {
+export const defaultOperationFlags: OperationFlags = {
   ...{ nodes: undefined, canary: undefined, soak: undefined, 'hook-before': undefined, 'hook-after': undefined },
   ...{ 'hook-on': 'local', 'state-timeout': {}, 'backup-dir': undefined, 'cold-backup': false },
 };
 
 /** Builds the run options. Throws UsageError for invalid combinations. */
-export function runOptionsOf(kind: RunKind, asked: AskedOptions): RunOptions {
-  if (kind === 'upgrade' && asked.to === undefined) {
+export function runOptionsOf(kind: RunKind, flags: OperationFlags): RunOptions {
+  if (kind === 'upgrade' && flags.to === undefined) {
     throw new UsageError('missing target version', {
       hint: `Specify it with --to: ${commandToType('rolling-upgrade', [], { to: '4.0.9' })}`,
     });
   }
-  if (asked['cold-backup'] && asked['backup-dir'] === undefined) {
+  if (flags['cold-backup'] && flags['backup-dir'] === undefined) {
     throw new UsageError('--cold-backup needs --backup-dir, the directory for the backups');
   }
-  const commands = commandsOf(kind, asked);
-  const hook = (argv: readonly string[] | undefined): Hook | undefined => argv && { argv, where: asked['hook-on'] };
+  const commands = commandsOf(kind, flags);
+  const hook = (argv: readonly string[] | undefined): Hook | undefined => argv && { argv, where: flags['hook-on'] };
   return {
     kind,
-    ...given({ target: asked.to, nodes: asked.nodes, canary: asked.canary, backupDir: asked['backup-dir'], commands }),
-    ...given({ hookBefore: hook(asked['hook-before']), hookAfter: hook(asked['hook-after']) }),
-    ...given({ clusterName: asked.name, ...creationOf(asked) }),
-    ...(asked['sync-mirrors'] === true && { syncMirrors: true }),
-    ...(asked['sync-cookie'] === true && { syncCookie: true }),
-    ...(asked['with-replicas'] === true && { withReplicas: true }),
-    soak: asked.soak ?? 0,
-    parallelStage: asked['parallel-stage'] ?? 5,
-    timeouts: timeoutsOf(asked['state-timeout']),
-    packages: asked.packages ?? (commands === undefined ? 'auto' : 'command'),
-    hold: asked.hold ?? false,
-    coldBackup: asked['cold-backup'],
-    overrides: overridesOf(asked),
-    featureFlags: asked['feature-flags'] ?? 'ask',
-    khepri: asked.khepri ?? false,
+    ...definedFields({
+      target: flags.to,
+      nodes: flags.nodes,
+      canary: flags.canary,
+      backupDir: flags['backup-dir'],
+      commands,
+    }),
+    ...definedFields({ hookBefore: hook(flags['hook-before']), hookAfter: hook(flags['hook-after']) }),
+    ...definedFields({ clusterName: flags.name, ...creationOptions(flags) }),
+    ...(flags['sync-mirrors'] === true && { syncMirrors: true }),
+    ...(flags['sync-cookie'] === true && { syncCookie: true }),
+    ...(flags['with-replicas'] === true && { withReplicas: true }),
+    soak: flags.soak ?? 0,
+    parallelStage: flags['parallel-stage'] ?? 5,
+    timeouts: timeoutsOf(flags['state-timeout']),
+    packages: flags.packages ?? (commands === undefined ? 'auto' : 'command'),
+    hold: flags.hold ?? false,
+    coldBackup: flags['cold-backup'],
+    overrides: overridesOf(flags),
+    featureFlags: flags['feature-flags'] ?? 'ask',
+    khepri: flags.khepri ?? false,
   };
 }
 
 /** Returns the options for a new cluster. Paths are absolute because the run may be resumed from another directory. */
-function creationOf(asked: AskedOptions) {
-  const { admin, guest = 'keep' } = asked;
-  const [adminPasswordFile, guestPasswordFile] = [asked['admin-password-file'], asked['guest-password-file']];
+function creationOptions(flags: OperationFlags) {
+  const { admin, guest = 'keep' } = flags;
+  const [adminPasswordFile, guestPasswordFile] = [flags['admin-password-file'], flags['guest-password-file']];
   if (admin === '') throw new UsageError('--admin: the user name must not be empty');
   if (adminPasswordFile !== undefined && admin === undefined) {
     throw new UsageError('--admin-password-file needs --admin NAME');
   }
-  const changes = guest === 'change-password';
-  if (guestPasswordFile !== undefined && !changes) {
+  const changesPassword = guest === 'change-password';
+  if (guestPasswordFile !== undefined && !changesPassword) {
     throw new UsageError('--guest-password-file needs --guest change-password');
   }
-  if (changes && admin !== undefined && adminPasswordFile === undefined && guestPasswordFile === undefined) {
+  if (changesPassword && admin !== undefined && adminPasswordFile === undefined && guestPasswordFile === undefined) {
     throw new UsageError('cannot prompt for two passwords', {
       hint: 'Pass one of them in a file: --admin-password-file or --guest-password-file',
     });
   }
-  const place = (file: string | undefined) => (file === undefined ? undefined : resolve(file));
+  const absolutePath = (file: string | undefined) => (file === undefined ? undefined : resolve(file));
   return {
-    ...{ admin, definitions: place(asked.definitions), guest: guest === 'keep' ? undefined : guest },
-    ...{ adminPasswordFile: place(adminPasswordFile), guestPasswordFile: place(guestPasswordFile) },
+    ...{ admin, definitions: absolutePath(flags.definitions), guest: guest === 'keep' ? undefined : guest },
+    ...{ adminPasswordFile: absolutePath(adminPasswordFile), guestPasswordFile: absolutePath(guestPasswordFile) },
   };
 }
 
-function commandsOf(kind: RunKind, asked: AskedOptions): CommandTemplates | undefined {
-  const { 'install-command': install, 'stop-command': stop, 'start-command': start } = asked;
-  const { 'version-command': version, 'stage-command': stage } = asked;
-  const some = [install, stop, start, version, stage].some((argv) => argv !== undefined);
-  if (kind === 'upgrade' && asked.packages !== 'command') {
-    if (some) throw new UsageError('custom commands need --packages command');
+function commandsOf(kind: RunKind, flags: OperationFlags): CommandTemplates | undefined {
+  const { 'install-command': install, 'stop-command': stop, 'start-command': start } = flags;
+  const { 'version-command': version, 'stage-command': stage } = flags;
+  const hasCommands = [install, stop, start, version, stage].some((argv) => argv !== undefined);
+  if (kind === 'upgrade' && flags.packages !== 'command') {
+    if (hasCommands) throw new UsageError('custom commands need --packages command');
     return undefined;
   }
-  if (kind !== 'upgrade' && !some) return undefined;
+  if (kind !== 'upgrade' && !hasCommands) return undefined;
   if (stop && start && version && (install || kind !== 'upgrade')) {
-    return { stop, start, version, ...given({ install, stage }), where: asked['commands-on'] ?? 'node' };
+    return { stop, start, version, ...definedFields({ install, stage }), where: flags['commands-on'] ?? 'node' };
   }
   throw new UsageError(
     kind === 'upgrade'
@@ -157,23 +167,23 @@ function commandsOf(kind: RunKind, asked: AskedOptions): CommandTemplates | unde
 }
 
 /** The options `--allow-…` that were given. */
-export const overridesOf = (asked: Partial<AskedOptions>): readonly Override[] =>
-  (Object.keys(overrides) as Override[]).filter((name) => asked[`allow-${name}`] === true);
+export const overridesOf = (flags: Partial<OperationFlags>): readonly Override[] =>
+  (Object.keys(overrides) as Override[]).filter((name) => flags[`allow-${name}`] === true);
 
 /** Throws UsageError for a state that does not exist. */
-export function timeoutsOf(asked: Readonly<Record<string, number>>): RunOptions['timeouts'] {
+export function timeoutsOf(timeouts: Readonly<Record<string, number>>): RunOptions['timeouts'] {
   const known = Object.keys(defaultTimeouts);
-  for (const state of Object.keys(asked)) {
+  for (const state of Object.keys(timeouts)) {
     if (known.includes(state)) continue;
     const likely = nearest(state, known);
     throw new UsageError(`--state-timeout: unknown state ${state}`, {
       hint: likely === undefined ? `Valid states: ${known.join(', ')}.` : `Did you mean ${likely}?`,
     });
   }
-  return asked as Partial<Record<StateName, number>>;
+  return timeouts as Partial<Record<StateName, number>>;
 }
 
 /** Drops undefined fields. */
-function given<T extends object>(fields: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
+function definedFields<T extends object>(fields: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as never;
 }

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { exportDefinitions } from '../api/definitions.js';
 import { CliError } from '../errors.js';
 import { writingFile } from '../file-error.js';
-import { makeFolder } from '../make-folder.js';
-import { proveDefinitions } from './backup/proof.js';
-import { clusterState } from './cluster-state.js';
+import { makePrivateDirectory } from '../make-folder.js';
+import { verifyDefinitionsText } from './backup/proof.js';
+import { runClusterState } from './cluster-state.js';
 import { withoutLock } from './definitions-without-lock.js';
 import type { Engine } from './engine.js';
 import type { Member } from './member.js';
@@ -15,11 +15,11 @@ import type { NodePlan } from './plan.js';
 
 /** Downloads what the nodes still need, several at a time: a repository that is down stops the run before the first node stops. */
 export async function stagePackages(engine: Engine): Promise<void> {
-  const nodes = toChange(engine);
+  const nodes = nodesToUpgrade(engine);
   if (nodes.length === 0) return;
-  await clusterState(engine, 'stage', (timeout) =>
+  await runClusterState(engine, 'stage', (timeout) =>
     engine.stopwatch.waiting(() =>
-      eachOf(nodes, engine.plan.options.parallelStage, async ({ member, node }) => {
+      forEachLimited(nodes, engine.plan.options.parallelStage, async ({ member, node }) => {
         await member.packages.stage(node.candidate ?? '', timeout * 1000);
       }),
     ),
@@ -41,20 +41,22 @@ export async function stageAgain({ member, plan, engine, warn }: NodeContext): P
 
 /** Holds the packages so that a system-wide upgrade cannot interfere. The end of the run restores the original holds. */
 export async function holdPackages(engine: Engine): Promise<void> {
-  await eachOf(toChange(engine), engine.plan.options.parallelStage, ({ member }) => member.packages.hold(true));
+  await forEachLimited(nodesToUpgrade(engine), engine.plan.options.parallelStage, ({ member }) =>
+    member.packages.hold(true),
+  );
 }
 
 /** Exports the definitions, without rabbitctl's lock, to the run's directory and to the backup directory, if any. */
-export async function exportBefore(engine: Engine): Promise<void> {
+export async function saveInitialDefinitions(engine: Engine): Promise<void> {
   const file = engine.file('definitions.json');
   if (existsSync(file)) return;
-  await clusterState(engine, 'export', async (timeout) => {
+  await runClusterState(engine, 'export', async (timeout) => {
     await writeDefinitions(engine, file, timeout);
     const { backupDir, restores } = engine.plan.options;
     if (backupDir === undefined || restores !== undefined) return;
     const copy = join(backupDir, `${engine.run}-definitions.json`);
     await writingFile(copy, async () => {
-      makeFolder(backupDir);
+      makePrivateDirectory(backupDir);
       await copyFile(file, copy);
     });
   });
@@ -73,7 +75,7 @@ export async function writeDefinitions(
   const waiting = { deadline: timeout * 1000, signal };
   for await (const chunk of exportDefinitions(cluster.api, undefined, waiting)) chunks.push(chunk);
   const definitions = withoutLock(Buffer.concat(chunks).toString());
-  proveDefinitions(definitions, `the export of ${cluster.name}`);
+  verifyDefinitionsText(definitions, `the export of ${cluster.name}`);
   await writingFile(file, async () => {
     const target = await open(`${file}.unfinished`, 'w', 0o600);
     try {
@@ -86,7 +88,7 @@ export async function writeDefinitions(
   });
 }
 
-function toChange({ plan, members }: Engine): readonly { readonly member: Member; readonly node: NodePlan }[] {
+function nodesToUpgrade({ plan, members }: Engine): readonly { readonly member: Member; readonly node: NodePlan }[] {
   if (plan.options.kind !== 'upgrade') return [];
   return plan.nodes.flatMap((node) => {
     const member = members.find(({ name }) => name === node.name);
@@ -95,12 +97,16 @@ function toChange({ plan, members }: Engine): readonly { readonly member: Member
 }
 
 /** Runs `work` with limited concurrency. Throws the first failure after all workers have ended. */
-async function eachOf<T>(items: readonly T[], atATime: number, work: (item: T) => Promise<void>): Promise<void> {
+async function forEachLimited<T>(
+  items: readonly T[],
+  concurrency: number,
+  work: (item: T) => Promise<void>,
+): Promise<void> {
   const waiting = [...items];
   const worker = async () => {
     for (let item = waiting.shift(); item !== undefined; item = waiting.shift()) await work(item);
   };
-  const outcomes = await Promise.allSettled(Array.from({ length: Math.max(1, atATime) }, worker));
+  const outcomes = await Promise.allSettled(Array.from({ length: Math.max(1, concurrency) }, worker));
   const failure = outcomes.find((outcome) => outcome.status === 'rejected');
   if (failure) throw failure.reason;
 }

@@ -1,4 +1,4 @@
-import { type AskedOptions, overridesOf, timeoutsOf } from './asked-options.js';
+import { type OperationFlags, overridesOf, timeoutsOf } from './asked-options.js';
 import type { RunEvent } from './event.js';
 import type { Plan } from './plan.js';
 import type { Override, RunOptions } from './run-options.js';
@@ -10,13 +10,13 @@ export type ChangedOptions = Pick<RunOptions, 'timeouts' | 'overrides'>;
 export const nothingChanged: ChangedOptions = { timeouts: {}, overrides: [] };
 
 /** Reads the changed options from the flags. Throws UsageError for an unknown state. */
-export const changedOptionsOf = (flags: Partial<AskedOptions>): ChangedOptions => ({
+export const changedOptionsOf = (flags: Partial<OperationFlags>): ChangedOptions => ({
   timeouts: timeoutsOf(flags['state-timeout'] ?? {}),
   overrides: overridesOf(flags),
 });
 
 /** Options that are fixed when a run is planned, with their defaults. */
-const fixedOptions: Partial<AskedOptions> = {
+const fixedOptions: Partial<OperationFlags> = {
   ...{ to: undefined, nodes: undefined, canary: undefined, soak: undefined, 'backup-dir': undefined },
   ...{ 'cold-backup': false, 'hook-before': undefined, 'hook-after': undefined, 'hook-on': 'local' },
   ...{ packages: 'auto', 'install-command': undefined, 'stage-command': undefined, 'stop-command': undefined },
@@ -25,17 +25,17 @@ const fixedOptions: Partial<AskedOptions> = {
 };
 
 /** Returns the given options that have no effect on `resume` or `abort`, such as `--soak`. */
-export const fixedOptionsIn = (flags: Partial<AskedOptions>): readonly string[] =>
-  Object.entries(fixedOptions).flatMap(([name, usual]) => {
-    const value = flags[name as keyof AskedOptions];
-    return value === undefined || value === usual ? [] : [`--${name}`];
+export const fixedOptionsIn = (flags: Partial<OperationFlags>): readonly string[] =>
+  Object.entries(fixedOptions).flatMap(([name, defaultValue]) => {
+    const value = flags[name as keyof OperationFlags];
+    return value === undefined || value === defaultValue ? [] : [`--${name}`];
   });
 
 /**
  * Applies the option changes of earlier `resume` calls (from the journal) and of this call to the plan. Drops from the
  * baseline the queues that the operator confirmed as deleted on purpose.
  */
-export function withChangedOptions(plan: Plan, events: readonly RunEvent[], now: ChangedOptions): Plan {
+export function withChangedOptions(plan: Plan, events: readonly RunEvent[], changed: ChangedOptions): Plan {
   const { options } = plan;
   const timeouts = events.map((event) => (event.event === 'note' ? event.timeouts : undefined));
   const overrides = events.flatMap((event) =>
@@ -48,8 +48,8 @@ export function withChangedOptions(plan: Plan, events: readonly RunEvent[], now:
     ...(plan.baseline !== undefined && { baseline: withoutQueues(plan.baseline, gone) }),
     options: {
       ...options,
-      timeouts: Object.assign({}, options.timeouts, ...timeouts, now.timeouts) as RunOptions['timeouts'],
-      overrides: [...new Set([...options.overrides, ...overrides, ...now.overrides])],
+      timeouts: Object.assign({}, options.timeouts, ...timeouts, changed.timeouts) as RunOptions['timeouts'],
+      overrides: [...new Set([...options.overrides, ...overrides, ...changed.overrides])],
     },
   };
 }

@@ -1,10 +1,10 @@
 import { CliError } from '../errors.js';
-import type { Console } from './console.js';
+import type { RunConsole } from './console.js';
 import type { RecordedRun } from './journal.js';
 import { isDead, type LockRecord, thisOwner } from './lock-record.js';
-import { openParties } from './open-parties.js';
+import { openRunNodes } from './open-parties.js';
 import { mayBeStopped } from './run-kind.js';
-import { stoppedMachine } from './stopping/stopped-machine.js';
+import { readStoppedMachine } from './stopping/stopped-machine.js';
 
 /**
  * Whether `resume` and `abort` can claim a run directly (`ours`) or need `--take-over`. `gone` means that the run ended
@@ -13,37 +13,37 @@ import { stoppedMachine } from './stopping/stopped-machine.js';
 export type Claim = 'ours' | 'take-over' | 'gone';
 
 /** Returns the claim on a run that holds the cluster lock. */
-export const claimOnHeld = (held: LockRecord, recorded: RecordedRun | undefined): Claim =>
-  isOurs(held, recorded) ? 'ours' : 'take-over';
+export const claimWithLock = (held: LockRecord, recorded: RecordedRun | undefined): Claim =>
+  isOwnRun(held, recorded) ? 'ours' : 'take-over';
 
 /** Returns the claim on a run that is unfinished locally but has no cluster lock. Throws if opening the cluster fails. */
-export async function claimWithoutLock(console: Console, recorded: RecordedRun): Promise<Claim> {
+export async function claimWithoutLock(console: RunConsole, recorded: RecordedRun): Promise<Claim> {
   const { kind } = recorded.plan.options;
   // A stopped cluster cannot show a lock. Instead, each machine has a stop record, which starting the cluster removes.
   if (kind === 'stop-cluster') return (await isRecordGone(console, recorded)) ? 'gone' : 'ours';
-  return mayBeStopped(kind) || wasLettingGo(recorded) ? 'ours' : 'gone';
+  return mayBeStopped(kind) || wasReleasingLock(recorded) ? 'ours' : 'gone';
 }
 
 /** True if the run's last process ran on this machine, as this user or with a local journal, and has ended. */
-function isOurs({ owner, paused }: LockRecord, recorded: RecordedRun | undefined): boolean {
+function isOwnRun({ owner, paused }: LockRecord, recorded: RecordedRun | undefined): boolean {
   const { host, user } = thisOwner();
   if (owner.host !== host || !(paused || isDead(owner.pid))) return false;
   return recorded !== undefined || (owner.user === user && isDead(owner.pid));
 }
 
 /** The lock is removed before the journal ends. If the process died in between, only the journal remains to be finished. */
-function wasLettingGo({ events }: RecordedRun): boolean {
+function wasReleasingLock({ events }: RecordedRun): boolean {
   const last = events.findLast(({ event }) => event === 'state');
   return last?.event === 'state' && (last.state === 'release' || last.state === 'guest');
 }
 
 /** True if every machine answers and none still has the record of this stop. */
-async function isRecordGone({ cluster }: Console, { run, plan, events }: RecordedRun): Promise<boolean> {
-  const hasRemembered = events.some((event) => event.event === 'state-done' && event.state === 'remember');
-  if (!hasRemembered) return false;
-  const { members } = await openParties(cluster, plan.options);
+async function isRecordGone({ cluster }: RunConsole, { run, plan, events }: RecordedRun): Promise<boolean> {
+  const hasWrittenRecord = events.some((event) => event.event === 'state-done' && event.state === 'remember');
+  if (!hasWrittenRecord) return false;
+  const { members } = await openRunNodes(cluster, plan.options);
   try {
-    const machines = await Promise.all(members.map(stoppedMachine));
+    const machines = await Promise.all(members.map(readStoppedMachine));
     return machines.every(({ record }) => record?.run !== run);
   } catch (error) {
     if (!(error instanceof CliError)) throw error;

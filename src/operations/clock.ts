@@ -1,5 +1,5 @@
 import { setTimeout as wait } from 'node:timers/promises';
-import { forMany } from '../on-abort.js';
+import { allowManyListeners } from '../on-abort.js';
 
 /** The engine's time source; simulated clusters supply their own. */
 export interface Clock {
@@ -12,17 +12,17 @@ export interface Clock {
 }
 
 /**
- * Returns by how many ms a sleep of `ms` from `begun` overran, if the overrun is large: the machine or the process was
+ * Returns by how many ms a sleep of `ms` from `startedAt` overran, if the overrun is large: the machine or the process was
  * suspended. Otherwise 0.
  */
-export function stoodStill(clock: Clock, begun: number, ms: number): number {
-  const more = clock.now() - begun - ms;
-  return more > 10_000 ? more : 0;
+export function suspendedMs(clock: Clock, startedAt: number, ms: number): number {
+  const overrun = clock.now() - startedAt - ms;
+  return overrun > 10_000 ? overrun : 0;
 }
 
 export const systemClock: Clock = {
   now: () => Date.now(),
-  sleep: (ms, signal) => wait(ms, undefined, signal && { signal: forMany(signal) }),
+  sleep: (ms, signal) => wait(ms, undefined, signal && { signal: allowManyListeners(signal) }),
   every: (ms, work) => {
     const timer = setInterval(work, ms).unref();
     return () => clearInterval(timer);

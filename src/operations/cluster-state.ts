@@ -7,23 +7,23 @@ import { type ClusterState, defaultTimeouts } from './state-name.js';
  * Runs a cluster-wide state: announces it in the lock (if still held), performs it and reports it. Wraps failures in
  * Paused; rethrows Locked and Interrupted.
  */
-export async function clusterState(
+export async function runClusterState(
   engine: Engine,
   state: ClusterState,
   perform: (timeout: number) => Promise<void>,
   isLocked = true,
 ): Promise<void> {
   const { clock, stopwatch } = engine;
-  const [begun, waited] = [clock.now(), stopwatch.waited];
+  const [startedAt, waited] = [clock.now(), stopwatch.waited];
   engine.signal.throwIfAborted();
   engine.emit({ event: 'state', state });
   try {
-    const untold = isLocked ? await engine.lock.announce(undefined, state) : undefined;
-    if (untold !== undefined) {
-      engine.emit({ event: 'warning', message: `the cluster lock could not be updated: ${untold}` });
+    const lockProblem = isLocked ? await engine.lock.announce(undefined, state) : undefined;
+    if (lockProblem !== undefined) {
+      engine.emit({ event: 'warning', message: `the cluster lock could not be updated: ${lockProblem}` });
     }
     await perform(engine.plan.options.timeouts[state] ?? defaultTimeouts[state]);
-    const [seconds, awaited] = [(clock.now() - begun) / 1000, stopwatch.waited - waited];
+    const [seconds, awaited] = [(clock.now() - startedAt) / 1000, stopwatch.waited - waited];
     engine.emit({ event: 'state-done', state, seconds, waited: awaited });
   } catch (error) {
     if (error instanceof Interrupted) throw error;

@@ -1,9 +1,9 @@
 import type { Cluster } from '../cluster/cluster.js';
 import type { Clock } from './clock.js';
-import type { Look, RendererKind, Screen } from './progress/renderer.js';
+import type { DisplayStyle, RendererKind, Screen } from './progress/renderer.js';
 
 /** A run's environment outside the cluster: the user, the screen and the local machine. */
-export interface Console {
+export interface RunConsole {
   readonly cluster: Cluster;
   readonly clock: Clock;
   readonly signal: AbortSignal;
@@ -17,7 +17,7 @@ export interface Console {
   readSecret(prompt: string): Promise<string>;
   readonly renderer: RendererKind;
   readonly screen: Screen;
-  readonly look: Look;
+  readonly look: DisplayStyle;
   /** Text for stdout; nothing with --json. */
   print(text: string): void;
   /** Prints the --json output of plan, status and history. */

@@ -1,5 +1,5 @@
 import { CheckFailed } from '../errors.js';
-import { rabbitmqRuns } from '../ssh/as-rabbitmq.js';
+import { wrapAsRabbitmq } from '../ssh/as-rabbitmq.js';
 import { runAsRoot } from '../ssh/as-root.js';
 import type { Member } from './member.js';
 import type { NodeContext } from './node-context.js';
@@ -30,23 +30,23 @@ export function changesSeries(plan: NodePlan, { kind, packages }: RunOptions): b
 export async function prepareDataCopy(context: NodeContext): Promise<void> {
   const { member, engine, timeout } = context;
   const { installedAt } = await member.packages.installed();
-  const argv = ['sh', '-c', prepareScript, 'rabbitctl', copyOf(context), String(installedAt)];
+  const argv = ['sh', '-c', prepareScript, 'rabbitctl', copyPath(context), String(installedAt)];
   const { code, stderr } = await engine.stopwatch.waiting(() =>
     runAsRoot(member.node.host, argv, { deadline: timeout * 1000 }),
   );
   if (code === 0) return;
-  const what = `the data of ${member.name} cannot be marked for a rollback`;
-  throw new CheckFailed(what, { node: member.name, hint: stderr.trim() });
+  const message = `the data of ${member.name} cannot be marked for a rollback`;
+  throw new CheckFailed(message, { node: member.name, hint: stderr.trim() });
 }
 
 /**
  * Copies the data of a stopped node. An existing copy is older and therefore kept. Throws CheckFailed if disk space is
  * short.
  */
-export async function keepData(context: NodeContext): Promise<void> {
+export async function createDataCopy(context: NodeContext): Promise<void> {
   const { plan, engine } = context;
   const limit = engine.plan.options.overrides.includes('small-disk') ? 0 : (plan.diskFreeLimit ?? 0);
-  const { code, stderr } = await asRoot(context, keepScript, context.timeout, [String(Math.ceil(limit / 1024))]);
+  const { code, stderr } = await runCopyScript(context, keepScript, context.timeout, [String(Math.ceil(limit / 1024))]);
   if (code === 0) return;
   throw new CheckFailed(`the data of ${context.member.name} cannot be copied for a rollback`, {
     node: context.member.name,
@@ -69,50 +69,50 @@ export async function isDataKept(
 ): Promise<boolean> {
   const now = await packages.installed();
   const isOld = now.version === installed && installed !== candidate;
-  const argv = ['sh', '-c', keptScript, 'rabbitctl', copyIn(run), isOld ? String(now.installedAt) : ''];
+  const argv = ['sh', '-c', keptScript, 'rabbitctl', copyPathForRun(run), isOld ? String(now.installedAt) : ''];
   return (await runAsRoot(node.host, argv, { deadline: 60_000 })).code === 0;
 }
 
 /** Restores the copy and keeps the new version's data under another name. The broker must be down. Throws CheckFailed. */
 export async function restoreData(context: NodeContext): Promise<void> {
-  const { code, stdout, stderr } = await asRoot(context, restoreScript, context.timeout);
+  const { code, stdout, stderr } = await runCopyScript(context, restoreScript, context.timeout);
   if (code === 0) {
-    const aside = stdout.trim();
-    if (aside !== '')
+    const replacedPath = stdout.trim();
+    if (replacedPath !== '')
       context.note(
-        `its previous data was restored; the replaced data is in ${aside}: remove it once you no longer need it`,
+        `its previous data was restored; the replaced data is in ${replacedPath}: remove it once you no longer need it`,
       );
     return;
   }
   throw new CheckFailed(`the data of ${context.member.name} cannot be restored`, {
     node: context.member.name,
-    hint: `${stderr.trim()}\nThe copy is in ${copyOf(context)}.`,
+    hint: `${stderr.trim()}\nThe copy is in ${copyPath(context)}.`,
   });
 }
 
 /** Deletes the copy: once the new version is up, there is no rollback. */
 export async function dropDataCopy(context: NodeContext): Promise<void> {
-  await asRoot(context, 'rm -rf -- "$1" "$1.unfinished"', 600);
+  await runCopyScript(context, 'rm -rf -- "$1" "$1.unfinished"', 600);
 }
 
 /** Returns the path of the copy, usable or not; undefined if there is none. */
-export async function leftCopy(context: NodeContext): Promise<string | undefined> {
-  return (await asRoot(context, 'test -d "$1"')).code === 0 ? copyOf(context) : undefined;
+export async function findDataCopy(context: NodeContext): Promise<string | undefined> {
+  return (await runCopyScript(context, 'test -d "$1"')).code === 0 ? copyPath(context) : undefined;
 }
 
 /** Returns the commands for restoring the copy manually. */
 export const restoreDataLines = (run: string, node: string): readonly (readonly string[])[] => [
-  ['mv', '/var/lib/rabbitmq/mnesia', `${copyIn(run)}.before`],
+  ['mv', '/var/lib/rabbitmq/mnesia', `${copyPathForRun(run)}.before`],
   ['rm', '-rf', `/var/lib/rabbitmq/Mnesia.${node}`],
-  ['mv', copyIn(run), '/var/lib/rabbitmq/mnesia'],
+  ['mv', copyPathForRun(run), '/var/lib/rabbitmq/mnesia'],
 ];
 
-const copyIn = (run: string): string => `/var/lib/rabbitmq/rabbitctl-${run}`;
-const copyOf = ({ engine }: NodeContext): string => copyIn(engine.run);
+const copyPathForRun = (run: string): string => `/var/lib/rabbitmq/rabbitctl-${run}`;
+const copyPath = ({ engine }: NodeContext): string => copyPathForRun(engine.run);
 
-const asRoot = (context: NodeContext, script: string, seconds = 60, more: readonly string[] = []) =>
+const runCopyScript = (context: NodeContext, script: string, seconds = 60, args: readonly string[] = []) =>
   context.engine.stopwatch.waiting(() =>
-    runAsRoot(context.member.node.host, ['sh', '-c', script, 'rabbitctl', copyOf(context), ...more], {
+    runAsRoot(context.member.node.host, ['sh', '-c', script, 'rabbitctl', copyPath(context), ...args], {
       deadline: seconds * 1000,
     }),
   );
@@ -121,7 +121,7 @@ const keptScript = '[ -d "$1" ] && [ "$(stat -c %Y -- "$1")" != "$2" ]';
 
 const prepareScript = 'rm -rf -- "$1" && cd /var/lib/rabbitmq && touch -c -h -d "@$2" mnesia';
 
-const keepScript = rabbitmqRuns(`
+const keepScript = wrapAsRabbitmq(`
 copy=$1
 [ ! -d "$copy" ] || exit 0
 cd /var/lib/rabbitmq || exit

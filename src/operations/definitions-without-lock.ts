@@ -6,11 +6,11 @@ import { lockParameter, planParameter } from './lock-record.js';
 export function withoutLock(definitions: string): string {
   // Rewrite only if the lock or plan is present; otherwise keep the server's exact text.
   if (!definitions.includes(lockParameter) && !definitions.includes(planParameter)) return definitions;
-  const whole = asRecord(parseJson(definitions, true));
-  const parameters = Array.isArray(whole.global_parameters) ? whole.global_parameters : [];
+  const parsed = asRecord(parseJson(definitions, true));
+  const parameters = Array.isArray(parsed.global_parameters) ? parsed.global_parameters : [];
   const kept = parameters.filter((parameter) => {
     const { name } = asRecord(parameter);
     return name !== lockParameter && name !== planParameter;
   });
-  return printJson({ ...whole, global_parameters: kept });
+  return printJson({ ...parsed, global_parameters: kept });
 }

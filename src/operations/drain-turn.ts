@@ -1,15 +1,15 @@
 import { isDrained } from '../checks/views.js';
 import { CliError } from '../errors.js';
 import type { NodeContext } from './node-context.js';
-import type { Stop, Turn } from './node-turn.js';
+import type { Turn, TurnFailure } from './node-turn.js';
 import type { Step } from './step.js';
 import { awaitMirrors } from './steps/await-mirrors.js';
 import { awaitQuorum } from './steps/await-quorum.js';
 import { drain } from './steps/drain.js';
 import { moveLeaders } from './steps/move-leaders.js';
-import { othersAreWell } from './steps/others-are-well.js';
+import { checkPeersHealthy } from './steps/others-are-well.js';
 import { verifyDrain } from './steps/verify-drain.js';
-import { stateTruths } from './tables/state-truths.js';
+import { nodeConditions } from './tables/state-truths.js';
 
 interface DrainFacts {
   readonly drained: boolean;
@@ -24,7 +24,7 @@ const gate: Step<DrainFacts> = {
   isDone: ({ drained }) => drained,
   perform: async (context) => {
     await context.engine.lock.check();
-    await context.wait(() => othersAreWell(context));
+    await context.wait(() => checkPeersHealthy(context));
   },
 };
 
@@ -40,19 +40,19 @@ export const drainTurn: Turn<DrainFacts> = {
   look: async ({ member, peers }: NodeContext) => ({ drained: await isDrained(member, peers) }),
   isBegun: ({ drained }) => drained,
   touchesIn: 'drain',
-  stopped: howItIs,
+  stopped: describeDrainState,
 };
 
 /** Describes the node's state without reviving it: the operator wants it drained rather than in service. */
-async function howItIs({ context, mark }: Stop<DrainFacts>): Promise<string> {
+async function describeDrainState({ context, mark }: TurnFailure<DrainFacts>): Promise<string> {
   const { state, member, peers } = context;
-  if (state !== 'drain' && state !== 'verify-drain') return stateTruths[state];
+  if (state !== 'drain' && state !== 'verify-drain') return nodeConditions[state];
   try {
-    if (await isDrained(member, peers)) return stateTruths['verify-drain'];
+    if (await isDrained(member, peers)) return nodeConditions['verify-drain'];
     mark('to-do');
     return 'the node is in service and not drained';
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
-    return stateTruths[state];
+    return nodeConditions[state];
   }
 }

@@ -1,14 +1,14 @@
 import type { Cluster } from '../cluster/cluster.js';
 import type { Clock } from './clock.js';
-import type { Happening } from './event.js';
-import type { Member, Parties } from './member.js';
-import type { Closing } from './membership/afterwards.js';
+import type { RunEventBody } from './event.js';
+import type { Member, RunNodes } from './member.js';
+import type { MembershipSummary } from './membership/afterwards.js';
 import type { Plan } from './plan.js';
 import type { ClusterLock } from './run-lock.js';
 import type { Stopwatch } from './stopwatch.js';
 
 /** The context shared by all steps of a run. */
-export interface Engine extends Parties {
+export interface Engine extends RunNodes {
   /** The run's id. */
   readonly run: string;
   readonly plan: Plan;
@@ -18,9 +18,9 @@ export interface Engine extends Parties {
   readonly stopwatch: Stopwatch;
   readonly lock: ClusterLock;
   /** Findings after nodes joined or left, for the final summary. */
-  closing?: Closing;
+  closing?: MembershipSummary;
   /** Displays an event. If it belongs in the journal, writes it there before returning. */
-  emit(happening: Happening): void;
+  emit(body: RunEventBody): void;
   /** True if the user can be prompted: not in a pipeline, not with --yes. */
   readonly person: boolean;
   /** Prompts the user; with --yes the answer is yes. */
@@ -33,5 +33,5 @@ export interface Engine extends Parties {
    * Asks the other members in turn and returns the first answer, to observe a node that is down or drained. Throws the
    * last failure.
    */
-  fromPeers<T>(of: Member, ask: (peer: Member) => Promise<T>): Promise<T>;
+  fromPeers<T>(member: Member, ask: (peer: Member) => Promise<T>): Promise<T>;
 }

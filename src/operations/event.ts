@@ -1,17 +1,17 @@
 import type { Package, PackageChange } from '../ssh/packages/package-manager.js';
-import type { Afterwards } from './membership/afterwards.js';
+import type { FaultTolerance } from './membership/afterwards.js';
 import type { Verdict } from './preflight/verdict.js';
 import type { RunKind } from './run-kind.js';
 import type { RunOptions } from './run-options.js';
 import type { StateName } from './state-name.js';
 
-export type Outcome = 'done' | 'nothing-to-do' | 'blocked' | 'paused' | 'aborted';
+export type RunOutcome = 'done' | 'nothing-to-do' | 'blocked' | 'paused' | 'aborted';
 
 /** A node's progress in a run. */
-export type NodeStanding = 'to-do' | 'half-way' | 'done';
+export type NodeProgress = 'to-do' | 'half-way' | 'done';
 
 /** The body of a run event. With --json each event is one line of stdout. All except `waiting` are also journaled. */
-export type Happening =
+export type RunEventBody =
   | {
       readonly event: 'started';
       readonly kind: RunKind;
@@ -61,21 +61,21 @@ export type Happening =
     }
   | {
       readonly event: 'ended';
-      readonly outcome: Outcome;
+      readonly outcome: RunOutcome;
       /** For a pause: the state in which the run stopped, `canary` or `interrupted`. */
       readonly reason?: string;
       readonly node?: string;
       readonly message: string;
       readonly hint?: string;
-      readonly nodes: Readonly<Record<string, NodeStanding>>;
+      readonly nodes: Readonly<Record<string, NodeProgress>>;
       readonly seconds: number;
       /** The part of `seconds` spent waiting for the cluster; the rest is rabbitctl's own time. */
       readonly waited: number;
       /** After a completed membership change: the current members and the cluster's fault tolerance. */
-      readonly afterwards?: Afterwards;
+      readonly afterwards?: FaultTolerance;
       /** The part of `seconds` during which this machine or process was suspended. */
       readonly asleep?: number;
     };
 
 /** The shape of every event: a stable interface, versioned by `version`. */
-export type RunEvent = { readonly version: 1; readonly time: string; readonly run: string } & Happening;
+export type RunEvent = { readonly version: 1; readonly time: string; readonly run: string } & RunEventBody;

@@ -1,21 +1,21 @@
 import { CliError, Interrupted, Locked } from '../errors.js';
 import type { Engine } from './engine.js';
-import type { NodeStanding, Outcome } from './event.js';
+import type { NodeProgress, RunOutcome } from './event.js';
 import { memberNamed } from './member.js';
-import type { Afterwards } from './membership/afterwards.js';
+import type { FaultTolerance } from './membership/afterwards.js';
 import { Paused } from './paused.js';
 import type { NodePlan } from './plan.js';
 import { procedureOf } from './procedure-of.js';
-import { wordsOf } from './progress/course-text.js';
+import { runTextsOf } from './progress/course-text.js';
 
 /** How a run ended. */
-export interface Ended {
-  readonly outcome: Outcome;
+export interface RunResult {
+  readonly outcome: RunOutcome;
   readonly reason?: string;
   readonly node?: string;
   readonly message: string;
   readonly hint?: string;
-  readonly afterwards?: Afterwards;
+  readonly afterwards?: FaultTolerance;
   /** The error that stopped the run, if any. */
   readonly error?: CliError;
 }
@@ -24,73 +24,78 @@ export interface Ended {
  * Executes a plan from the cluster's current state: initial steps, each node's turn, final steps. The lock must already
  * be held. Returns a CliError as an outcome instead of throwing it.
  */
-export async function execute(engine: Engine, resumed: boolean): Promise<Ended> {
+export async function execute(engine: Engine, resumed: boolean): Promise<RunResult> {
   const { plan, emit } = engine;
   const { kind, target } = plan.options;
-  const standing = new Map<string, NodeStanding>(plan.nodes.map(({ name, standing }) => [name, standing]));
+  const progress = new Map<string, NodeProgress>(plan.nodes.map(({ name, standing }) => [name, standing]));
   emit({
     event: 'started',
     ...{ kind, cluster: plan.cluster, nodes: plan.nodes.map(({ name }) => name), resumed },
     ...(target !== undefined && { target }),
   });
-  const ended = await attempt(engine, standing, resumed);
-  const { error: _, ...told } = ended;
+  const ended = await runProcedure(engine, progress, resumed);
+  const { error: _, ...fields } = ended;
   const { seconds, waited, asleep } = engine.stopwatch;
-  const nodes = Object.fromEntries(standing);
-  emit({ event: 'ended', ...told, nodes, seconds, waited, ...(asleep > 0 && { asleep }) });
+  const nodes = Object.fromEntries(progress);
+  emit({ event: 'ended', ...fields, nodes, seconds, waited, ...(asleep > 0 && { asleep }) });
   return ended;
 }
 
-async function attempt(engine: Engine, standing: Map<string, NodeStanding>, resumed: boolean): Promise<Ended> {
+async function runProcedure(engine: Engine, progress: Map<string, NodeProgress>, resumed: boolean): Promise<RunResult> {
   try {
     const { plan } = engine;
     const { inOrder, before, after } = procedureOf(plan.options.kind);
-    const nodes = resumed && inOrder !== undefined ? await inOrder(engine, standing) : plan.nodes;
+    const nodes = resumed && inOrder !== undefined ? await inOrder(engine, progress) : plan.nodes;
     // Handle out-of-service nodes first: they must not wait for the preparation of the others.
-    const out = resumed && inOrder !== undefined ? nodes.filter(({ name }) => standing.get(name) === 'half-way') : [];
-    await takeNodes(engine, out, standing);
+    const outOfService =
+      resumed && inOrder !== undefined ? nodes.filter(({ name }) => progress.get(name) === 'half-way') : [];
+    await runTurns(engine, outOfService, progress);
     await before(engine);
-    const others = nodes.filter((node) => !out.includes(node));
-    await takeNodes(engine, others, standing);
+    const others = nodes.filter((node) => !outOfService.includes(node));
+    await runTurns(engine, others, progress);
     await after(engine);
     const { closing } = engine;
     return {
-      ...{ outcome: 'done', ...wordsOf(plan.options.kind).done(plan, closing) },
+      ...{ outcome: 'done', ...runTextsOf(plan.options.kind).done(plan, closing) },
       ...(closing !== undefined && { afterwards: closing.afterwards }),
     };
   } catch (error) {
-    return stopped(engine, error);
+    return pauseRun(engine, error);
   }
 }
 
-async function takeNodes(
+async function runTurns(
   engine: Engine,
   nodes: readonly NodePlan[],
-  standing: Map<string, NodeStanding>,
+  progress: Map<string, NodeProgress>,
 ): Promise<void> {
   const { emit, plan } = engine;
   const { takeTurn } = procedureOf(plan.options.kind);
-  const doneBefore = [...standing.values()].filter((value) => value === 'done').length;
+  const doneBefore = [...progress.values()].filter((value) => value === 'done').length;
   for (const node of nodes) {
-    if (standing.get(node.name) === 'done') {
+    if (progress.get(node.name) === 'done') {
       emit({ event: 'node-done', node: node.name, seconds: 0, already: true });
       continue;
     }
     const member = memberNamed(engine, node.name);
     if (member === undefined) throw new Paused('gate', `${node.name} is no longer a member`, { node: node.name });
-    await takeTurn(engine, member, node, (now) => standing.set(node.name, now));
-    await canary(engine, standing, doneBefore);
+    await takeTurn(engine, member, node, (now) => progress.set(node.name, now));
+    await pauseAfterCanary(engine, progress, doneBefore);
   }
 }
 
 /** Pauses for the operator after the canary nodes. A run resumed past that point does not ask again. */
-async function canary(engine: Engine, standing: Map<string, NodeStanding>, doneBefore: number): Promise<void> {
+async function pauseAfterCanary(
+  engine: Engine,
+  progress: Map<string, NodeProgress>,
+  doneBefore: number,
+): Promise<void> {
   const { alreadyDone = 0, options } = engine.plan;
   const { canary: count } = options;
-  const done = [...standing.values()].filter((value) => value === 'done').length;
+  const done = [...progress.values()].filter((value) => value === 'done').length;
   const turns = done - alreadyDone;
-  if (count === undefined || turns !== count || doneBefore - alreadyDone >= count || done === standing.size) return;
-  const question = `${done} of ${standing.size} nodes ${done === 1 ? 'is' : 'are'} done. Continue with the others?`;
+  if (count === undefined || turns !== count || doneBefore - alreadyDone >= count || done === progress.size) return;
+  const question = `${done} of ${progress.size} nodes ${done === 1 ? 'is' : 'are'} done. Continue with the others?`;
   // --yes does not answer this prompt: the operator asked for the pause to inspect the cluster.
   if (!engine.person || !(await engine.confirm(question))) {
     throw new Paused('canary', `stopped after ${turns} node${turns === 1 ? '' : 's'}, as requested`);
@@ -98,7 +103,7 @@ async function canary(engine: Engine, standing: Map<string, NodeStanding>, doneB
 }
 
 /** Whatever stopped the run, the lock stays in the cluster, marked as paused. */
-async function stopped(engine: Engine, error: unknown): Promise<Ended> {
+async function pauseRun(engine: Engine, error: unknown): Promise<RunResult> {
   if (!(error instanceof CliError) && !engine.signal.aborted) {
     engine.lock.drop();
     throw error;

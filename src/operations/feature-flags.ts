@@ -9,38 +9,38 @@ import { waitUntil } from './wait-until.js';
  */
 export async function enableFlags(engine: Engine, timeout: number): Promise<void> {
   const { options } = engine.plan;
-  const off = await flagsOff(engine);
-  const stable = off
+  const disabled = await listDisabledFlags(engine);
+  const stable = disabled
     .filter(({ name, stability }) => stability === 'stable' && name !== 'khepri_db')
     .map(({ name }) => name);
-  if (stable.length > 0 && (await wanted(engine, stable))) {
+  if (stable.length > 0 && (await shouldEnable(engine, stable))) {
     for (const name of stable) await enable(engine, name, timeout);
   }
-  const khepri = off.find(({ name }) => name === 'khepri_db');
+  const khepri = disabled.find(({ name }) => name === 'khepri_db');
   if (khepri === undefined || (khepri.stability !== 'stable' && !options.khepri)) return;
   if (options.khepri || (options.featureFlags === 'ask' && engine.person && (await engine.confirm(khepriQuestion)))) {
     await enable(engine, 'khepri_db', timeout);
-  } else stayOff(engine, ['khepri_db']);
+  } else warnLeftDisabled(engine, ['khepri_db']);
 }
 
 const khepriQuestion =
   'khepri_db moves all metadata from Mnesia to Khepri, cannot be undone, and needs every node. Back up first. Enable it now?';
 
-async function wanted(engine: Engine, names: readonly string[]): Promise<boolean> {
+async function shouldEnable(engine: Engine, names: readonly string[]): Promise<boolean> {
   const { featureFlags } = engine.plan.options;
   if (featureFlags === 'enable') return true;
   const question = `These feature flags are disabled, and enabling them cannot be undone:\n  ${names.join('\n  ')}\nEnable them?`;
   if (featureFlags === 'ask' && (await engine.confirm(question))) return true;
-  stayOff(engine, names);
+  warnLeftDisabled(engine, names);
   return false;
 }
 
-function stayOff(engine: Engine, names: readonly string[]): void {
+function warnLeftDisabled(engine: Engine, names: readonly string[]): void {
   const message = `feature flags left disabled: ${names.join(', ')}. To enable one later: ${commandToType('enable_feature_flag', ['NAME'])}`;
   engine.emit({ event: 'warning', message });
 }
 
-async function flagsOff({ cluster }: Engine) {
+async function listDisabledFlags({ cluster }: Engine) {
   return (await listFeatureFlags(cluster.api)).flatMap(({ name, state, stability }) =>
     name !== undefined && state === 'disabled' ? [{ name, stability }] : [],
   );

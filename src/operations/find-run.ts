@@ -13,9 +13,9 @@ export function unfinishedRun(
   { cluster, members }: { readonly cluster: string; readonly members: readonly string[] },
 ): RecordedRun | undefined {
   // A stop supersedes an unfinished start, and vice versa.
-  const isAlike = ({ options }: Plan) => options.kind === kind || (mayBeStopped(kind) && mayBeStopped(options.kind));
-  const last = runsOf(state, cluster, members).findLast(({ plan }) => isAlike(plan) && !isDataRestore(plan));
-  return last?.plan.options.kind === kind && !isOver(last) ? last : undefined;
+  const isSameKind = ({ options }: Plan) => options.kind === kind || (mayBeStopped(kind) && mayBeStopped(options.kind));
+  const last = runsOf(state, cluster, members).findLast(({ plan }) => isSameKind(plan) && !isDataRestore(plan));
+  return last?.plan.options.kind === kind && !isFinished(last) ? last : undefined;
 }
 
 /** A data restore has no lock and no turn to resume: repeating the command detects the finished work. */
@@ -27,7 +27,7 @@ export function runsOf(state: string, cluster: string, members: readonly string[
 }
 
 /** Throws CheckFailed because there is no run to continue. */
-export function noRun(kind: RunKind, hint: string): never {
+export function throwNoRun(kind: RunKind, hint: string): never {
   throw new CheckFailed(`there is no unfinished ${commandOf[kind]} of this cluster`, { hint });
 }
 
@@ -36,7 +36,7 @@ function isOfCluster({ plan }: RecordedRun, cluster: string, members: readonly s
   return members.length === 0 ? plan.cluster === cluster : plan.members.some((name) => members.includes(name));
 }
 
-function isOver({ events }: RecordedRun): boolean {
+function isFinished({ events }: RecordedRun): boolean {
   const last = events.findLast(({ event }) => event === 'ended');
   return last?.event === 'ended' && last.outcome !== 'paused';
 }

@@ -1,40 +1,40 @@
 import { viewFrom } from '../checks/views.js';
 import { CliError } from '../errors.js';
 import type { Engine } from './engine.js';
-import type { NodeStanding } from './event.js';
+import type { NodeProgress } from './event.js';
 import type { Member } from './member.js';
 import { nodeContext } from './node-context.js';
-import { lookAt } from './node-facts.js';
+import { inspectNode } from './node-facts.js';
 import type { NodePlan } from './plan.js';
 
 /**
  * Orders the nodes of a resumed run with out-of-service nodes first, because no other turn can finish while they are
- * out. Inspects the nodes, since a run that was taken over has no local journal. Updates `standing`; a node in an
+ * out. Inspects the nodes, since a run that was taken over has no local journal. Updates `progress`; a node in an
  * unknown state counts as half-way.
  */
-export async function halfWayFirst(engine: Engine, standing: Map<string, NodeStanding>): Promise<readonly NodePlan[]> {
+export async function halfWayFirst(engine: Engine, progress: Map<string, NodeProgress>): Promise<readonly NodePlan[]> {
   const { plan, members } = engine;
-  const out = new Set<string>();
+  const outOfService = new Set<string>();
   const look = async (node: NodePlan): Promise<void> => {
     const member = members.find(({ name }) => name === node.name);
-    if (member === undefined || standing.get(node.name) === 'done') return;
-    const seen = await lookFrom(engine, member, node);
-    standing.set(node.name, seen === 'in service' ? 'to-do' : 'half-way');
-    if (seen === 'out') out.add(node.name);
+    if (member === undefined || progress.get(node.name) === 'done') return;
+    const seen = await observeNode(engine, member, node);
+    progress.set(node.name, seen === 'in service' ? 'to-do' : 'half-way');
+    if (seen === 'out') outOfService.add(node.name);
   };
   await Promise.all(plan.nodes.map(look));
-  return plan.nodes.toSorted((one, other) => Number(out.has(other.name)) - Number(out.has(one.name)));
+  return plan.nodes.toSorted((one, other) => Number(outOfService.has(other.name)) - Number(outOfService.has(one.name)));
 }
 
 /** Gets a node's state from its machine or, if that is unreachable, from its peers. Returns undefined if unknown. */
-async function lookFrom(
+async function observeNode(
   engine: Engine,
   member: Member,
   node: NodePlan,
 ): Promise<'in service' | 'replaced' | 'out' | undefined> {
-  const answers = [
+  const probes = [
     async () => {
-      const { phase, drained } = await lookAt(nodeContext(engine, member, node, 'gate'));
+      const { phase, drained } = await inspectNode(nodeContext(engine, member, node, 'gate'));
       if (phase === 'untouched') return 'in service';
       return phase === 'replaced' && !drained ? 'replaced' : 'out';
     },
@@ -44,9 +44,9 @@ async function lookFrom(
       return view?.running === false || view?.drained ? 'out' : undefined;
     },
   ] as const;
-  for (const answer of answers) {
+  for (const probe of probes) {
     try {
-      return await answer();
+      return await probe();
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
     }

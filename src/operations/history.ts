@@ -1,12 +1,12 @@
 import { CheckFailed } from '../errors.js';
 import type { Result } from '../format/result.js';
-import type { Console } from './console.js';
+import type { RunConsole } from './console.js';
 import { runsOf } from './find-run.js';
 import { historyColumns, historyRows } from './progress/history-text.js';
 import { runReport, runReportJson, runReportText } from './progress/report-text.js';
 
 /** Lists the locally recorded runs of this cluster, or the steps of one run on each node. Contacts no node. */
-export function history(console: Console, run: string | undefined, json: boolean): Result {
+export function history(console: RunConsole, run: string | undefined, json: boolean): Result {
   const names = console.cluster.nodes.map(({ name }) => name).filter((name) => name.includes('@'));
   const runs = runsOf(console.stateDirectory, console.cluster.name, names);
   if (run === undefined) return { kind: 'rows', columns: historyColumns, rows: historyRows(runs), streamed: false };

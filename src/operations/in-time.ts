@@ -2,15 +2,15 @@ import { TimedOut } from '../errors.js';
 import type { Clock } from './clock.js';
 
 /** Awaits `work` for at most `seconds`, then throws TimedOut. The work may keep running. */
-export async function inTime<T>(clock: Clock, seconds: number, work: Promise<T>): Promise<T> {
-  const over = new AbortController();
-  const late = clock.sleep(seconds * 1000, over.signal).then(() => {
+export async function withTimeLimit<T>(clock: Clock, seconds: number, work: Promise<T>): Promise<T> {
+  const finished = new AbortController();
+  const expiry = clock.sleep(seconds * 1000, finished.signal).then(() => {
     throw new TimedOut(`timed out after ${seconds} s`);
   });
-  late.catch(() => {});
+  expiry.catch(() => {});
   try {
-    return await Promise.race([work, late]);
+    return await Promise.race([work, expiry]);
   } finally {
-    over.abort();
+    finished.abort();
   }
 }

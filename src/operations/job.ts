@@ -17,7 +17,7 @@ export function jobName({ run, plan }: Pick<Engine, 'run' | 'plan'>, job: Job, n
 }
 
 /** Resolves to true if a job may start now, otherwise to the reason. */
-export type MayBegin = (context: NodeContext) => Promise<true | string>;
+export type JobPrecondition = (context: NodeContext) => Promise<true | string>;
 
 /**
  * Starts a job, or finds the one from an earlier attempt, and waits for it to end. Calls `mayBegin` just before
@@ -29,12 +29,12 @@ export async function runJob(
   context: NodeContext,
   job: Job,
   argv: readonly string[],
-  mayBegin: MayBegin = async () => true,
+  mayBegin: JobPrecondition = async () => true,
   isRunning = false,
 ): Promise<void> {
   const { member, engine } = context;
   const name = jobName(engine, job, member.name);
-  const begin = beginner(context, name, argv, mayBegin, isRunning);
+  const begin = jobStarter(context, name, argv, mayBegin, isRunning);
   let code: number | undefined;
   await context.wait(
     async () => {
@@ -46,10 +46,10 @@ export async function runJob(
     { every: 1000, helps: (error) => error instanceof Unavailable || error instanceof TimedOut },
   );
   if (code === 0) return;
-  const said = await member.launcher.output(name);
+  const output = await member.launcher.output(name);
   throw new CheckFailed(`${job} failed on ${member.name} with code ${code ?? 1}`, {
     node: member.name,
-    ...(said !== '' && { hint: said }),
+    ...(output !== '' && { hint: output }),
   });
 }
 
@@ -57,19 +57,25 @@ export async function runJob(
  * Returns a function that starts the job at most once. It asks the machine, because a dropped connection does not show
  * whether the job started.
  */
-function beginner(context: NodeContext, name: string, argv: readonly string[], mayBegin: MayBegin, isRunning: boolean) {
+function jobStarter(
+  context: NodeContext,
+  name: string,
+  argv: readonly string[],
+  mayBegin: JobPrecondition,
+  isRunning: boolean,
+) {
   const { launcher } = context.member;
   let [tried, sent, begun] = [false, isRunning, false];
   return async (): Promise<void> => {
     if (begun) return;
-    const again = tried;
+    const isRetry = tried;
     tried = true;
     const { state } = await launcher.state(name);
     if (state !== 'running' && !(sent && state !== 'absent')) {
       // A finished job belongs to an earlier attempt and must not be mistaken for this one.
       if (state !== 'absent') await launcher.clear(name);
-      if (again) await context.engine.lock.check();
-      await demand(context, mayBegin);
+      if (isRetry) await context.engine.lock.check();
+      await assertPrecondition(context, mayBegin);
       sent = true;
       await launcher.begin(name, argv);
     }
@@ -77,7 +83,7 @@ function beginner(context: NodeContext, name: string, argv: readonly string[], m
   };
 }
 
-async function demand(context: NodeContext, mayBegin: MayBegin): Promise<void> {
+async function assertPrecondition(context: NodeContext, mayBegin: JobPrecondition): Promise<void> {
   const { member, state } = context;
   const answer = await mayBegin(context).catch((error: unknown) => {
     if (error instanceof CliError) return error.message;

@@ -12,7 +12,7 @@ import {
 import { join } from 'node:path';
 import { FileError } from '../errors.js';
 import { fileError } from '../file-error.js';
-import { makeFolder } from '../make-folder.js';
+import { makePrivateDirectory } from '../make-folder.js';
 import type { RunEvent } from './event.js';
 import { runDirectory } from './places.js';
 import type { Plan } from './plan.js';
@@ -37,9 +37,10 @@ export class Journal {
   constructor(state: string, run: string, plan: Plan) {
     this.directory = runDirectory(state, run);
     const journal = join(this.directory, journalFile);
-    this.#file = writing(journal, () => {
-      makeFolder(this.directory);
-      if (!existsSync(join(this.directory, planFile))) writeWhole(join(this.directory, planFile), JSON.stringify(plan));
+    this.#file = withFileError(journal, () => {
+      makePrivateDirectory(this.directory);
+      if (!existsSync(join(this.directory, planFile)))
+        writeAtomically(join(this.directory, planFile), JSON.stringify(plan));
       const isTorn = existsSync(journal) && !/(^|\n)$/.test(readFileSync(journal, 'utf8'));
       const file = openSync(journal, 'a', 0o600);
       // A partial line left by a crash must not corrupt the next event.
@@ -50,13 +51,13 @@ export class Journal {
 
   /** Throws FileError. */
   write(event: RunEvent): void {
-    const way =
+    const hint =
       'Free up disk space or fix the file. The run has already started: continue it with the resume subcommand.';
     const append = () => {
       writeSync(this.#file, `${JSON.stringify(event)}\n`);
       fsyncSync(this.#file);
     };
-    writing(join(this.directory, journalFile), append, way);
+    withFileError(join(this.directory, journalFile), append, hint);
   }
 
   close(): void {
@@ -82,11 +83,11 @@ function readRun(state: string, run: string): RecordedRun {
   const plan = JSON.parse(readFileSync(join(directory, planFile), 'utf8')) as Plan;
   const journal = join(directory, journalFile);
   const lines = existsSync(journal) ? readFileSync(journal, 'utf8').split('\n') : [];
-  return { run, directory, plan, events: lines.flatMap(eventOf) };
+  return { run, directory, plan, events: lines.flatMap(parseEvent) };
 }
 
 /** A crash may have truncated the last line. */
-function eventOf(line: string): RunEvent[] {
+function parseEvent(line: string): RunEvent[] {
   try {
     return line === '' ? [] : [JSON.parse(line) as RunEvent];
   } catch {
@@ -94,7 +95,7 @@ function eventOf(line: string): RunEvent[] {
   }
 }
 
-function writing<T>(file: string, work: () => T, hint?: string): T {
+function withFileError<T>(file: string, work: () => T, hint?: string): T {
   try {
     return work();
   } catch (cause) {
@@ -105,7 +106,7 @@ function writing<T>(file: string, work: () => T, hint?: string): T {
 }
 
 /** Writes a file atomically. */
-function writeWhole(file: string, text: string): void {
+function writeAtomically(file: string, text: string): void {
   const unfinished = `${file}.${process.pid}`;
   writeFileSync(unfinished, text, { mode: 0o600 });
   const written = openSync(unfinished, 'r');

@@ -10,11 +10,11 @@ import { membershipStates, type NodeState, nodeStates } from './state-name.js';
  */
 export function withProgress(plan: Plan, recorded: RecordedRun | undefined, held: LockRecord | undefined): Plan {
   const events = recorded?.events ?? [];
-  const nodesOf = (isOne: (event: (typeof events)[number]) => boolean): ReadonlySet<string | undefined> =>
-    new Set(events.filter(isOne).map((event) => ('node' in event ? event.node : undefined)));
+  const nodesOf = (matches: (event: (typeof events)[number]) => boolean): ReadonlySet<string | undefined> =>
+    new Set(events.filter(matches).map((event) => ('node' in event ? event.node : undefined)));
   const done = nodesOf(({ event }) => event === 'node-done');
-  const begun = nodesOf((event) => event.event === 'state' && mayBeOut.has(event.state));
-  const booted = nodesOf((event) => event.event === 'state-done' && event.state === proofOfBoot(plan.options));
+  const begun = nodesOf((event) => event.event === 'state' && outOfServiceStates.has(event.state));
+  const booted = nodesOf((event) => event.event === 'state-done' && event.state === stateProvingBoot(plan.options));
   const up = new Set([...done, ...booted, ...(held?.up ?? [])]);
   const nodes = plan.nodes.map((node): NodePlan => {
     const { name } = node;
@@ -28,7 +28,11 @@ export function withProgress(plan: Plan, recorded: RecordedRun | undefined, held
  * Returns the state whose end proves that the broker is up. A package's unit finishes starting only then; a custom
  * start command gives no such guarantee.
  */
-export const proofOfBoot = ({ packages }: RunOptions): NodeState => (packages === 'command' ? 'await-boot' : 'start');
+export const stateProvingBoot = ({ packages }: RunOptions): NodeState =>
+  packages === 'command' ? 'await-boot' : 'start';
 
 /** The states in which a node may be out of service. */
-const mayBeOut: ReadonlySet<string> = new Set([...nodeStates.slice(nodeStates.indexOf('drain')), ...membershipStates]);
+const outOfServiceStates: ReadonlySet<string> = new Set([
+  ...nodeStates.slice(nodeStates.indexOf('drain')),
+  ...membershipStates,
+]);

@@ -24,7 +24,7 @@ export interface LockRecord {
 }
 
 /** Heartbeat interval in ms. */
-export const beatEvery = 10_000;
+export const heartbeatIntervalMs = 10_000;
 
 export const lockParameter = 'rabbitctl_lock';
 export const planParameter = 'rabbitctl_plan';
@@ -42,14 +42,14 @@ export function lockRecordOf(value: unknown, members: readonly string[]): LockRe
 }
 
 /** `deploy on bastion (process 4711), since 12:03:41, last seen 12:05:02, at rabbit@mq2: drain`. */
-export function whoHolds(record: LockRecord): string {
+export function describeLockHolder(record: LockRecord): string {
   const { owner, started, heartbeat, node, state, paused } = record;
   const place = node === undefined ? (state ?? 'the beginning') : `${node}: ${state}`;
   return `${owner.user} on ${owner.host} (process ${owner.pid}), since ${started}, last seen ${heartbeat}, ${paused ? 'paused' : 'running'} at ${place}`;
 }
 
 /** Where a run is, as its lock shows it. */
-interface Place {
+interface RunPosition {
   readonly kind: RunKind;
   readonly node?: string | undefined;
   readonly state?: string | undefined;
@@ -60,12 +60,12 @@ interface Place {
  * final steps need all nodes. Before the first turn, the lock does not show which node an earlier attempt left
  * half-done.
  */
-export function mayStartBeside({ kind, node, state = '' }: Place, name: string): boolean {
+export function mayStartDuringRun({ kind, node, state = '' }: RunPosition, name: string): boolean {
   if (mayBeStopped(kind) || kind === 'restore') return false;
-  return node === undefined ? !changesMembers(kind) && needsAll.has(state) : node !== name;
+  return node === undefined ? !changesMembers(kind) && statesNeedingAllNodes.has(state) : node !== name;
 }
 
-const needsAll: ReadonlySet<string> = new Set<StateName>(['flags', 'rebalance', 'verify']);
+const statesNeedingAllNodes: ReadonlySet<string> = new Set<StateName>(['flags', 'rebalance', 'verify']);
 
 /** True if the owner ran on this machine and its process has exited. */
 export function isDeadHere({ owner }: LockRecord): boolean {

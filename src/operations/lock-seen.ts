@@ -4,12 +4,12 @@ import type { Cluster } from '../cluster/cluster.js';
 import { Unavailable } from '../errors.js';
 import { type LockRecord, lockParameter, lockRecordOf } from './lock-record.js';
 import { mayBeStopped, type RunKind } from './run-kind.js';
-import { isSilence } from './stopping/is-silence.js';
-import { membersThoughStopped } from './stopping/members-though-stopped.js';
+import { mayBeUnreachable } from './stopping/is-silence.js';
+import { discoverMembers } from './stopping/members-though-stopped.js';
 import { isRestoredLock } from './stopping/restored-lock.js';
 
 /** The cluster's members and its lock, if held. */
-export interface LockSeen {
+export interface LockSnapshot {
   readonly names: readonly string[];
   readonly held: LockRecord | undefined;
 }
@@ -18,34 +18,34 @@ export interface LockSeen {
  * Reads the cluster lock. If the operation allows a stopped cluster and no node answers, reports no lock. Otherwise
  * throws API errors.
  */
-export async function seeLock(cluster: Cluster, kind: RunKind): Promise<LockSeen> {
+export async function readClusterLock(cluster: Cluster, kind: RunKind): Promise<LockSnapshot> {
   if (!mayBeStopped(kind)) {
     const [value, members] = await Promise.all([
       getGlobalParameter(cluster.api, lockParameter),
       cluster.members(),
-    ]).catch(nobodyAnswers);
+    ]).catch(rethrowWithStartHint);
     const names = members.map(({ name }) => name);
     return { names, held: lockRecordOf(value, names) };
   }
-  const names = await membersThoughStopped(cluster);
+  const names = await discoverMembers(cluster);
   try {
     const held = lockRecordOf(await getGlobalParameter(cluster.api, lockParameter), names);
     if (kind !== 'start-cluster' || held?.kind !== 'backup') return { names, held };
-    const asked = (await cluster.named(names)).map((node) => ({ name: node.name, node }));
-    return { names, held: (await isRestoredLock(held, asked)) ? undefined : held };
+    const members = (await cluster.named(names)).map((node) => ({ name: node.name, node }));
+    return { names, held: (await isRestoredLock(held, members)) ? undefined : held };
   } catch (error) {
-    if (!isSilence(error)) throw error;
+    if (!mayBeUnreachable(error)) throw error;
     return { names, held: undefined };
   }
 }
 
 /** If all nodes are down, the lock cannot be read: adds a hint to start them. */
-function nobodyAnswers(error: unknown): never {
+function rethrowWithStartHint(error: unknown): never {
   if (!(error instanceof Unavailable)) throw error;
   const { message, hint, node, reached } = error;
-  const way = `If all nodes are down, start them before you retry: ${commandToType('start-cluster')}`;
+  const startHint = `If all nodes are down, start them before you retry: ${commandToType('start-cluster')}`;
   throw new Unavailable(message, {
-    ...{ hint: hint === undefined ? way : `${hint}\n${way}`, reached, cause: error },
+    ...{ hint: hint === undefined ? startHint : `${hint}\n${startHint}`, reached, cause: error },
     ...(node !== undefined && { node }),
   });
 }

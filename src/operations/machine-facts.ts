@@ -10,9 +10,9 @@ type MachineFacts = Required<Pick<MemberSurvey, 'files' | 'disk'>>;
  * Reads the broker's settings and disk space in one round trip. Uses the paths that the node reports, or the packages'
  * defaults. Throws the errors of `runAsRoot`.
  */
-export async function machineFacts({ node, name }: Member, own: ClusterNode = {}): Promise<MachineFacts> {
-  const directory = own.db_dir ?? '/var/lib/rabbitmq/mnesia';
-  const argv = ['sh', '-c', script, 'rabbitctl', directory, ...(own.config_files ?? [])];
+export async function machineFacts({ node, name }: Member, nodeInfo: ClusterNode = {}): Promise<MachineFacts> {
+  const directory = nodeInfo.db_dir ?? '/var/lib/rabbitmq/mnesia';
+  const argv = ['sh', '-c', script, 'rabbitctl', directory, ...(nodeInfo.config_files ?? [])];
   const { stdout, stderr, code } = await runAsRoot(node.host, argv, { deadline: 60_000 });
   if (code !== 0) throw new CheckFailed(`the settings of ${name} cannot be read`, { node: name, hint: stderr.trim() });
   const [, conf = '', terms = '', plugins = '', data = '', free = '', freeForPackages = '', place, usual = ''] =
@@ -20,13 +20,13 @@ export async function machineFacts({ node, name }: Member, own: ClusterNode = {}
   return {
     files: {
       ...{ 'rabbitmq.conf': conf, 'advanced.config': terms },
-      enabled_plugins: own.enabled_plugins?.join('\n') ?? plugins,
+      enabled_plugins: nodeInfo.enabled_plugins?.join('\n') ?? plugins,
     },
     disk: {
       data: data.trim() === '' ? undefined : bytes(data),
       ...{ free: bytes(free), freeForPackages: bytes(freeForPackages) },
-      ...(own.disk_free_limit !== undefined && { freeLimit: own.disk_free_limit }),
-      isHere: own.db_dir === undefined || place === undefined ? undefined : place.trim() === 'here',
+      ...(nodeInfo.disk_free_limit !== undefined && { freeLimit: nodeInfo.disk_free_limit }),
+      isHere: nodeInfo.db_dir === undefined || place === undefined ? undefined : place.trim() === 'here',
       canBeKept: usual.trim() === 'usual',
     },
   };

@@ -3,7 +3,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Locked } from '../errors.js';
 import { fileError } from '../file-error.js';
-import { makeFolder } from '../make-folder.js';
+import { makePrivateDirectory } from '../make-folder.js';
 
 /**
  * The local part of the lock: prevents one user from starting two runs on a cluster. Uses one file per member, named
@@ -15,12 +15,12 @@ export class MachineLock {
   /** Locks each member, or the cluster name if the members are unknown. Throws Locked if a live process holds any of them. */
   constructor(state: string, cluster: string, members: readonly string[]) {
     const directory = join(state, 'locks');
-    makeFolder(directory);
+    makePrivateDirectory(directory);
     // Lock in sorted order, so that one of two concurrent processes gets all files.
     for (const name of members.length === 0 ? [cluster] : members.toSorted().map((member) => `${cluster} ${member}`)) {
       const file = join(directory, `${fileName(name)}.lock`);
       try {
-        take(file, cluster);
+        acquireLockFile(file, cluster);
       } catch (error) {
         this.release();
         throw error;
@@ -40,10 +40,10 @@ function fileName(name: string): string {
   return encoded.length < 200 ? encoded : createHash('sha256').update(name).digest('hex');
 }
 
-function take(file: string, cluster: string): void {
+function acquireLockFile(file: string, cluster: string): void {
   if (tryWrite(file)) return;
   const holder = readHolder(file);
-  if (holder !== undefined && startOf(holder.pid) === holder.start) {
+  if (holder !== undefined && processStartTime(holder.pid) === holder.start) {
     throw new Locked(`another rabbitctl (your process ${holder.pid}) is working on ${cluster}`, {
       hint: 'Wait for it to finish, or stop it and resume the run.',
     });
@@ -54,7 +54,7 @@ function take(file: string, cluster: string): void {
 
 function tryWrite(file: string): boolean {
   try {
-    const text = JSON.stringify({ pid: process.pid, start: startOf(process.pid) });
+    const text = JSON.stringify({ pid: process.pid, start: processStartTime(process.pid) });
     writeFileSync(file, text, { flag: 'wx', mode: 0o600 });
     return true;
   } catch (error) {
@@ -73,7 +73,7 @@ function readHolder(file: string): { pid: number; start: string } | undefined {
 }
 
 /** Returns the process start time on Linux, to detect reused ids. Elsewhere returns only whether the process is alive. */
-function startOf(pid: number): string {
+function processStartTime(pid: number): string {
   try {
     return readFileSync(`/proc/${pid}/stat`, 'utf8').replace(/.*\) /s, '').split(' ')[19] ?? '';
   } catch {

@@ -2,23 +2,27 @@ import type { Cluster } from '../cluster/cluster.js';
 import { matchingNode } from '../config/node-name.js';
 import { UsageError } from '../errors.js';
 import { nearest } from '../nearest.js';
-import type { NodeStanding } from './event.js';
+import type { NodeProgress } from './event.js';
 import type { Member } from './member.js';
-import { standingOf } from './node-standing.js';
+import { initialProgress } from './node-standing.js';
 import type { NodePlan } from './plan.js';
 import { preflight, rollingChecks } from './preflight/preflight.js';
 import type { Check } from './preflight/verdict.js';
-import type { Planned } from './procedure.js';
+import type { PlanResult } from './procedure.js';
 import type { RunOptions } from './run-options.js';
 import type { MemberSurvey, Survey } from './survey.js';
 import { takeBaseline } from './take-baseline.js';
 import { takeSurvey } from './take-survey.js';
 
 /** How to evaluate a plan. The defaults are those of upgrades and restarts. */
-export interface Judgement {
+export interface PlanRules {
   readonly checks?: Readonly<Record<string, Check>>;
   /** Returns a node's progress before the run starts. */
-  readonly standing?: (of: MemberSurvey, options: RunOptions, survey: Survey) => NodeStanding | Promise<NodeStanding>;
+  readonly standing?: (
+    surveyed: MemberSurvey,
+    options: RunOptions,
+    survey: Survey,
+  ) => NodeProgress | Promise<NodeProgress>;
 }
 
 /**
@@ -28,10 +32,10 @@ export interface Judgement {
 export async function makePlan(
   cluster: Cluster,
   members: readonly Member[],
-  asked: RunOptions,
-  { checks = rollingChecks, standing = standingOf }: Judgement = {},
-): Promise<Planned> {
-  const options = withFullNames(members, asked);
+  requested: RunOptions,
+  { checks = rollingChecks, standing = initialProgress }: PlanRules = {},
+): Promise<PlanResult> {
+  const options = withFullNames(members, requested);
   const chosen = new Set(options.nodes ?? members.map(({ name }) => name));
   const survey = await takeSurvey(cluster, members, options);
   const turns = survey.members.filter(({ name }) => chosen.has(name));
@@ -39,12 +43,12 @@ export async function makePlan(
     preflight(survey, options, checks),
     // If the baseline is unavailable, the checks report the cause.
     takeBaseline(cluster, members).catch(() => undefined),
-    Promise.all(turns.map((of) => standing(of, options, survey))),
+    Promise.all(turns.map((surveyed) => standing(surveyed, options, survey))),
   ]);
   const leaders = leadersByNode(survey);
   const nodes = turns
-    .map((of, index) => nodePlan(of, standings[index] ?? 'to-do', leaders.get(of.name) ?? 0))
-    .toSorted(inOrder);
+    .map((surveyed, index) => nodePlan(surveyed, standings[index] ?? 'to-do', leaders.get(surveyed.name) ?? 0))
+    .toSorted(compareTurnOrder);
   const plan = {
     ...{ cluster: cluster.name, options, nodes, members: members.map(({ name }) => name) },
     alreadyDone: nodes.filter(({ standing }) => standing === 'done').length,
@@ -54,7 +58,7 @@ export async function makePlan(
 }
 
 /** Finished nodes need no turn. The node with the most leaders comes last, so that they move only once. */
-function inOrder(one: NodePlan, other: NodePlan): number {
+function compareTurnOrder(one: NodePlan, other: NodePlan): number {
   const rank = ({ standing }: NodePlan) => (standing === 'done' ? 0 : standing === 'half-way' ? 1 : 2);
   return rank(one) - rank(other) || one.leaders - other.leaders || (one.name < other.name ? -1 : 1);
 }
@@ -74,10 +78,10 @@ function withFullNames(members: readonly Member[], options: RunOptions): RunOpti
   return { ...options, nodes };
 }
 
-function nodePlan(of: MemberSurvey, standing: NodeStanding, leaders: number): NodePlan {
-  const { installed, candidate, changes, probe, overview } = of;
+function nodePlan(surveyed: MemberSurvey, standing: NodeProgress, leaders: number): NodePlan {
+  const { installed, candidate, changes, probe, overview } = surveyed;
   return {
-    name: of.name,
+    name: surveyed.name,
     standing,
     from: overview?.rabbitmq_version ?? installed?.rabbitmq ?? '',
     installed: installed?.version ?? '',
@@ -87,8 +91,8 @@ function nodePlan(of: MemberSurvey, standing: NodeStanding, leaders: number): No
     ...(probe?.instance !== undefined && { instance: probe.instance }),
     packages: installed?.packages ?? [],
     held: installed?.held ?? false,
-    ...(of.disk?.canBeKept === false && { dataElsewhere: true }),
-    ...(of.disk?.freeLimit !== undefined && { diskFreeLimit: of.disk.freeLimit }),
+    ...(surveyed.disk?.canBeKept === false && { dataElsewhere: true }),
+    ...(surveyed.disk?.freeLimit !== undefined && { diskFreeLimit: surveyed.disk.freeLimit }),
   };
 }
 

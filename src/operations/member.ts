@@ -13,10 +13,10 @@ export interface Member {
 }
 
 /** The part of a member needed for queries over HTTP or the node tool. */
-export type AskedMember = Pick<Member, 'name' | 'node'>;
+export type QueryableMember = Pick<Member, 'name' | 'node'>;
 
 /** All nodes involved in a run. */
-export interface Parties {
+export interface RunNodes {
   /** Cluster members: they store the lock and answer queries about the cluster. */
   readonly members: readonly Member[];
   /** Joining and leaving nodes, whose membership the run changes. */
@@ -24,5 +24,5 @@ export interface Parties {
 }
 
 /** Finds a member or outsider by name. */
-export const memberNamed = ({ members, outsiders }: Parties, name: string): Member | undefined =>
+export const memberNamed = ({ members, outsiders }: RunNodes, name: string): Member | undefined =>
   [...members, ...outsiders].find((member) => member.name === name);

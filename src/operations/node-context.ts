@@ -2,9 +2,9 @@ import type { Engine } from './engine.js';
 import type { Member } from './member.js';
 import type { NodePlan } from './plan.js';
 import { defaultTimeouts, type NodeState } from './state-name.js';
-import { type Waiting, waitUntil } from './wait-until.js';
+import { type PollOptions, waitUntil } from './wait-until.js';
 
-export type WaitOptions = Partial<Pick<Waiting, 'every' | 'times' | 'helps' | 'timeout' | 'report'>>;
+export type WaitOptions = Partial<Pick<PollOptions, 'every' | 'times' | 'helps' | 'timeout' | 'report'>>;
 
 /** One node's turn. */
 export interface NodeContext {

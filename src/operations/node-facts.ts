@@ -1,7 +1,7 @@
 import { isDrained } from '../checks/views.js';
 import { type BrokerProbe, isSameInstance } from '../ssh/broker-service.js';
 import type { JobState } from '../ssh/launcher.js';
-import type { Installed } from '../ssh/packages/package-manager.js';
+import type { InstalledPackages } from '../ssh/packages/package-manager.js';
 import { jobName } from './job.js';
 import type { NodeContext } from './node-context.js';
 
@@ -28,13 +28,14 @@ export interface NodeFacts {
 
 export type Jobs = Readonly<Record<'stop' | 'install' | 'start', JobState>>;
 
-const order: readonly Phase[] = ['untouched', 'drained', 'stopping', 'down', 'starting', 'replaced'];
+const phaseOrder: readonly Phase[] = ['untouched', 'drained', 'stopping', 'down', 'starting', 'replaced'];
 
 /** True if the node has reached or passed this phase. */
-export const reached = ({ phase }: NodeFacts, wanted: Phase): boolean => order.indexOf(phase) >= order.indexOf(wanted);
+export const hasReachedPhase = ({ phase }: NodeFacts, wanted: Phase): boolean =>
+  phaseOrder.indexOf(phase) >= phaseOrder.indexOf(wanted);
 
 /** Inspects the node's machine and asks a peer for the remaining facts. Throws if either fails. */
-export async function lookAt(context: NodeContext): Promise<NodeFacts> {
+export async function inspectNode(context: NodeContext): Promise<NodeFacts> {
   const { member, plan, engine } = context;
   const job = (state: 'stop' | 'install' | 'start') => member.launcher.state(jobName(engine, state, member.name));
   const [probe, stop, install, start, installed] = await Promise.all([
@@ -47,13 +48,13 @@ export async function lookAt(context: NodeContext): Promise<NodeFacts> {
   const onTarget = installed === undefined || isOnTarget(installed, plan.candidate, install);
   const replaced =
     isReplaced(probe, plan.instance, installed, plan.candidate) ||
-    (onTarget && start.state === 'succeeded' && isAnother(probe, plan.instance));
+    (onTarget && start.state === 'succeeded' && isNewInstance(probe, plan.instance));
   const jobs = { stop, install, start };
   // systemd will start the installed version.
-  const coming = start.state !== 'absent' || (installed !== undefined && onTarget);
-  const phase = phaseOf(probe, jobs, replaced, coming);
-  const runs = phase === 'untouched' || phase === 'replaced';
-  const drained = runs && context.peers.length > 0 && (await isDrained(member, context.peers));
+  const willStart = start.state !== 'absent' || (installed !== undefined && onTarget);
+  const phase = phaseOf(probe, jobs, replaced, willStart);
+  const isRunning = phase === 'untouched' || phase === 'replaced';
+  const drained = isRunning && context.peers.length > 0 && (await isDrained(member, context.peers));
   return { phase: drained && phase === 'untouched' ? 'drained' : phase, drained, onTarget, jobs };
 }
 
@@ -61,11 +62,11 @@ export async function lookAt(context: NodeContext): Promise<NodeFacts> {
  * Detects a process started by this run without timestamps: if the clock was set back, the start looks older than the
  * installation.
  */
-const isAnother = ({ instance }: BrokerProbe, before: string | undefined): boolean =>
+const isNewInstance = ({ instance }: BrokerProbe, before: string | undefined): boolean =>
   instance !== undefined && before !== undefined && !isSameInstance(instance, before);
 
 /** True if the target package is installed and its install job is neither running nor failed. */
-function isOnTarget(installed: Installed, candidate: string | undefined, install: JobState): boolean {
+function isOnTarget(installed: InstalledPackages, candidate: string | undefined, install: JobState): boolean {
   return installed.version === candidate && install.state !== 'running' && install.state !== 'failed';
 }
 
@@ -73,7 +74,7 @@ function isOnTarget(installed: Installed, candidate: string | undefined, install
 export function isReplaced(
   probe: BrokerProbe,
   instance: string | undefined,
-  installed: Installed | undefined,
+  installed: InstalledPackages | undefined,
   candidate: string | undefined,
 ): boolean {
   if (probe.instance === undefined) return false;
@@ -83,15 +84,15 @@ export function isReplaced(
   return installed.version === candidate && (probe.startedAt ?? 0) >= installed.installedAt - 1;
 }
 
-function phaseOf(probe: BrokerProbe, jobs: Jobs, replaced: boolean, coming: boolean): Phase {
+function phaseOf(probe: BrokerProbe, jobs: Jobs, replaced: boolean, willStart: boolean): Phase {
   const activating = probe.service === 'activating';
   // No process exists between two start attempts of systemd.
-  if (jobs.start.state === 'running' || (activating && (replaced || (coming && probe.instance === undefined)))) {
+  if (jobs.start.state === 'running' || (activating && (replaced || (willStart && probe.instance === undefined)))) {
     return 'starting';
   }
   if (replaced && probe.service !== 'deactivating') return 'replaced';
   if (jobs.stop.state === 'running' || probe.service === 'deactivating') return 'stopping';
-  const runs =
+  const isRunning =
     probe.service === 'active' || activating || (probe.service === 'unknown' && probe.instance !== undefined);
-  return runs ? 'untouched' : 'down';
+  return isRunning ? 'untouched' : 'down';
 }

@@ -1,36 +1,36 @@
 import type { Cluster } from '../cluster/cluster.js';
 import { memberNames } from '../cluster/members.js';
 import type { Result } from '../format/result.js';
-import { askedOfNode, type NodeOptions, nodeOptionsOf } from './asked-node.js';
-import { type Asked, operation, withArguments } from './operation.js';
+import { type NodeOperationFlags, nodeOptionsOf, parseNodeArguments } from './asked-node.js';
+import { type OperationInput, operation, withArguments } from './operation.js';
 import type { NodeKind } from './run-kind.js';
 
 /** The command input of a node operation. */
-export type AskedOfCommand = Omit<Asked, 'args'> & {
+export type NodeOperationInput = Omit<OperationInput, 'args'> & {
   readonly args: { readonly node: readonly string[] };
-  readonly flags: NodeOptions;
+  readonly flags: NodeOperationFlags;
 };
 
 /** Runs an operation on the named nodes, or one of its subcommands. Throws UsageError for invalid arguments. */
-export function nodeOperation(kind: NodeKind, context: AskedOfCommand): Result {
-  const { action, nodes, run } = askedOfNode(kind, context.args.node);
+export function nodeOperation(kind: NodeKind, context: NodeOperationInput): Result {
+  const { action, nodes, run } = parseNodeArguments(kind, context.args.node);
   const [first] = nodes;
-  const act = (asked: Asked) => operation(kind, asked, () => nodeOptionsOf(kind, nodes, context.flags));
-  const asked = withArguments(context, { action, run });
-  if (kind !== 'create-cluster' || first === undefined) return act(asked);
+  const dispatch = (input: OperationInput) => operation(kind, input, () => nodeOptionsOf(kind, nodes, context.flags));
+  const input = withArguments(context, { action, run });
+  if (kind !== 'create-cluster' || first === undefined) return dispatch(input);
   return {
     kind: 'passed',
     verbatim: true,
     start: async (sink) => {
       const flags = { ...context.flags, node: context.flags.node ?? first };
-      const result = act({ ...asked, flags, cluster: await startingFrom(context.cluster, first) });
+      const result = dispatch({ ...input, flags, cluster: await clusterOfNode(context.cluster, first) });
       return result.kind === 'passed' ? result.start(sink) : 70;
     },
   };
 }
 
 /** Returns the cluster of this node, even if it is the only member so far. Other named nodes are not included. */
-async function startingFrom(cluster: Cluster, name: string): Promise<Cluster> {
+async function clusterOfNode(cluster: Cluster, name: string): Promise<Cluster> {
   const [node] = await cluster.named([name]);
   if (node === undefined) return cluster;
   return {

@@ -1,18 +1,18 @@
 import { commandToType } from '../advice.js';
 import { printJson } from '../api/json.js';
-import { lastWords } from '../checks/machine-inspection.js';
-import { listed, queueName } from '../checks/message-parts.js';
+import { readLogTail } from '../checks/machine-inspection.js';
+import { joinNames, queueName } from '../checks/message-parts.js';
 import { quorumCriticalByTool } from '../checks/quorum.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { CheckFailed, Interrupted, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 import type { Result } from '../format/result.js';
 import type { BrokerProbe } from '../ssh/broker-service.js';
-import { type AskedOptions, nothingAsked, runOptionsOf } from './asked-options.js';
+import { defaultOperationFlags, type OperationFlags, runOptionsOf } from './asked-options.js';
 import { systemClock } from './clock.js';
-import { mayStartBeside } from './lock-record.js';
-import { seeLock } from './lock-seen.js';
+import { mayStartDuringRun } from './lock-record.js';
+import { readClusterLock } from './lock-seen.js';
 import type { Member } from './member.js';
-import { applicationRuns } from './membership/own-view.js';
+import { isApplicationRunning } from './membership/own-view.js';
 import { openOutsiders } from './open-members.js';
 import { fullName } from './open-parties.js';
 import { brokerFindings } from './preflight/reach.js';
@@ -21,24 +21,24 @@ import { isDown } from './stopping/is-down.js';
 import { reasonInLog } from './tables/boot-failures.js';
 
 /** The input of the `start-node` and `stop-node` commands. */
-export interface AskedOfBroker {
+export interface BrokerCommandInput {
   readonly cluster: Cluster;
   readonly args: { readonly node: string };
-  readonly flags: Pick<AskedOptions, 'start-command' | 'stop-command' | 'commands-on'> & {
+  readonly flags: Pick<OperationFlags, 'start-command' | 'stop-command' | 'commands-on'> & {
     readonly wait: number;
     readonly 'allow-unavailable-queues'?: boolean;
   };
   readonly signal: AbortSignal;
-  readonly face: 'text' | 'json' | 'erlang';
+  readonly outputFormat: 'text' | 'json' | 'erlang';
   note(line: string): void;
   confirm(question: string): Promise<boolean>;
 }
 
 /** Starts the broker of one node, a member or not. Throws CheckFailed with the end of its log when it does not come up. */
-export async function startNode(asked: AskedOfBroker): Promise<Result> {
-  const { member, probe } = await findBroker(asked, 'start');
+export async function startNode(input: BrokerCommandInput): Promise<Result> {
+  const { member, probe } = await findBroker(input, 'start');
   if (!isDown(probe)) {
-    if (await applicationRuns(member)) return outcome(asked, member, probe, 'runs', 'already running');
+    if (await isApplicationRunning(member)) return brokerResult(input, member, probe, 'runs', 'already running');
     throw new CheckFailed(
       `the runtime of ${member.name} is running, but the RabbitMQ application is stopped or starting`,
       {
@@ -48,35 +48,35 @@ export async function startNode(asked: AskedOfBroker): Promise<Result> {
     );
   }
   try {
-    await job(asked, member, 'start', member.service.startArgv);
+    await runBrokerJob(input, member, 'start', member.service.startArgv);
   } catch (error) {
     if (!(error instanceof CheckFailed)) throw error;
-    const log = await lastWords(member.node);
+    const log = await readLogTail(member.node);
     const reason = reasonInLog(log);
     throw new CheckFailed(`the broker of ${member.name} failed to start${reason === undefined ? '' : `: ${reason}`}`, {
       ...{ node: member.name, cause: error },
       hint: [error.hint, ...log.trim().split('\n').slice(-12)].filter(Boolean).join('\n'),
     });
   }
-  return outcome(asked, member, await member.service.probe(), 'runs', 'started');
+  return brokerResult(input, member, await member.service.probe(), 'runs', 'started');
 }
 
 /** Stops the broker of one node, member or not. Other brokers on its machine keep running. */
-export async function stopNode(asked: AskedOfBroker): Promise<Result> {
-  const { member, probe } = await findBroker(asked, 'stop');
-  if (isDown(probe)) return outcome(asked, member, probe, 'stopped', 'already stopped');
-  if (asked.flags['allow-unavailable-queues'] !== true) await demandSpare(member);
-  if (!(await asked.confirm(`Stop ${member.name}, ${runnerOf(probe)} on ${member.node.host.name}?`))) {
+export async function stopNode(input: BrokerCommandInput): Promise<Result> {
+  const { member, probe } = await findBroker(input, 'stop');
+  if (isDown(probe)) return brokerResult(input, member, probe, 'stopped', 'already stopped');
+  if (input.flags['allow-unavailable-queues'] !== true) await assertNotQuorumCritical(member);
+  if (!(await input.confirm(`Stop ${member.name}, ${runnerOf(probe)} on ${member.node.host.name}?`))) {
     throw new Interrupted('not confirmed: nothing was stopped');
   }
-  await job(asked, member, 'stop', member.service.stopArgv);
+  await runBrokerJob(input, member, 'stop', member.service.stopArgv);
   const now = await member.service.probe();
   if (now.processes > 0)
     throw new CheckFailed(`${member.name} is running again`, {
       node: member.name,
       hint: 'Something on its machine restarted it.',
     });
-  return outcome(asked, member, { ...probe, ...now }, 'stopped', 'stopped');
+  return brokerResult(input, member, { ...probe, ...now }, 'stopped', 'stopped');
 }
 
 /**
@@ -84,23 +84,23 @@ export async function stopNode(asked: AskedOfBroker): Promise<Result> {
  * CheckFailed if the process cannot be identified.
  */
 async function findBroker(
-  { cluster, args, flags, note }: AskedOfBroker,
-  what: 'start' | 'stop',
+  { cluster, args, flags, note }: BrokerCommandInput,
+  action: 'start' | 'stop',
 ): Promise<{ member: Member; probe: BrokerProbe }> {
   const name = fullName(
     args.node,
     cluster.nodes.map((node: Node) => node.name),
   );
-  const command = flags[`${what}-command`];
+  const command = flags[`${action}-command`];
   const where = flags['commands-on'] ?? 'node';
   // A restart needs three commands. Only the given one runs here.
   const unused = { 'start-command': [], 'stop-command': [], 'version-command': [] };
-  const commands = command && { ...unused, [`${what}-command`]: command, 'commands-on': where };
-  const options = runOptionsOf('restart-node', { ...nothingAsked, nodes: [name], ...commands });
+  const commands = command && { ...unused, [`${action}-command`]: command, 'commands-on': where };
+  const options = runOptionsOf('restart-node', { ...defaultOperationFlags, nodes: [name], ...commands });
   const [member] = await openOutsiders(cluster, [name], options);
   if (member === undefined) throw new CheckFailed(`${name} was not found`);
   // A stopped cluster or an unclustered node shows no lock.
-  const held = await seeLock(cluster, 'stop-cluster').then(
+  const held = await readClusterLock(cluster, 'stop-cluster').then(
     (seen) => seen.held,
     (error: unknown) => {
       if (error instanceof Unavailable) return undefined;
@@ -109,10 +109,10 @@ async function findBroker(
       return undefined;
     },
   );
-  if (held !== undefined && !(what === 'start' && mayStartBeside(held, name))) throw lockedBy(held);
+  if (held !== undefined && !(action === 'start' && mayStartDuringRun(held, name))) throw lockedBy(held);
   const probe = await member.service.probe();
-  const way = `Specify the command that ${what}s it: ${what === 'start' ? commandToType('start-node', [name], { 'start-command': 'COMMAND' }) : commandToType('stop-node', [name], { 'stop-command': 'COMMAND' })}`;
-  const blocker = brokerFindings({ name, machine: member.node.host.name, probe }, options, way).find(
+  const hint = `Specify the command that ${action}s it: ${action === 'start' ? commandToType('start-node', [name], { 'start-command': 'COMMAND' }) : commandToType('stop-node', [name], { 'stop-command': 'COMMAND' })}`;
+  const blocker = brokerFindings({ name, machine: member.node.host.name, probe }, options, hint).find(
     ({ level }) => level === 'blocker',
   );
   if (blocker !== undefined) throw new CheckFailed(`${name}: ${blocker.message.trim()}`, { node: name });
@@ -120,11 +120,11 @@ async function findBroker(
 }
 
 /** Throws if stopping the node would break a majority. Skipped if RabbitMQ is not running there. */
-async function demandSpare(member: Member): Promise<void> {
-  if (!(await applicationRuns(member))) return;
+async function assertNotQuorumCritical(member: Member): Promise<void> {
+  if (!(await isApplicationRunning(member))) return;
   const critical = await quorumCriticalByTool(member);
   if (critical.length === 0) return;
-  const names = listed(critical.map(({ vhost, name }) => queueName(vhost, name)));
+  const names = joinNames(critical.map(({ vhost, name }) => queueName(vhost, name)));
   throw new CheckFailed(`these would be unavailable without ${member.name}: ${names}`, {
     node: member.name,
     hint: `Wait until their other replicas are back, or stop it anyway: ${commandToType('stop-node', [member.name], { 'allow-unavailable-queues': true })}`,
@@ -132,37 +132,37 @@ async function demandSpare(member: Member): Promise<void> {
 }
 
 /** Runs the start or stop job. Unless it is a custom command, it continues on the machine after this process exits. */
-async function job(
-  { flags, signal, note }: AskedOfBroker,
+async function runBrokerJob(
+  { flags, signal, note }: BrokerCommandInput,
   member: Member,
-  what: 'start' | 'stop',
+  action: 'start' | 'stop',
   argv: readonly string[],
 ): Promise<void> {
   const { launcher, name } = member;
-  const isOwnCommand = flags[`${what}-command`] !== undefined;
-  const unit = `rabbitctl-${what}-node-${name.replace(/[^A-Za-z0-9.-]/g, '_')}`;
-  const ended = systemClock.now() + flags.wait * 1000;
+  const isCustomCommand = flags[`${action}-command`] !== undefined;
+  const unit = `rabbitctl-${action}-node-${name.replace(/[^A-Za-z0-9.-]/g, '_')}`;
+  const deadline = systemClock.now() + flags.wait * 1000;
   if ((await launcher.state(unit)).state !== 'running') {
     await launcher.clear(unit);
     await launcher.begin(unit, argv);
   }
-  note(`${name} is being ${what === 'start' ? 'started' : 'stopped'}`);
+  note(`${name} is being ${action === 'start' ? 'started' : 'stopped'}`);
   let now = await launcher.state(unit);
-  const isReached = what === 'start' ? startWatcher(member) : async () => isDown(await member.service.probe());
+  const isReached = action === 'start' ? startWatcher(member) : async () => isDown(await member.service.probe());
   // The operator's command may return early, as `rabbitmq-server -detached` does.
-  while (now.state === 'running' || (isOwnCommand && now.code === 0 && !(await isReached()))) {
-    if (systemClock.now() > ended) {
-      throw new TimedOut(`${name} is still being ${what === 'start' ? 'started' : 'stopped'} after ${flags.wait} s`, {
+  while (now.state === 'running' || (isCustomCommand && now.code === 0 && !(await isReached()))) {
+    if (systemClock.now() > deadline) {
+      throw new TimedOut(`${name} is still being ${action === 'start' ? 'started' : 'stopped'} after ${flags.wait} s`, {
         node: name,
         hint:
-          isOwnCommand && now.state === 'running'
-            ? `The --${what}-command has not returned. It must not stay in the foreground.`
-            : `This continues in the background.${what === 'start' ? ` It may be waiting for other members: ${commandToType('start-cluster')}` : ''}`,
+          isCustomCommand && now.state === 'running'
+            ? `The --${action}-command has not returned. It must not stay in the foreground.`
+            : `This continues in the background.${action === 'start' ? ` It may be waiting for other members: ${commandToType('start-cluster')}` : ''}`,
       });
     }
     await systemClock.sleep(500, signal).catch((error: unknown) => {
       throw signal.aborted
-        ? new Interrupted(`interrupted: the ${what} of ${name} continues in the background`, { cause: error })
+        ? new Interrupted(`interrupted: the ${action} of ${name} continues in the background`, { cause: error })
         : error;
     });
     now = await launcher.state(unit);
@@ -170,7 +170,7 @@ async function job(
   const hint = now.code === 0 ? '' : await launcher.output(unit);
   await launcher.clear(unit);
   if (now.code !== 0)
-    throw new CheckFailed(`${name} could not be ${what === 'start' ? 'started' : 'stopped'}`, { node: name, hint });
+    throw new CheckFailed(`${name} could not be ${action === 'start' ? 'started' : 'stopped'}`, { node: name, hint });
 }
 
 /** How long a machine may show no broker after the start command has returned, in ms. */
@@ -182,7 +182,7 @@ function startWatcher(member: Member): () => Promise<boolean> {
   return async () => {
     if (!isDown(await member.service.probe())) {
       absentSince = undefined;
-      return applicationRuns(member);
+      return isApplicationRunning(member);
     }
     absentSince ??= systemClock.now();
     if (systemClock.now() - absentSince < longestAbsence) return false;
@@ -195,20 +195,22 @@ function startWatcher(member: Member): () => Promise<boolean> {
 
 const runnerOf = ({ unit }: BrokerProbe): string => unit ?? 'which is not run by systemd,';
 
-function outcome(
-  { face }: AskedOfBroker,
+function brokerResult(
+  { outputFormat }: BrokerCommandInput,
   { name }: Member,
   probe: BrokerProbe,
   state: 'runs' | 'stopped',
-  said: string,
+  message: string,
 ): Result {
   const { unit, runner } = probe;
-  if (face === 'json')
-    return text(`${printJson({ version: 1, node: name, state, ...(runner && { runner }), ...(unit && { unit }) })}\n`);
-  return text(`${name}: ${said}${unit === undefined ? '' : ` (${unit})`}\n`);
+  if (outputFormat === 'json')
+    return textResult(
+      `${printJson({ version: 1, node: name, state, ...(runner && { runner }), ...(unit && { unit }) })}\n`,
+    );
+  return textResult(`${name}: ${message}${unit === undefined ? '' : ` (${unit})`}\n`);
 }
 
-const text = (line: string): Result => ({
+const textResult = (line: string): Result => ({
   kind: 'passed',
   start: async (sink) => {
     await sink('stdout', Buffer.from(line));

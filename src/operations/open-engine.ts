@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { CliError, FileError } from '../errors.js';
-import type { Console } from './console.js';
+import type { RunConsole } from './console.js';
 import type { Engine } from './engine.js';
-import type { Happening, RunEvent } from './event.js';
+import type { RunEvent, RunEventBody } from './event.js';
 import { Journal } from './journal.js';
 import { thisOwner } from './lock-record.js';
-import type { Member, Parties } from './member.js';
+import type { Member, RunNodes } from './member.js';
 import type { Plan } from './plan.js';
 import { openRenderer, type Renderer } from './progress/renderer.js';
 import { mayBeStopped } from './run-kind.js';
@@ -19,22 +19,22 @@ export interface OpenEngine extends Engine {
   close(): void;
 }
 
-export function openEngine(console: Console, run: string, plan: Plan, { members, outsiders }: Parties): OpenEngine {
+export function openEngine(console: RunConsole, run: string, plan: Plan, { members, outsiders }: RunNodes): OpenEngine {
   const { cluster, signal, person } = console;
   const stopwatch = new Stopwatch(console.clock);
   const clock = stopwatch.watchedClock;
   // Opened on the first event: there is no run to record until the lock is held.
-  let begun: Journal | undefined;
+  let openedJournal: Journal | undefined;
   const journal = () => {
-    begun ??= new Journal(console.stateDirectory, run, plan);
-    return begun;
+    openedJournal ??= new Journal(console.stateDirectory, run, plan);
+    return openedJournal;
   };
   const display = new Display(openRenderer(console.renderer, console.screen, clock, console.look));
-  const emit = (happening: Happening) => {
-    const event: RunEvent = { version: 1, time: new Date(clock.now()).toISOString(), run, ...happening };
+  const emit = (body: RunEventBody) => {
+    const event: RunEvent = { version: 1, time: new Date(clock.now()).toISOString(), run, ...body };
     if (event.event !== 'waiting') {
-      const unwritten = writtenOr(() => journal().write(event), event);
-      if (unwritten !== undefined) display.show({ ...event, event: 'warning', message: unwritten });
+      const warning = writeOrWarn(() => journal().write(event), event);
+      if (warning !== undefined) display.show({ ...event, event: 'warning', message: warning });
     }
     display.show(event);
   };
@@ -51,12 +51,12 @@ export function openEngine(console: Console, run: string, plan: Plan, { members,
     lock: mayBeStopped(kind)
       ? lockWhileUp(lock, async (held) => kind === 'start-cluster' && (await isRestoredLock(held, members)))
       : lock,
-    confirm: (question) => betweenFrames(display.renderer, () => console.confirm(question)),
-    readSecret: (prompt) => betweenFrames(display.renderer, () => console.readSecret(prompt)),
+    confirm: (question) => withRendererSuspended(display.renderer, () => console.confirm(question)),
+    readSecret: (prompt) => withRendererSuspended(display.renderer, () => console.readSecret(prompt)),
     file: (name) => join(journal().directory, name),
-    fromPeers: (of, ask) => firstAnswer(members, of, ask),
+    fromPeers: (subject, ask) => firstAnswer(members, subject, ask),
     close: () => {
-      begun?.close();
+      openedJournal?.close();
       display.close();
     },
   };
@@ -66,17 +66,17 @@ export function openEngine(console: Console, run: string, plan: Plan, { members,
  * An action must be journaled before it starts, so a failed write throws FileError. Warnings, notes and the end of the
  * run are shown even if the disk is full. Returns an extra warning to show, if any.
  */
-function writtenOr(write: () => void, event: RunEvent): string | undefined {
+function writeOrWarn(write: () => void, event: RunEvent): string | undefined {
   try {
     write();
   } catch (error) {
-    if (!(error instanceof FileError) || !lastWords.has(event.event)) throw error;
+    if (!(error instanceof FileError) || !alwaysShownEvents.has(event.event)) throw error;
     return event.event === 'ended' && !event.message.includes(error.message) ? error.message : undefined;
   }
   return undefined;
 }
 
-const lastWords: ReadonlySet<RunEvent['event']> = new Set(['warning', 'note', 'ended']);
+const alwaysShownEvents: ReadonlySet<RunEvent['event']> = new Set(['warning', 'note', 'ended']);
 
 /** Keeps the display from affecting the run: a renderer error is thrown only after the run has ended. */
 class Display {
@@ -102,7 +102,7 @@ class Display {
   }
 }
 
-async function betweenFrames<T>(renderer: Renderer, ask: () => Promise<T>): Promise<T> {
+async function withRendererSuspended<T>(renderer: Renderer, ask: () => Promise<T>): Promise<T> {
   renderer.suspend();
   try {
     return await ask();
@@ -111,17 +111,21 @@ async function betweenFrames<T>(renderer: Renderer, ask: () => Promise<T>): Prom
   }
 }
 
-async function firstAnswer<T>(members: readonly Member[], of: Member, ask: (peer: Member) => Promise<T>): Promise<T> {
-  let last: unknown;
-  const peers = members.filter((member) => member !== of);
+async function firstAnswer<T>(
+  members: readonly Member[],
+  subject: Member,
+  ask: (peer: Member) => Promise<T>,
+): Promise<T> {
+  let lastError: unknown;
+  const peers = members.filter((member) => member !== subject);
   // A single-node cluster has no peer to ask.
-  for (const peer of peers.length === 0 ? [of] : peers) {
+  for (const peer of peers.length === 0 ? [subject] : peers) {
     try {
       return await ask(peer);
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
-      last = error;
+      lastError = error;
     }
   }
-  throw last;
+  throw lastError;
 }

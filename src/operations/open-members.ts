@@ -10,8 +10,8 @@ import { nodeBroker } from '../ssh/node-broker.js';
 import { aptPackages } from '../ssh/packages/apt.js';
 import { commandPackages } from '../ssh/packages/command.js';
 import { commandBroker } from '../ssh/packages/command-broker.js';
-import { type CommandPlace, type CommandTemplates, filled } from '../ssh/packages/command-templates.js';
-import { detectPackages } from '../ssh/packages/detect.js';
+import { type CommandTemplates, fillTemplate, type TemplateTarget } from '../ssh/packages/command-templates.js';
+import { detectPackageManager } from '../ssh/packages/detect.js';
 import { dnfPackages } from '../ssh/packages/dnf.js';
 import { lazyPackages } from './lazy-packages.js';
 import type { Member } from './member.js';
@@ -24,13 +24,13 @@ import { runningBroker } from './running-broker.js';
  */
 export async function openMembers(cluster: Cluster, options: RunOptions): Promise<readonly Member[]> {
   const { commands } = options;
-  const [nodes, ours] = await Promise.all([cluster.members(), thisMachine(false)]);
+  const [nodes, localMachine] = await Promise.all([cluster.members(), thisMachine(false)]);
   return nodes.map((node) =>
     commands === undefined
-      ? ofPackages(node, options)
-      : ofCommands(node, commands, {
+      ? packageMember(node, options)
+      : customCommandMember(node, commands, {
           ...{ anyNode: cluster.api, alone: nodes.length === 1 },
-          here: isThisMachine(hostOf(node.name), ours),
+          here: isThisMachine(hostOf(node.name), localMachine),
         }),
   );
 }
@@ -44,10 +44,10 @@ export async function openOutsiders(
   const { commands } = options;
   return (await cluster.named(names)).map((node) =>
     commands === undefined
-      ? ofPackages(node, options)
+      ? packageMember(node, options)
       : {
-          ...ofCommands(node, commands, { anyNode: node.api, alone: true, here: false }),
-          service: byMachine(node, commands),
+          ...customCommandMember(node, commands, { anyNode: node.api, alone: true, here: false }),
+          service: machineProbedService(node, commands),
         },
   );
 }
@@ -56,21 +56,21 @@ export async function openOutsiders(
  * A broker that custom commands stop and start. It is probed on its machine, because peers cannot report on a joining
  * or leaving node or a stopped cluster. A stopped container is invisible to the probe.
  */
-function byMachine({ host, name }: Node, templates: CommandTemplates): BrokerService {
+function machineProbedService({ host, name }: Node, templates: CommandTemplates): BrokerService {
   return {
     probe: async () => {
       const seen = await nodeBroker(host, name).probe();
       return seen.service === 'unknown' ? { ...seen, service: 'inactive' } : seen;
     },
-    stopArgv: filled(templates.stop, name),
-    startArgv: filled(templates.start, name),
+    stopArgv: fillTemplate(templates.stop, name),
+    startArgv: fillTemplate(templates.start, name),
   };
 }
 
-function ofPackages(node: Node, { packages }: RunOptions): Member {
+function packageMember(node: Node, { packages }: RunOptions): Member {
   const { name, host } = node;
   const find = async () => {
-    const manager = packages === 'apt' || packages === 'dnf' ? packages : await detectPackages(host);
+    const manager = packages === 'apt' || packages === 'dnf' ? packages : await detectPackageManager(host);
     return manager === 'apt' ? aptPackages(host) : dnfPackages(host);
   };
   return {
@@ -81,7 +81,7 @@ function ofPackages(node: Node, { packages }: RunOptions): Member {
   };
 }
 
-interface Around {
+interface MemberEnvironment {
   readonly anyNode: ManagementApi;
   /** The node is the only member: if no node answers, it is down. */
   readonly alone: boolean;
@@ -89,9 +89,13 @@ interface Around {
   readonly here: boolean;
 }
 
-function ofCommands(node: Node, templates: CommandTemplates, { anyNode, alone, here }: Around): Member {
+function customCommandMember(
+  node: Node,
+  templates: CommandTemplates,
+  { anyNode, alone, here }: MemberEnvironment,
+): Member {
   const { name, host } = node;
-  const place: CommandPlace =
+  const place: TemplateTarget =
     templates.where === 'node'
       ? { runner: host, machine: host, node: name, templates }
       : { runner: localHost(), ...(here && { machine: localHost() }), node: name, templates };

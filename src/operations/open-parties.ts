@@ -1,19 +1,19 @@
 import type { Cluster } from '../cluster/cluster.js';
 import { headOf, hostOf, matchingNode } from '../config/node-name.js';
 import { CheckFailed, UsageError } from '../errors.js';
-import type { Parties } from './member.js';
+import type { RunNodes } from './member.js';
 import { openMembers, openOutsiders } from './open-members.js';
 import { changesMembers, mayBeStopped } from './run-kind.js';
 import type { RunOptions } from './run-options.js';
-import { membersThoughStopped } from './stopping/members-though-stopped.js';
+import { discoverMembers } from './stopping/members-though-stopped.js';
 
 /**
  * Opens all nodes involved in a run. Only asks the cluster for its members, and throws if that fails. Throws
  * CheckFailed if the joining or leaving node is the only member.
  */
-export async function openParties(cluster: Cluster, options: RunOptions): Promise<Parties> {
+export async function openRunNodes(cluster: Cluster, options: RunOptions): Promise<RunNodes> {
   if (mayBeStopped(options.kind)) {
-    return { members: await openOutsiders(cluster, await membersThoughStopped(cluster), options), outsiders: [] };
+    return { members: await openOutsiders(cluster, await discoverMembers(cluster), options), outsiders: [] };
   }
   const members = await openMembers(cluster, options);
   if (!changesMembers(options.kind)) return { members, outsiders: [] };
@@ -22,7 +22,7 @@ export async function openParties(cluster: Cluster, options: RunOptions): Promis
   // In create-cluster, the first node is the cluster that the others join.
   const names = options.kind === 'create-cluster' ? named.slice(1) : named;
   const others = members.filter(({ name }) => !names.includes(name));
-  if (others.length === 0) throw aloneWith(names);
+  if (others.length === 0) throw noOtherMemberError(names);
   return { members: others, outsiders: await openOutsiders(cluster, names, options) };
 }
 
@@ -36,7 +36,7 @@ export function fullName(word: string, known: readonly string[]): string {
   if (word.includes('@')) return word;
   const [first] = known;
   if (first !== undefined && /^[A-Za-z0-9._-]+$/.test(word)) {
-    return isHead(word, known) ? `${word}@${hostOf(first)}` : `${headOf(first)}@${word}`;
+    return isNamePrefix(word, known) ? `${word}@${hostOf(first)}` : `${headOf(first)}@${word}`;
   }
   throw new UsageError(`${word} is not a valid node name`, { hint: 'A node name looks like rabbit@mq4.' });
 }
@@ -45,13 +45,13 @@ export function fullName(word: string, known: readonly string[]): string {
  * True if `word` is the part before the @. With only one known node, a name like test_rabbit_1 shows that it is one of
  * several.
  */
-function isHead(word: string, known: readonly string[]): boolean {
+function isNamePrefix(word: string, known: readonly string[]): boolean {
   if (new Set(known.map(hostOf)).size > 1 || word.includes('.')) return false;
   const withoutNumber = (name: string) => name.replace(/\d+$/, '');
   return known.length > 1 || known.some((name) => withoutNumber(headOf(name)) === withoutNumber(word));
 }
 
-function aloneWith(names: readonly string[]): CheckFailed {
+function noOtherMemberError(names: readonly string[]): CheckFailed {
   const [name = ''] = names;
   return new CheckFailed(`this cluster has no members other than ${names.join(' and ')}`, {
     node: name,

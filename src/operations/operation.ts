@@ -5,10 +5,10 @@ import { shorten } from '../format/display-width.js';
 import type { Result, Sink } from '../format/result.js';
 import { visible, visibleLines } from '../format/visible.js';
 import { abortRun } from './abort-run.js';
-import type { Action, AskedOptions } from './asked-options.js';
+import type { Action, OperationFlags } from './asked-options.js';
 import { changedOptionsOf, fixedOptionsIn } from './changed-options.js';
 import { systemClock } from './clock.js';
-import type { Console } from './console.js';
+import type { RunConsole } from './console.js';
 import { history } from './history.js';
 import { stateDirectory } from './places.js';
 import { resumeRun } from './resume-run.js';
@@ -19,7 +19,7 @@ import { startRun } from './start-run.js';
 import { showStatus } from './status.js';
 
 /** The command input of an operation. */
-export interface Asked {
+export interface OperationInput {
   readonly cluster: Cluster;
   readonly args: { readonly action: Action | undefined; readonly run: string | undefined };
   readonly flags: {
@@ -29,9 +29,9 @@ export interface Asked {
     readonly node: string | undefined;
     readonly 'take-over': boolean;
     readonly 'detailed-exit-codes': boolean;
-  } & Pick<Partial<AskedOptions>, 'state-timeout' | `allow-${string}`>;
+  } & Pick<Partial<OperationFlags>, 'state-timeout' | `allow-${string}`>;
   readonly signal: AbortSignal;
-  readonly face: 'text' | 'json' | 'erlang';
+  readonly outputFormat: 'text' | 'json' | 'erlang';
   readonly interactive: boolean;
   readonly colour: StreamColours;
   readonly screen: { columns(): number; rows(): number } | undefined;
@@ -46,10 +46,10 @@ export interface Asked {
  * Copies a command's context with other arguments. Reads only these properties: others throw if the command does not
  * declare them.
  */
-export function withArguments(context: Omit<Asked, 'args'>, args: Asked['args']): Asked {
-  const { cluster, flags, signal, face, interactive, colour, screen, env } = context;
+export function withArguments(context: Omit<OperationInput, 'args'>, args: OperationInput['args']): OperationInput {
+  const { cluster, flags, signal, outputFormat, interactive, colour, screen, env } = context;
   return {
-    ...{ args, cluster, flags, signal, face, interactive, colour, screen, env },
+    ...{ args, cluster, flags, signal, outputFormat, interactive, colour, screen, env },
     confirm: (question) => context.confirm(question),
     readSecret: (prompt) => context.readSecret(prompt),
     note: (line) => context.note(line),
@@ -60,33 +60,33 @@ export function withArguments(context: Omit<Asked, 'args'>, args: Asked['args'])
  * Dispatches an operation's subcommand. The Result holds rows, a report, or a task that resolves to an exit code. Calls
  * `options` only to plan a run, and throws its errors.
  */
-export function operation(kind: RunKind, asked: Asked, options: () => RunOptions): Result {
-  const { action = 'run', run } = asked.args;
+export function operation(kind: RunKind, input: OperationInput, options: () => RunOptions): Result {
+  const { action = 'run', run } = input.args;
   if (action === 'history')
     return history(
-      consoleOf(kind, asked, () => {}),
+      consoleOf(kind, input, () => {}),
       run,
-      asked.face === 'json',
+      input.outputFormat === 'json',
     );
   return {
     kind: 'passed',
     verbatim: true,
-    start: (sink) => act(kind, action, asked, consoleOf(kind, asked, sink), options),
+    start: (sink) => runAction(kind, action, input, consoleOf(kind, input, sink), options),
   };
 }
 
-function act(
+function runAction(
   kind: RunKind,
   action: Exclude<Action, 'history'>,
-  { flags, face, note }: Asked,
-  console: Console,
+  { flags, outputFormat, note }: OperationInput,
+  console: RunConsole,
   options: () => RunOptions,
 ): Promise<number> {
   const unused = action === 'resume' || action === 'abort' ? fixedOptionsIn(flags) : [];
   if (unused.length > 0) note(`${action} keeps the options that the run began with, and ignores ${unused.join(', ')}`);
   switch (action) {
     case 'plan':
-      return showPlan(console, options(), face === 'json');
+      return showPlan(console, options(), outputFormat === 'json');
     case 'run':
       return startRun(console, options());
     case 'resume':
@@ -94,27 +94,27 @@ function act(
     case 'abort':
       return abortRun(console, kind, flags['take-over'], changedOptionsOf(flags));
     case 'status':
-      return showStatus(console, kind, face === 'json');
+      return showStatus(console, kind, outputFormat === 'json');
   }
 }
 
-export function consoleOf(kind: RunKind, asked: Asked, sink: Sink): Console {
-  const { cluster, flags, face, screen, interactive, colour, env } = asked;
+export function consoleOf(kind: RunKind, input: OperationInput, sink: Sink): RunConsole {
+  const { cluster, flags, outputFormat, screen, interactive, colour, env } = input;
   // If the reader of the output is gone, the run stops at a known point, as with Ctrl-C.
-  const unread = new AbortController();
+  const outputClosed = new AbortController();
   const write = (stream: 'stdout' | 'stderr') => (text: string) => {
-    new Promise((resolve) => resolve(sink(stream, Buffer.from(text)))).catch(() => unread.abort());
+    new Promise((resolve) => resolve(sink(stream, Buffer.from(text)))).catch(() => outputClosed.abort());
   };
-  const json = face === 'json';
+  const json = outputFormat === 'json';
   const { node } = flags;
   return {
     cluster,
     clock: systemClock,
-    signal: AbortSignal.any([asked.signal, unread.signal]),
+    signal: AbortSignal.any([input.signal, outputClosed.signal]),
     stateDirectory: stateDirectory(env),
     person: interactive && !flags.yes,
-    confirm: (question) => asked.confirm(question),
-    readSecret: (prompt) => asked.readSecret(prompt),
+    confirm: (question) => input.confirm(question),
+    readSecret: (prompt) => input.readSecret(prompt),
     renderer: json ? 'ndjson' : screen === undefined ? 'lines' : 'live',
     screen: {
       write: write(json ? 'stdout' : 'stderr'),

@@ -1,7 +1,7 @@
-import type { Outcome } from './event.js';
-import type { Ended } from './execute.js';
+import type { RunOutcome } from './event.js';
+import type { RunResult } from './execute.js';
 
-const codes: Readonly<Record<Outcome, number>> = {
+const codes: Readonly<Record<RunOutcome, number>> = {
   done: 0,
   'nothing-to-do': 0,
   blocked: 69,
@@ -10,7 +10,7 @@ const codes: Readonly<Record<Outcome, number>> = {
 };
 
 /** Returns the exit code of a run (docs/rolling-upgrade.md). `detailed` distinguishes `nothing-to-do` from `done`. */
-export function exitCodeOf({ outcome, reason }: Pick<Ended, 'outcome' | 'reason'>, detailed: boolean): number {
+export function exitCodeOf({ outcome, reason }: Pick<RunResult, 'outcome' | 'reason'>, detailed: boolean): number {
   if (outcome === 'nothing-to-do' && detailed) return 2;
   return reason === 'interrupted' ? 130 : codes[outcome];
 }

@@ -1,6 +1,6 @@
 import { getGlobalParameter } from '../api/global-parameters.js';
 import { asRecord } from '../api/shapes.js';
-import type { Console } from './console.js';
+import type { RunConsole } from './console.js';
 import { type LockRecord, planParameter } from './lock-record.js';
 import type { Plan } from './plan.js';
 
@@ -11,7 +11,7 @@ export type PlanParameter = Omit<Plan, 'baseline'> & { readonly run?: string };
  * Reads the plan from the cluster, for a process without the journal. If the owner died right after taking the lock, it
  * wrote no plan and changed nothing: the result then has no nodes, and only the lock needs removing.
  */
-export async function planInCluster({ cluster }: Console, held: LockRecord): Promise<Plan> {
+export async function readStoredPlan({ cluster }: RunConsole, held: LockRecord): Promise<Plan> {
   const plan = asRecord(await getGlobalParameter(cluster.api, planParameter)) as unknown as Partial<PlanParameter>;
   const isOfRun = plan.run === undefined || plan.run === held.run;
   if (isOfRun && Array.isArray(plan.nodes) && plan.options !== undefined) return plan as Plan;
@@ -25,4 +25,4 @@ export async function planInCluster({ cluster }: Console, held: LockRecord): Pro
 }
 
 /** The process that wrote the lock died before it wrote the plan. */
-export const isUnwritten = ({ nodes }: Plan): boolean => nodes.length === 0;
+export const isPlanMissing = ({ nodes }: Plan): boolean => nodes.length === 0;

@@ -1,14 +1,14 @@
 import type { Package, PackageChange } from '../ssh/packages/package-manager.js';
 import type { Baseline } from './baseline.js';
-import type { NodeStanding } from './event.js';
-import type { Afterwards } from './membership/afterwards.js';
+import type { NodeProgress } from './event.js';
+import type { FaultTolerance } from './membership/afterwards.js';
 import type { RunOptions } from './run-options.js';
 import type { ClusterState } from './state-name.js';
 
 /** The plan for one node. */
 export interface NodePlan {
   readonly name: string;
-  readonly standing: NodeStanding;
+  readonly standing: NodeProgress;
   /** The running RabbitMQ version, or the installed one if the node is down. */
   readonly from: string;
   /** The installed and the target package version. */
@@ -48,7 +48,7 @@ export interface Plan {
   /** For create-cluster: the steps that remain after all nodes have joined. */
   readonly toDo?: readonly ClusterState[];
   /** For membership changes: the resulting members and fault tolerance. */
-  readonly afterwards?: Afterwards;
+  readonly afterwards?: FaultTolerance;
   /** Number of quorum queues and streams without a replica on the joining node. */
   readonly replicasMissing?: number;
   /** Extra lines shown before the confirmation prompt. */

@@ -1,8 +1,8 @@
 import type { NodeView } from '../checks/views.js';
 import type { Cluster } from '../cluster/cluster.js';
 import type { Engine } from './engine.js';
-import type { NodeStanding } from './event.js';
-import type { Member, Parties } from './member.js';
+import type { NodeProgress } from './event.js';
+import type { Member, RunNodes } from './member.js';
 import type { NodePlan, Plan } from './plan.js';
 import type { Verdict } from './preflight/verdict.js';
 import type { NodeStatus } from './progress/status-text.js';
@@ -14,11 +14,11 @@ import type { RunOptions } from './run-options.js';
  */
 export interface Procedure {
   /** Builds the plan and runs the preflight. Changes nothing. Throws UsageError for invalid nodes. */
-  readonly plan: (cluster: Cluster, parties: Parties, options: RunOptions) => Promise<Planned>;
+  readonly plan: (cluster: Cluster, parties: RunNodes, options: RunOptions) => Promise<PlanResult>;
   /** Asks further questions after the run is confirmed. Skipped when non-interactive or with --yes. */
   readonly choose?: (plan: Plan, confirm: (question: string) => Promise<boolean>) => Promise<Plan>;
-  /** Orders the nodes of a resumed run and updates `standing`. Defaults to the planned order. */
-  readonly inOrder?: (engine: Engine, standing: Map<string, NodeStanding>) => Promise<readonly NodePlan[]>;
+  /** Orders the nodes of a resumed run and updates `progress`. Defaults to the planned order. */
+  readonly inOrder?: (engine: Engine, progress: Map<string, NodeProgress>) => Promise<readonly NodePlan[]>;
   /** Once, before the first node. */
   readonly before: (engine: Engine) => Promise<void>;
   /** Takes a node from its current state to done, reporting progress through `mark`. */
@@ -26,27 +26,27 @@ export interface Procedure {
   /** Runs once after all nodes are done: verifies the result and releases the lock. */
   readonly after: (engine: Engine) => Promise<void>;
   /** Returns a node's status in an active or paused run. */
-  readonly nodeStatus: (about: StatusOf) => Promise<NodeStatus>;
+  readonly nodeStatus: (input: NodeStatusInput) => Promise<NodeStatus>;
   /**
    * Plans a node's rollback for `abort`. Throws Paused while work is in progress on the node, and any error from
    * inspecting it.
    */
-  readonly retreat: (engine: Engine, node: NodePlan) => Promise<Retreat>;
+  readonly planRollback: (engine: Engine, node: NodePlan) => Promise<Rollback>;
   /** `abort` rolls the nodes back in reverse order. */
-  readonly retreatsFromTheEnd?: true;
+  readonly rollsBackInReverse?: true;
   /** Returns a node's state after an abort. */
-  readonly endOf: (engine: Engine, node: NodePlan) => Promise<NodeEnd>;
+  readonly stateAfterAbort: (engine: Engine, node: NodePlan) => Promise<NodeAfterAbort>;
 }
 
 export type TakeTurn = (
   engine: Engine,
   member: Member,
   node: NodePlan,
-  mark: (standing: NodeStanding) => void,
+  mark: (progress: NodeProgress) => void,
 ) => Promise<void>;
 
 /** The facts known about a node before it is inspected. */
-export interface StatusOf {
+export interface NodeStatusInput {
   readonly plan: Plan;
   readonly run: string;
   readonly node: NodePlan;
@@ -61,19 +61,19 @@ export interface StatusOf {
   readonly seenBy: readonly NodeView[] | undefined;
 }
 
-export interface Planned {
+export interface PlanResult {
   readonly plan: Plan;
   readonly verdicts: readonly Verdict[];
 }
 
-export interface Retreat {
+export interface Rollback {
   /** `rabbit@mq2 is drained and will be revived`; undefined when there is nothing to be done. */
   readonly words: string | undefined;
   /** Performs the rollback. If the lock is lost, throws Locked before the next action. */
   readonly go: () => Promise<void>;
 }
 
-export interface NodeEnd {
-  readonly standing: NodeStanding;
+export interface NodeAfterAbort {
+  readonly standing: NodeProgress;
   readonly inService: boolean;
 }

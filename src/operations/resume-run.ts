@@ -2,25 +2,25 @@ import { commandToType } from '../advice.js';
 import { getGlobalParameter } from '../api/global-parameters.js';
 import { CheckFailed, Interrupted, Locked } from '../errors.js';
 import { type ChangedOptions, nothingChanged, withChangedOptions } from './changed-options.js';
-import { claimOnHeld, claimWithoutLock } from './claim.js';
-import type { Console } from './console.js';
+import { claimWithLock, claimWithoutLock } from './claim.js';
+import type { RunConsole } from './console.js';
 import type { Engine } from './engine.js';
 import { execute } from './execute.js';
-import { noRun, unfinishedRun } from './find-run.js';
+import { throwNoRun, unfinishedRun } from './find-run.js';
 import { type RecordedRun, recordedRuns } from './journal.js';
 import { withProgress } from './known-progress.js';
-import { beatEvery, isDeadHere, type LockRecord, lockParameter, lockRecordOf } from './lock-record.js';
-import { seeLock } from './lock-seen.js';
+import { heartbeatIntervalMs, isDeadHere, type LockRecord, lockParameter, lockRecordOf } from './lock-record.js';
+import { readClusterLock } from './lock-seen.js';
 import { MachineLock } from './machine-lock.js';
 import { openEngine } from './open-engine.js';
-import { openParties } from './open-parties.js';
+import { openRunNodes } from './open-parties.js';
 import { exitCodeOf } from './outcome.js';
 import type { Plan } from './plan.js';
-import { isUnwritten, planInCluster } from './plan-in-cluster.js';
+import { isPlanMissing, readStoredPlan } from './plan-in-cluster.js';
 import { commandOf, mayBeStopped, type RunKind } from './run-kind.js';
 import { lockedBy } from './run-lock.js';
 
-export interface Resumable {
+export interface ResumableRun {
   readonly run: string;
   /** Includes the progress known to this machine. */
   readonly plan: Plan;
@@ -32,21 +32,21 @@ export interface Resumable {
  * owner is alive.
  */
 export async function resumeRun(
-  console: Console,
+  console: RunConsole,
   kind: RunKind,
   takeOver: boolean,
   changed = nothingChanged,
 ): Promise<number> {
   const machineLock = await lockMachine(console, kind);
   try {
-    const found = await resumable(console, kind, takeOver, changed);
-    demandWritten(found, takeOver);
+    const found = await findResumableRun(console, kind, takeOver, changed);
+    assertPlanStored(found, takeOver);
     const { run, plan } = found;
-    const parties = await openParties(console.cluster, plan.options);
+    const parties = await openRunNodes(console.cluster, plan.options);
     const engine = openEngine(console, run, plan, parties);
     try {
       await engine.lock.take(plan);
-      tellChanged(engine, changed);
+      journalChangedOptions(engine, changed);
       return exitCodeOf(await execute(engine, true), console.detailedExitCodes);
     } finally {
       engine.close();
@@ -57,7 +57,7 @@ export async function resumeRun(
 }
 
 /** Journals the changed options for later calls of `resume`. */
-function tellChanged(engine: Engine, { timeouts, overrides }: ChangedOptions): void {
+function journalChangedOptions(engine: Engine, { timeouts, overrides }: ChangedOptions): void {
   const limits = Object.entries(timeouts).map(([state, seconds]) => `${state}=${seconds}`);
   if (limits.length > 0) {
     engine.emit({ event: 'note', message: `--state-timeout ${limits.join(',')} was given to resume`, timeouts });
@@ -68,37 +68,37 @@ function tellChanged(engine: Engine, { timeouts, overrides }: ChangedOptions): v
 }
 
 /** Locks the cluster against this user's other processes. Throws Locked, and errors from listing the members. */
-export async function lockMachine({ cluster, stateDirectory }: Console, kind: RunKind): Promise<MachineLock> {
-  const { names } = await seeLock(cluster, kind);
+export async function lockMachine({ cluster, stateDirectory }: RunConsole, kind: RunKind): Promise<MachineLock> {
+  const { names } = await readClusterLock(cluster, kind);
   return new MachineLock(stateDirectory, cluster.name, names);
 }
 
 /** Returns the run to resume, after ensuring that no other process owns it. Throws like `resumeRun`. */
-export async function resumable(
-  console: Console,
+export async function findResumableRun(
+  console: RunConsole,
   kind: RunKind,
   takeOver: boolean,
   changed = nothingChanged,
-): Promise<Resumable> {
+): Promise<ResumableRun> {
   const { cluster, stateDirectory } = console;
-  const { names, held } = await seeLock(cluster, kind);
-  const known = (plan: Plan, recorded: RecordedRun | undefined, lock: LockRecord | undefined) =>
+  const { names, held } = await readClusterLock(cluster, kind);
+  const updatePlan = (plan: Plan, recorded: RecordedRun | undefined, lock: LockRecord | undefined) =>
     withChangedOptions(withProgress(plan, recorded, lock), recorded?.events ?? [], changed);
   if (held === undefined) {
     const recorded = unfinishedRun(stateDirectory, kind, { cluster: cluster.name, members: names });
-    if (recorded === undefined) return noRun(kind, wayOn(kind));
-    if (!takeOver && (await claimWithoutLock(console, recorded)) === 'gone') throw lockIsGone(recorded);
-    return { run: recorded.run, plan: known(recorded.plan, recorded, undefined) };
+    if (recorded === undefined) return throwNoRun(kind, noRunHint(kind));
+    if (!takeOver && (await claimWithoutLock(console, recorded)) === 'gone') throw missingLockError(recorded);
+    return { run: recorded.run, plan: updatePlan(recorded.plan, recorded, undefined) };
   }
   if (held.kind !== kind) throw lockedBy(held);
   const recorded = recordedRuns(stateDirectory).find(({ run }) => run === held.run);
-  if (!takeOver && claimOnHeld(held, recorded) !== 'ours') throw lockedBy(held);
-  if (takeOver) await ownerIsGone(console, held, names);
-  return { run: held.run, plan: known(recorded?.plan ?? (await planInCluster(console, held)), recorded, held) };
+  if (!takeOver && claimWithLock(held, recorded) !== 'ours') throw lockedBy(held);
+  if (takeOver) await assertOwnerGone(console, held, names);
+  return { run: held.run, plan: updatePlan(recorded?.plan ?? (await readStoredPlan(console, held)), recorded, held) };
 }
 
 /** The hint when there is no run to resume. A new run detects the work already done. */
-const wayOn = (kind: RunKind): string =>
+const noRunHint = (kind: RunKind): string =>
   mayBeStopped(kind)
     ? `While a cluster is stopped, only the machine that started a run has a record of it. Start a new run: ${commandToType(kind)}`
     : kind === 'restore'
@@ -106,28 +106,28 @@ const wayOn = (kind: RunKind): string =>
       : 'The history subcommand lists past runs.';
 
 /** The local journal is stale: the cluster may have changed a lot since that run. */
-function lockIsGone({ run, plan }: RecordedRun): CheckFailed {
+function missingLockError({ run, plan }: RecordedRun): CheckFailed {
   return new CheckFailed(`the lock of run ${run} is gone from the cluster`, {
     hint: `Another account or machine ended the run, or the lock was removed. Start a new run. Only if you are certain that the run is unfinished: ${commandToType(commandOf[plan.options.kind], ['resume'], { 'take-over': true })}`,
   });
 }
 
 /** Throws CheckFailed if the run never wrote its plan: it can only be aborted. */
-function demandWritten({ run, plan }: Resumable, takeOver: boolean): void {
-  if (!isUnwritten(plan)) return;
+function assertPlanStored({ run, plan }: ResumableRun, takeOver: boolean): void {
+  if (!isPlanMissing(plan)) return;
   throw new CheckFailed(`run ${run} ended before it changed anything`, {
     hint: `Abort it before you start a new run: ${commandToType(commandOf[plan.options.kind], ['abort'], { 'take-over': takeOver })}`,
   });
 }
 
 /** Throws Locked if the owner's heartbeat counter still increases. This is independent of clock differences. */
-async function ownerIsGone(
-  { cluster, clock, signal }: Console,
+async function assertOwnerGone(
+  { cluster, clock, signal }: RunConsole,
   held: LockRecord,
   names: readonly string[],
 ): Promise<void> {
   if (held.paused || isDeadHere(held)) return;
-  await clock.sleep(beatEvery * 2.5, signal).catch((error: unknown) => {
+  await clock.sleep(heartbeatIntervalMs * 2.5, signal).catch((error: unknown) => {
     throw signal.aborted ? new Interrupted('interrupted: nothing was changed', { cause: error }) : error;
   });
   const now = lockRecordOf(await getGlobalParameter(cluster.api, lockParameter), names);

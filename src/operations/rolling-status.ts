@@ -1,18 +1,18 @@
-import { getOverview, identity } from '../api/overview.js';
+import { getOverview, identityColumns } from '../api/overview.js';
 import { CliError } from '../errors.js';
-import type { NodeStanding } from './event.js';
+import type { NodeProgress } from './event.js';
 import { isReplaced } from './node-facts.js';
-import type { StatusOf } from './procedure.js';
+import type { NodeStatusInput } from './procedure.js';
 import type { NodeStatus } from './progress/status-text.js';
-import { wayBackLines } from './way-back.js';
+import { rollbackCommands } from './way-back.js';
 
 /** Returns a node's progress in an upgrade or restart, from its machine and its HTTP API. */
-export async function rollingStatus(about: StatusOf): Promise<NodeStatus> {
-  const { plan, node, member, done, current, drained } = about;
+export async function rollingStatus(input: NodeStatusInput): Promise<NodeStatus> {
+  const { plan, node, member, done, current, drained } = input;
   const { options } = plan;
   const upgrade = options.kind === 'upgrade';
   const [overview, probe, installed] = await Promise.allSettled([
-    getOverview(member.node.api, identity),
+    getOverview(member.node.api, identityColumns),
     member.service.probe(),
     upgrade ? member.packages.installed() : undefined,
   ]);
@@ -30,9 +30,9 @@ export async function rollingStatus(about: StatusOf): Promise<NodeStatus> {
   const replaced = isReplaced(probe.value, node.instance, installed.value, node.candidate);
   const down = probe.value.instance === undefined;
   const untouched = !down && !replaced && !facts.drained;
-  const standing: NodeStanding =
+  const standing: NodeProgress =
     done || (replaced && !current && facts.running !== undefined) ? 'done' : untouched ? 'to-do' : 'half-way';
-  const wayBack = down && upgrade ? await wayBackLines(member, node, about) : undefined;
+  const wayBack = down && upgrade ? await rollbackCommands(member, node, input) : undefined;
   return {
     ...{ ...facts, standing, service: probe.value.service },
     ...(installed.value !== undefined && { installed: installed.value.version }),

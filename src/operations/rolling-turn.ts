@@ -1,7 +1,7 @@
 import { CheckFailed, CliError } from '../errors.js';
 import { stageAgain } from './before-nodes.js';
-import { lookAt, type NodeFacts, reached } from './node-facts.js';
-import type { Stop, Turn } from './node-turn.js';
+import { hasReachedPhase, inspectNode, type NodeFacts } from './node-facts.js';
+import type { Turn, TurnFailure } from './node-turn.js';
 import { awaitMirrors } from './steps/await-mirrors.js';
 import { awaitQuorum } from './steps/await-quorum.js';
 import { awaitCatchup, awaitRejoin } from './steps/await-rejoin.js';
@@ -16,7 +16,7 @@ import { soak } from './steps/soak.js';
 import { awaitBoot, start } from './steps/start.js';
 import { proveDown, stop } from './steps/stop.js';
 import { verifyDrain } from './steps/verify-drain.js';
-import { stateTruths } from './tables/state-truths.js';
+import { nodeConditions } from './tables/state-truths.js';
 
 /** The steps for each node of an upgrade or a restart. */
 export const rollingTurn: Turn<NodeFacts> = {
@@ -24,7 +24,7 @@ export const rollingTurn: Turn<NodeFacts> = {
     ...[gate, hookBefore, awaitQuorum, awaitMirrors, moveLeaders, drain, verifyDrain, stop, proveDown, backup, install],
     ...[start, awaitBoot, awaitRejoin, awaitCatchup, hookAfter, soak],
   ],
-  look: lookAt,
+  look: inspectNode,
   isBegun: ({ phase }) => phase !== 'untouched',
   touchesIn: 'drain',
   prepare: async (facts, contextIn) => {
@@ -36,27 +36,27 @@ export const rollingTurn: Turn<NodeFacts> = {
   stopped: async (stop) => {
     const { error, facts, context } = stop;
     const { state } = context;
-    const running = facts === undefined || !reached(facts, 'stopping');
+    const running = facts === undefined || !hasReachedPhase(facts, 'stopping');
     const drained = running && (facts?.phase === 'drained' || ['drain', 'verify-drain', 'stop'].includes(state));
     if (drained) return reviveIfItRuns(stop);
     // After a failed start the service was stopped, or systemd would retry forever.
     const failedStart = (state === 'start' && error instanceof CheckFailed) || error instanceof CameBackEmpty;
-    return failedStart ? 'the node is stopped, with the package that was installed' : stateTruths[state];
+    return failedStart ? 'the node is stopped, with the package that was installed' : nodeConditions[state];
   },
 };
 
 /** Revives a drained node that still runs, so that a paused run does not keep it out of service. */
-async function reviveIfItRuns({ context, mark }: Stop<NodeFacts>): Promise<string> {
+async function reviveIfItRuns({ context, mark }: TurnFailure<NodeFacts>): Promise<string> {
   const { member } = context;
   try {
-    const now = await lookAt(context);
+    const now = await inspectNode(context);
     if (now.phase === 'drained') await revive(context);
-    else if (now.phase !== 'untouched') return stateTruths[context.state];
+    else if (now.phase !== 'untouched') return nodeConditions[context.state];
     mark('to-do');
     return now.phase === 'drained' ? 'the node was drained and is back in service' : 'the node is in service';
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     context.warn(`${member.name} may still be drained, and could not be revived: ${error.message}`);
-    return stateTruths['verify-drain'];
+    return nodeConditions['verify-drain'];
   }
 }

@@ -24,7 +24,7 @@ export const commandOf: Readonly<Record<RunKind, string>> = {
 };
 
 /** Whether the command names one node. */
-export const isAboutOne = (kind: RunKind): boolean =>
+export const targetsOneNode = (kind: RunKind): boolean =>
   kind === 'restart-node' || kind === 'drain-node' || kind === 'add-node' || kind === 'remove-node';
 
 /** Whether nodes join or leave in this kind of run. */

@@ -3,7 +3,14 @@ import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '.
 import type { ManagementApi } from '../api/management-api.js';
 import { CliError, Locked } from '../errors.js';
 import type { Clock } from './clock.js';
-import { beatEvery, type LockRecord, lockParameter, lockRecordOf, planParameter, whoHolds } from './lock-record.js';
+import {
+  describeLockHolder,
+  heartbeatIntervalMs,
+  type LockRecord,
+  lockParameter,
+  lockRecordOf,
+  planParameter,
+} from './lock-record.js';
 import type { Member } from './member.js';
 import type { Plan } from './plan.js';
 import type { PlanParameter } from './plan-in-cluster.js';
@@ -49,9 +56,12 @@ export class RunLock {
     await this.#clock.sleep(500);
     await this.check();
     const { baseline: _, ...rest } = plan;
-    const told: PlanParameter = { ...rest, run: this.#record.run };
-    await this.#ask((api) => putGlobalParameter(api, planParameter, told));
-    this.#stopBeating = this.#clock.every(beatEvery, () => void this.#write({}).catch((error) => this.#missed(error)));
+    const storedPlan: PlanParameter = { ...rest, run: this.#record.run };
+    await this.#ask((api) => putGlobalParameter(api, planParameter, storedPlan));
+    this.#stopBeating = this.#clock.every(
+      heartbeatIntervalMs,
+      () => void this.#write({}).catch((error) => this.#missed(error)),
+    );
   }
 
   /**
@@ -137,7 +147,7 @@ export class RunLock {
 
   /** Tries each member, the current node last because it may be down. The writes are idempotent. */
   async #ask<T>(ask: (api: ManagementApi) => Promise<T>): Promise<T> {
-    let last: unknown;
+    let lastError: unknown;
     const busy = this.#record.node;
     for (const { node } of this.#members.toSorted(
       (one, other) => Number(one.name === busy) - Number(other.name === busy),
@@ -146,19 +156,19 @@ export class RunLock {
         return await ask(node.api);
       } catch (error) {
         if (!(error instanceof CliError) || error instanceof Locked) throw error;
-        last = error;
+        lastError = error;
       }
     }
-    throw last;
+    throw lastError;
   }
 }
 
 /** Returns the error for a lock that another run holds. */
 export function lockedBy(held: LockRecord): Locked {
   const command = commandOf[held.kind] ?? held.kind;
-  const what = held.target === undefined ? command : `${command} to ${held.target}`;
+  const title = held.target === undefined ? command : `${command} to ${held.target}`;
   const takeOver = commandToType(command, ['resume'], { 'take-over': true });
-  return new Locked(`${what} ${held.run} has locked this cluster: ${whoHolds(held)}`, {
+  return new Locked(`${title} ${held.run} has locked this cluster: ${describeLockHolder(held)}`, {
     hint: held.paused
       ? `It is paused. Its owner can resume it with: ${commandToType(command, ['resume'])}\nFrom another machine: ${takeOver}`
       : `Ask its owner. If that process is dead: ${takeOver}`,

@@ -4,7 +4,7 @@ import { type ClusterNode, listNodes } from '../api/nodes.js';
 import { Unavailable } from '../errors.js';
 import type { RunningBroker } from '../ssh/packages/command-broker.js';
 
-interface Looking {
+interface BrokerPollOptions {
   /** True if the node is the only member, so no answer means that it is down. */
   readonly alone: boolean;
   /** Polling interval in ms. */
@@ -19,12 +19,12 @@ interface Looking {
 export async function runningBroker(
   anyNode: ManagementApi,
   name: string,
-  { alone, pause = 500 }: Looking,
+  { alone, pause = 500 }: BrokerPollOptions,
 ): Promise<RunningBroker | undefined> {
-  for (let looks = 0; looks < 60; looks++) {
-    const node = await ownRow(anyNode, name, alone);
+  for (let attempt = 0; attempt < 60; attempt++) {
+    const node = await findNodeRow(anyNode, name, alone);
     if (node?.running !== true) return undefined;
-    if (node.os_pid !== undefined) return told(node, node.os_pid);
+    if (node.os_pid !== undefined) return toRunningBroker(node, node.os_pid);
     await sleep(pause);
   }
   throw new Unavailable(`${name} is running, but the cluster reports no statistics or process id for it`, {
@@ -33,7 +33,7 @@ export async function runningBroker(
   });
 }
 
-async function ownRow(anyNode: ManagementApi, name: string, alone: boolean): Promise<ClusterNode | undefined> {
+async function findNodeRow(anyNode: ManagementApi, name: string, alone: boolean): Promise<ClusterNode | undefined> {
   try {
     const nodes = await listNodes(anyNode, ['name', 'running', 'uptime', 'os_pid', 'applications']);
     return nodes.find((node) => node.name === name);
@@ -43,7 +43,7 @@ async function ownRow(anyNode: ManagementApi, name: string, alone: boolean): Pro
   }
 }
 
-function told(node: ClusterNode, pid: string): RunningBroker {
+function toRunningBroker(node: ClusterNode, pid: string): RunningBroker {
   const version = String(node.applications?.find((application) => application.name === 'rabbit')?.version ?? '');
   return { version, startedAt: Math.floor((Date.now() - (node.uptime ?? 0)) / 1000), pid };
 }

@@ -1,17 +1,17 @@
 import { counted } from '../format/prose.js';
-import type { Console } from './console.js';
+import type { RunConsole } from './console.js';
 import type { RunEvent } from './event.js';
-import { type Ended, execute } from './execute.js';
-import { seeLock } from './lock-seen.js';
-import { bothAreMembers } from './membership/both-members.js';
+import { execute, type RunResult } from './execute.js';
+import { readClusterLock } from './lock-seen.js';
+import { checkReplacementIsNew } from './membership/both-members.js';
 import { nothingToDo } from './nothing-to-do.js';
 import { openEngine } from './open-engine.js';
-import { openParties } from './open-parties.js';
+import { openRunNodes } from './open-parties.js';
 import { exitCodeOf } from './outcome.js';
 import type { Plan } from './plan.js';
 import type { Verdict } from './preflight/verdict.js';
 import { procedureOf } from './procedure-of.js';
-import { wordsOf } from './progress/course-text.js';
+import { runTextsOf } from './progress/course-text.js';
 import { planText } from './progress/plan-text.js';
 import { openRenderer } from './progress/renderer.js';
 import { blockersIn } from './progress/verdict-text.js';
@@ -19,34 +19,34 @@ import { lockMachine } from './resume-run.js';
 import { newRunId } from './run-id.js';
 import { lockedBy } from './run-lock.js';
 import type { RunOptions } from './run-options.js';
-import { unfinishedBefore } from './unfinished.js';
+import { leftoverHoldWarnings } from './unfinished.js';
 
 /**
  * Plans a run, prints the plan, asks for confirmation and executes it. Changes nothing if there is a blocker or the
  * user declines. Resolves to the exit code. Throws Locked if another run holds the lock, UsageError if it cannot
  * prompt, and any error of the survey.
  */
-export async function startRun(console: Console, options: RunOptions): Promise<number> {
+export async function startRun(console: RunConsole, options: RunOptions): Promise<number> {
   const { cluster, stateDirectory, clock } = console;
-  const parties = await openParties(cluster, options);
+  const parties = await openRunNodes(cluster, options);
   const machineLock = await lockMachine(console, options.kind);
   try {
     // Check the lock before the survey: a node that another run took out of service is not a fault to repair.
-    const { held } = await seeLock(cluster, options.kind);
+    const { held } = await readClusterLock(cluster, options.kind);
     if (held !== undefined) throw lockedBy(held);
     const procedure = procedureOf(options.kind);
     const { plan, verdicts: found } = await procedure.plan(cluster, parties, options);
     const earlier = [
-      ...unfinishedBefore(stateDirectory, plan),
-      ...(await bothAreMembers(stateDirectory, cluster, plan)),
+      ...leftoverHoldWarnings(stateDirectory, plan),
+      ...(await checkReplacementIsNew(stateDirectory, cluster, plan)),
     ];
     const verdicts = [...earlier, ...found];
     const run = newRunId(clock.now());
-    const early = withoutTurns(plan, verdicts);
-    if (early !== undefined) return endBefore(console, run, plan, verdicts, early);
+    const early = earlyResult(plan, verdicts);
+    if (early !== undefined) return endWithoutRunning(console, run, plan, verdicts, early);
     console.print(`${planText(plan, verdicts)}\n`);
-    if (!(await console.confirm(wordsOf(options.kind).question(plan))))
-      return endBefore(console, run, plan, [], declined);
+    if (!(await console.confirm(runTextsOf(options.kind).question(plan))))
+      return endWithoutRunning(console, run, plan, [], declined);
     const chosen = console.person ? await procedure.choose?.(plan, (question) => console.confirm(question)) : undefined;
     const engine = openEngine(console, run, { ...(chosen ?? plan), jobsByNode: true }, parties);
     try {
@@ -64,22 +64,28 @@ export async function startRun(console: Console, options: RunOptions): Promise<n
   }
 }
 
-const declined: Ended = { outcome: 'aborted', message: 'not confirmed, so nothing was changed' };
+const declined: RunResult = { outcome: 'aborted', message: 'not confirmed, so nothing was changed' };
 
 /** Returns the outcome if the run is blocked or has nothing to do. */
-function withoutTurns(plan: Plan, verdicts: readonly Verdict[]): Ended | undefined {
+function earlyResult(plan: Plan, verdicts: readonly Verdict[]): RunResult | undefined {
   const blockers = blockersIn(verdicts).length;
   if (blockers > 0) {
     return { outcome: 'blocked', message: `the checks found ${counted(blockers, 'blocker')}` };
   }
   if (nothingToDo(plan)) {
-    return { outcome: 'nothing-to-do', message: wordsOf(plan.options.kind).nothing(plan) };
+    return { outcome: 'nothing-to-do', message: runTextsOf(plan.options.kind).nothing(plan) };
   }
   return undefined;
 }
 
 /** Prints the plan and the outcome of a run that never started. Writes no journal. */
-function endBefore(console: Console, run: string, plan: Plan, verdicts: readonly Verdict[], ended: Ended): number {
+function endWithoutRunning(
+  console: RunConsole,
+  run: string,
+  plan: Plan,
+  verdicts: readonly Verdict[],
+  ended: RunResult,
+): number {
   if (verdicts.length > 0) console.print(planText(plan, verdicts));
   const renderer = openRenderer(console.renderer, console.screen, console.clock, console.look);
   const stamp = () => ({ version: 1 as const, time: new Date(console.clock.now()).toISOString(), run });

@@ -1,16 +1,16 @@
 import { commandToType } from '../advice.js';
 import { drainedNodes, viewFrom } from '../checks/views.js';
 import { CliError } from '../errors.js';
-import { type Claim, claimOnHeld, claimWithoutLock } from './claim.js';
-import type { Console } from './console.js';
+import { type Claim, claimWithLock, claimWithoutLock } from './claim.js';
+import type { RunConsole } from './console.js';
 import { unfinishedRun } from './find-run.js';
 import { type RecordedRun, recordedRuns } from './journal.js';
-import { beatEvery, isDeadHere, type LockRecord } from './lock-record.js';
-import { seeLock } from './lock-seen.js';
+import { heartbeatIntervalMs, isDeadHere, type LockRecord } from './lock-record.js';
+import { readClusterLock } from './lock-seen.js';
 import { type Member, memberNamed } from './member.js';
-import { openParties } from './open-parties.js';
+import { openRunNodes } from './open-parties.js';
 import type { Plan } from './plan.js';
-import { planInCluster } from './plan-in-cluster.js';
+import { readStoredPlan } from './plan-in-cluster.js';
 import { procedureOf } from './procedure-of.js';
 import { type NodeStatus, type RunStatus, statusJson, statusText } from './progress/status-text.js';
 import { commandOf, type RunKind } from './run-kind.js';
@@ -20,7 +20,7 @@ import { lockedBy } from './run-lock.js';
  * Prints the status of this cluster's run, regardless of its owner, from the journal, the lock and the nodes. Changes
  * nothing. Resolves to 0.
  */
-export async function showStatus(console: Console, kind: RunKind, json: boolean): Promise<number> {
+export async function showStatus(console: RunConsole, kind: RunKind, json: boolean): Promise<number> {
   const { status, other } = await statusOf(console, kind);
   if (json) console.printJson(status === undefined ? { version: 1, run: null } : statusJson(status));
   else if (other !== undefined)
@@ -32,54 +32,54 @@ export async function showStatus(console: Console, kind: RunKind, json: boolean)
 
 /** Returns the status of the run of this kind, or the lock record if a run of another kind holds the lock. */
 async function statusOf(
-  console: Console,
+  console: RunConsole,
   kind: RunKind,
 ): Promise<{ readonly status?: RunStatus; readonly other?: LockRecord }> {
   const { cluster, stateDirectory } = console;
-  const { names, held } = await seeLock(cluster, kind);
+  const { names, held } = await readClusterLock(cluster, kind);
   if (held !== undefined && held.kind !== kind) return { other: held };
   const recorded =
     held === undefined
       ? unfinishedRun(stateDirectory, kind, { cluster: cluster.name, members: names })
       : recordedRuns(stateDirectory).find(({ run }) => run === held.run);
   if (held !== undefined) {
-    const plan = recorded?.plan ?? (await planInCluster(console, held));
-    return { status: await statusBy(console, plan, held, recorded, claimOnHeld(held, recorded)) };
+    const plan = recorded?.plan ?? (await readStoredPlan(console, held));
+    return { status: await buildStatus(console, plan, held, recorded, claimWithLock(held, recorded)) };
   }
   if (recorded === undefined) return {};
   const claim = await claimWithoutLock(console, recorded);
-  return { status: await statusBy(console, recorded.plan, undefined, recorded, claim) };
+  return { status: await buildStatus(console, recorded.plan, undefined, recorded, claim) };
 }
 
-async function statusBy(
-  console: Console,
+async function buildStatus(
+  console: RunConsole,
   plan: Plan,
   held: LockRecord | undefined,
-  mine: RecordedRun | undefined,
+  recorded: RecordedRun | undefined,
   claim: Claim,
 ): Promise<RunStatus> {
   const { cluster } = console;
   const { kind } = plan.options;
-  const parties = await openParties(cluster, plan.options);
-  const { drained, seenBy } = await firstOf(parties.members, async (member) => {
+  const parties = await openRunNodes(cluster, plan.options);
+  const { drained, seenBy } = await firstAnswer(parties.members, async (member) => {
     const views = await viewFrom(member);
     return { drained: await drainedNodes(member, views), seenBy: views };
-  }).then((told) => told ?? { drained: undefined, seenBy: undefined });
+  }).then((answer) => answer ?? { drained: undefined, seenBy: undefined });
   const { nodeStatus } = procedureOf(kind);
-  const standing = standingOf(console, plan, held, mine, claim);
+  const summary = summariseRun(console, plan, held, recorded, claim);
   const nodes = plan.nodes.map(async (node): Promise<NodeStatus> => {
     const { name } = node;
     const member = memberNamed(parties, name);
     if (member === undefined) return { name, standing: 'half-way', problem: 'is no longer a member' };
-    const done = mine?.events.some((event) => event.event === 'node-done' && event.node === name) === true;
-    const current = claim !== 'gone' && standing.node === name;
-    return nodeStatus({ plan, run: held?.run ?? mine?.run ?? '', node, member, done, current, drained, seenBy });
+    const done = recorded?.events.some((event) => event.event === 'node-done' && event.node === name) === true;
+    const current = claim !== 'gone' && summary.node === name;
+    return nodeStatus({ plan, run: held?.run ?? recorded?.run ?? '', node, member, done, current, drained, seenBy });
   });
-  return { ...standing, nodes: await Promise.all(nodes) };
+  return { ...summary, nodes: await Promise.all(nodes) };
 }
 
-function standingOf(
-  { clock }: Console,
+function summariseRun(
+  { clock }: RunConsole,
   plan: Plan,
   held: LockRecord | undefined,
   recorded: RecordedRun | undefined,
@@ -88,8 +88,8 @@ function standingOf(
   const ended = recorded?.events.findLast(({ event }) => event === 'ended');
   const last = recorded?.events.findLast((event) => event.event === 'state');
   const heartbeatAge = held && Math.max(0, (clock.now() - Date.parse(held.heartbeat)) / 1000);
-  const silent = held !== undefined && (isDeadHere(held) || (heartbeatAge ?? 0) * 1000 > beatEvery * 3);
-  const told = claim !== 'gone' && ended?.event === 'ended' && held?.paused !== false ? ended : undefined;
+  const silent = held !== undefined && (isDeadHere(held) || (heartbeatAge ?? 0) * 1000 > heartbeatIntervalMs * 3);
+  const lastEnd = claim !== 'gone' && ended?.event === 'ended' && held?.paused !== false ? ended : undefined;
   const place = held?.state === undefined && last?.event === 'state' ? last : held;
   return {
     ...{ run: held?.run ?? recorded?.run ?? '', kind: plan.options.kind, cluster: plan.cluster },
@@ -101,11 +101,14 @@ function standingOf(
     ...(heartbeatAge !== undefined && { heartbeatAge }),
     ...(place?.node !== undefined && { node: place.node }),
     ...(place?.state !== undefined && { state: place.state }),
-    ...(told !== undefined && { message: told.message, ...(told.hint !== undefined && { hint: told.hint }) }),
+    ...(lastEnd !== undefined && {
+      message: lastEnd.message,
+      ...(lastEnd.hint !== undefined && { hint: lastEnd.hint }),
+    }),
   };
 }
 
-async function firstOf<T>(members: readonly Member[], ask: (member: Member) => Promise<T>): Promise<T | undefined> {
+async function firstAnswer<T>(members: readonly Member[], ask: (member: Member) => Promise<T>): Promise<T | undefined> {
   for (const member of members) {
     try {
       return await ask(member);

@@ -1,4 +1,4 @@
-import { type Clock, stoodStill } from './clock.js';
+import { type Clock, suspendedMs } from './clock.js';
 
 /** Measures a run's duration and the part spent waiting for the cluster. The rest is rabbitctl's overhead. */
 export class Stopwatch {
@@ -35,7 +35,7 @@ export class Stopwatch {
         await clock.sleep(ms, signal);
         // Count overlapping sleeps once.
         const from = Math.max(begun + ms, this.#awakeSince);
-        if (stoodStill(clock, begun, ms) > 0 && clock.now() > from) {
+        if (suspendedMs(clock, begun, ms) > 0 && clock.now() > from) {
           this.#asleep += clock.now() - from;
           this.#since += clock.now() - from;
           this.#awakeSince = clock.now();

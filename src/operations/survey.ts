@@ -2,10 +2,10 @@ import type { FeatureFlag } from '../api/feature-flags.js';
 import type { ClusterNode } from '../api/nodes.js';
 import type { Overview } from '../api/overview.js';
 import type { Queue } from '../api/queues.js';
-import type { User } from '../api/who-am-i.js';
+import type { CurrentUser } from '../api/who-am-i.js';
 import type { CliError } from '../errors.js';
 import type { BrokerProbe } from '../ssh/broker-service.js';
-import type { Installed, PackageChange } from '../ssh/packages/package-manager.js';
+import type { InstalledPackages, PackageChange } from '../ssh/packages/package-manager.js';
 import type { Member } from './member.js';
 
 /** The facts about one member before any change. A field is undefined if it could not be fetched; `problems` says why. */
@@ -17,7 +17,7 @@ export interface MemberSurvey {
   /** All nodes as this one sees them. */
   readonly view: readonly ClusterNode[] | undefined;
   readonly probe: BrokerProbe | undefined;
-  readonly installed: Installed | undefined;
+  readonly installed: InstalledPackages | undefined;
   /** The exact package version that the target resolves to on this machine. Undefined for a restart. */
   readonly candidate: string | undefined;
   /** The package changes that installing the candidate would make. */
@@ -25,7 +25,7 @@ export interface MemberSurvey {
   /** Contents of the node's configuration files. Never shown, because they may hold secrets. */
   readonly files: Readonly<Record<'rabbitmq.conf' | 'advanced.config' | 'enabled_plugins', string>> | undefined;
   readonly disk: Disk | undefined;
-  readonly problems: readonly Problem<MemberMatter>[];
+  readonly problems: readonly SurveyProblem<MemberTopic>[];
 }
 
 /** In bytes. */
@@ -48,11 +48,11 @@ export interface Disk {
 }
 
 /** In reporting order, root causes first: a failure of the machine also fails the package queries. */
-export const memberMatters = ['http', 'ssh', 'sudo', 'files', 'packages', 'candidate'] as const;
-export type MemberMatter = (typeof memberMatters)[number];
-export type ClusterMatter = 'flags' | 'queues' | 'user';
+export const memberTopics = ['http', 'ssh', 'sudo', 'files', 'packages', 'candidate'] as const;
+export type MemberTopic = (typeof memberTopics)[number];
+export type ClusterTopic = 'flags' | 'queues' | 'user';
 
-export interface Problem<What> {
+export interface SurveyProblem<What> {
   readonly what: What;
   readonly error: CliError;
 }
@@ -63,6 +63,6 @@ export interface Survey {
   readonly flags: readonly FeatureFlag[] | undefined;
   readonly queues: readonly Queue[] | undefined;
   /** The authenticated user of the HTTP API. */
-  readonly user: User | undefined;
-  readonly problems: readonly Problem<ClusterMatter>[];
+  readonly user: CurrentUser | undefined;
+  readonly problems: readonly SurveyProblem<ClusterTopic>[];
 }

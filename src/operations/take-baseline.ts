@@ -1,10 +1,10 @@
 import { commandToType } from '../advice.js';
-import { getOverview, getWholeOverview, identity } from '../api/overview.js';
+import { getFullOverview, getOverview, identityColumns } from '../api/overview.js';
 import { listQueues, type Queue } from '../api/queues.js';
 import { asRecord } from '../api/shapes.js';
 import { isLeaderless } from '../checks/leaders.js';
-import { listed, queueName } from '../checks/message-parts.js';
-import { hasStaleMirror, isFilledByItself } from '../checks/mirrors.js';
+import { joinNames, queueName } from '../checks/message-parts.js';
+import { hasStaleMirror, syncsAutomatically } from '../checks/mirrors.js';
 import type { Cluster } from '../cluster/cluster.js';
 import type { Baseline } from './baseline.js';
 import type { Member } from './member.js';
@@ -14,19 +14,19 @@ import type { Verdict } from './preflight/verdict.js';
 export async function takeBaseline(cluster: Cluster, members: readonly Member[]): Promise<Baseline> {
   const [queues, overview, versions] = await Promise.all([
     listQueues(cluster.api, undefined, columns),
-    getWholeOverview(cluster.api),
+    getFullOverview(cluster.api),
     Promise.all(
       members.map(async ({ name, node }) => {
-        const { rabbitmq_version: version = '' } = await getOverview(node.api, identity);
+        const { rabbitmq_version: version = '' } = await getOverview(node.api, identityColumns);
         return [name, version] as const;
       }),
     ),
   ]);
-  const lasting = queues.filter(outlivesRestart);
-  const mirrored = lasting.filter((queue) => hasStaleMirror(queue) && !isFilledByItself(queue));
+  const durable = queues.filter(outlivesRestart);
+  const mirrored = durable.filter((queue) => hasStaleMirror(queue) && !syncsAutomatically(queue));
   return {
-    queues: lasting.map(identityOf).toSorted(),
-    leaderless: lasting.filter(isLeaderless).map(identityOf).toSorted(),
+    queues: durable.map(identityOf).toSorted(),
+    leaderless: durable.filter(isLeaderless).map(identityOf).toSorted(),
     ...(mirrored.length > 0 && { unsynchronised: mirrored.map(identityOf).toSorted() }),
     messages: overview.queue_totals?.messages ?? 0,
     leaders: leadersOf(queues),
@@ -45,8 +45,8 @@ const columns = [
 const outlivesRestart = (queue: Queue): boolean =>
   queue.durable === true && queue.auto_delete !== true && queue.exclusive !== true && !expires(queue);
 
-const expires = ({ arguments: asked, effective_policy_definition: policy }: Queue): boolean =>
-  asRecord(asked)['x-expires'] !== undefined || asRecord(policy).expires !== undefined;
+const expires = ({ arguments: args, effective_policy_definition: policy }: Queue): boolean =>
+  asRecord(args)['x-expires'] !== undefined || asRecord(policy).expires !== undefined;
 
 const identityOf = ({ vhost, name }: Queue): string => `${vhost}\0${name}`;
 
@@ -75,48 +75,48 @@ export function compareBaseline(before: Baseline, after: Baseline): readonly Ver
   const leaderless = missing(after.leaderless, before.leaderless).map(nameOf);
   const members = missing(before.members, after.members);
   const blocker = (names: readonly string[], what: string): Verdict[] =>
-    names.length === 0 ? [] : [{ check, level: 'blocker', message: `${what}: ${listed(names)}` }];
+    names.length === 0 ? [] : [{ check, level: 'blocker', message: `${what}: ${joinNames(names)}` }];
   const versions = [...new Set(Object.values(after.versions))];
-  const told = `${after.queues.length} durable queues (${before.queues.length} before), ${after.connections} connections (${before.connections}), leaders ${leadersText(after)} (${leadersText(before)}), ${versions.join(' and ')}. Messages according to the statistics, which lag behind: ${after.messages} (${before.messages})`;
+  const summary = `${after.queues.length} durable queues (${before.queues.length} before), ${after.connections} connections (${before.connections}), leaders ${leadersText(after)} (${leadersText(before)}), ${versions.join(' and ')}. Messages according to the statistics, which lag behind: ${after.messages} (${before.messages})`;
   return [
     ...blocker(gone, 'queues that existed before are missing'),
     ...blocker(leaderless, 'queues have lost their leader'),
     ...blocker(members, 'previous members are missing'),
-    ...fewerMessages(before, after),
-    ...emptyMirrors(before, after),
-    ...oneSided(before, after),
+    ...messageDropWarnings(before, after),
+    ...mirrorWarnings(before, after),
+    ...idleNodeWarnings(before, after),
     ...(versions.length > 1
       ? [{ check, level: 'warning', message: `members run ${versions.join(' and ')}` } as const]
       : []),
-    { check, level: 'ok', message: told },
+    { check, level: 'ok', message: summary },
   ];
 }
 
 /** A steep drop is only a warning: consumers keep taking messages, and statistics lag after a restart. */
-function fewerMessages(before: Baseline, after: Baseline): readonly Verdict[] {
+function messageDropWarnings(before: Baseline, after: Baseline): readonly Verdict[] {
   if (after.messages >= before.messages / 2) return [];
   const message = `the statistics count ${after.messages} messages, down from ${before.messages}. They lag behind after a restart, and consumers take messages: check again in a minute (${commandToType('list_queues', ['name', 'messages'])})`;
   return [{ check: 'verify', level: 'warning', message }];
 }
 
 /** Warns about newly unsynchronised mirrors. Those on the nodes restarted last are still empty. */
-function emptyMirrors(before: Baseline, after: Baseline): readonly Verdict[] {
+function mirrorWarnings(before: Baseline, after: Baseline): readonly Verdict[] {
   const names = missing(after.unsynchronised ?? [], before.unsynchronised ?? []).map(nameOf);
   if (names.length === 0) return [];
-  const message = `some mirrors of ${listed(names)} are no longer synchronised. When the queue can be blocked for a while: ${commandToType('sync_queue', ['NAME'])}`;
+  const message = `some mirrors of ${joinNames(names)} are no longer synchronised. When the queue can be blocked for a while: ${commandToType('sync_queue', ['NAME'])}`;
   return [{ check: 'verify', level: 'warning', message }];
 }
 
 /** Warns about nodes that no longer lead any queue. Ignores nodes that led only a few, where this can be chance. */
-function oneSided(before: Baseline, after: Baseline): readonly Verdict[] {
+function idleNodeWarnings(before: Baseline, after: Baseline): readonly Verdict[] {
   const idle = after.members.filter((name) => (before.leaders[name] ?? 0) >= 3 && (after.leaders[name] ?? 0) === 0);
   if (idle.length === 0) return [];
-  const message = `${listed(idle)} ${idle.length === 1 ? 'leads' : 'lead'} no queue any more: ${commandToType('rebalance-leaders')}`;
+  const message = `${joinNames(idle)} ${idle.length === 1 ? 'leads' : 'lead'} no queue any more: ${commandToType('rebalance-leaders')}`;
   return [{ check: 'verify', level: 'warning', message }];
 }
 
-function missing(names: readonly string[], there: readonly string[]): readonly string[] {
-  const known = new Set(there);
+function missing(names: readonly string[], present: readonly string[]): readonly string[] {
+  const known = new Set(present);
   return names.filter((name) => !known.has(name));
 }
 

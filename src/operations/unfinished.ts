@@ -6,7 +6,7 @@ import type { Verdict } from './preflight/verdict.js';
  * Warns if the local journal has an unfinished upgrade whose lock is gone but whose package holds remain. Other kinds
  * of run leave nothing on a node that the checks would miss.
  */
-export function unfinishedBefore(stateDirectory: string, plan: Plan): readonly Verdict[] {
+export function leftoverHoldWarnings(stateDirectory: string, plan: Plan): readonly Verdict[] {
   const { cluster, members, options, nodes } = plan;
   if (options.kind !== 'upgrade') return [];
   const before = unfinishedRun(stateDirectory, 'upgrade', { cluster, members });

@@ -1,5 +1,5 @@
 import { commandToType } from '../advice.js';
-import { listed, queueName } from '../checks/message-parts.js';
+import { joinNames, queueName } from '../checks/message-parts.js';
 import { Interrupted, TimedOut } from '../errors.js';
 import type { Baseline } from './baseline.js';
 import type { Engine } from './engine.js';
@@ -9,7 +9,7 @@ import { compareBaseline, missingQueues, takeBaseline, withoutQueues } from './t
 import { waitUntil } from './wait-until.js';
 
 /** Time in ms after which a missing queue counts as deleted. A queue may be briefly unlisted after a rebalance. */
-const lasting = 10_000;
+const missingGraceMs = 10_000;
 
 /**
  * Compares the cluster with the baseline. If anything is missing, pauses the run with the lock held so that the
@@ -18,7 +18,7 @@ const lasting = 10_000;
 export async function verify(engine: Engine, timeout: number): Promise<void> {
   const { clock, signal } = engine;
   // At most half the timeout, or a short timeout would expire before missing queues can be accepted.
-  const longEnough = Math.min(lasting, timeout * 500);
+  const graceMs = Math.min(missingGraceMs, timeout * 500);
   let before = engine.plan.baseline;
   let now: Baseline | undefined;
   let missing: string | undefined;
@@ -30,7 +30,7 @@ export async function verify(engine: Engine, timeout: number): Promise<void> {
     const gone = missingQueues(before, now);
     if (gone.join() !== missing) since = clock.now();
     missing = gone.join();
-    if (gone.length > 0 && clock.now() - since >= longEnough && (await isAccepted(engine, gone))) {
+    if (gone.length > 0 && clock.now() - since >= graceMs && (await isAccepted(engine, gone))) {
       before = withoutQueues(before, gone);
     }
     return compareBaseline(before, now).find(({ level }) => level === 'blocker')?.message ?? true;
@@ -66,7 +66,7 @@ async function isAccepted(engine: Engine, gone: readonly string[]): Promise<bool
     const [vhost = '', name = ''] = identity.split('\0');
     return { vhost, name };
   });
-  const names = listed(queues.map(({ vhost, name }) => queueName(vhost, name)));
+  const names = joinNames(queues.map(({ vhost, name }) => queueName(vhost, name)));
   if (!engine.plan.options.overrides.includes('missing-queues')) {
     if (!engine.person) return false;
     const question = `These queues existed before the run and are now missing: ${names}\nAccept them as deleted on purpose?`;

@@ -1,9 +1,9 @@
 import { NoTokenNow } from '../api/errors.js';
 import { CliError, ConfigError, NotPermitted, TimedOut, UsageError } from '../errors.js';
-import { type Clock, stoodStill } from './clock.js';
+import { type Clock, suspendedMs } from './clock.js';
 import { Paused } from './paused.js';
 
-export interface Waiting {
+export interface PollOptions {
   readonly clock: Clock;
   readonly signal: AbortSignal;
   /** Seconds. */
@@ -22,12 +22,12 @@ export interface Waiting {
  * Polls until `ask` returns true; a string is the reason to keep waiting. Retries if a node does not answer, but not
  * after a refused login. Throws TimedOut with the last reason and hint, and any error of `ask` that waiting cannot fix.
  */
-export async function waitUntil(ask: () => Promise<true | string>, waiting: Waiting): Promise<void> {
-  const { clock, signal, timeout, report, every = 2000, times = 1, helps = waitingHelps } = waiting;
+export async function waitUntil(ask: () => Promise<true | string>, options: PollOptions): Promise<void> {
+  const { clock, signal, timeout, report, every = 2000, times = 1, helps = isRetryable } = options;
   let end = clock.now() + timeout * 1000;
   let pause = Math.min(200, every);
   let hint: string | undefined;
-  for (let inRow = 0; ; ) {
+  for (let successes = 0; ; ) {
     signal.throwIfAborted();
     hint = undefined;
     const answer = await ask().catch((error: unknown) => {
@@ -35,8 +35,8 @@ export async function waitUntil(ask: () => Promise<true | string>, waiting: Wait
       hint = error.hint;
       return error.message;
     });
-    inRow = answer === true ? inRow + 1 : 0;
-    if (inRow >= times) return;
+    successes = answer === true ? successes + 1 : 0;
+    if (successes >= times) return;
     if (answer !== true) {
       report(answer);
       if (clock.now() >= end)
@@ -44,14 +44,14 @@ export async function waitUntil(ask: () => Promise<true | string>, waiting: Wait
     }
     const begun = clock.now();
     await clock.sleep(pause, signal);
-    end += stoodStill(clock, begun, pause);
+    end += suspendedMs(clock, begun, pause);
     pause = answer === true ? Math.min(500, every) : Math.min(every, pause * 1.5);
   }
 }
 
 /** Also retries a refused login: a newly started broker may answer before it has its users. Paused ends the wait. */
-export const waitingHelpsNewcomer = (error: CliError): boolean =>
+export const isRetryableAfterStart = (error: CliError): boolean =>
   !(error instanceof UsageError || error instanceof ConfigError || error instanceof Paused);
 
-const waitingHelps = (error: CliError): boolean =>
-  error instanceof NoTokenNow || (!(error instanceof NotPermitted) && waitingHelpsNewcomer(error));
+const isRetryable = (error: CliError): boolean =>
+  error instanceof NoTokenNow || (!(error instanceof NotPermitted) && isRetryableAfterStart(error));

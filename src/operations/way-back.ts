@@ -5,7 +5,7 @@ import type { Engine } from './engine.js';
 import { jobName, runJob } from './job.js';
 import { type Member, memberNamed } from './member.js';
 import { type NodeContext, nodeContext } from './node-context.js';
-import { lookAt, type NodeFacts } from './node-facts.js';
+import { inspectNode, type NodeFacts } from './node-facts.js';
 import { Paused } from './paused.js';
 import type { NodePlan } from './plan.js';
 import type { RunOptions } from './run-options.js';
@@ -13,13 +13,13 @@ import { defaultTimeouts, type NodeState } from './state-name.js';
 import { awaitRejoin } from './steps/await-rejoin.js';
 import { revive } from './steps/drain.js';
 import { awaitBoot, start } from './steps/start.js';
-import { isGone } from './steps/stop.js';
+import { checkBrokerDown } from './steps/stop.js';
 
 /**
  * The action that returns a half-finished node to service. `restore` puts back its old packages and any data copy, then
  * starts it.
  */
-export type WayBack = 'nothing' | 'revive' | 'start' | 'restore';
+export type RollbackAction = 'nothing' | 'revive' | 'start' | 'restore';
 
 type ThisRun = Pick<Engine, 'run' | 'plan'>;
 
@@ -27,30 +27,30 @@ type ThisRun = Pick<Engine, 'run' | 'plan'>;
  * Chooses the rollback action from the node's state once no job runs there. Throws Paused if that takes too long. Probe
  * errors propagate.
  */
-export async function wayBackOf(engine: Engine, node: NodePlan): Promise<WayBack> {
+export async function chooseRollback(engine: Engine, node: NodePlan): Promise<RollbackAction> {
   const context = contextOf(engine, node, 'gate');
-  const facts = await onceIdle(context);
+  const facts = await awaitIdle(context);
   if (facts.drained) return 'revive';
   if (facts.phase === 'untouched' || facts.phase === 'replaced') return 'nothing';
   if (engine.plan.options.kind !== 'upgrade' || node.standing === 'done') return 'start';
   if (node.wasUp) return 'start';
   // If a data copy exists, the old packages may come from a half-finished rollback.
   if ((await hasOldPackages(context)) && !(await hasDataCopy(context))) return 'start';
-  await demandOldData(context);
+  await assertOldDataIntact(context);
   return 'restore';
 }
 
 /** Waits for a running stop, installation or start to finish, within that state's timeout. */
-async function onceIdle(context: NodeContext): Promise<NodeFacts> {
+async function awaitIdle(context: NodeContext): Promise<NodeFacts> {
   const { member, engine } = context;
   const { options } = engine.plan;
-  let facts = await lookAt(context);
-  const busy = underWay(facts, options);
+  let facts = await inspectNode(context);
+  const busy = actionInProgress(facts, options);
   if (busy === undefined) return facts;
   const timeout = options.timeouts[busy.state] ?? defaultTimeouts[busy.state];
   const ask = async () => {
-    facts = await lookAt(context);
-    return underWay(facts, options)?.what ?? true;
+    facts = await inspectNode(context);
+    return actionInProgress(facts, options)?.what ?? true;
   };
   await context.wait(ask, { timeout, every: 1000 }).catch((error: unknown) => {
     if (!(error instanceof TimedOut)) throw error;
@@ -63,7 +63,7 @@ async function onceIdle(context: NodeContext): Promise<NodeFacts> {
 }
 
 /** Returns the action in progress, if it will finish. A failed start will not: systemd retries it forever. */
-function underWay(
+function actionInProgress(
   { phase, jobs }: NodeFacts,
   { kind }: RunOptions,
 ): { readonly what: string; readonly state: NodeState } | undefined {
@@ -75,8 +75,8 @@ function underWay(
 }
 
 /** Throws Paused if a rollback is impossible. */
-async function demandOldData({ member, engine, plan }: NodeContext): Promise<void> {
-  if (await isOldDataThere(member, plan, engine)) return;
+async function assertOldDataIntact({ member, engine, plan }: NodeContext): Promise<void> {
+  if (await isOldDataIntact(member, plan, engine)) return;
   throw new Paused(
     'start',
     `${member.name} may have run the new version, and there is no usable copy of its old data`,
@@ -92,7 +92,7 @@ async function demandOldData({ member, engine, plan }: NodeContext): Promise<voi
  * impossible: the other nodes have built on its writes. A reboot erases the job states that show this, and starts the
  * broker. The only proof then is the data copy, which is kept until the node is up, or an incomplete installation.
  */
-async function isOldDataThere(member: Member, node: NodePlan, engine: ThisRun): Promise<boolean> {
+async function isOldDataIntact(member: Member, node: NodePlan, engine: ThisRun): Promise<boolean> {
   const { options } = engine.plan;
   const [start, install, { service }, { version }] = await Promise.all([
     member.launcher.state(jobName(engine, 'start', member.name)),
@@ -109,12 +109,12 @@ async function isOldDataThere(member: Member, node: NodePlan, engine: ThisRun): 
 }
 
 /** Returns the commands for a manual rollback on a stopped node's machine, or undefined if that is unsafe. */
-export async function wayBackLines(
+export async function rollbackCommands(
   member: Member,
   node: NodePlan,
   engine: ThisRun,
 ): Promise<readonly (readonly string[])[] | undefined> {
-  if (!(await isOldDataThere(member, node, engine))) return undefined;
+  if (!(await isOldDataIntact(member, node, engine))) return undefined;
   const lines = member.packages.wayBack(node.packages);
   if (!(await isDataKept(member, node, engine.run))) return lines;
   // Restore the data before the last command, which starts the broker.
@@ -122,23 +122,23 @@ export async function wayBackLines(
 }
 
 /** Performs the rollback. Throws Locked before the next action if the lock is lost. */
-export async function goBack(engine: Engine, node: NodePlan, way: WayBack): Promise<void> {
-  if (way === 'nothing') return;
-  if (way === 'revive') {
+export async function rollBack(engine: Engine, node: NodePlan, action: RollbackAction): Promise<void> {
+  if (action === 'nothing') return;
+  if (action === 'revive') {
     await engine.lock.check();
     return revive(contextOf(engine, node, 'drain'));
   }
-  if (way === 'restore') {
-    const context = await begin(engine, node, 'install');
-    await stopTrying(context);
-    await runJob(context, 'way-back', context.member.packages.restoreArgv(node.packages), isGone);
+  if (action === 'restore') {
+    const context = await enterState(engine, node, 'install');
+    await stopRestartLoop(context);
+    await runJob(context, 'way-back', context.member.packages.restoreArgv(node.packages), checkBrokerDown);
     await engine.lock.check();
     if (await hasDataCopy(context)) await restoreData(context);
     const { packages } = await context.member.packages.installed();
     engine.emit({ event: 'packages', node: node.name, when: 'after', packages });
   }
   for (const step of [start, awaitBoot, awaitRejoin]) {
-    await step.perform(await begin(engine, node, step.state));
+    await step.perform(await enterState(engine, node, step.state));
   }
 }
 
@@ -146,7 +146,7 @@ export async function goBack(engine: Engine, node: NodePlan, way: WayBack): Prom
  * Enters a state. Naming the node in the lock makes lock requests prefer other nodes: a newly booted node may return
  * stale data.
  */
-async function begin(engine: Engine, node: NodePlan, state: NodeState): Promise<NodeContext> {
+async function enterState(engine: Engine, node: NodePlan, state: NodeState): Promise<NodeContext> {
   engine.emit({ event: 'state', node: node.name, state });
   await engine.lock.announce(node.name, state);
   await engine.lock.check();
@@ -154,7 +154,7 @@ async function begin(engine: Engine, node: NodePlan, state: NodeState): Promise<
 }
 
 /** Stops systemd's restart loop for a broker that fails to boot. */
-async function stopTrying({ member, state }: NodeContext): Promise<void> {
+async function stopRestartLoop({ member, state }: NodeContext): Promise<void> {
   const { service } = await member.service.probe();
   if (service === 'active')
     throw new Paused(state, `${member.name} has started in the meantime`, { node: member.name });

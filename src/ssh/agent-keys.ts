@@ -12,7 +12,7 @@ export interface AgentKey {
 const requestIdentities = Buffer.from([0, 0, 0, 1, 11]);
 const identitiesAnswer = 12;
 
-export interface AgentQuestion {
+export interface AgentQueryOptions {
   /** Deadline for the whole login in ms. The agent gets only part of it. */
   readonly connectDeadline: number;
   /** Called with the reason if the agent cannot be queried. */
@@ -22,22 +22,23 @@ export interface AgentQuestion {
 }
 
 /** Lists the agent's keys, including certificates and security keys. Empty if it does not answer within ten seconds. */
-export async function agentKeys(
+export async function listAgentKeys(
   socketPath: string | undefined,
-  { connectDeadline, skip, signal }: AgentQuestion,
+  { connectDeadline, skip, signal }: AgentQueryOptions,
 ): Promise<AgentKey[]> {
   if (socketPath === undefined) return [];
-  await signatures.get(socketPath);
+  await pendingSignatures.get(socketPath);
   // The agent may have to wake a smart card or prompt the user.
-  const patience = Math.min(10_000, (connectDeadline * 2) / 3);
-  const last = silences.get(socketPath);
-  const isKnown = last !== undefined && last.until > Date.now() && last.patience >= patience;
+  const timeout = Math.min(10_000, (connectDeadline * 2) / 3);
+  const last = timedOutAgents.get(socketPath);
+  const timedOutRecently = last !== undefined && last.until > Date.now() && last.patience >= timeout;
   try {
-    if (isKnown) throw silent;
-    return parseAnswer(await answerOf(socketPath, patience, signal));
+    if (timedOutRecently) throw silent;
+    return parseAnswer(await queryAgent(socketPath, timeout, signal));
   } catch (error) {
-    if (error === silent && !isKnown) silences.set(socketPath, { patience, until: Date.now() + 60_000 });
-    skip(`the agent at ${socketPath}`, explain(error as NodeJS.ErrnoException, patience));
+    if (error === silent && !timedOutRecently)
+      timedOutAgents.set(socketPath, { patience: timeout, until: Date.now() + 60_000 });
+    skip(`the agent at ${socketPath}`, describeAgentError(error as NodeJS.ErrnoException, timeout));
     return [];
   }
 }
@@ -47,23 +48,23 @@ export async function agentKeys(
  * request meanwhile.
  */
 export function whileSigning<T>(socketPath: string, signing: Promise<T>): Promise<T> {
-  const before = signatures.get(socketPath);
-  const over = Promise.allSettled([before, signing]).then(() => {
-    if (signatures.get(socketPath) === over) signatures.delete(socketPath);
+  const before = pendingSignatures.get(socketPath);
+  const settled = Promise.allSettled([before, signing]).then(() => {
+    if (pendingSignatures.get(socketPath) === settled) pendingSignatures.delete(socketPath);
   });
-  signatures.set(socketPath, over);
+  pendingSignatures.set(socketPath, settled);
   return signing;
 }
 
-const signatures = new Map<string, Promise<void>>();
+const pendingSignatures = new Map<string, Promise<void>>();
 
 /** Agents that timed out, skipped up to `until` (ms since the epoch). Otherwise each host would wait for them twice. */
-const silences = new Map<string, { readonly patience: number; readonly until: number }>();
+const timedOutAgents = new Map<string, { readonly patience: number; readonly until: number }>();
 
 const silent = new Error('no answer');
 
-function explain(error: NodeJS.ErrnoException, patience: number): string {
-  if (error === silent) return `no answer within ${Number((patience / 1000).toFixed(1))} seconds`;
+function describeAgentError(error: NodeJS.ErrnoException, timeout: number): string {
+  if (error === silent) return `no answer within ${Number((timeout / 1000).toFixed(1))} seconds`;
   return error.code === 'ENOENT' ? 'no such socket' : (error.code ?? error.message);
 }
 
@@ -71,7 +72,7 @@ function explain(error: NodeJS.ErrnoException, patience: number): string {
  * Returns the length-prefixed response, which is partial if the agent disconnects. Rejects with `silent` or the socket
  * error.
  */
-function answerOf(socketPath: string, patience: number, signal: AbortSignal | undefined): Promise<Buffer> {
+function queryAgent(socketPath: string, timeout: number, signal: AbortSignal | undefined): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     let received = Buffer.alloc(0);
     const socket = connect(socketPath, () => socket.write(requestIdentities));
@@ -79,7 +80,7 @@ function answerOf(socketPath: string, patience: number, signal: AbortSignal | un
     if (signal === undefined) socket.unref();
     if (signal?.aborted) end();
     onAbort(signal, end);
-    socket.setTimeout(patience, () => socket.destroy(silent));
+    socket.setTimeout(timeout, () => socket.destroy(silent));
     socket.on('error', reject);
     socket.on('close', () => {
       signal?.removeEventListener('abort', end);

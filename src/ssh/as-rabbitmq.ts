@@ -15,7 +15,7 @@ export const runAsRabbitmq = (host: Host, argv: readonly string[], options: RunO
  * Wraps part of a root script to run as rabbitmq (see `runAsRabbitmq`). The part gets the same arguments and returns an
  * exit code.
  */
-export const rabbitmqRuns = (part: string): string =>
+export const wrapAsRabbitmq = (part: string): string =>
   `(${becomeRabbitmq}become_rabbitmq sh -c ${quoteWord(part)} rabbitctl "$@")`;
 
 export const asRabbitmqScript = `

@@ -17,23 +17,24 @@ export async function runScript(
   options: RunOptions,
 ): Promise<Output> {
   const output = await runPastSudo(host, ['sh', '-c', script, 'rabbitctl', ...argv], options);
-  const complaint = output.stderr.trim().split('\n').at(-1) ?? '';
-  if (output.code === cannot && complaint.startsWith(word)) throw refused(host.name, complaint, argv[0] ?? '');
+  const errorLine = output.stderr.trim().split('\n').at(-1) ?? '';
+  if (output.code === sudoFailureCode && errorLine.startsWith(sudoFailurePrefix))
+    throw sudoError(host.name, errorLine, argv[0] ?? '');
   return output;
 }
 
 /** Returns the argv that runs a program as root, for output too large to collect. Run it with `runPastSudo`. */
 export const asRootArgv = (argv: readonly string[]): string[] => ['sh', '-c', asRootScript, 'rabbitctl', ...argv];
 
-const word = 'rabbitctl-cannot:';
-const cannot = 69;
+const sudoFailurePrefix = 'rabbitctl-cannot:';
+const sudoFailureCode = 69;
 
 /**
  * Sets LANG because sudo's messages are parsed. Runs `sudo -l` first to distinguish a refusal from the program's own
  * errors.
  */
 export const asRootScript = `${sudoMarks}
-cannot() { echo "${word} $*" >&2; exit ${cannot}; }
+cannot() { echo "${sudoFailurePrefix} $*" >&2; exit ${sudoFailureCode}; }
 cd / || exit
 unset LC_ALL LC_MESSAGES LANGUAGE
 LANG=C.UTF-8; export LANG
@@ -45,15 +46,18 @@ sudo_prints && sudo_marked root "$@"
 exec sudo -n -- "$@"
 `;
 
-function refused(host: string, complaint: string, program: string): CliError {
-  const said = complaint.slice(word.length).trim();
-  if (said === 'sudo-missing') {
+function sudoError(host: string, errorLine: string, program: string): CliError {
+  const reason = errorLine.slice(sudoFailurePrefix.length).trim();
+  if (reason === 'sudo-missing') {
     return new Unavailable(`${host} has no sudo, but root access is required`, {
       hint: 'Log in as root (ssh.user), or install sudo there.',
     });
   }
-  const password = /password|terminal/.test(said);
-  return new NotPermitted(`sudo on ${host} ${password ? 'requires a password to run' : 'does not allow'} ${program}`, {
-    hint: `${said}\nAllow it in /etc/sudoers.d on the host: USER ALL=(ALL) NOPASSWD: ALL\nOr log in as root (ssh.user).`,
-  });
+  const needsPassword = /password|terminal/.test(reason);
+  return new NotPermitted(
+    `sudo on ${host} ${needsPassword ? 'requires a password to run' : 'does not allow'} ${program}`,
+    {
+      hint: `${reason}\nAllow it in /etc/sudoers.d on the host: USER ALL=(ALL) NOPASSWD: ALL\nOr log in as root (ssh.user).`,
+    },
+  );
 }

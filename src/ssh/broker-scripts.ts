@@ -198,14 +198,14 @@ as_owner() {
 in_broker_env() { $(as_owner) sh -s -- "$@" <"$record"; }
 `;
 
-const cannot = `
+const failFunction = `
 cannot() { echo "$*" >&2; exit 69; }
 `;
 
 /** $1 is the node. Exits when its broker has stopped, or prints why it cannot be stopped. */
 export const stopScript = `
 node=$1
-${findBroker}${recordBroker}${cannot}
+${findBroker}${recordBroker}${failFunction}
 find_broker
 case $runner in
   systemd)
@@ -227,7 +227,7 @@ while lives; do sleep 0.2; done
  */
 export const startScript = `
 node=$1
-${findBroker}${recordBroker}${cannot}
+${findBroker}${recordBroker}${failFunction}
 find_broker
 case $runner in
   systemd) systemctl unmask --runtime "$service" && systemctl daemon-reload && systemctl reset-failed "$service"; exec systemctl start "$service" ;;

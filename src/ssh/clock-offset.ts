@@ -11,16 +11,16 @@ export interface ClockOffset {
 
 /** Measures a machine's clock offset. Throws CheckFailed if `date` prints no time, and the errors of Host.run. */
 export async function clockOffset(host: Host): Promise<ClockOffset> {
-  let begun = Date.now();
+  let startedAt = Date.now();
   const onStart = () => {
-    begun = Date.now();
+    startedAt = Date.now();
   };
   const { stdout, code } = await host.run(['date', '+%s.%N'], { deadline: 10_000, onStart });
-  const ended = Date.now();
+  const endedAt = Date.now();
   // BusyBox does not support nanoseconds.
   const seconds = Number(stdout.trim().replace(/\.%?N?$/, ''));
   if (code !== 0 || stdout.trim() === '' || Number.isNaN(seconds)) {
     throw new CheckFailed(`date on ${host.name} did not print a valid time`);
   }
-  return { offset: seconds - (begun + ended) / 2000, within: (ended - begun) / 2000 };
+  return { offset: seconds - (startedAt + endedAt) / 2000, within: (endedAt - startedAt) / 2000 };
 }

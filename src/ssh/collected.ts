@@ -1,13 +1,13 @@
 import { Unavailable } from '../errors.js';
 
 /** Maximum bytes of stdout to collect. Longer output is not a plausible answer and would not fit into a Node.js string. */
-export const mostOutput = 256 * 1024 * 1024;
+export const maxStdoutBytes = 256 * 1024 * 1024;
 
 /** Bytes kept from each end of stderr. */
-export const keptOfComplaints = 64 * 1024;
+export const keptStderrBytes = 64 * 1024;
 
 /** Collects stdout and throws Unavailable above the limit. `who` is the subject of "… printed more than 256 MiB". */
-export class CollectedOutput {
+export class StdoutCollector {
   readonly #chunks: Uint8Array[] = [];
   readonly #who: string;
   #length = 0;
@@ -18,8 +18,8 @@ export class CollectedOutput {
 
   take(chunk: Uint8Array): void {
     this.#length += chunk.length;
-    if (this.#length > mostOutput)
-      throw new Unavailable(`${this.#who} printed more than ${mostOutput / 1024 / 1024} MiB and was terminated`, {
+    if (this.#length > maxStdoutBytes)
+      throw new Unavailable(`${this.#who} printed more than ${maxStdoutBytes / 1024 / 1024} MiB and was terminated`, {
         reached: true,
       });
     this.#chunks.push(chunk);
@@ -31,7 +31,7 @@ export class CollectedOutput {
 }
 
 /** Collects stderr, keeping only the start and end of long output. */
-export class CollectedComplaints {
+export class StderrCollector {
   readonly #first: Uint8Array[] = [];
   readonly #last: Uint8Array[] = [];
   #firstLength = 0;
@@ -39,7 +39,7 @@ export class CollectedComplaints {
   #leftOut = 0;
 
   take(chunk: Uint8Array): void {
-    const room = keptOfComplaints - this.#firstLength;
+    const room = keptStderrBytes - this.#firstLength;
     if (room > 0) {
       this.#first.push(chunk.subarray(0, room));
       this.#firstLength += Math.min(room, chunk.length);
@@ -49,10 +49,10 @@ export class CollectedComplaints {
     this.#last.push(rest);
     this.#lastLength += rest.length;
     // Drop whole chunks to avoid copying.
-    while (this.#lastLength - (this.#last[0]?.length ?? 0) >= keptOfComplaints) {
-      const gone = this.#last.shift()?.length ?? 0;
-      this.#lastLength -= gone;
-      this.#leftOut += gone;
+    while (this.#lastLength - (this.#last[0]?.length ?? 0) >= keptStderrBytes) {
+      const dropped = this.#last.shift()?.length ?? 0;
+      this.#lastLength -= dropped;
+      this.#leftOut += dropped;
     }
   }
 

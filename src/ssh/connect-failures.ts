@@ -20,10 +20,10 @@ export function isTooManyTries(error: Error): boolean {
 }
 
 /** Turns a connection error of Node or ssh2 into a user-facing error. Only its message is shown. */
-export function explainConnect(error: unknown, host: ResolvedHost): CliError {
+export function explainConnectError(error: unknown, host: ResolvedHost): CliError {
   if (error instanceof CliError) return error; // already explained
   const { code, message, level } = error as { code?: unknown; message: string; level?: string };
-  const where = `${host.hostname}:${host.port}`;
+  const address = `${host.hostname}:${host.port}`;
   const fail = (text: string, hint: string) => new Unavailable(`${host.alias}: ${text}`, { hint, cause: error });
   switch (code) {
     case 'ENOTFOUND':
@@ -34,28 +34,28 @@ export function explainConnect(error: unknown, host: ResolvedHost): CliError {
       );
     case 'ECONNREFUSED':
       return fail(
-        `${where} refuses connections`,
+        `${address} refuses connections`,
         'Check that sshd is listening on this port (--ssh HOST:PORT, or Port in ~/.ssh/config).',
       );
     case 'EHOSTUNREACH':
     case 'ENETUNREACH':
       return fail(
-        `no route to ${where}`,
+        `no route to ${address}`,
         'Is the VPN up? Does it need a jump host (ssh.jump, or ProxyJump in ~/.ssh/config)?',
       );
     case 'ETIMEDOUT':
-      return noAnswer(host);
+      return connectTimedOut(host);
     case 'ECONNRESET':
     case 'EPIPE':
       return closedEarly(host, error);
   }
-  if (level === 'client-timeout') return fail(`${where} stopped answering`, 'The connection was lost during login.');
+  if (level === 'client-timeout') return fail(`${address} stopped answering`, 'The connection was lost during login.');
   if (/Connection lost before handshake/.test(message)) return closedEarly(host, error);
   if (/identification string|greeting lines|header|Protocol version/i.test(message)) {
-    return fail(`the service at ${where} is not an SSH server`, 'Check the port (--ssh HOST:PORT).');
+    return fail(`the service at ${address} is not an SSH server`, 'Check the port (--ssh HOST:PORT).');
   }
   if (/no matching .*(algorithm|format|MAC|cipher|compression|host key)/i.test(message)) {
-    return new NoCommonAlgorithm(`${host.alias}: no common algorithm with ${where}: ${message}`, {
+    return new NoCommonAlgorithm(`${host.alias}: no common algorithm with ${address}: ${message}`, {
       hint: "The system's ssh may support one; see the host's sshd_config (KexAlgorithms, Ciphers, HostKeyAlgorithms).",
       cause: error,
     });
@@ -63,13 +63,13 @@ export function explainConnect(error: unknown, host: ResolvedHost): CliError {
   if (typeof code === 'number') {
     return isTooManyTries(error as Error)
       ? new NotPermitted(...tooManyKeys(host, error as Error))
-      : fail(`${where} closed the connection: ${message}`, 'See the sshd log on the host for details.');
+      : fail(`${address} closed the connection: ${message}`, 'See the sshd log on the host for details.');
   }
-  return fail(`no SSH connection to ${where}: ${message}`, `Try: ssh -v ${host.alias}`);
+  return fail(`no SSH connection to ${address}: ${message}`, `Try: ssh -v ${host.alias}`);
 }
 
 /** Error for no response within the connect deadline. */
-export function noAnswer(host: ResolvedHost): CliError {
+export function connectTimedOut(host: ResolvedHost): CliError {
   return new Unavailable(
     `${host.alias}: ${host.hostname}:${host.port} did not answer within ${host.connectDeadline / 1000} seconds`,
     {
@@ -105,7 +105,7 @@ export function closedAtLogin(host: ResolvedHost): CliError {
 }
 
 /** Error for a server that neither accepted nor refused the login within `time` ms after the key exchange. */
-export function loginHangs(host: ResolvedHost, time: number): CliError {
+export function loginTimedOut(host: ResolvedHost, time: number): CliError {
   return new Unavailable(
     `${host.alias}: ${host.hostname}:${host.port} answers, but did not finish the login within ${time / 1000} seconds`,
     {
@@ -115,7 +115,7 @@ export function loginHangs(host: ResolvedHost, time: number): CliError {
 }
 
 /** The attempts of a login. */
-export interface LoginFacts {
+export interface LoginAttempts {
   /** `publickey key@host from the agent (SHA256:…)` */
   readonly tried: readonly string[];
   /** Whether ssh_config lets keys be tried at all. */
@@ -129,7 +129,10 @@ export interface LoginFacts {
 }
 
 /** All keys were refused, or there was none. */
-export function loginRefused(host: ResolvedHost, { tried, usesKeys, accepted, locked, skipped }: LoginFacts): CliError {
+export function loginRefused(
+  host: ResolvedHost,
+  { tried, usesKeys, accepted, locked, skipped }: LoginAttempts,
+): CliError {
   if (locked.length > 0) {
     return new ConfigError(
       `${host.alias}: the key ${locked.join(', ')} is encrypted, and there is no terminal to ask for its passphrase`,
@@ -154,9 +157,9 @@ export function loginRefused(host: ResolvedHost, { tried, usesKeys, accepted, lo
 }
 
 function tooManyKeys({ alias }: ResolvedHost, cause: Error): [string, ErrorFacts] {
-  return [`${alias}: too many keys were tried (${cause.message})`, { hint: nameTheKey, cause }];
+  return [`${alias}: too many keys were tried (${cause.message})`, { hint: specifyKeyHint, cause }];
 }
 
 /** Hint for a server that was offered too many keys. */
-export const nameTheKey =
+export const specifyKeyHint =
   'Specify which key to use: ssh.identity, or IdentityFile with IdentitiesOnly yes in ~/.ssh/config.';

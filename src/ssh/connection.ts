@@ -3,27 +3,34 @@ import ssh2 from 'ssh2';
 import { Interrupted, Unavailable } from '../errors.js';
 import { visibleLines } from '../format/visible.js';
 import { ChannelRefused } from './channel-refused.js';
-import { closedAtLogin, closedEarly, explainConnect, loginAborted, loginHangs, noAnswer } from './connect-failures.js';
+import {
+  closedAtLogin,
+  closedEarly,
+  connectTimedOut,
+  explainConnectError,
+  loginAborted,
+  loginTimedOut,
+} from './connect-failures.js';
 import { hostKeyCheck } from './host-key.js';
 import type { Identity } from './identities.js';
 import { JoinedStream } from './joined-stream.js';
-import { answersTo } from './keyboard-interactive.js';
-import { type Attended, Login, type LoginStep } from './login.js';
-import { OneKey } from './one-key.js';
-import { Patience, untilAborted } from './patience.js';
-import { type Route, withReason } from './route.js';
-import { exitOf, type Session } from './session.js';
+import { answerPrompts } from './keyboard-interactive.js';
+import { type InteractiveRunner, Login, type LoginStep } from './login.js';
+import { SingleKeyAgent } from './one-key.js';
+import { PausableDeadline, untilAborted } from './patience.js';
+import { type Route, withProxyFailure } from './route.js';
+import { channelExit, type Session } from './session.js';
 import type { ResolvedHost } from './ssh-config.js';
 import type { SshSettings } from './ssh-settings.js';
-import { ourStream, type TerminalSize } from './terminal.js';
+import { localStream, type TerminalSize } from './terminal.js';
 
 const { Client } = ssh2;
 
 /** Login timeout in ms; a directory service may be slow. ConnectTimeout ends with the key exchange. */
-const loginTime = 30_000;
+const loginTimeout = 30_000;
 
 /** Timeout in ms for a login that may need approval on a phone. Matches sshd's LoginGraceTime. */
-const approvalTime = 120_000;
+const approvalTimeout = 120_000;
 
 /** An SSH connection, logged in. */
 export class Connection {
@@ -45,7 +52,7 @@ export class Connection {
     this.gone = new Promise((resolve) => {
       client.once('close', () => {
         this.#lost ??= new Error('the connection was closed');
-        for (const look of this.#onLoss) look();
+        for (const listener of this.#onLoss) listener();
         resolve();
       });
     });
@@ -59,13 +66,13 @@ export class Connection {
     const pty = terminal && { term: terminal.term, cols: terminal.columns, rows: terminal.rows };
     return this.#open(
       (done) => this.#client.exec(line, pty ? { pty } : {}, done),
-      (channel) => ({ channel, exited: exitOf(channel, this.#onLoss) }),
+      (channel) => ({ channel, exited: channelExit(channel, this.#onLoss) }),
     );
   }
 
   /** Opens a TCP connection from the remote host. Throws ChannelRefused, Unavailable. */
   async forward(host: string, port: number): Promise<Duplex> {
-    const failure = async () => (this.#lost && !this.#closing ? this.cut(true) : undefined);
+    const failure = async () => (this.#lost && !this.#closing ? this.lostError(true) : undefined);
     return this.#open(
       (done) => this.#client.forwardOut('127.0.0.1', 0, host, port, done),
       (channel) => new JoinedStream(channel, channel, () => channel.close(), failure),
@@ -73,7 +80,7 @@ export class Connection {
   }
 
   /** Returns the error for a lost connection. */
-  cut(reached: boolean): Unavailable {
+  lostError(reached: boolean): Unavailable {
     const detail = this.#lost ? `: ${this.#lost.message}` : '';
     return new Unavailable(`the connection to ${this.#name} was lost${detail}`, { reached, cause: this.#lost });
   }
@@ -92,18 +99,18 @@ export class Connection {
   }
 
   /** Calls `use` synchronously in ssh2's callback, so that listeners are attached before the server's next message. */
-  #open<T>(ask: (done: ssh2.ClientCallback) => unknown, use: (channel: ssh2.ClientChannel) => T): Promise<T> {
+  #open<T>(request: (done: ssh2.ClientCallback) => unknown, use: (channel: ssh2.ClientChannel) => T): Promise<T> {
     return new Promise((resolve, reject) => {
       const refused = async (error: Error & { reason?: unknown }) => {
         if (typeof error.reason === 'number') return reject(new ChannelRefused(error.message, error.reason));
         // A failure on a live connection is a refusal. A connection loss shows only a tick later.
         await new Promise((next) => setImmediate(next));
-        reject(this.#lost ? this.cut(error.message === 'Unable to exec') : new ChannelRefused(error.message, 1));
+        reject(this.#lost ? this.lostError(error.message === 'Unable to exec') : new ChannelRefused(error.message, 1));
       };
       try {
-        ask((error, channel) => (error ? refused(error) : resolve(use(channel))));
+        request((error, channel) => (error ? refused(error) : resolve(use(channel))));
       } catch {
-        reject(this.cut(false)); // ssh2 throws when the socket is already shut
+        reject(this.lostError(false)); // ssh2 throws when the socket is already shut
       }
     });
   }
@@ -128,9 +135,9 @@ export async function logIn(
     reason ??= error;
   };
   const aborted = () => loginAborted(host);
-  let giveUp: (error: unknown) => void = stop;
+  let abort: (error: unknown) => void = stop;
   // The user must see messages such as "Open this page to sign in" now, not later in an error.
-  const show = (said: Uint8Array) => void ourStream('stderr').write(said);
+  const show = (chunk: Uint8Array) => void localStream('stderr').write(chunk);
   if (settings.askSecret) route.stderr?.on('data', show);
   try {
     const check = await untilAborted(hostKeyCheck(host, debug), signal, aborted);
@@ -138,29 +145,29 @@ export async function logIn(
     if (route.socket.destroyed) throw closedEarly(host);
     // SSH has no half-open connections. ssh2 waits for 'close', but a ProxyCommand or tunnel only emits 'end'.
     route.socket.once('end', () => route.socket.destroy());
-    const patience = new Patience(host.connectDeadline, () => noAnswer(host));
-    const renew = (least: number) => {
-      const time = Math.max(host.connectDeadline, least);
-      patience.renew(time, () => loginHangs(host, time));
+    const deadline = new PausableDeadline(host.connectDeadline, () => connectTimedOut(host));
+    const renew = (minimum: number) => {
+      const time = Math.max(host.connectDeadline, minimum);
+      deadline.renew(time, () => loginTimedOut(host, time));
     };
-    const attended: Attended = (work) =>
-      patience.suspended(work).catch((error: unknown) => {
+    const attended: InteractiveRunner = (work) =>
+      deadline.suspended(work).catch((error: unknown) => {
         // Ctrl-C at a prompt aborts the whole login.
-        if (error instanceof Interrupted) giveUp(error);
+        if (error instanceof Interrupted) abort(error);
         throw error;
       });
     const ask = settings.askSecret;
-    const patientAsk =
+    const askUser =
       ask &&
       (async (prompt: string) => {
         // The next key may still be tried after an abort.
         if (signal.aborted || reason instanceof Interrupted) throw aborted();
         return attended(() => ask(prompt));
       });
-    const login = new Login(host, patientAsk, attended);
-    const keyOf = (identity: Identity) => new OneKey(identity, login, patientAsk, attended);
+    const login = new Login(host, askUser, attended);
+    const keyOf = (identity: Identity) => new SingleKeyAgent(identity, login, askUser, attended);
     const ready = new Promise<void>((resolve, reject) => {
-      giveUp = (error) => {
+      abort = (error) => {
         stop(error);
         reject(error);
       };
@@ -168,11 +175,11 @@ export async function logIn(
       let closed = closedEarly;
       client.once('handshake', () => {
         closed = closedAtLogin;
-        renew(loginTime);
+        renew(loginTimeout);
       });
       client.on('ready', resolve);
       client.on('error', (error) =>
-        error.level === 'agent' ? debug(error.message) : reject(reason ?? login.ended(error)),
+        error.level === 'agent' ? debug(error.message) : reject(reason ?? login.explainFailure(error)),
       );
       client.on('close', () => reject(reason ?? closed(host)));
       client.on('banner', (text) => debug(`banner: ${visibleLines(text.trim())}`));
@@ -198,8 +205,8 @@ export async function logIn(
         authHandler: (accepted: ssh2.AuthenticationType[] | null, _partial, next) => {
           login.step(accepted).then(
             (step) => {
-              if (step.method === 'password' || step.method === 'keyboard-interactive') renew(approvalTime);
-              next(method(step, host, keyOf, patientAsk));
+              if (step.method === 'password' || step.method === 'keyboard-interactive') renew(approvalTimeout);
+              next(toAuthMethod(step, host, keyOf, askUser));
             },
             (error) => {
               stop(error);
@@ -209,23 +216,23 @@ export async function logIn(
         },
       });
     });
-    await untilAborted(patience.race(ready), signal, aborted);
+    await untilAborted(deadline.race(ready), signal, aborted);
     debug(`logged in as ${host.user}`);
     return new Connection(client, host.alias);
   } catch (error) {
     client.on('error', () => {}); // only the first error is reported
-    const explained = await withReason(error, route);
+    const explained = await withProxyFailure(error, route);
     route.socket.destroy();
-    throw explainConnect(explained, host);
+    throw explainConnectError(explained, host);
   } finally {
     route.stderr?.off('data', show);
   }
 }
 
-function method(
+function toAuthMethod(
   step: LoginStep,
   host: ResolvedHost,
-  keyOf: (identity: Identity) => OneKey,
+  keyOf: (identity: Identity) => SingleKeyAgent,
   ask: SshSettings['askSecret'],
 ): ssh2.AnyAuthMethod {
   const { user } = host;
@@ -241,7 +248,7 @@ function method(
         type: 'keyboard-interactive',
         username: user,
         prompt: (name, instructions, _language, prompts, finish) => {
-          const answers = ask ? answersTo({ name, instructions, prompts }, host, ask) : Promise.resolve([]);
+          const answers = ask ? answerPrompts({ name, instructions, prompts }, host, ask) : Promise.resolve([]);
           answers.then(finish, () => finish([]));
         },
       };

@@ -19,7 +19,7 @@ export function directLauncher(host: Host): Launcher {
       },
       (error: unknown) => {
         job.output = error instanceof Error ? error.message : String(error);
-        job.state = { state: 'failed', code: error instanceof CliError ? error.exitCode : defect };
+        job.state = { state: 'failed', code: error instanceof CliError ? error.exitCode : internalErrorCode };
       },
     );
   };
@@ -36,4 +36,4 @@ export function directLauncher(host: Host): Launcher {
 }
 
 /** Exit code for an internal error (sysexits: EX_SOFTWARE). */
-const defect = 70;
+const internalErrorCode = 70;

@@ -7,7 +7,7 @@ import type { ProcessIds } from './marks.js';
  * by pid, because `kill` of procps 4.0.7 (Debian 14) does not accept `-- -GROUP`.
  * A starting Erlang VM ignores TERM, so TERM is repeated. Processes that outlive their leader are killed.
  */
-const endScript = `
+const killScript = `
 pid=$1 signal=$2 command=$3
 hit() {
   kill -s "$1" -- "-$pid" 2>/dev/null || kill -s "$1" "$pid" "$command" 2>/dev/null
@@ -32,9 +32,9 @@ lives "" && ! lives "$pid" && hit KILL
 exit 0
 `;
 
-export type EndSignal = 'TERM' | 'KILL';
+export type KillSignal = 'TERM' | 'KILL';
 
 /** The argv that ends a command and its process group, run on the same machine by the same user. */
-export function endArgv({ leader, command }: ProcessIds, signal: EndSignal): string[] {
-  return ['sh', '-c', endScript, 'rabbitctl-end', String(leader), signal, String(command)];
+export function killArgv({ leader, command }: ProcessIds, signal: KillSignal): string[] {
+  return ['sh', '-c', killScript, 'rabbitctl-end', String(leader), signal, String(command)];
 }

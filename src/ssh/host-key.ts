@@ -2,16 +2,16 @@ import { createHash, randomBytes } from 'node:crypto';
 import { appendFile, chmod, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { type CliError, ConfigError, NotPermitted } from '../errors.js';
-import { makeFolder } from '../make-folder.js';
+import { makePrivateDirectory } from '../make-folder.js';
 import {
   entriesFor,
+  type HostKeyTrust,
   hashedName,
   type KnownHost,
   keyType,
   knownName,
+  lookUpHostKey,
   readKnownHosts,
-  type Standing,
-  standing,
 } from './known-hosts.js';
 import type { ResolvedHost } from './ssh-config.js';
 
@@ -29,27 +29,30 @@ export interface HostKeyCheck {
 
 /** Reads known_hosts for a host. Throws ConfigError for a file that cannot be read. */
 export async function hostKeyCheck(host: ResolvedHost, debug: (line: string) => void): Promise<HostKeyCheck> {
-  const all = await readKnownHosts([...host.userKnownHosts, ...host.globalKnownHosts]);
+  const knownHosts = await readKnownHosts([...host.userKnownHosts, ...host.globalKnownHosts]);
   const name = host.hostKeyAlias?.toLowerCase() ?? knownName(host.hostname, host.port);
   const portless = host.hostKeyAlias === undefined && host.port !== 22 ? host.hostname.toLowerCase() : undefined;
-  const named = [...entriesFor(all, name), ...(portless === undefined ? [] : entriesFor(all, portless))];
+  const hostEntries = [
+    ...entriesFor(knownHosts, name),
+    ...(portless === undefined ? [] : entriesFor(knownHosts, portless)),
+  ];
   return {
-    algorithms: orderedAlgorithms(named, host.hostKeyAlgorithms),
-    trustsAuthority: named.some((entry) => entry.marker === 'cert-authority'),
+    algorithms: orderedAlgorithms(hostEntries, host.hostKeyAlgorithms),
+    trustsAuthority: hostEntries.some((entry) => entry.marker === 'cert-authority'),
     async verify(blob, address) {
       const key = Buffer.from(blob).toString('base64');
-      const found = judge(all, name, portless, key);
+      const found = lookUpWithPortFallback(knownHosts, name, portless, key);
       debug(`host key ${keyType(key)} ${fingerprint(key)} of ${name}: ${found.is}`);
-      if (found.is === 'changed') throw changed(name, key, found.entry);
-      if (found.is === 'revoked') throw revoked(name, key, found.entry);
+      if (found.is === 'changed') throw changedKeyError(name, key, found.entry);
+      if (found.is === 'revoked') throw revokedKeyError(name, key, found.entry);
       if (address !== undefined && host.checkHostIp && host.hostKeyAlias === undefined) {
-        const byAddress = standing(all, knownName(address, host.port), key);
-        if (byAddress.is === 'changed') throw changed(knownName(address, host.port), key, byAddress.entry);
-        if (byAddress.is === 'revoked') throw revoked(knownName(address, host.port), key, byAddress.entry);
+        const byAddress = lookUpHostKey(knownHosts, knownName(address, host.port), key);
+        if (byAddress.is === 'changed') throw changedKeyError(knownName(address, host.port), key, byAddress.entry);
+        if (byAddress.is === 'revoked') throw revokedKeyError(knownName(address, host.port), key, byAddress.entry);
       }
       if (found.is === 'known') return;
-      if (!host.acceptNew) throw unknown(host, name, key, found.elsewhere);
-      await remember(host, name, key);
+      if (!host.acceptNew) throw unknownKeyError(host, name, key, found.elsewhere);
+      await addKnownHost(host, name, key);
       debug(`added to ${host.userKnownHosts[0] ?? 'no file'}: ${name} ${keyType(key)}`);
     },
   };
@@ -61,23 +64,28 @@ export function fingerprint(key: string): string {
 }
 
 /** For a non-default port, an entry without the port also counts, but only if its key matches. */
-function judge(all: readonly KnownHost[], name: string, portless: string | undefined, key: string): Standing {
-  const found = standing(all, name, key);
+function lookUpWithPortFallback(
+  knownHosts: readonly KnownHost[],
+  name: string,
+  portless: string | undefined,
+  key: string,
+): HostKeyTrust {
+  const found = lookUpHostKey(knownHosts, name, key);
   if (found.is !== 'unknown' || portless === undefined) return found;
-  const plain = standing(all, portless, key);
+  const plain = lookUpHostKey(knownHosts, portless, key);
   return plain.is === 'known' || plain.is === 'revoked' ? plain : found;
 }
 
 function orderedAlgorithms(entries: readonly KnownHost[], configured: readonly string[] | undefined): string[] {
-  const usable = configured?.filter((name) => supported.includes(name)) ?? [];
-  const algorithms = usable.length > 0 ? usable : supported;
+  const usable = configured?.filter((name) => supportedAlgorithms.includes(name)) ?? [];
+  const algorithms = usable.length > 0 ? usable : supportedAlgorithms;
   const types = new Set(entries.filter((entry) => entry.marker === 'key').map((entry) => entry.type));
   const isKnown = (algorithm: string) => types.has(algorithm.startsWith('rsa-sha2') ? 'ssh-rsa' : algorithm);
   return [...algorithms.filter(isKnown), ...algorithms.filter((algorithm) => !isKnown(algorithm))];
 }
 
 /** The algorithms that ssh2 can verify, except SHA-1 and DSA. */
-const supported = [
+const supportedAlgorithms = [
   'ssh-ed25519',
   'ecdsa-sha2-nistp256',
   'ecdsa-sha2-nistp384',
@@ -87,15 +95,15 @@ const supported = [
 ];
 
 /** Appends the key to the user's known_hosts in one write, so that parallel logins do not interleave lines. */
-async function remember(host: ResolvedHost, name: string, key: string): Promise<void> {
+async function addKnownHost(host: ResolvedHost, name: string, key: string): Promise<void> {
   const file = host.userKnownHosts[0];
   if (file === undefined) return;
-  const shown = host.hashKnownHosts ? hashedName(name, randomBytes(20)) : name;
+  const storedName = host.hashKnownHosts ? hashedName(name, randomBytes(20)) : name;
   try {
-    makeFolder(dirname(file));
-    const fresh = await createOnce(file);
+    makePrivateDirectory(dirname(file));
+    const fresh = await createIfMissing(file);
     const start = fresh || (await endsInNewline(file)) ? '' : '\n';
-    await appendFile(file, `${start}${shown} ${keyType(key)} ${key}\n`);
+    await appendFile(file, `${start}${storedName} ${keyType(key)} ${key}\n`);
   } catch (error) {
     throw new ConfigError(`the new host key of ${name} cannot be added to ${file}`, {
       hint: (error as Error).message,
@@ -104,7 +112,7 @@ async function remember(host: ResolvedHost, name: string, key: string): Promise<
   }
 }
 
-async function createOnce(file: string): Promise<boolean> {
+async function createIfMissing(file: string): Promise<boolean> {
   try {
     await (await open(file, 'wx', 0o600)).close();
     await chmod(file, 0o600);
@@ -127,7 +135,7 @@ async function endsInNewline(file: string): Promise<boolean> {
   }
 }
 
-function unknown(host: ResolvedHost, name: string, key: string, elsewhere: readonly KnownHost[]): CliError {
+function unknownKeyError(host: ResolvedHost, name: string, key: string, elsewhere: readonly KnownHost[]): CliError {
   const others = elsewhere.map((entry) => `${entry.file}:${entry.line}`).join(', ');
   return new NotPermitted(`the host key of ${name} is not known: ${keyType(key)} ${fingerprint(key)}`, {
     hint: [
@@ -139,7 +147,7 @@ function unknown(host: ResolvedHost, name: string, key: string, elsewhere: reado
   });
 }
 
-function changed(name: string, key: string, entry: KnownHost): CliError {
+function changedKeyError(name: string, key: string, entry: KnownHost): CliError {
   return new NotPermitted(`THE HOST KEY OF ${name} HAS CHANGED: nothing was sent`, {
     hint: [
       `Known:   ${entry.type} ${fingerprint(entry.key)} (${entry.file}:${entry.line})`,
@@ -150,7 +158,7 @@ function changed(name: string, key: string, entry: KnownHost): CliError {
   });
 }
 
-function revoked(name: string, key: string, entry: KnownHost): CliError {
+function revokedKeyError(name: string, key: string, entry: KnownHost): CliError {
   return new NotPermitted(`the host key of ${name} is revoked: nothing was sent`, {
     hint: `${keyType(key)} ${fingerprint(key)} is marked @revoked in ${entry.file}:${entry.line}`,
   });

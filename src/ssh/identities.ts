@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { type AgentKey, agentKeys } from './agent-keys.js';
+import { type AgentKey, listAgentKeys } from './agent-keys.js';
 import { type KeyFile, readKeyFiles } from './key-files.js';
 import type { ResolvedHost } from './ssh-config.js';
 
@@ -24,20 +24,20 @@ export async function identitiesFor(
   skip: (name: string, reason: string) => void,
 ): Promise<Identity[]> {
   const { identityFiles, identityAgent, connectDeadline } = host;
-  const [files, held] = await Promise.all([
+  const [files, keysInAgent] = await Promise.all([
     readKeyFiles(identityFiles, skip),
-    agentKeys(identityAgent, { connectDeadline, skip }),
+    listAgentKeys(identityAgent, { connectDeadline, skip }),
   ]);
-  const usable = held.filter((key) => plainTypes.includes(key.type));
+  const usable = keysInAgent.filter((key) => supportedKeyTypes.includes(key.type));
   const named = files.flatMap((file) =>
     usable.filter((key) => file.blob?.equals(key.blob)).map((key) => fromAgent(key, host)),
   );
   const isNamed = (key: AgentKey) => named.some((identity) => identity.blob?.equals(key.blob));
   const others = host.identitiesOnly ? [] : usable.filter((key) => !isNamed(key)).map((key) => fromAgent(key, host));
-  const own = files
+  const fromFiles = files
     .filter((file) => file.isPrivate && !usable.some((key) => file.blob?.equals(key.blob)))
     .map((file) => ({ name: file.path, blob: file.blob, agent: undefined, file }));
-  return [...named, ...others, ...own];
+  return [...named, ...others, ...fromFiles];
 }
 
 /** Describes a key for messages: `name (SHA256:…)`. */
@@ -46,7 +46,13 @@ export function describeIdentity({ name, blob }: Identity): string {
   return `${name} (SHA256:${createHash('sha256').update(blob).digest('base64').replace(/=+$/, '')})`;
 }
 
-const plainTypes = ['ssh-ed25519', 'ssh-rsa', 'ecdsa-sha2-nistp256', 'ecdsa-sha2-nistp384', 'ecdsa-sha2-nistp521'];
+const supportedKeyTypes = [
+  'ssh-ed25519',
+  'ssh-rsa',
+  'ecdsa-sha2-nistp256',
+  'ecdsa-sha2-nistp384',
+  'ecdsa-sha2-nistp521',
+];
 
 function fromAgent(key: AgentKey, host: ResolvedHost): Identity {
   return {

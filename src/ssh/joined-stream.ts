@@ -15,10 +15,10 @@ export class JoinedStream extends Duplex {
     this.#from = from;
     this.#to = to;
     this.#close = close;
-    let over = false;
+    let finished = false;
     const finish = async () => {
-      if (over) return;
-      over = true;
+      if (finished) return;
+      finished = true;
       const reason = await failure();
       if (reason) this.destroy(reason);
       else if (!this.destroyed) this.push(null);

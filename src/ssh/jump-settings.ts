@@ -4,7 +4,7 @@ import { expandPath, expandTokens } from './ssh-paths.js';
 import type { SshSettings } from './ssh-settings.js';
 
 /** Hop limit. A longer chain means that a jump host is reached through itself. */
-const mostHops = 8;
+const maxHops = 8;
 
 /** A jump host's settings and its resolved OpenSSH configuration. */
 export interface JumpHost {
@@ -26,12 +26,12 @@ export async function jumpHostOf(
   const jump = jumpSettings(settings, host);
   if (jump === undefined) return undefined;
   const { identity = [], ...others } = jump;
-  const found = await resolveHost(others, signal);
+  const resolved = await resolveHost(others, signal);
   // A ProxyJump under `Host *` also matches the jump host itself, which is reached directly.
-  if (found.hostname === host.hostname && found.port === host.port) return undefined;
-  if (hops >= mostHops) throw new ConfigError(`${found.alias}: too many jump hosts; check for a loop`);
-  const identityFiles = [...identity.map((path) => expandPath(path, found)), ...found.identityFiles];
-  return { settings: jump, host: { ...found, identityFiles } };
+  if (resolved.hostname === host.hostname && resolved.port === host.port) return undefined;
+  if (hops >= maxHops) throw new ConfigError(`${resolved.alias}: too many jump hosts; check for a loop`);
+  const identityFiles = [...identity.map((path) => expandPath(path, resolved)), ...resolved.identityFiles];
+  return { settings: jump, host: { ...resolved, identityFiles } };
 }
 
 /** The last of the jump hosts, reached through those before it, as `ssh -J` does it. */

@@ -1,8 +1,8 @@
 import { ChannelRefused } from './channel-refused.js';
-import { explainConnect, loginAborted, noAnswer } from './connect-failures.js';
+import { connectTimedOut, explainConnectError, loginAborted } from './connect-failures.js';
 import { type Connection, logIn } from './connection.js';
 import { jumpHostOf } from './jump-settings.js';
-import { Patience, untilAborted } from './patience.js';
+import { PausableDeadline, untilAborted } from './patience.js';
 import { openProxyCommand, openTcp, type Route } from './route.js';
 import type { ResolvedHost } from './ssh-config.js';
 import type { SshSettings } from './ssh-settings.js';
@@ -22,32 +22,37 @@ export async function connectHost(
     const route = host.proxyCommand ? openProxyCommand(host, host.proxyCommand) : await openTcp(host, signal);
     return logIn(settings, host, route, signal);
   }
-  const between = await connectHost(jump.settings, jump.host, signal, hops + 1);
+  const jumpConnection = await connectHost(jump.settings, jump.host, signal, hops + 1);
   try {
-    const connection = await logIn(settings, host, await routeThrough(between, jump.host.alias, host, signal), signal);
-    connection.gone.then(() => between.close());
+    const connection = await logIn(
+      settings,
+      host,
+      await routeThrough(jumpConnection, jump.host.alias, host, signal),
+      signal,
+    );
+    connection.gone.then(() => jumpConnection.close());
     return connection;
   } catch (error) {
-    await between.close();
+    await jumpConnection.close();
     throw error;
   }
 }
 
 async function routeThrough(
-  between: Connection,
+  jumpConnection: Connection,
   name: string,
   host: ResolvedHost,
   signal: AbortSignal,
 ): Promise<Route> {
-  const opening = between.forward(host.hostname, host.port);
+  const opening = jumpConnection.forward(host.hostname, host.port);
   try {
     // The jump host's sshd would keep trying for minutes.
-    const patience = new Patience(host.connectDeadline, () => noAnswer(host));
-    const socket = await untilAborted(patience.race(opening), signal, () => loginAborted(host));
+    const deadline = new PausableDeadline(host.connectDeadline, () => connectTimedOut(host));
+    const socket = await untilAborted(deadline.race(opening), signal, () => loginAborted(host));
     return { socket, address: undefined, reason: async () => undefined };
   } catch (error) {
     if (!(error instanceof ChannelRefused)) throw error;
     const cause = new Error(`the jump host ${name} cannot reach it: ${error.message}`);
-    throw explainConnect(cause, host);
+    throw explainConnectError(cause, host);
   }
 }

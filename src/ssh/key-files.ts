@@ -22,22 +22,22 @@ export async function readKeyFiles(
 }
 
 async function readKeyFile(path: string, skip: (path: string, reason: string) => void): Promise<KeyFile | undefined> {
-  const beside = await readFile(`${path}.pub`, 'utf8').catch(() => '');
+  const publicKeyText = await readFile(`${path}.pub`, 'utf8').catch(() => '');
   const content = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
     skip(path, error.code === 'ENOENT' ? 'no such file' : (error.code ?? error.message));
     return '';
   });
   if (content === '') {
     // `IdentityFile x` with only x.pub on disk names a key that the agent has.
-    const blob = publicBlob(beside);
+    const blob = publicBlob(publicKeyText);
     return blob && { path, content, blob, encrypted: false, isPrivate: false };
   }
-  const own = publicBlob(content);
-  if (own) return { path, content, blob: own, encrypted: false, isPrivate: false };
-  const inside = insideOpenSshKey(content);
+  const publicKey = publicBlob(content);
+  if (publicKey) return { path, content, blob: publicKey, encrypted: false, isPrivate: false };
+  const header = parseOpenSshKeyHeader(content);
   const encrypted =
-    inside?.encrypted ?? /^Proc-Type: 4,ENCRYPTED|BEGIN ENCRYPTED PRIVATE KEY|^Encryption: aes/m.test(content);
-  return { path, content, blob: inside?.blob ?? publicBlob(beside), encrypted, isPrivate: true };
+    header?.encrypted ?? /^Proc-Type: 4,ENCRYPTED|BEGIN ENCRYPTED PRIVATE KEY|^Encryption: aes/m.test(content);
+  return { path, content, blob: header?.blob ?? publicBlob(publicKeyText), encrypted, isPrivate: true };
 }
 
 /** The key of a `type base64 comment` line. */
@@ -48,7 +48,7 @@ function publicBlob(text: string): Buffer | undefined {
 }
 
 /** OpenSSH's own format keeps the public key in clear, also when the private one is encrypted. */
-function insideOpenSshKey(content: string): { encrypted: boolean; blob: Buffer } | undefined {
+function parseOpenSshKeyHeader(content: string): { encrypted: boolean; blob: Buffer } | undefined {
   const [, base64] = /BEGIN OPENSSH PRIVATE KEY-----([A-Za-z0-9+/=\s]+)-----END/.exec(content) ?? [];
   if (base64 === undefined) return undefined;
   const data = Buffer.from(base64, 'base64');

@@ -16,7 +16,7 @@ export interface KnownHost {
 }
 
 /** The result of looking up a host's key in known_hosts. */
-export type Standing =
+export type HostKeyTrust =
   | { readonly is: 'known' }
   | { readonly is: 'unknown'; readonly elsewhere: readonly KnownHost[] }
   | { readonly is: 'changed'; readonly entry: KnownHost }
@@ -24,7 +24,7 @@ export type Standing =
 
 /** Reads the entries of these files in order, skipping missing files. Throws ConfigError for an unreadable one. */
 export async function readKnownHosts(files: readonly string[]): Promise<KnownHost[]> {
-  const lists = await Promise.all(files.map(async (file) => parseKnownHosts(file, await textOf(file))));
+  const lists = await Promise.all(files.map(async (file) => parseKnownHosts(file, await readIfExists(file))));
   return lists.flat();
 }
 
@@ -49,8 +49,8 @@ export function entriesFor(entries: readonly KnownHost[], name: string): KnownHo
 }
 
 /** Looks up a host's key (base64). A revocation in any entry for the host wins; otherwise one matching key is enough. */
-export function standing(all: readonly KnownHost[], name: string, key: string): Standing {
-  const entries = entriesFor(all, name);
+export function lookUpHostKey(knownHosts: readonly KnownHost[], name: string, key: string): HostKeyTrust {
+  const entries = entriesFor(knownHosts, name);
   const revoked = entries.find((entry) => entry.marker === 'revoked' && entry.key === key);
   if (revoked) return { is: 'revoked', entry: revoked };
   const keys = entries.filter((entry) => entry.marker === 'key');
@@ -58,7 +58,7 @@ export function standing(all: readonly KnownHost[], name: string, key: string): 
   // Any other key of that host means "changed", whatever its type: this is how OpenSSH sees it.
   const other = keys.find((entry) => entry.type === keyType(key)) ?? keys[0];
   if (other) return { is: 'changed', entry: other };
-  return { is: 'unknown', elsewhere: all.filter((entry) => entry.marker === 'key' && entry.key === key) };
+  return { is: 'unknown', elsewhere: knownHosts.filter((entry) => entry.marker === 'key' && entry.key === key) };
 }
 
 /** The name a host has in known_hosts: with brackets and port unless the port is 22. */
@@ -100,14 +100,14 @@ function matchesNames(names: string, name: string): boolean {
   let matched = false;
   for (const pattern of names.split(',')) {
     const negated = pattern.startsWith('!');
-    if (!wildcard(negated ? pattern.slice(1) : pattern).test(name)) continue;
+    if (!wildcardToRegExp(negated ? pattern.slice(1) : pattern).test(name)) continue;
     if (negated) return false;
     matched = true;
   }
   return matched;
 }
 
-function wildcard(pattern: string): RegExp {
+function wildcardToRegExp(pattern: string): RegExp {
   const source = pattern
     .replace(/[\\^$.|+()[\]{}]/g, '\\$&')
     .replaceAll('*', '.*')
@@ -115,7 +115,7 @@ function wildcard(pattern: string): RegExp {
   return new RegExp(`^${source}$`, 'i');
 }
 
-async function textOf(file: string): Promise<string> {
+async function readIfExists(file: string): Promise<string> {
   try {
     return await readFile(file, 'utf8');
   } catch (error) {

@@ -3,7 +3,7 @@ import { onAbort } from '../on-abort.js';
 import type { RunOptions } from './host.js';
 
 /** The deadline and abort signal of one `Host.run` call. Every slow operation races against them. */
-export class Limits {
+export class CommandLimits {
   /** ms since the epoch */
   readonly began = Date.now();
   readonly #controller = new AbortController();
@@ -31,15 +31,15 @@ export class Limits {
     });
     this.#over.catch(() => {}); // avoids an unhandled rejection if no race is pending
     this.#signal = signal;
-    this.#interrupt = () => this.#reject(this.#withReason(interruption(signal, what)));
+    this.#interrupt = () => this.#reject(this.#withReason(abortError(signal, what)));
     if (signal?.aborted) this.#interrupt();
     onAbort(signal, this.#interrupt);
     if (this.#error || deadline === undefined || deadline === Number.POSITIVE_INFINITY) return;
-    this.#timer = setTimeout(() => this.#reject(this.#withReason(overdue(deadline, what))), deadline);
+    this.#timer = setTimeout(() => this.#reject(this.#withReason(timeoutError(deadline, what))), deadline);
   }
 
   /** Fails the call with this error. */
-  giveUp(error: CliError): void {
+  fail(error: CliError): void {
     this.#reject(error);
   }
 
@@ -79,11 +79,11 @@ export class Limits {
   }
 }
 
-function overdue(deadline: number, what: string): CliError {
+function timeoutError(deadline: number, what: string): CliError {
   return new TimedOut(`${what} took longer than ${deadline / 1000} seconds`);
 }
 
-function interruption(signal: AbortSignal | undefined, what: string): Error {
+function abortError(signal: AbortSignal | undefined, what: string): Error {
   const reason: unknown = signal?.reason;
   if (reason instanceof CliError) return reason;
   if (reason instanceof Error && reason.name === 'TimeoutError') return new TimedOut(`${what} took too long`);

@@ -3,11 +3,11 @@ import { connect as connectTcp } from 'node:net';
 import { constants } from 'node:os';
 import type { Duplex } from 'node:stream';
 import { ConfigError, Unavailable } from '../errors.js';
-import { endArgv } from './ending.js';
-import { follow, type Started } from './follow.js';
+import { killArgv } from './ending.js';
+import { follow, type StartedProcess } from './follow.js';
 import type { Host, Output, RunOptions } from './host.js';
-import { Limits } from './limits.js';
-import { tooLong } from './quote.js';
+import { CommandLimits } from './limits.js';
+import { commandTooLong } from './quote.js';
 import { commandName, redactedLine } from './redact.js';
 
 /** This machine: programs are started directly, without a shell. */
@@ -25,14 +25,14 @@ class LocalHost implements Host {
 
   async run(argv: readonly string[], options: RunOptions = {}): Promise<Output> {
     this.#debug(`${this.name}: ${redactedLine(argv)}`);
-    const limits = new Limits(options.terminal ? withoutCtrlC(options) : options, commandName(argv));
+    const limits = new CommandLimits(options.terminal ? withoutCtrlC(options) : options, commandName(argv));
     try {
       limits.check(); // do not start an aborted command
       options.onStart?.();
       return await follow(startLocal(argv, options), options, limits);
     } catch (error) {
-      const missing = notStarted(error, argv, options);
-      if (missing) return { ...missing, seconds: limits.seconds };
+      const failure = spawnFailureOutput(error, argv, options);
+      if (failure) return { ...failure, seconds: limits.seconds };
       throw error;
     } finally {
       limits.dispose();
@@ -51,7 +51,7 @@ class LocalHost implements Host {
   async close(): Promise<void> {}
 }
 
-function startLocal(argv: readonly string[], { cwd, env, terminal, input }: RunOptions): Started {
+function startLocal(argv: readonly string[], { cwd, env, terminal, input }: RunOptions): StartedProcess {
   const [program = '', ...rest] = argv;
   const child = startChild(program, rest, {
     ...(cwd === undefined ? {} : { cwd }),
@@ -60,9 +60,9 @@ function startLocal(argv: readonly string[], { cwd, env, terminal, input }: RunO
     detached: !terminal,
     stdio: terminal ? 'inherit' : [input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'],
   });
-  return startedChild(child, terminal === true, async (signal) => {
+  return adaptChild(child, terminal === true, async (signal) => {
     if (child.pid === undefined) return;
-    const [shell = '', ...words] = endArgv({ leader: child.pid, command: child.pid }, signal);
+    const [shell = '', ...words] = killArgv({ leader: child.pid, command: child.pid }, signal);
     await childExit(spawn(shell, words, { stdio: 'ignore' }));
   });
 }
@@ -76,12 +76,12 @@ function withoutCtrlC({ deadline, signal }: RunOptions): RunOptions {
 }
 
 /** Adapts a child process for `follow`. */
-export function startedChild(child: ChildProcess, terminal: boolean, end: Started['end']): Started {
+export function adaptChild(child: ChildProcess, terminal: boolean, end: StartedProcess['end']): StartedProcess {
   const { stdin, stdout, stderr } = child;
-  const survive = () => {};
-  const handOn = () => void child.kill();
-  if (terminal) process.on('SIGINT', survive).on('SIGTERM', handOn);
-  const exited = childExit(child).finally(() => process.off('SIGINT', survive).off('SIGTERM', handOn));
+  const ignoreSignal = () => {};
+  const forwardSignal = () => void child.kill();
+  if (terminal) process.on('SIGINT', ignoreSignal).on('SIGTERM', forwardSignal);
+  const exited = childExit(child).finally(() => process.off('SIGINT', ignoreSignal).off('SIGTERM', forwardSignal));
   return {
     streams: stdout && stderr ? { stdin, stdout, stderr } : undefined,
     exited,
@@ -104,7 +104,7 @@ export function startChild(
   try {
     return spawn(program, rest, options);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'E2BIG') throw tooLong(undefined);
+    if ((error as NodeJS.ErrnoException).code === 'E2BIG') throw commandTooLong(undefined);
     throw error;
   }
 }
@@ -118,10 +118,10 @@ export function childExit(child: ChildProcess): Promise<number> {
 }
 
 /** Turns a spawn failure into an exit code as a shell does: 127 for a missing program. */
-function notStarted(error: unknown, [program = '']: readonly string[], { cwd }: RunOptions) {
+function spawnFailureOutput(error: unknown, [program = '']: readonly string[], { cwd }: RunOptions) {
   const { code, syscall } = error as NodeJS.ErrnoException;
   if (!syscall?.startsWith('spawn')) return undefined;
-  if (code === 'E2BIG') throw tooLong(undefined);
+  if (code === 'E2BIG') throw commandTooLong(undefined);
   const stderr = `${program}: ${code === 'EACCES' ? 'permission denied' : 'not found'}`;
   if (code === 'EACCES') return { stdout: '', stderr: `${stderr}\n`, code: 126 };
   if (code === 'ENOENT')

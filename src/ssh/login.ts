@@ -13,13 +13,13 @@ export type LoginStep =
   | { readonly method: 'password'; readonly password: string };
 
 /** Runs work that may wait for user input, including a prompt for another host. */
-export type Attended = <T>(work: () => Promise<T>) => Promise<T>;
+export type InteractiveRunner = <T>(work: () => Promise<T>) => Promise<T>;
 
 /** Tries the login methods that ssh_config allows, in its order, and records the attempts for the error message. */
 export class Login {
   readonly #host: ResolvedHost;
   readonly #ask: SshSettings['askSecret'];
-  readonly #attended: Attended;
+  readonly #attended: InteractiveRunner;
   readonly #methods: readonly LoginMethod[];
   readonly #tried: string[] = [];
   readonly #skipped: string[] = [];
@@ -31,7 +31,7 @@ export class Login {
   #prompts = 0;
   #accepted: readonly string[] = [];
 
-  constructor(host: ResolvedHost, ask: SshSettings['askSecret'], attended: Attended) {
+  constructor(host: ResolvedHost, ask: SshSettings['askSecret'], attended: InteractiveRunner) {
     this.#host = host;
     this.#attended = attended;
     this.#ask = ask;
@@ -66,7 +66,7 @@ export class Login {
   }
 
   /** Returns the error to report for a failed login. */
-  ended(error: Error): Error {
+  explainFailure(error: Error): Error {
     return this.#hasSigned && isTooManyTries(error) ? new OneTryTooMany(this.#host, error) : error;
   }
 

@@ -5,17 +5,17 @@ import { systemdLauncher } from './systemd-launcher.js';
 
 /** Runs jobs through systemd if the machine has it, otherwise in separate sessions. Detects this on first use. */
 export function machineLauncher(host: Host): Launcher {
-  let found: Promise<Launcher> | undefined;
-  const find = async (): Promise<Launcher> => {
+  let detected: Promise<Launcher> | undefined;
+  const detect = async (): Promise<Launcher> => {
     const { code } = await host.run(['test', '-d', '/run/systemd/system'], { deadline: 60_000 });
     return code === 0 ? systemdLauncher(host) : backgroundLauncher(host);
   };
   const launcher = (): Promise<Launcher> => {
-    found ??= find().catch((error: unknown) => {
-      found = undefined;
+    detected ??= detect().catch((error: unknown) => {
+      detected = undefined;
       throw error;
     });
-    return found;
+    return detected;
   };
   return {
     begin: async (name, argv) => (await launcher()).begin(name, argv),

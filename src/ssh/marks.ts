@@ -32,10 +32,10 @@ export interface ProcessIds {
 }
 
 /** Bytes of foreign output kept from before the command, and from after it. */
-const keptNoise = 2000;
+const maxNoiseBytes = 2000;
 /** Maximum length of two pids with their spaces and the newline. */
-const longestIds = 24;
-const nothing = Buffer.alloc(0);
+const maxIdsLength = 24;
+const noBytes = Buffer.alloc(0);
 
 /** Finds the command's own bytes in one stream, whose chunks may be split anywhere. */
 export class MarkedOutput {
@@ -47,7 +47,7 @@ export class MarkedOutput {
   #held: Buffer = Buffer.alloc(0);
   #isOver = false;
   /** The first bytes of the output outside the marks. */
-  readonly #noise = { before: nothing, after: nothing };
+  readonly #noise = { before: noBytes, after: noBytes };
 
   constructor(mark: string) {
     this.#mark = Buffer.from(mark);
@@ -66,35 +66,36 @@ export class MarkedOutput {
       this.#held.length === 0
         ? Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length)
         : Buffer.concat([this.#held, chunk]);
-    this.#held = nothing;
+    this.#held = noBytes;
     return this.ids === undefined ? this.#untilBegun(seen) : this.#untilOver(seen);
   }
 
   /** Flushes the buffer at the end of the stream. A killed command has no end mark, so these bytes are its output. */
   rest(): Uint8Array {
     const rest = this.#held;
-    this.#held = nothing;
+    this.#held = noBytes;
     return this.ids === undefined ? this.#leaveOut('before', rest) : rest;
   }
 
   #untilBegun(seen: Buffer): Uint8Array {
     for (let at = seen.indexOf(this.#mark); at >= 0; at = seen.indexOf(this.#mark, at + 1)) {
-      const behind = seen.toString('latin1', at + this.#mark.length, at + this.#mark.length + longestIds);
-      const [line, leader, command] = /^ (\d+) (\d+)\n/.exec(behind) ?? [];
+      const afterMark = seen.toString('latin1', at + this.#mark.length, at + this.#mark.length + maxIdsLength);
+      const [line, leader, command] = /^ (\d+) (\d+)\n/.exec(afterMark) ?? [];
       if (line !== undefined) {
         this.#leaveOut('before', seen.subarray(0, at));
         this.ids = { leader: Number(leader), command: Number(command) };
         return this.#untilOver(seen.subarray(at + this.#mark.length + line.length));
       }
       // A login shell that traces its commands also prints the mark, but without pids.
-      if (behind.length < longestIds && /^( (\d+( \d*)?)?)?$/.test(behind)) return this.#hold(seen, at, 'before');
+      if (afterMark.length < maxIdsLength && /^( (\d+( \d*)?)?)?$/.test(afterMark))
+        return this.#hold(seen, at, 'before');
     }
-    return this.#hold(seen, startOfPart(seen, this.#mark), 'before');
+    return this.#hold(seen, partialMarkOffset(seen, this.#mark), 'before');
   }
 
   #untilOver(seen: Buffer): Uint8Array {
     const end = seen.indexOf(this.#endMark);
-    if (end < 0) return this.#hold(seen, startOfPart(seen, this.#endMark));
+    if (end < 0) return this.#hold(seen, partialMarkOffset(seen, this.#endMark));
     this.#isOver = true;
     this.#leaveOut('after', seen.subarray(end + this.#endMark.length));
     return seen.subarray(0, end);
@@ -108,14 +109,14 @@ export class MarkedOutput {
   }
 
   #leaveOut(when: 'before' | 'after', bytes: Uint8Array): Uint8Array {
-    const room = keptNoise - this.#noise[when].length;
+    const room = maxNoiseBytes - this.#noise[when].length;
     if (room > 0) this.#noise[when] = Buffer.concat([this.#noise[when], bytes.subarray(0, room)]);
-    return nothing;
+    return noBytes;
   }
 }
 
 /** Returns the offset of a partial `mark` at the end of `seen`, or `seen.length` if there is none. */
-function startOfPart(seen: Buffer, mark: Buffer): number {
+function partialMarkOffset(seen: Buffer, mark: Buffer): number {
   const first = Math.max(0, seen.length - mark.length + 1);
   for (let at = seen.indexOf(mark[0] as number, first); at >= 0; at = seen.indexOf(mark[0] as number, at + 1)) {
     if (seen.subarray(at).equals(mark.subarray(0, seen.length - at))) return at;

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { access, readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
-import { agentKeys } from './agent-keys.js';
+import { listAgentKeys } from './agent-keys.js';
 import { hostKeyCheck } from './host-key.js';
 import { type KeyFile, readKeyFiles } from './key-files.js';
 import type { ResolvedHost } from './ssh-config.js';
@@ -24,14 +24,14 @@ export async function needsOpenSsh(
   if (option('knownhostscommand') !== 'none') return 'KnownHostsCommand is set';
   if (['true', 'yes'].includes(option('verifyhostkeydns'))) return 'VerifyHostKeyDNS is set';
   if (option('proxyusefdpass') === 'yes') return 'ProxyUseFdpass is set';
-  if (option('gssapiauthentication') === 'yes' && (await hasTicket())) return 'there is a Kerberos ticket';
+  if (option('gssapiauthentication') === 'yes' && (await hasKerberosTicket())) return 'there is a Kerberos ticket';
   return (
-    (await specialKey(host, debug, signal)) ??
+    (await findUnsupportedKey(host, debug, signal)) ??
     ((await hostKeyCheck(host, () => {})).trustsAuthority ? 'known_hosts has a @cert-authority for it' : undefined)
   );
 }
 
-async function specialKey(
+async function findUnsupportedKey(
   host: ResolvedHost,
   debug: (line: string) => void,
   signal: AbortSignal | undefined,
@@ -40,19 +40,23 @@ async function specialKey(
   for (const { path, blob, content } of files) {
     if (await exists(`${path}-cert.pub`)) return `there is a certificate for ${path}`;
     const publicLine = await readFile(`${path}.pub`, 'utf8').catch(() => content);
-    const type = special(publicLine.split(' ')[0] ?? '') ?? special(blob?.toString('latin1', 4, 60) ?? '');
+    const type =
+      describeUnsupportedType(publicLine.split(' ')[0] ?? '') ??
+      describeUnsupportedType(blob?.toString('latin1', 4, 60) ?? '');
     if (type) return `${path} is ${type}`;
   }
-  const held = await agentKeys(host.identityAgent, {
+  const keysInAgent = await listAgentKeys(host.identityAgent, {
     connectDeadline: host.connectDeadline,
     skip: (name, reason) => debug(`${host.alias}: ${name}: ${reason}`),
     ...(signal && { signal }),
   });
-  const usable = host.identitiesOnly ? held.filter((key) => files.some((file) => file.blob?.equals(key.blob))) : held;
-  const type = usable.map((key) => special(key.type)).find((found) => found !== undefined);
+  const usable = host.identitiesOnly
+    ? keysInAgent.filter((key) => files.some((file) => file.blob?.equals(key.blob)))
+    : keysInAgent;
+  const type = usable.map((key) => describeUnsupportedType(key.type)).find((found) => found !== undefined);
   if (type) return `the agent holds ${type}`;
-  const unread = files.find((file) => isPkcs8(file) && !held.some((key) => file.blob?.equals(key.blob)));
-  return unread && `${unread.path} is in PKCS#8 format`;
+  const pkcs8File = files.find((file) => isPkcs8(file) && !keysInAgent.some((key) => file.blob?.equals(key.blob)));
+  return pkcs8File && `${pkcs8File.path} is in PKCS#8 format`;
 }
 
 /** A private key as openssl writes it: ssh2 has no reader for it. */
@@ -60,23 +64,23 @@ function isPkcs8({ content }: KeyFile): boolean {
   return /^-----BEGIN (ENCRYPTED )?PRIVATE KEY-----/m.test(content);
 }
 
-function special(type: string): string | undefined {
+function describeUnsupportedType(type: string): string | undefined {
   if (/^[\w-]+-cert-v0\d@openssh\.com/.test(type)) return 'a certificate';
   return /^sk-(ssh|ecdsa)-/.test(type) ? 'a security key' : undefined;
 }
 
 /** Uses klist, which checks every cache type (KCM:, API:, KEYRING:) and ignores expired tickets. */
-async function hasTicket(): Promise<boolean> {
+async function hasKerberosTicket(): Promise<boolean> {
   const failure = await promisify(execFile)('klist', ['-s'], { timeout: 2000 }).then(
     () => undefined,
     (error: { code?: unknown }) => error,
   );
   if (failure === undefined) return true;
-  return typeof failure.code === 'number' ? false : hasCache();
+  return typeof failure.code === 'number' ? false : hasTicketCache();
 }
 
 /** Used without klist: looks for a ticket cache at KRB5CCNAME or the default path. */
-async function hasCache(): Promise<boolean> {
+async function hasTicketCache(): Promise<boolean> {
   const name = process.env.KRB5CCNAME ?? `FILE:/tmp/krb5cc_${process.getuid?.() ?? 0}`;
   return name.startsWith('FILE:') || name.startsWith('/') ? exists(name.replace(/^FILE:/, '')) : true;
 }

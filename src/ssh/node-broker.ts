@@ -13,13 +13,13 @@ export const brokerUnit = 'rabbitmq-server.service';
 export function nodeBroker(host: Host, node: string): BrokerService {
   const script = (text: string): string[] => ['sh', '-c', text, 'rabbitctl', node];
   return {
-    probe: async () => probeOf((await runAsRoot(host, script(probeScript), { deadline: 60_000 })).stdout),
+    probe: async () => parseProbe((await runAsRoot(host, script(probeScript), { deadline: 60_000 })).stdout),
     stopArgv: script(stopScript),
     startArgv: script(startScript),
   };
 }
 
-function probeOf(text: string): BrokerProbe {
+function parseProbe(text: string): BrokerProbe {
   const facts: Readonly<Record<string, string | undefined>> = Object.fromEntries(
     text.split('\n').map((line) => line.split(/=(.*)/s).slice(0, 2)),
   );

@@ -2,7 +2,7 @@ import { Socket } from 'node:net';
 import ssh2 from 'ssh2';
 import { whileSigning } from './agent-keys.js';
 import type { Identity } from './identities.js';
-import type { Attended, Login } from './login.js';
+import type { InteractiveRunner, Login } from './login.js';
 import type { SshSettings } from './ssh-settings.js';
 import { KeyLocked, UnlockedKeys } from './unlocked-keys.js';
 
@@ -11,13 +11,13 @@ const { BaseAgent, OpenSSHAgent, utils } = ssh2;
 const unlockedKeys = new UnlockedKeys((content, passphrase) => utils.parseKey(content, passphrase));
 
 /** An agent with one key. It prompts for a passphrase only after the server agrees to the key. */
-export class OneKey extends BaseAgent<ssh2.ParsedKey> {
+export class SingleKeyAgent extends BaseAgent<ssh2.ParsedKey> {
   readonly #identity: Identity;
   readonly #login: Login;
   readonly #ask: SshSettings['askSecret'];
-  readonly #attended: Attended;
+  readonly #attended: InteractiveRunner;
 
-  constructor(identity: Identity, login: Login, ask: SshSettings['askSecret'], attended: Attended) {
+  constructor(identity: Identity, login: Login, ask: SshSettings['askSecret'], attended: InteractiveRunner) {
     super();
     this.#identity = identity;
     this.#login = login;
@@ -47,8 +47,8 @@ export class OneKey extends BaseAgent<ssh2.ParsedKey> {
     const { agent } = this.#identity;
     const signing =
       agent === undefined
-        ? this.#privateKey().then((own) => own.sign(data, options.hash))
-        : this.#attended(() => whileSigning(agent, signatureOf(agent, key, data, options))); // the agent may prompt for each use
+        ? this.#privateKey().then((privateKey) => privateKey.sign(data, options.hash))
+        : this.#attended(() => whileSigning(agent, signWithAgent(agent, key, data, options))); // the agent may prompt for each use
     signing.then(
       (signature) => {
         this.#login.signed();
@@ -71,20 +71,20 @@ export class OneKey extends BaseAgent<ssh2.ParsedKey> {
   }
 }
 
-function signatureOf(
+function signWithAgent(
   socketPath: string,
   key: ssh2.ParsedKey,
   data: Buffer,
   options: ssh2.SigningRequestOptions,
 ): Promise<Buffer | undefined> {
   return new Promise((resolve, reject) => {
-    const agent = new UnheldAgent(socketPath);
+    const agent = new UnrefAgent(socketPath);
     agent.sign(key, data, options, (error, signature) => (error ? reject(error) : resolve(signature)));
   });
 }
 
 /** An agent client whose pending prompt does not keep the process alive after an aborted login. */
-class UnheldAgent extends OpenSSHAgent {
+class UnrefAgent extends OpenSSHAgent {
   override getStream(done: ssh2.GetStreamCallback): void {
     super.getStream((error, stream) => {
       if (stream instanceof Socket) stream.unref();

@@ -19,7 +19,7 @@ export async function sshOptions(
     ...(settings.knownHosts === undefined
       ? []
       : ['-o', `UserKnownHostsFile=${settings.knownHosts.map((path) => `"${path}"`).join(' ')}`]),
-    ...(await wayTo(settings, host, signal, hops)),
+    ...(await proxyOptions(settings, host, signal, hops)),
     '-o',
     `BatchMode=${settings.askSecret ? 'no' : 'yes'}`,
     '-o',
@@ -28,7 +28,7 @@ export async function sshOptions(
     `ConnectTimeout=${Math.ceil(host.connectDeadline / 1000)}`,
     '-o',
     `ServerAliveInterval=${Math.ceil(host.aliveInterval / 1000)}`,
-    ...withoutTheirOwn(host).flatMap((option) => ['-o', option]),
+    ...nonInteractiveOptions(host).flatMap((option) => ['-o', option]),
   ];
 }
 
@@ -36,7 +36,12 @@ export async function sshOptions(
  * Uses a ProxyCommand, because a ProxyJump would not inherit rabbitctl's settings. `ProxyCommand=none` also disables
  * ProxyJump.
  */
-async function wayTo(settings: SshSettings, host: ResolvedHost, signal: AbortSignal, hops: number): Promise<string[]> {
+async function proxyOptions(
+  settings: SshSettings,
+  host: ResolvedHost,
+  signal: AbortSignal,
+  hops: number,
+): Promise<string[]> {
   const jump = await jumpHostOf(settings, host, signal, hops);
   if (jump === undefined) return host.proxyCommand === undefined ? ['-o', 'ProxyCommand=none'] : [];
   const options = await sshOptions(jump.settings, jump.host, signal, hops + 1);
@@ -49,7 +54,7 @@ async function wayTo(settings: SshSettings, host: ResolvedHost, signal: AbortSig
  * Disables ssh_config options meant for interactive sessions. An older ssh exits on unknown options, so `ssh -G`
  * decides which to pass.
  */
-function withoutTheirOwn({ options }: ResolvedHost): string[] {
+function nonInteractiveOptions({ options }: ResolvedHost): string[] {
   return [
     'ClearAllForwardings=yes',
     'PermitLocalCommand=no',

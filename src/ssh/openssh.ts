@@ -6,35 +6,35 @@ import type { Duplex } from 'node:stream';
 import { Unavailable } from '../errors.js';
 import { onAbort } from '../on-abort.js';
 import { loginAborted } from './connect-failures.js';
-import { type EndSignal, endArgv } from './ending.js';
-import { follow, type Started } from './follow.js';
+import { type KillSignal, killArgv } from './ending.js';
+import { follow, type StartedProcess } from './follow.js';
 import type { Host, Output, RunOptions } from './host.js';
 import { JoinedStream } from './joined-stream.js';
-import { LateStart, trySsh } from './late-start.js';
-import { Limits } from './limits.js';
+import { StartWatchdog, trySshHint } from './late-start.js';
+import { CommandLimits } from './limits.js';
 import { childExit, startChild } from './local.js';
 import { inLoginSlot } from './login-slots.js';
 import type { ProcessIds } from './marks.js';
-import { explainOpenSsh, lineWasCut, sshFailed } from './openssh-failures.js';
+import { connectionLost, explainOpenSsh, sshFailureCode } from './openssh-failures.js';
 import { sshOptions } from './openssh-options.js';
-import { OwnOutput } from './own-output.js';
+import { CommandOutputFilter } from './own-output.js';
 import { commandLine } from './quote.js';
 import { commandName, redactedLine } from './redact.js';
-import { Slots } from './slots.js';
+import { Semaphore } from './slots.js';
 import type { ResolvedHost } from './ssh-config.js';
 import type { SshSettings } from './ssh-settings.js';
-import { ourStream } from './terminal.js';
+import { localStream } from './terminal.js';
 
 /** Idle lifetime of the master in ms. rabbitctl may exit without closing it. */
-const persistence = 60_000;
+const masterIdleTime = 60_000;
 
 /** A Host that uses the system's ssh with one master connection, for features that ssh2 lacks (`needsOpenSsh`). */
 export class OpenSshHost implements Host {
   readonly name: string;
   readonly #settings: SshSettings;
   readonly #resolved: ResolvedHost;
-  readonly #slots = new Slots(9);
-  #master: Promise<Master> | undefined;
+  readonly #slots = new Semaphore(9);
+  #master: Promise<ControlMaster> | undefined;
   #lastUse = 0;
   /** Aborted by `close`: ends a login under way. */
   readonly #lifetime = new AbortController();
@@ -47,12 +47,12 @@ export class OpenSshHost implements Host {
 
   async run(argv: readonly string[], options: RunOptions = {}): Promise<Output> {
     this.#settings.debug?.(`${this.name}: ${redactedLine(argv)} (via ssh)`);
-    const own = options.terminal ? undefined : new OwnOutput(this.name, this.#settings.debug);
-    const line = commandLine(own?.argvFor(argv) ?? argv, options);
-    const limits = new Limits(options, `${commandName(argv)} on ${this.name}`);
-    const late = new LateStart(limits, this.name, this.#settings.warn);
-    own?.onBegun(() => late.over());
-    let said = '';
+    const filter = options.terminal ? undefined : new CommandOutputFilter(this.name, this.#settings.debug);
+    const line = commandLine(filter?.argvFor(argv) ?? argv, options);
+    const limits = new CommandLimits(options, `${commandName(argv)} on ${this.name}`);
+    const watchdog = new StartWatchdog(limits, this.name, this.#settings.warn);
+    filter?.onBegun(() => watchdog.stop());
+    let stderrTail = '';
     try {
       await this.#slots.enterUnless((entering) => limits.race(entering));
     } catch (error) {
@@ -62,21 +62,21 @@ export class OpenSshHost implements Host {
     try {
       const master = await limits.race(this.#connected());
       options.onStart?.();
-      if (own) late.asked();
-      const started = this.#start(master, line, own);
+      if (filter) watchdog.start();
+      const started = this.#start(master, line, filter);
       started.streams?.stderr.on('data', (chunk: Buffer) => {
-        said = `${said}${chunk}`.slice(-2000);
+        stderrTail = `${stderrTail}${chunk}`.slice(-2000);
       });
       const output = await follow(started, options, limits);
       // The command itself may exit with 255, so check whether the master is alive.
-      if (output.code === sshFailed && !(await this.#isAlive(master)))
-        throw lineWasCut(this.name, `${own?.saidBefore ?? ''}${said}`);
-      own?.mustHaveBegun(this.name, trySsh(this.name));
+      if (output.code === sshFailureCode && !(await this.#isAlive(master)))
+        throw connectionLost(this.name, `${filter?.noiseBefore ?? ''}${stderrTail}`);
+      filter?.assertStarted(this.name, trySshHint(this.name));
       return output;
     } finally {
       this.#lastUse = Date.now();
       this.#slots.leave();
-      late.over();
+      watchdog.stop();
       limits.dispose();
     }
   }
@@ -87,15 +87,17 @@ export class OpenSshHost implements Host {
     const child = spawn('ssh', [...options, '-W', `${bracketed}:${port}`, '--', this.#settings.host], {
       detached: true,
     });
-    let said = '';
+    let stderrTail = '';
     child.stderr.on('data', (chunk: Buffer) => {
-      said = `${said}${chunk}`.slice(-2000);
+      stderrTail = `${stderrTail}${chunk}`.slice(-2000);
     });
     const closed = childExit(child);
     closed.catch(() => {});
     const failure = async () => {
       const code = await closed.catch(() => 1);
-      return code ? new Unavailable(`${this.name} cannot reach ${host}:${port}`, { hint: said.trim() }) : undefined;
+      return code
+        ? new Unavailable(`${this.name} cannot reach ${host}:${port}`, { hint: stderrTail.trim() })
+        : undefined;
     };
     return new JoinedStream(child.stdout, child.stdin, () => void child.kill(), failure);
   }
@@ -111,7 +113,7 @@ export class OpenSshHost implements Host {
   }
 
   /** Forgets a master that is gone, so that the next command connects anew. */
-  async #isAlive(master: Master): Promise<boolean> {
+  async #isAlive(master: ControlMaster): Promise<boolean> {
     const check = [...master.options, '-O', 'check', '--', this.#settings.host];
     if ((await childExit(spawn('ssh', check, { stdio: 'ignore' }))) === 0) return true;
     if ((await this.#master?.catch(() => undefined)) === master) this.#master = undefined;
@@ -120,10 +122,10 @@ export class OpenSshHost implements Host {
   }
 
   /** Returns the master connection. Concurrent callers share one attempt. */
-  async #connected(): Promise<Master> {
+  async #connected(): Promise<ControlMaster> {
     const idle = Date.now() - this.#lastUse;
     this.#lastUse = Date.now();
-    if (this.#master && idle > persistence / 2) await this.#isAlive(await this.#master);
+    if (this.#master && idle > masterIdleTime / 2) await this.#isAlive(await this.#master);
     const { signal } = this.#lifetime;
     const aborted = () => loginAborted(this.#resolved);
     this.#master ??= inLoginSlot(signal, aborted, () => this.#connect(signal));
@@ -135,16 +137,16 @@ export class OpenSshHost implements Host {
   }
 
   /** Starts the master; `-f` makes ssh return once it is logged in. */
-  async #connect(signal: AbortSignal): Promise<Master> {
-    const wanted = await sshOptions(this.#settings, this.#resolved, signal);
+  async #connect(signal: AbortSignal): Promise<ControlMaster> {
+    const baseOptions = await sshOptions(this.#settings, this.#resolved, signal);
     const directory = await mkdtemp(join(tmpdir(), 'rabbitctl-ssh-'));
-    const options = [...wanted, '-o', `ControlPath=${directory}/s`];
+    const options = [...baseOptions, '-o', `ControlPath=${directory}/s`];
     const argv = [
       ...options,
       '-o',
       'ControlMaster=yes',
       '-o',
-      `ControlPersist=${persistence / 1000}`,
+      `ControlPersist=${masterIdleTime / 1000}`,
       '-N',
       '-f',
       '--',
@@ -155,11 +157,11 @@ export class OpenSshHost implements Host {
     const child = spawn('sh', ['-c', `trap '' INT; exec ssh "$@"`, 'ssh', ...argv], {
       stdio: ['ignore', 'ignore', 'pipe'],
     });
-    let said = '';
+    let stderrTail = '';
     child.stderr.on('data', (chunk: Buffer) => {
-      said = `${said}${chunk}`.slice(-4000);
+      stderrTail = `${stderrTail}${chunk}`.slice(-4000);
       // "Confirm user presence for key …": the user must touch the key now.
-      if (this.#settings.askSecret && /user presence/.test(String(chunk))) ourStream('stderr').write(chunk);
+      if (this.#settings.askSecret && /user presence/.test(String(chunk))) localStream('stderr').write(chunk);
     });
     const end = () => child.kill();
     if (signal.aborted) end();
@@ -167,43 +169,43 @@ export class OpenSshHost implements Host {
     const code = await childExit(child).finally(() => signal.removeEventListener('abort', end));
     if (code === 0) return { directory, options: [...options, '-o', 'ControlMaster=no'] };
     await rm(directory, { recursive: true, force: true });
-    if (!signal.aborted) throw explainOpenSsh(this.name, said, this.#settings.askSecret !== undefined);
+    if (!signal.aborted) throw explainOpenSsh(this.name, stderrTail, this.#settings.askSecret !== undefined);
     child.stderr.destroy(); // a ProxyCommand may hold the pipe open and keep this process alive
     throw loginAborted(this.#resolved);
   }
 
-  #start({ options }: Master, line: string, own: OwnOutput | undefined): Started {
-    const terminal = own === undefined;
+  #start({ options }: ControlMaster, line: string, filter: CommandOutputFilter | undefined): StartedProcess {
+    const terminal = filter === undefined;
     const argv = [...options, terminal ? '-tt' : '-T', '-e', 'none', '--', this.#settings.host, line];
     // A separate process group, so that Ctrl-C does not cut the connection needed to kill the remote command.
     const child = startChild('ssh', argv, { detached: !terminal, stdio: terminal ? 'inherit' : 'pipe' });
-    return startedSsh(child, own, async (ids, signal) => {
-      const ending = [...options, '-T', '--', this.#settings.host, commandLine(endArgv(ids, signal))];
+    return adaptSshChild(child, filter, async (ids, signal) => {
+      const ending = [...options, '-T', '--', this.#settings.host, commandLine(killArgv(ids, signal))];
       await childExit(spawn('ssh', ending, { stdio: 'ignore', detached: true }));
     });
   }
 }
 
-interface Master {
+interface ControlMaster {
   /** Private directory (0700) for the control socket. */
   readonly directory: string;
   readonly options: readonly string[];
 }
 
-function startedSsh(
+function adaptSshChild(
   child: ChildProcess,
-  own: OwnOutput | undefined,
-  endFar: (ids: ProcessIds, signal: EndSignal) => Promise<void>,
-): Started {
+  filter: CommandOutputFilter | undefined,
+  killRemote: (ids: ProcessIds, signal: KillSignal) => Promise<void>,
+): StartedProcess {
   const { stdin, stdout, stderr } = child;
-  if (stdout && stderr) own?.readFrom(stdout, stderr);
+  if (stdout && stderr) filter?.readFrom(stdout, stderr);
   return {
-    streams: own && { stdin, stdout: own.stdout, stderr: own.stderr },
+    streams: filter && { stdin, stdout: filter.stdout, stderr: filter.stderr },
     exited: childExit(child),
     async end(signal) {
-      const ids = await own?.announced();
+      const ids = await filter?.waitForIds();
       if (ids === undefined) child.kill(`SIG${signal}`);
-      else await endFar(ids, signal);
+      else await killRemote(ids, signal);
     },
     abandon: () => void child.kill(),
   };

@@ -4,17 +4,17 @@ import { MarkedOutput, markedArgv, newMark, type ProcessIds } from './marks.js';
 import { redactText } from './redact.js';
 
 /** stdout and stderr of one command, without what a login shell, its files, PAM or a container engine print around them. */
-export class OwnOutput {
+export class CommandOutputFilter {
   readonly stdout: MarkedStream;
   readonly stderr: MarkedStream;
   readonly #mark = newMark();
 
   /** `debug` receives the discarded text. */
-  constructor(where: string, debug?: (line: string) => void) {
-    const tell = (stream: string) => (when: string, text: string) =>
-      debug?.(`${where}: discarded ${stream} from ${when}: ${JSON.stringify(redactText(text))}`);
-    this.stdout = new MarkedStream(this.#mark, tell('stdout'));
-    this.stderr = new MarkedStream(this.#mark, tell('stderr'));
+  constructor(hostName: string, debug?: (line: string) => void) {
+    const report = (stream: string) => (when: string, text: string) =>
+      debug?.(`${hostName}: discarded ${stream} from ${when}: ${JSON.stringify(redactText(text))}`);
+    this.stdout = new MarkedStream(this.#mark, report('stdout'));
+    this.stderr = new MarkedStream(this.#mark, report('stderr'));
   }
 
   /** Wraps `argv` so that its output carries this instance's mark. */
@@ -35,17 +35,17 @@ export class OwnOutput {
   }
 
   /** Returns the command's pids, or undefined if they do not arrive within two seconds. */
-  announced(): Promise<ProcessIds | undefined> {
+  waitForIds(): Promise<ProcessIds | undefined> {
     const { stderr } = this;
     if (stderr.ids !== undefined || stderr.readableEnded) return Promise.resolve(stderr.ids);
     return new Promise((resolve) => {
       const timer = setTimeout(() => resolve(undefined), 2000);
-      const tell = () => {
+      const report = () => {
         clearTimeout(timer);
         resolve(stderr.ids);
       };
-      stderr.once('begun', tell);
-      stderr.once('end', tell);
+      stderr.once('begun', report);
+      stderr.once('end', report);
     });
   }
 
@@ -53,14 +53,14 @@ export class OwnOutput {
    * Call this after the remote process has exited.
    * @throws Unavailable if the command never started: the exit code then belongs to another program.
    */
-  mustHaveBegun(where: string, advice: string): void {
+  assertStarted(hostName: string, advice: string): void {
     if (this.stderr.ids !== undefined) return;
-    const hint = `${this.saidBefore.trim()}\n${advice}`.trim();
-    throw new Unavailable(`the command was not started on ${where}`, { reached: false, hint });
+    const hint = `${this.noiseBefore.trim()}\n${advice}`.trim();
+    throw new Unavailable(`the command was not started on ${hostName}`, { reached: false, hint });
   }
 
   /** Foreign output from before the command started. */
-  get saidBefore(): string {
+  get noiseBefore(): string {
     return `${this.stdout.noiseBefore}${this.stderr.noiseBefore}`;
   }
 }
@@ -70,10 +70,10 @@ class MarkedStream extends Transform {
   readonly #output: MarkedOutput;
   readonly #leftOut: (when: string, text: string) => void;
 
-  constructor(mark: string, leftOut: (when: string, text: string) => void) {
+  constructor(mark: string, onDiscard: (when: string, text: string) => void) {
     super();
     this.#output = new MarkedOutput(mark);
-    this.#leftOut = leftOut;
+    this.#leftOut = onDiscard;
   }
 
   get ids(): ProcessIds | undefined {
@@ -86,12 +86,12 @@ class MarkedStream extends Transform {
 
   override _transform(chunk: Buffer, _encoding: BufferEncoding, done: TransformCallback): void {
     const hadBegun = this.ids !== undefined;
-    const own = this.#output.take(chunk);
+    const commandBytes = this.#output.take(chunk);
     if (!hadBegun && this.ids !== undefined) {
       this.#tell('before the command started', this.noiseBefore);
       this.emit('begun');
     }
-    done(null, own);
+    done(null, commandBytes);
   }
 
   override _flush(done: TransformCallback): void {

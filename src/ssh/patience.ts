@@ -1,7 +1,7 @@
 import { onAbort } from '../on-abort.js';
 
 /** A deadline that pauses during user input. */
-export class Patience {
+export class PausableDeadline {
   readonly #expired: Promise<never>;
   #reject: (error: Error) => void = () => {};
   #timer: NodeJS.Timeout | undefined;
@@ -12,9 +12,9 @@ export class Patience {
   #makeError: () => Error;
 
   /** `time` in ms; `makeError` creates the timeout error. */
-  constructor(time: number, late: () => Error) {
+  constructor(time: number, makeError: () => Error) {
     this.#left = time;
-    this.#makeError = late;
+    this.#makeError = makeError;
     this.#expired = new Promise<never>((_resolve, reject) => {
       this.#reject = reject;
     });
@@ -30,10 +30,10 @@ export class Patience {
   }
 
   /** Replaces the remaining time and the error factory. */
-  renew(time: number, late: () => Error): void {
+  renew(time: number, makeError: () => Error): void {
     clearTimeout(this.#timer);
     this.#left = time;
-    this.#makeError = late;
+    this.#makeError = makeError;
     if (this.#pauses === 0) this.#start(time);
   }
 

@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import type { Duplex, Writable } from 'node:stream';
-import { type EndSignal, endArgv } from './ending.js';
+import { type KillSignal, killArgv } from './ending.js';
 import { follow } from './follow.js';
 import type { Host, Output, RunOptions } from './host.js';
-import { Limits } from './limits.js';
-import { OwnOutput } from './own-output.js';
+import { CommandLimits } from './limits.js';
+import { CommandOutputFilter } from './own-output.js';
 import { commandName } from './redact.js';
 
 /** Returns a Host for a container on `host`. Every argv gets a prefix, such as `docker exec -i rabbitmq1`. */
@@ -27,7 +27,7 @@ class PrefixedHost implements Host {
 
   async run(argv: readonly string[], options: RunOptions = {}): Promise<Output> {
     const { cwd, env, ...rest } = options;
-    const words = within(argv, cwd, env);
+    const words = withEnvironment(argv, cwd, env);
     return options.terminal
       ? this.#host.run([...this.#withTerminal(), ...words], rest)
       : this.#runInside(words, options);
@@ -44,45 +44,45 @@ class PrefixedHost implements Host {
 
   /** Discards the prefix's own output. Killing `docker exec` does not stop the process inside, so that is killed by its pid. */
   async #runInside(words: readonly string[], options: RunOptions): Promise<Output> {
-    const limits = new Limits(options, `${commandName(words)} on ${this.name}`);
+    const limits = new CommandLimits(options, `${commandName(words)} on ${this.name}`);
     limits.check(); // do not start an aborted command
-    const own = new OwnOutput(this.name, this.#debug);
-    const letGo = new AbortController();
+    const filter = new CommandOutputFilter(this.name, this.#debug);
+    const detach = new AbortController();
     const [engine] = this.#prefix;
-    let begun = false;
-    own.onBegun(() => {
+    let started = false;
+    filter.onBegun(() => {
       limits.waitsFor = undefined;
     });
-    const running = this.#host.run([...this.#prefix, ...own.argvFor(words)], {
+    const running = this.#host.run([...this.#prefix, ...filter.argvFor(words)], {
       ...(options.input === undefined ? {} : { input: options.input }),
-      signal: letGo.signal,
+      signal: detach.signal,
       onStart() {
-        begun = true;
+        started = true;
         limits.waitsFor = {
           hint: `The command has not started in the container. Is ${engine} responding on the host?`,
           since: Date.now(),
         };
         options.onStart?.();
       },
-      onOutput: (stream, chunk) => write(own[stream], chunk),
+      onOutput: (stream, chunk) => write(filter[stream], chunk),
     });
     const exited = running
       .then(({ code, stderr }) => {
-        if (stderr !== '') own.stderr.write(stderr); // the prefix program could not be started
+        if (stderr !== '') filter.stderr.write(stderr); // the prefix program could not be started
         return code;
       })
-      .finally(() => [own.stdout.end(), own.stderr.end()]);
-    const end = async (signal: EndSignal) => {
-      if (!begun) return letGo.abort(); // still connecting: the container has no process to signal yet
-      const ids = await own.announced();
+      .finally(() => [filter.stdout.end(), filter.stderr.end()]);
+    const end = async (signal: KillSignal) => {
+      if (!started) return detach.abort(); // still connecting: the container has no process to signal yet
+      const ids = await filter.waitForIds();
       // The command has not started, and cannot start once its output is closed.
-      if (ids === undefined) return letGo.abort();
-      await this.#host.run([...this.#prefix, ...endArgv(ids, signal)]);
+      if (ids === undefined) return detach.abort();
+      await this.#host.run([...this.#prefix, ...killArgv(ids, signal)]);
     };
-    const streams = { stdin: null, stdout: own.stdout, stderr: own.stderr };
+    const streams = { stdin: null, stdout: filter.stdout, stderr: filter.stderr };
     try {
-      const output = await follow({ streams, exited, end, abandon: () => letGo.abort() }, options, limits);
-      own.mustHaveBegun(this.name, `Is ${engine} responding on the host?`);
+      const output = await follow({ streams, exited, end, abandon: () => detach.abort() }, options, limits);
+      filter.assertStarted(this.name, `Is ${engine} responding on the host?`);
       return output;
     } finally {
       limits.dispose();
@@ -92,15 +92,15 @@ class PrefixedHost implements Host {
   /** `docker exec -i` gives a terminal only with -t; options may stand before the verb: `kubectl -n prod exec`. */
   #withTerminal(): readonly string[] {
     const verb = this.#prefix.indexOf('exec');
-    const known = this.#prefix.slice(0, Math.max(0, verb)).some((word) => engines.test(word));
-    return known ? this.#prefix.toSpliced(verb + 1, 0, '-t') : this.#prefix;
+    const isKnownEngine = this.#prefix.slice(0, Math.max(0, verb)).some((word) => engines.test(word));
+    return isKnownEngine ? this.#prefix.toSpliced(verb + 1, 0, '-t') : this.#prefix;
   }
 }
 
 const engines = /(^|\/)(docker|podman|nerdctl|kubectl|oc)$/;
 
 /** Applies the directory and variables inside the container, not to the prefix. */
-function within(argv: readonly string[], cwd: string | undefined, env: RunOptions['env']): readonly string[] {
+function withEnvironment(argv: readonly string[], cwd: string | undefined, env: RunOptions['env']): readonly string[] {
   const variables = Object.entries(env ?? {}).map(([name, value]) => `${name}=${value}`);
   const words = variables.length > 0 ? ['env', ...variables, ...argv] : argv;
   return cwd === undefined ? words : ['sh', '-c', 'cd "$1" && shift && exec "$@"', 'rabbitctl-cd', cwd, ...words];

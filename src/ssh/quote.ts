@@ -1,10 +1,10 @@
 import { DataError } from '../errors.js';
 
 /** Linux's limit for one argument (MAX_ARG_STRLEN). sshd passes the whole command to the login shell as one argument. */
-export const longestArgument = 128 * 1024 - 1;
+export const maxArgumentBytes = 128 * 1024 - 1;
 
 /** A command's working directory and environment. */
-export interface Surroundings {
+export interface ShellEnvironment {
   readonly cwd?: string | undefined;
   readonly env?: Readonly<Record<string, string>> | undefined;
 }
@@ -14,13 +14,13 @@ export interface Surroundings {
  * login shell's pid and so leads the process group.
  * @throws DataError for a NUL byte, an invalid variable name, or more than 128 KiB.
  */
-export function commandLine(argv: readonly string[], { cwd, env }: Surroundings = {}): string {
+export function commandLine(argv: readonly string[], { cwd, env }: ShellEnvironment = {}): string {
   if (argv[0] === undefined || /^(-|$)/.test(argv[0]))
     throw new DataError(`"${argv[0] ?? ''}" is not a valid program name`);
-  const variables = Object.entries(env ?? {}).map(([name, value]) => `${checkedName(name)}=${value}`);
+  const variables = Object.entries(env ?? {}).map(([name, value]) => `${checkVariableName(name)}=${value}`);
   const words = variables.length > 0 ? ['env', ...variables, ...argv] : argv;
   const line = `${cwd === undefined ? '' : `cd ${quoteWord(asOperand(cwd))} && `}exec ${quoteWords(words)}`;
-  if (Buffer.byteLength(line) > longestArgument) throw tooLong(Buffer.byteLength(line));
+  if (Buffer.byteLength(line) > maxArgumentBytes) throw commandTooLong(Buffer.byteLength(line));
   return line;
 }
 
@@ -38,10 +38,10 @@ export function quoteWord(text: string): string {
 }
 
 /** Returns the error for an argument list that is too long. `bytes` is its length. */
-export function tooLong(bytes: number | undefined): DataError {
+export function commandTooLong(bytes: number | undefined): DataError {
   const size = bytes === undefined ? '' : ` (${bytes} bytes)`;
   return new DataError(`the command line is too long${size}`, {
-    hint: `The host accepts at most ${longestArgument} bytes. Pass large values through a file or stdin.`,
+    hint: `The host accepts at most ${maxArgumentBytes} bytes. Pass large values through a file or stdin.`,
   });
 }
 
@@ -50,7 +50,7 @@ function asOperand(directory: string): string {
   return directory.startsWith('-') ? `./${directory}` : directory;
 }
 
-function checkedName(name: string): string {
+function checkVariableName(name: string): string {
   if (/^[A-Za-z_][A-Za-z0-9_]*$/.test(name)) return name;
   throw new DataError(`"${name}" is not a valid environment variable name`);
 }

@@ -1,10 +1,10 @@
 import { CheckFailed, type CliError, NotPermitted, Unavailable } from '../errors.js';
-import type { Passed, Sink } from '../format/result.js';
+import type { PassThroughResult, Sink } from '../format/result.js';
 import type { Host, Output, RunOptions } from './host.js';
 import { commandName } from './redact.js';
 import { runPastSudo } from './sudo-output.js';
 import { parseToolJson } from './tool-json.js';
-import { scriptFailed, scriptWord, startComplaint, toolScript } from './tool-script.js';
+import { startErrorPattern, startFailureCode, startFailurePrefix, toolScript } from './tool-script.js';
 
 export interface ToolOptions extends RunOptions {
   /** false: run the tool as the user who logged in. Default true: as the user rabbitmq. */
@@ -27,26 +27,31 @@ export async function runTool(
   { sudo, ...options }: ToolOptions = {},
 ): Promise<Output> {
   const output = await runPastSudo(host, toolArgv(tool, args, sudo), options);
-  const complaint = complaintIn(output.stderr, output.code);
-  if (complaint !== undefined) throw notStarted(host.name, tool, complaint);
+  const startError = findStartError(output.stderr, output.code);
+  if (startError !== undefined) throw explainStartError(host.name, tool, startError);
   return output;
 }
 
 /** Returns a Result that streams a node tool's output unchanged, also on a terminal. `start` throws like `runTool`. */
-export function passTool(host: Host, tool: string, args: readonly string[], options: ToolOptions = {}): Passed {
+export function passTool(
+  host: Host,
+  tool: string,
+  args: readonly string[],
+  options: ToolOptions = {},
+): PassThroughResult {
   return {
     kind: 'passed',
     async start(sink) {
       const { sudo, ...rest } = options;
-      const held = new HeldComplaints(sink);
+      const held = new StartErrorBuffer(sink);
       const onOutput: Sink = (stream, chunk) => held.take(stream, chunk);
       if (rest.terminal) {
         await checkStart(host, tool, args, options);
         return (await host.run(toolArgv(tool, args, sudo), rest)).code;
       }
       const { code } = await runPastSudo(host, toolArgv(tool, args, sudo), { ...rest, onOutput });
-      const complaint = complaintIn(held.text, code);
-      if (complaint !== undefined) throw notStarted(host.name, tool, complaint);
+      const startError = findStartError(held.text, code);
+      if (startError !== undefined) throw explainStartError(host.name, tool, startError);
       await held.release();
       return code;
     },
@@ -69,8 +74,8 @@ async function checkStart(
     ...(deadline === undefined ? {} : { deadline }),
     ...(env === undefined ? {} : { env }),
   });
-  const complaint = complaintIn(stderr, code);
-  if (complaint !== undefined) throw notStarted(host.name, tool, complaint);
+  const startError = findStartError(stderr, code);
+  if (startError !== undefined) throw explainStartError(host.name, tool, startError);
 }
 
 /**
@@ -85,24 +90,24 @@ export async function toolJson(
   options: ToolOptions = {},
 ): Promise<unknown> {
   const output = await runTool(host, tool, ['--quiet', '--formatter', 'json', ...args], options);
-  const said = output.stderr.trim();
+  const stderr = output.stderr.trim();
   const command = commandName([tool, ...args]);
   if (output.code !== 0) {
     throw new CheckFailed(`${command} on ${host.name} failed with code ${output.code}`, {
       exitCode: output.code,
-      ...(said === '' ? {} : { hint: said }),
+      ...(stderr === '' ? {} : { hint: stderr }),
     });
   }
   const value = parseToolJson(output.stdout);
   if (value !== undefined) return value;
   throw new Unavailable(`${command} on ${host.name} did not return JSON`, {
     reached: true,
-    hint: said || output.stdout.slice(0, 500).trim(),
+    hint: stderr || output.stdout.slice(0, 500).trim(),
   });
 }
 
 /** Buffers stderr from sudo or `toolScript` until it is clear whether the tool runs. */
-class HeldComplaints {
+class StartErrorBuffer {
   text = '';
   readonly #sink: Sink;
   #passing = false;
@@ -119,7 +124,7 @@ class HeldComplaints {
       // An incomplete line may still turn out to be sudo's, and a sudo warning may precede the tool's output.
       const lines = this.text.split('\n');
       const rest = lines.pop() ?? '';
-      if (lines.every((line) => startComplaint.test(line)) && rest.length < 200) return;
+      if (lines.every((line) => startErrorPattern.test(line)) && rest.length < 200) return;
       return this.release();
     }
     await this.release();
@@ -137,39 +142,39 @@ class HeldComplaints {
 }
 
 /** Returns why the tool never ran, or undefined if it did. Both sudo and the tool may exit with 1, so stderr decides. */
-function complaintIn(stderr: string, code: number): string | undefined {
-  if (code !== 1 && code !== scriptFailed) return undefined;
+function findStartError(stderr: string, code: number): string | undefined {
+  if (code !== 1 && code !== startFailureCode) return undefined;
   const lines = stderr.trim().split('\n');
   const last = lines.at(-1) ?? '';
-  if (!lines.every((line) => startComplaint.test(line))) return undefined;
-  return code === scriptFailed && !last.startsWith(scriptWord) ? undefined : last;
+  if (!lines.every((line) => startErrorPattern.test(line))) return undefined;
+  return code === startFailureCode && !last.startsWith(startFailurePrefix) ? undefined : last;
 }
 
-function notStarted(host: string, tool: string, complaint: string): CliError {
-  const tags = /environment variable/.test(complaint) ? 'NOPASSWD:SETENV:' : 'NOPASSWD:';
-  const allow = `Allow it in /etc/sudoers.d on the host: USER ALL=(rabbitmq) ${tags} /usr/lib/rabbitmq/bin/*, /usr/bin/kill\nOr log in as a user with that permission (ssh.user), or as rabbitmq.`;
-  switch (complaint) {
-    case `${scriptWord} tool-missing`:
+function explainStartError(host: string, tool: string, startError: string): CliError {
+  const tags = /environment variable/.test(startError) ? 'NOPASSWD:SETENV:' : 'NOPASSWD:';
+  const sudoersHint = `Allow it in /etc/sudoers.d on the host: USER ALL=(rabbitmq) ${tags} /usr/lib/rabbitmq/bin/*, /usr/bin/kill\nOr log in as a user with that permission (ssh.user), or as rabbitmq.`;
+  switch (startError) {
+    case `${startFailurePrefix} tool-missing`:
       return new Unavailable(`${host} has no ${tool}: its RabbitMQ version does not include that tool`, {
         hint: 'Older versions have fewer tools: rabbitmq-streams was added in 3.9.',
       });
-    case `${scriptWord} rabbitmq-missing`:
+    case `${startFailurePrefix} rabbitmq-missing`:
       return new Unavailable(`${host} has no ${tool}: not found in /usr/lib/rabbitmq/bin or in PATH`, {
         hint: 'Is RabbitMQ installed on that machine, or does it run in a container (exec = ["docker", "exec", "-i", NAME])?',
       });
-    case `${scriptWord} sudo-missing`:
+    case `${startFailurePrefix} sudo-missing`:
       return new Unavailable(`${host} has no sudo, and ${tool} must run as the user rabbitmq`, {
         hint: 'Log in as root or as rabbitmq (ssh.user), or install sudo there.',
       });
-    case `${scriptWord} no-password-beside-options`:
+    case `${startFailurePrefix} no-password-beside-options`:
       return new Unavailable(`${tool} on ${host} reads a password from stdin only when it has no options`, {
         hint: 'Omit --quiet, --silent, --timeout and --formatter.',
       });
   }
-  if (/password|terminal/.test(complaint)) {
+  if (/password|terminal/.test(startError)) {
     return new NotPermitted(`sudo on ${host} requires a password to run ${tool}`, {
-      hint: `${complaint}\n${allow}`,
+      hint: `${startError}\n${sudoersHint}`,
     });
   }
-  return new NotPermitted(`sudo on ${host} does not allow ${tool}`, { hint: `${complaint}\n${allow}` });
+  return new NotPermitted(`sudo on ${host} does not allow ${tool}`, { hint: `${startError}\n${sudoersHint}` });
 }

@@ -7,7 +7,7 @@ const keyCommand = /^add_(signing|uaa)_key$/;
 const keyOption = /^(--(?:json|pem))(=|$)/;
 const secretAssignment = /^([A-Z_]*(?:PASSWORD|PASSPHRASE|SECRET|TOKEN|COOKIE)[A-Z_]*=).+/s;
 /** Number of non-secret arguments after each command: 1 for `add_user NAME PASSWORD`. */
-const openWords: Readonly<Record<string, number>> = {
+const publicArgumentCounts: Readonly<Record<string, number>> = {
   add_user: 1,
   change_password: 1,
   authenticate_user: 1,
@@ -23,7 +23,7 @@ const openWords: Readonly<Record<string, number>> = {
 /** Options that are safe to show even next to a password. */
 const harmlessOption =
   /^(-[nqstlp]|--(node|quiet|silent|timeout|longnames|formatter|vhost|dry-run|script-name|pre-hashed-password|cipher|hash|iterations))(=|$)/;
-const tool = /(^|\/)rabbitmq(ctl|-(diagnostics|plugins|queues|streams|upgrade))$/;
+const toolPattern = /(^|\/)rabbitmq(ctl|-(diagnostics|plugins|queues|streams|upgrade))$/;
 /** Node tool options whose value is a separate argument. */
 const optionsWithValue = ['-n', '--node', '-t', '--timeout', '-p', '--vhost', '--formatter', '--script-name'];
 
@@ -51,26 +51,26 @@ function redactArguments(argv: readonly string[]): string[] {
   let hideNext = false;
   let inTool = false;
   /** True once arguments that start with `-` are no longer options. */
-  let onlyWords = false;
-  let openLeft: number | undefined;
+  let optionsEnded = false;
+  let publicLeft: number | undefined;
   const hasKey = argv.some((word) => keyCommand.test(word));
   return argv.map((word) => {
     const hidden = hideNext;
-    const option = onlyWords ? null : (secretOption.exec(word) ?? (hasKey ? keyOption.exec(word) : null));
+    const option = optionsEnded ? null : (secretOption.exec(word) ?? (hasKey ? keyOption.exec(word) : null));
     hideNext = option !== null && option[2] !== '=';
     if (hidden) return '***';
     if (option !== null) return option[2] === '=' ? `${option[1]}=***` : word;
-    if (word === '--' && !onlyWords) {
-      onlyWords = inTool;
+    if (word === '--' && !optionsEnded) {
+      optionsEnded = inTool;
       return word;
     }
-    if (openLeft === undefined) {
-      openLeft = startOfSecrets(word, inTool);
-      inTool ||= tool.test(word);
+    if (publicLeft === undefined) {
+      publicLeft = startOfSecrets(word, inTool);
+      inTool ||= toolPattern.test(word);
       return redactText(word);
     }
-    if (!onlyWords && word.startsWith('-')) return harmlessOption.test(word) ? redactText(word) : '***';
-    return openLeft-- > 0 && !word.startsWith('-') ? word : '***';
+    if (!optionsEnded && word.startsWith('-')) return harmlessOption.test(word) ? redactText(word) : '***';
+    return publicLeft-- > 0 && !word.startsWith('-') ? word : '***';
   });
 }
 
@@ -79,8 +79,8 @@ function redactArguments(argv: readonly string[]): string[] {
  * `rabbitmqctl exec`.
  */
 function startOfSecrets(word: string, inTool: boolean): number | undefined {
-  if (!Object.hasOwn(openWords, word) || (word === 'exec' && !inTool)) return undefined;
-  return openWords[word];
+  if (!Object.hasOwn(publicArgumentCounts, word) || (word === 'exec' && !inTool)) return undefined;
+  return publicArgumentCounts[word];
 }
 
 /**

@@ -2,27 +2,27 @@ import type { Duplex } from 'node:stream';
 import { Unavailable } from '../errors.js';
 import { ChannelRefused, sessionRefused, tunnelRefused } from './channel-refused.js';
 import type { Connection } from './connection.js';
-import { follow, type Started } from './follow.js';
+import { follow, type StartedProcess } from './follow.js';
 import type { Host, Output, RunOptions } from './host.js';
-import { LateStart, trySsh } from './late-start.js';
-import { Limits } from './limits.js';
-import { OwnOutput } from './own-output.js';
+import { StartWatchdog, trySshHint } from './late-start.js';
+import { CommandLimits } from './limits.js';
+import { CommandOutputFilter } from './own-output.js';
 import { commandLine } from './quote.js';
 import { commandName, redactedLine } from './redact.js';
-import { mayHaveRun, resize, type Session, startedOn } from './session.js';
-import { Slots } from './slots.js';
-import { attachTerminal, type TerminalSize, terminalSize, toOurTerminal } from './terminal.js';
+import { adaptSession, mayHaveRunHint, resize, type Session } from './session.js';
+import { Semaphore } from './slots.js';
+import { attachTerminal, type TerminalSize, terminalSize, writeToTerminal } from './terminal.js';
 
 /** One less than sshd's default, to keep a session free for killing a command. */
-const usualSessions = 9;
+const maxSessions = 9;
 
-interface Command {
+interface RemoteCommand {
   readonly line: string;
   /** Undefined on a terminal. */
-  readonly own: OwnOutput | undefined;
+  readonly filter: CommandOutputFilter | undefined;
   readonly terminal: TerminalSize | undefined;
   readonly onStart: (() => void) | undefined;
-  readonly late: LateStart;
+  readonly watchdog: StartWatchdog;
 }
 
 /** A Host over one ssh2 connection, shared by all commands and tunnels. Connects on first use and after a connection loss. */
@@ -32,7 +32,7 @@ export class RemoteHost implements Host {
   readonly #debug: (line: string) => void;
   /** Cleared after the first late start, to warn only once per host. */
   #warn: ((line: string) => void) | undefined;
-  readonly #slots = new Slots(usualSessions);
+  readonly #slots = new Semaphore(maxSessions);
   #connection: Promise<Connection> | undefined;
   /** Aborted by `close`: ends a login under way. */
   readonly #lifetime = new AbortController();
@@ -51,33 +51,33 @@ export class RemoteHost implements Host {
 
   async run(argv: readonly string[], options: RunOptions = {}): Promise<Output> {
     const terminal = options.terminal ? terminalSize() : undefined;
-    const own = terminal ? undefined : new OwnOutput(this.name, this.#debug);
-    const line = commandLine(own?.argvFor(argv) ?? argv, options);
-    const limits = new Limits(options, `${commandName(argv)} on ${this.name}`);
-    const late = new LateStart(limits, this.name, (line) => this.#warnOnce(line));
-    own?.onBegun(() => late.over());
+    const filter = terminal ? undefined : new CommandOutputFilter(this.name, this.#debug);
+    const line = commandLine(filter?.argvFor(argv) ?? argv, options);
+    const limits = new CommandLimits(options, `${commandName(argv)} on ${this.name}`);
+    const watchdog = new StartWatchdog(limits, this.name, (line) => this.#warnOnce(line));
+    filter?.onBegun(() => watchdog.stop());
     this.#debug(`${this.name}: ${redactedLine(argv)}`);
     try {
       const { started, session } = await this.#startWithin(limits, {
         line,
-        own,
+        filter,
         terminal,
         onStart: options.onStart,
-        late,
+        watchdog,
       });
-      if (own) {
+      if (filter) {
         const output = await follow(started, options, limits);
-        own.mustHaveBegun(this.name, trySsh(this.name));
+        filter.assertStarted(this.name, trySshHint(this.name));
         return output;
       }
       const detach = attachTerminal(session.channel, (size) => resize(session.channel, size));
       try {
-        return await follow(started, { onOutput: toOurTerminal, ...options }, limits);
+        return await follow(started, { onOutput: writeToTerminal, ...options }, limits);
       } finally {
         detach();
       }
     } finally {
-      late.over();
+      watchdog.stop();
       limits.dispose();
     }
   }
@@ -118,7 +118,10 @@ export class RemoteHost implements Host {
     return opening;
   }
 
-  async #startWithin(limits: Limits, command: Command): Promise<{ started: Started; session: Session }> {
+  async #startWithin(
+    limits: CommandLimits,
+    command: RemoteCommand,
+  ): Promise<{ started: StartedProcess; session: Session }> {
     const starting = this.#start(command, limits);
     try {
       return await limits.race(starting);
@@ -129,18 +132,18 @@ export class RemoteHost implements Host {
     }
   }
 
-  async #start(command: Command, limits: Limits): Promise<{ started: Started; session: Session }> {
+  async #start(command: RemoteCommand, limits: CommandLimits): Promise<{ started: StartedProcess; session: Session }> {
     const connection = await this.connection();
     const session = await this.#session(connection, command, limits);
-    const started = startedOn(session, {
+    const started = adaptSession(session, {
       hostName: this.name,
-      own: command.own,
-      cut: () => {
+      filter: command.filter,
+      lostError: () => {
         if (connection.alive) return undefined;
-        const { message, cause } = connection.cut(true);
-        return new Unavailable(message, { reached: true, hint: mayHaveRun, cause });
+        const { message, cause } = connection.lostError(true);
+        return new Unavailable(message, { reached: true, hint: mayHaveRunHint, cause });
       },
-      beside: async (other) => finished(await connection.execute(other)),
+      runInNewSession: async (other) => waitForExit(await connection.execute(other)),
     });
     const leave = () => this.#slots.leave();
     started.exited.then(leave, leave);
@@ -150,30 +153,30 @@ export class RemoteHost implements Host {
   /** Opens a session, queueing when sshd allows no more of them (MaxSessions). */
   async #session(
     connection: Connection,
-    { line, own, terminal, onStart, late }: Command,
-    limits: Limits,
+    { line, filter: own, terminal, onStart, watchdog: late }: RemoteCommand,
+    limits: CommandLimits,
   ): Promise<Session> {
     for (let refusals = 0; ; ) {
       await this.#slots.enter();
       try {
         limits.check(); // do not start a command that was aborted while queued
         onStart?.();
-        if (own) late.asked();
+        if (own) late.start();
         return await connection.execute(line, terminal);
       } catch (error) {
         const isRefusal = error instanceof ChannelRefused;
-        const alone = isRefusal && !this.#slots.shrink();
+        const isOnlySession = isRefusal && !this.#slots.shrink();
         this.#slots.leave();
         if (!isRefusal) throw error;
         // sshd frees a session slightly after the client sees its command end.
-        if (alone && ++refusals > 5) throw sessionRefused(this.name, error);
-        if (alone) await new Promise((resolve) => setTimeout(resolve, 50 * refusals));
+        if (isOnlySession && ++refusals > 5) throw sessionRefused(this.name, error);
+        if (isOnlySession) await new Promise((resolve) => setTimeout(resolve, 50 * refusals));
       }
     }
   }
 }
 
-async function finished({ channel, exited }: Session): Promise<void> {
+async function waitForExit({ channel, exited }: Session): Promise<void> {
   channel.resume();
   channel.stderr.resume();
   channel.end();

@@ -3,7 +3,7 @@ import { connect, type Socket } from 'node:net';
 import type { Duplex, Readable } from 'node:stream';
 import { CliError, ConfigError, Unavailable } from '../errors.js';
 import { onAbort } from '../on-abort.js';
-import { explainConnect, loginAborted, noAnswer } from './connect-failures.js';
+import { connectTimedOut, explainConnectError, loginAborted } from './connect-failures.js';
 import { JoinedStream } from './joined-stream.js';
 import type { ResolvedHost } from './ssh-config.js';
 import { expandTokens } from './ssh-paths.js';
@@ -29,18 +29,18 @@ export function openTcp(host: ResolvedHost, signal: AbortSignal): Promise<Route>
       autoSelectFamilyAttemptTimeout: attemptDeadline(host.connectDeadline),
       ...(host.bindAddress === undefined ? {} : { localAddress: host.bindAddress }),
     });
-    const giveUp = (error: Error) => {
+    const closeWithError = (error: Error) => {
       settle();
       socket.destroy();
       reject(error);
     };
-    const timer = setTimeout(() => giveUp(noAnswer(host)), host.connectDeadline);
-    const abort = () => giveUp(loginAborted(host));
+    const timer = setTimeout(() => closeWithError(connectTimedOut(host)), host.connectDeadline);
+    const abort = () => closeWithError(loginAborted(host));
     const settle = () => {
       clearTimeout(timer);
       signal.removeEventListener('abort', abort);
     };
-    const fail = (error: Error) => giveUp(explainConnect(firstOf(error), host));
+    const fail = (error: Error) => closeWithError(explainConnectError(firstError(error), host));
     if (signal.aborted) return abort();
     onAbort(signal, abort);
     socket.once('error', fail);
@@ -67,9 +67,9 @@ export function openProxyCommand(host: ResolvedHost, command: string): Route {
   // Ctrl-C must not cut the connection needed to kill the remote command.
   const line = `trap '' INT; exec ${expandTokens(command, host)}`;
   const child = spawn('sh', ['-c', line], { stdio: ['pipe', 'pipe', 'pipe'] });
-  let complaint = '';
+  let stderrTail = '';
   child.stderr.on('data', (chunk: Buffer) => {
-    complaint = `${complaint}${chunk}`.slice(-2000);
+    stderrTail = `${stderrTail}${chunk}`.slice(-2000);
   });
   const closed = new Promise<void>((resolve) => {
     child.once('close', () => resolve());
@@ -78,7 +78,7 @@ export function openProxyCommand(host: ResolvedHost, command: string): Route {
   // The last stderr output and the exit code arrive shortly after stdout ends.
   const reason = async () => {
     await Promise.race([closed, new Promise((resolve) => setTimeout(resolve, 500).unref())]);
-    return complaint.trim() || (child.exitCode ? `it exited with code ${child.exitCode}` : undefined);
+    return stderrTail.trim() || (child.exitCode ? `it exited with code ${child.exitCode}` : undefined);
   };
   // Closing stdin lets the command exit and print a reason. Kill it if it does not exit.
   const close = () => {
@@ -99,7 +99,7 @@ export function openProxyCommand(host: ResolvedHost, command: string): Route {
  * Replaces a login error with the ProxyCommand's message if that failed. A CliError other than Unavailable is more
  * precise and is kept.
  */
-export async function withReason(error: unknown, route: Route): Promise<unknown> {
+export async function withProxyFailure(error: unknown, route: Route): Promise<unknown> {
   if (error instanceof CliError && !(error instanceof Unavailable)) return error;
   const reason = await route.reason();
   if (reason === undefined) return error;
@@ -115,6 +115,6 @@ function attemptDeadline(connectDeadline: number): number {
 }
 
 /** With several addresses, Node throws an AggregateError. Its first error is enough. */
-function firstOf(error: Error): unknown {
+function firstError(error: Error): unknown {
   return error instanceof AggregateError ? (error.errors[0] as unknown) : error;
 }

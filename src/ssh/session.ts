@@ -1,9 +1,9 @@
 import { constants } from 'node:os';
 import type { Readable, Writable } from 'node:stream';
 import { Unavailable } from '../errors.js';
-import { endArgv } from './ending.js';
-import type { Started } from './follow.js';
-import type { OwnOutput } from './own-output.js';
+import { killArgv } from './ending.js';
+import type { StartedProcess } from './follow.js';
+import type { CommandOutputFilter } from './own-output.js';
 import { commandLine } from './quote.js';
 import type { TerminalSize } from './terminal.js';
 
@@ -23,41 +23,41 @@ export interface Session {
   readonly exited: Promise<number | undefined>;
 }
 
-export interface SessionFacts {
+export interface SessionContext {
   /** For messages. */
   readonly hostName: string;
   /** Extracts the command's own output. Undefined on a terminal, which shows everything. */
-  readonly own: OwnOutput | undefined;
+  readonly filter: CommandOutputFilter | undefined;
   /** Returns an error if the connection was lost during the command. */
-  readonly cut: () => Unavailable | undefined;
+  readonly lostError: () => Unavailable | undefined;
   /** Runs a shell command in a second session and waits for it. */
-  readonly beside: (line: string) => Promise<void>;
+  readonly runInNewSession: (line: string) => Promise<void>;
 }
 
 /** Adapts a command on an open channel for `follow`. */
-export function startedOn({ channel, exited }: Session, facts: SessionFacts): Started {
-  const { own } = facts;
+export function adaptSession({ channel, exited }: Session, context: SessionContext): StartedProcess {
+  const { filter: own } = context;
   own?.readFrom(channel, channel.stderr);
-  let letGo = () => {};
-  const unheard = new Promise<never>((_resolve, reject) => {
-    letGo = () => reject(new Unavailable(`${facts.hostName}: the command did not start`, { reached: true }));
+  let stopWaiting = () => {};
+  const neverStarted = new Promise<never>((_resolve, reject) => {
+    stopWaiting = () => reject(new Unavailable(`${context.hostName}: the command did not start`, { reached: true }));
   });
-  unheard.catch(() => {});
+  neverStarted.catch(() => {});
   return {
     streams: { stdin: channel, stdout: own?.stdout ?? channel, stderr: own?.stderr ?? channel.stderr },
-    exited: Promise.race([certainExit(exited, facts), unheard]),
+    exited: Promise.race([requireExitCode(exited, context), neverStarted]),
     async end(signal) {
       if (own === undefined) return channel.close(); // sshd hangs up the terminal: everything on it gets HUP
-      const ids = await own.announced();
+      const ids = await own.waitForIds();
       if (ids === undefined) {
         channel.signal(signal);
         // The command has not started, and cannot start once its output is closed. Do not wait for a remote process
         // that holds the channel open.
         channel.close();
-        return letGo();
+        return stopWaiting();
       }
       try {
-        await facts.beside(commandLine(endArgv(ids, signal)));
+        await context.runInNewSession(commandLine(killArgv(ids, signal)));
       } catch {
         channel.signal(signal); // no second channel is available; sshd since 7.9 does this itself, without sudo
       }
@@ -80,34 +80,37 @@ export function resize(channel: SessionChannel, { rows, columns }: TerminalSize)
  * before EOF, so output may be missing. The `onLoss` callbacks must run on connection loss, before ssh2 closes its
  * channels. Call this synchronously on receiving the channel: a fast server sends the exit code at once.
  */
-export function exitOf(channel: SessionChannel, onLoss: Set<() => void>): Promise<number | undefined> {
+export function channelExit(channel: SessionChannel, onLoss: Set<() => void>): Promise<number | undefined> {
   return new Promise((resolve) => {
     let code: number | undefined;
-    let wasCut = false;
+    let wasTruncated = false;
     // A slow reader sees EOF late, so check whether EOF had arrived when the connection was lost.
-    const look = () => {
-      wasCut = (channel.incoming as { readonly state: string }).state === 'open';
+    const checkEof = () => {
+      wasTruncated = (channel.incoming as { readonly state: string }).state === 'open';
     };
-    onLoss.add(look);
+    onLoss.add(checkEof);
     channel.once('exit', (status: number | null, signal?: string) => {
       code = status ?? 128 + signalNumber(signal);
     });
     channel.once('close', () => {
-      onLoss.delete(look);
-      resolve(wasCut ? undefined : code);
+      onLoss.delete(checkEof);
+      resolve(wasTruncated ? undefined : code);
     });
   });
 }
 
-async function certainExit(exited: Promise<number | undefined>, { hostName, cut }: SessionFacts): Promise<number> {
+async function requireExitCode(
+  exited: Promise<number | undefined>,
+  { hostName, lostError: cut }: SessionContext,
+): Promise<number> {
   const code = await exited;
   if (code !== undefined) return code;
   const closed = `${hostName} closed the command's channel without an exit code`;
-  throw cut() ?? new Unavailable(closed, { reached: true, hint: mayHaveRun });
+  throw cut() ?? new Unavailable(closed, { reached: true, hint: mayHaveRunHint });
 }
 
 /** Hint for a connection lost during a command. */
-export const mayHaveRun = 'The command may have run partly or completely. Check before you retry.';
+export const mayHaveRunHint = 'The command may have run partly or completely. Check before you retry.';
 
 /** Returns the number of a signal such as `SIGTERM`, or 0 if this system does not know the name. */
 function signalNumber(name: string | undefined): number {

@@ -1,5 +1,5 @@
 /** A semaphore for the commands on one connection: sshd limits concurrent sessions (MaxSessions, 10 by default). */
-export class Slots {
+export class Semaphore {
   #limit: number;
   #taken = 0;
   readonly #waiting: (() => void)[] = [];

@@ -48,22 +48,22 @@ export interface ResolvedHost {
 export async function resolveHost(settings: SshSettings, signal?: AbortSignal): Promise<ResolvedHost> {
   checkName(settings.host, 'host name');
   if (settings.user !== undefined) checkUser(settings.user);
-  const options = await askSsh(settings, signal);
-  const one = (key: string): string | undefined => known(options.get(key)?.[0]);
+  const options = await readSshConfig(settings, signal);
+  const option = (key: string): string | undefined => unlessNone(options.get(key)?.[0]);
   const paths = (key: string, fallback: readonly string[]): readonly string[] =>
     options
       .get(key)
-      ?.flatMap(pathsOf)
+      ?.flatMap(splitPaths)
       .filter((path) => path !== 'none') ?? fallback;
-  const hostname = checkName(one('hostname') ?? settings.host, 'host name');
-  const port = settings.port ?? Number(one('port') ?? 22);
-  const user = settings.user ?? checkUser(one('user') ?? currentUser());
+  const hostname = checkName(option('hostname') ?? settings.host, 'host name');
+  const port = settings.port ?? Number(option('port') ?? 22);
+  const user = settings.user ?? checkUser(option('user') ?? currentUser());
   const home = homeOf(options);
-  const tokens = { alias: settings.host, hostname, port, user, hostKeyAlias: one('hostkeyalias'), home };
+  const tokens = { alias: settings.host, hostname, port, user, hostKeyAlias: option('hostkeyalias'), home };
   const expand = (path: string) => expandPath(path, tokens);
   const identity = settings.identity ?? options.get('identityfile') ?? defaultIdentities;
-  const strict = one('stricthostkeychecking') ?? 'ask';
-  const jump = settings.jump ?? one('proxyjump');
+  const strict = option('stricthostkeychecking') ?? 'ask';
+  const jump = settings.jump ?? option('proxyjump');
   return {
     alias: settings.host,
     hostname,
@@ -72,22 +72,22 @@ export async function resolveHost(settings: SshSettings, signal?: AbortSignal): 
     home,
     identityFiles: identity.filter((path) => path !== 'none').map(expand),
     certificateFiles: (options.get('certificatefile') ?? []).filter((path) => path !== 'none').map(expand),
-    identitiesOnly: one('identitiesonly') === 'yes',
+    identitiesOnly: option('identitiesonly') === 'yes',
     identityAgent: agentSocket(options.get('identityagent')?.[0], expand),
     userKnownHosts: (settings.knownHosts ?? paths('userknownhostsfile', ['~/.ssh/known_hosts'])).map(expand),
     globalKnownHosts: paths('globalknownhostsfile', ['/etc/ssh/ssh_known_hosts']).map(expand),
-    hashKnownHosts: one('hashknownhosts') === 'yes',
-    hostKeyAlias: one('hostkeyalias'),
-    hostKeyAlgorithms: one('hostkeyalgorithms')?.split(','),
-    checkHostIp: one('checkhostip') === 'yes',
+    hashKnownHosts: option('hashknownhosts') === 'yes',
+    hostKeyAlias: option('hostkeyalias'),
+    hostKeyAlgorithms: option('hostkeyalgorithms')?.split(','),
+    checkHostIp: option('checkhostip') === 'yes',
     acceptNew: settings.acceptNewHostKeys === true || ['accept-new', 'off', 'no', 'false'].includes(strict),
-    proxyJump: known(jump),
-    proxyCommand: settings.jump === undefined ? one('proxycommand') : undefined,
-    addressFamily: one('addressfamily') === 'inet' ? 4 : one('addressfamily') === 'inet6' ? 6 : 0,
-    bindAddress: one('bindaddress'),
-    connectDeadline: settings.connectDeadline ?? 1000 * (Number(one('connecttimeout') ?? 0) || 15),
-    aliveInterval: 1000 * (Number(one('serveraliveinterval') ?? 0) || 15),
-    aliveCount: Number(one('serveralivecountmax') ?? 3),
+    proxyJump: unlessNone(jump),
+    proxyCommand: settings.jump === undefined ? option('proxycommand') : undefined,
+    addressFamily: option('addressfamily') === 'inet' ? 4 : option('addressfamily') === 'inet6' ? 6 : 0,
+    bindAddress: option('bindaddress'),
+    connectDeadline: settings.connectDeadline ?? 1000 * (Number(option('connecttimeout') ?? 0) || 15),
+    aliveInterval: 1000 * (Number(option('serveraliveinterval') ?? 0) || 15),
+    aliveCount: Number(option('serveralivecountmax') ?? 3),
     options,
   };
 }
@@ -114,7 +114,7 @@ export function parseOptions(text: string): Map<string, string[]> {
 
 const defaultIdentities = ['~/.ssh/id_ed25519', '~/.ssh/id_ecdsa', '~/.ssh/id_rsa'];
 
-async function askSsh(settings: SshSettings, signal?: AbortSignal): Promise<Map<string, string[]>> {
+async function readSshConfig(settings: SshSettings, signal?: AbortSignal): Promise<Map<string, string[]>> {
   try {
     const argv = ['-G', '-o', 'ControlPath=~', ...sshArguments(settings), '--', settings.host];
     const { stdout } = await promisify(execFile)('ssh', argv, { maxBuffer: 1 << 22, ...(signal && { signal }) });
@@ -131,7 +131,7 @@ async function askSsh(settings: SshSettings, signal?: AbortSignal): Promise<Map<
 }
 
 /** `ssh -G` prints file lists without quotes, so a part that does not start like a path continues the previous one. */
-function pathsOf(line: string): string[] {
+function splitPaths(line: string): string[] {
   return line.split(/^[/~%$]/.test(line) ? / (?=[/~%$])/ : ' ');
 }
 
@@ -156,15 +156,15 @@ function agentSocket(configured: string | undefined, expand: (path: string) => s
   return expand(configured);
 }
 
-const known = (value: string | undefined) => (value === 'none' || value === '' ? undefined : value);
+const unlessNone = (value: string | undefined) => (value === 'none' || value === '' ? undefined : value);
 
 /**
  * Prefers ssh's own expansion of `~` (see readSshConfig), because userInfo() returns $HOME in Bun. Falls back if ssh leaves
  * `~` unexpanded.
  */
 function homeOf(options: ReadonlyMap<string, readonly string[]>): string {
-  const said = options.get('controlpath')?.[0];
-  if (said?.startsWith('/')) return said.replace(/\/$/, '');
+  const expanded = options.get('controlpath')?.[0];
+  if (expanded?.startsWith('/')) return expanded.replace(/\/$/, '');
   try {
     return userInfo().homedir;
   } catch {

@@ -2,7 +2,7 @@ import type { Duplex } from 'node:stream';
 import { loginAborted, NoCommonAlgorithm, OneTryTooMany } from './connect-failures.js';
 import type { Host, Output, RunOptions } from './host.js';
 import { jumpHostOf } from './jump-settings.js';
-import { Limits } from './limits.js';
+import { CommandLimits } from './limits.js';
 import { inLoginSlot } from './login-slots.js';
 import { needsOpenSsh } from './needs-openssh.js';
 import { untilAborted } from './patience.js';
@@ -31,7 +31,7 @@ class SshHost implements Host {
 
   async run(argv: readonly string[], options: RunOptions = {}): Promise<Output> {
     const { signal, deadline, ...rest } = options;
-    const limits = new Limits(options, `${commandName(argv)} on ${this.name}`);
+    const limits = new CommandLimits(options, `${commandName(argv)} on ${this.name}`);
     // One deadline from the call on, whichever client is used.
     const limited = signal === undefined && deadline === undefined ? rest : { ...rest, signal: limits.signal };
     try {
@@ -42,7 +42,7 @@ class SshHost implements Host {
   }
 
   async connect(host: string, port: number): Promise<Duplex> {
-    return this.#withClient((real) => real.connect(host, port), new Limits({}, this.name));
+    return this.#withClient((client) => client.connect(host, port), new CommandLimits({}, this.name));
   }
 
   async close(): Promise<void> {
@@ -53,15 +53,15 @@ class SshHost implements Host {
     await host?.close();
   }
 
-  async #withClient<T>(work: (host: Host) => Promise<T>, limits: Limits): Promise<T> {
+  async #withClient<T>(work: (host: Host) => Promise<T>, limits: CommandLimits): Promise<T> {
     const host = this.#client();
     try {
       return await work(await limits.race(host));
     } catch (error) {
       // ssh2 supports fewer algorithms than the system's ssh and uses more login attempts. No command was sent, so a
       // retry is safe.
-      const mayGetIn = error instanceof NoCommonAlgorithm || error instanceof OneTryTooMany;
-      if (!mayGetIn || !(await this.#hasOpenSsh())) throw error;
+      const canFallBack = error instanceof NoCommonAlgorithm || error instanceof OneTryTooMany;
+      if (!canFallBack || !(await this.#hasOpenSsh())) throw error;
       if (this.#host === host) this.#host = this.#openSsh(error.message);
       return work(await limits.race(this.#client()));
     }
@@ -80,13 +80,13 @@ class SshHost implements Host {
   async #choose(): Promise<Host> {
     const { signal } = this.#lifetime;
     const resolved = await this.#resolve();
-    const looking = routeNeedsOpenSsh(this.#settings, resolved, signal);
-    const reason = await untilAborted(looking, signal, () => loginAborted(resolved));
+    const checking = routeNeedsOpenSsh(this.#settings, resolved, signal);
+    const reason = await untilAborted(checking, signal, () => loginAborted(resolved));
     if (reason !== undefined) return this.#openSsh(reason);
     const [{ RemoteHost }, { connectHost }] = await Promise.all([import('./remote-host.js'), import('./jump.js')]);
-    const logIn = (life: AbortSignal) => connectHost(this.#settings, resolved, life);
+    const logIn = (lifetime: AbortSignal) => connectHost(this.#settings, resolved, lifetime);
     const aborted = () => loginAborted(resolved);
-    const open = (life: AbortSignal) => inLoginSlot(life, aborted, () => logIn(life));
+    const open = (lifetime: AbortSignal) => inLoginSlot(lifetime, aborted, () => logIn(lifetime));
     return new RemoteHost(this.name, open, this.#debug, this.#settings.warn);
   }
 

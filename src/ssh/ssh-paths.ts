@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { hostname as localHostname, userInfo } from 'node:os';
 
 /** Values for the tokens of ssh_config. */
-export interface Tokens {
+export interface SshConfigTokens {
   readonly alias: string;
   readonly hostname: string;
   readonly port: number;
@@ -13,18 +13,21 @@ export interface Tokens {
 }
 
 /** Expands `~`, `%` tokens and `${VARIABLE}` in an ssh_config path (ssh_config(5), TOKENS). */
-export function expandPath(path: string, tokens: Tokens): string {
+export function expandPath(path: string, tokens: SshConfigTokens): string {
   const home = path === '~' || path.startsWith('~/') ? `${tokens.home}${path.slice(1)}` : path;
   const withVariables = home.replace(/\$\{(\w+)\}/g, (whole, name: string) => process.env[name] ?? whole);
   return expandTokens(withVariables, tokens);
 }
 
 /** A line of ssh_config with its `%` tokens replaced. Tokens that OpenSSH does not know stay as they are. */
-export function expandTokens(text: string, tokens: Tokens): string {
+export function expandTokens(text: string, tokens: SshConfigTokens): string {
   return text.replace(/%(.)/g, (whole, letter: string) => tokenValue(letter, tokens) ?? whole);
 }
 
-function tokenValue(letter: string, { alias, hostname, port, user, hostKeyAlias, home }: Tokens): string | undefined {
+function tokenValue(
+  letter: string,
+  { alias, hostname, port, user, hostKeyAlias, home }: SshConfigTokens,
+): string | undefined {
   switch (letter) {
     case '%':
       return '%';

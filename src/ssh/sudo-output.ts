@@ -1,7 +1,7 @@
 import type { Host, Output, RunOptions } from './host.js';
 import { MarkedOutput } from './marks.js';
 
-const prefix = 'rabbitctl-sudo-mark-';
+const sudoMarkPrefix = 'rabbitctl-sudo-mark-';
 
 /**
  * Shell functions for a sudo whose PAM modules print to stdout, which is inside the marks of the login (marks.ts).
@@ -15,7 +15,7 @@ sudo_prints() {
     sudo -n -l "$@" -- sh >/dev/null 2>&1
 }
 sudo_marked() {
-  user=$1 mark=${prefix}$$-$(date +%s%N); shift
+  user=$1 mark=${sudoMarkPrefix}$$-$(date +%s%N); shift
   echo "$mark"
   exec sudo -n -u "$user" -- sh -c 'trap : HUP INT TERM; echo "$1 $PPID $$"; (shift; exec "$@"); code=$?; printf %s. "$1"; exit $code' sh "$mark" "$@"
 }
@@ -27,15 +27,15 @@ export async function runPastSudo(host: Host, argv: readonly string[], options: 
   const { onOutput } = options;
   if (onOutput === undefined) {
     const output = await host.run(argv, options);
-    if (!output.stdout.startsWith(prefix)) return output;
+    if (!output.stdout.startsWith(sudoMarkPrefix)) return output;
     return { ...output, stdout: Buffer.concat([filter.take(Buffer.from(output.stdout)), filter.rest()]).toString() };
   }
-  const pass = (bytes: Uint8Array) => (bytes.length > 0 ? onOutput('stdout', bytes) : undefined);
+  const forward = (bytes: Uint8Array) => (bytes.length > 0 ? onOutput('stdout', bytes) : undefined);
   const output = await host.run(argv, {
     ...options,
-    onOutput: (stream, chunk) => (stream === 'stdout' ? pass(filter.take(chunk)) : onOutput(stream, chunk)),
+    onOutput: (stream, chunk) => (stream === 'stdout' ? forward(filter.take(chunk)) : onOutput(stream, chunk)),
   });
-  await pass(filter.rest());
+  await forward(filter.rest());
   return output;
 }
 
@@ -49,7 +49,7 @@ class SudoFilter {
     if (this.#head === undefined) return this.#marked?.take(chunk) ?? chunk;
     const head = Buffer.concat([this.#head, chunk]);
     this.#head = undefined;
-    if (!prefix.startsWith(head.toString('latin1', 0, prefix.length))) return head;
+    if (!sudoMarkPrefix.startsWith(head.toString('latin1', 0, sudoMarkPrefix.length))) return head;
     const end = head.indexOf('\n');
     if (end === -1) {
       this.#head = head;

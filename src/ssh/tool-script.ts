@@ -2,8 +2,8 @@ import { becomeRabbitmq } from './become-rabbitmq.js';
 import { sudoMarks } from './sudo-output.js';
 
 /** Prefix of the script's stderr message if the tool cannot start. The exit code is then `startFailureCode`. */
-export const scriptWord = 'rabbitctl-cannot:';
-export const scriptFailed = 69;
+export const startFailurePrefix = 'rabbitctl-cannot:';
+export const startFailureCode = 69;
 
 /**
  * Runs a node tool as the user rabbitmq. $1 is `sudo` or `plain`, $2 the tool, and the rest its arguments, which are
@@ -24,7 +24,7 @@ export const scriptFailed = 69;
 export const toolScript = `${becomeRabbitmq}${sudoMarks}
 mode=$1 tool=$2; shift 2
 check=; [ "$mode" = "\${mode#check }" ] || check=1; mode=\${mode#check }
-cannot() { echo "${scriptWord} $*" >&2; exit ${scriptFailed}; }
+cannot() { echo "${startFailurePrefix} $*" >&2; exit ${startFailureCode}; }
 start() { [ -z "$check" ] || exit 0; exec "$@"; }
 is_rabbitctl() {
   real=$(readlink -f "$1")
@@ -85,6 +85,6 @@ exec sudo -n -u rabbitmq -- "$path" "$@"
 `;
 
 /** Matches a message from sudo or `toolScript`, never from the tool. */
-export const startComplaint = new RegExp(
-  `^(${scriptWord}|sudo: |sudo-rs: |Sorry, user |\\S+ is not (in the sudoers file|allowed to run sudo))`,
+export const startErrorPattern = new RegExp(
+  `^(${startFailurePrefix}|sudo: |sudo-rs: |Sorry, user |\\S+ is not (in the sudoers file|allowed to run sudo))`,
 );

@@ -1,22 +1,22 @@
 /** Formats a number in at most six characters: `12,034`, `123k`, `1.2M`; a dash if unknown. */
-export function amount(value: number | null | undefined): string {
+export function formatAmount(value: number | null | undefined): string {
   if (value === null || value === undefined) return '–';
   const size = Math.abs(value);
   if (size < 99_999.5)
     return Math.round(value)
       .toString()
       .replace(/\B(?=(\d{3})+$)/g, ',');
-  const [unit, of] = size < 999_500 ? ['k', 1e3] : size < 999.5e6 ? ['M', 1e6] : ['G', 1e9];
-  const scaled = value / Number(of);
+  const [unit, divisor] = size < 999_500 ? ['k', 1e3] : size < 999.5e6 ? ['M', 1e6] : ['G', 1e9];
+  const scaled = value / Number(divisor);
   return `${Math.abs(scaled) < 99.95 ? scaled.toFixed(1) : Math.round(scaled)}${unit}`;
 }
 
 /** Formats a rate per second, with one decimal for low rates. */
-export const rate = (value: number | null | undefined): string =>
-  value !== null && value !== undefined && value > 0 && value < 9.95 ? value.toFixed(1) : amount(value);
+export const formatRate = (value: number | null | undefined): string =>
+  value !== null && value !== undefined && value > 0 && value < 9.95 ? value.toFixed(1) : formatAmount(value);
 
 /** `1.2 GiB`. */
-export function bytes(value: number | null | undefined): string {
+export function formatBytes(value: number | null | undefined): string {
   if (value === null || value === undefined) return '–';
   let size = value;
   let unit = 0;
@@ -28,11 +28,11 @@ export function bytes(value: number | null | undefined): string {
 }
 
 /** `34 %`. */
-export const percent = (value: number | null | undefined): string =>
+export const formatPercent = (value: number | null | undefined): string =>
   value === null || value === undefined ? '–' : `${Math.round(value)} %`;
 
 /** Returns the usage as a percentage of the limit, or null if either is unknown. */
-export const shareOf = ({
+export const percentUsed = ({
   used,
   limit,
 }: {
@@ -41,7 +41,7 @@ export const shareOf = ({
 }): number | null => (used === null || limit === null || limit <= 0 ? null : (used / limit) * 100);
 
 /** Formats ms as `42s`, `8m`, `5h` or `12d`. */
-export function age(ms: number | null | undefined): string {
+export function formatAge(ms: number | null | undefined): string {
   if (ms === null || ms === undefined) return '–';
   const seconds = Math.max(0, Math.floor(ms / 1000));
   if (seconds < 100) return `${seconds}s`;

@@ -1,7 +1,7 @@
 import type { ManagementApi } from '../api/management-api.js';
 import { path } from '../api/management-api.js';
 import { type ClusterNode, listNodes } from '../api/nodes.js';
-import { asRecord, columnList, listOf } from '../api/shapes.js';
+import { asRecord, columnList, expectList } from '../api/shapes.js';
 import type { NodeRecord, RatesRecord, TotalsRecord } from './record.js';
 
 /** Cluster-wide statistics as one node reports them. */
@@ -16,13 +16,16 @@ export interface Statistics {
  * and block if one disappears. `patience` is the time in ms before failover. Throws API errors; NotPermitted without
  * the tag monitoring.
  */
-export async function askMembers(api: ManagementApi, patience: number | undefined): Promise<readonly ClusterNode[]> {
+export async function fetchMembers(api: ManagementApi, patience: number | undefined): Promise<readonly ClusterNode[]> {
   const query = { columns: columnList(['name', 'running', 'being_drained']), disable_stats: true };
-  return listOf(api, await api.request('GET', path`nodes`, { query, ...(patience !== undefined && { patience }) }));
+  return expectList(
+    api,
+    await api.request('GET', path`nodes`, { query, ...(patience !== undefined && { failoverTimeout: patience }) }),
+  );
 }
 
 /** Fetches only the displayed fields, in two requests for any cluster size. API errors propagate. */
-export async function askStatistics(api: ManagementApi): Promise<Statistics> {
+export async function fetchStatistics(api: ManagementApi): Promise<Statistics> {
   const columns = ['queue_totals', 'object_totals', 'message_stats', 'churn_rates', 'rates_mode'];
   const [overview, rows] = await Promise.all([
     api.request('GET', path`overview`, { query: { columns: columnList(columns) } }),
@@ -41,10 +44,10 @@ export function nodeRecord(row: ClusterNode & { readonly name: string }): Omit<N
       drained: row.being_drained ?? null,
       uptime: numberOf(row.uptime),
     },
-    memory: used(row.mem_used, row.mem_limit),
+    memory: usage(row.mem_used, row.mem_limit),
     disk: { free: numberOf(row.disk_free), limit: numberOf(row.disk_free_limit) },
-    file_descriptors: used(row.fd_used, row.fd_total),
-    erlang_processes: used(row.proc_used, row.proc_total),
+    file_descriptors: usage(row.fd_used, row.fd_total),
+    erlang_processes: usage(row.proc_used, row.proc_total),
     run_queue: numberOf(row.run_queue),
     connections_opened: rateIn(row, 'connection_created'),
     channels_opened: rateIn(row, 'channel_created'),
@@ -76,14 +79,21 @@ function totalsOf(queued: Fields, objects: Fields): TotalsRecord {
 /** The API omits the rate of an event that never happened (0), and all rates if statistics are off (null). */
 function ratesOf({ message_stats, churn_rates, rates_mode }: Fields): RatesRecord {
   const [messages, churn] = [asRecord(message_stats), asRecord(churn_rates)];
-  const never = message_stats === undefined || rates_mode === 'none' ? null : 0;
-  const of = (stats: Fields, name: string) => rateIn(stats, name) ?? never;
+  const missingRate = message_stats === undefined || rates_mode === 'none' ? null : 0;
+  const rateOf = (stats: Fields, name: string) => rateIn(stats, name) ?? missingRate;
   return {
-    ...{ publish: of(messages, 'publish'), confirm: of(messages, 'confirm'), deliver: of(messages, 'deliver_get') },
-    ...{ acknowledge: of(messages, 'ack'), redeliver: of(messages, 'redeliver') },
-    unroutable: sum(of(messages, 'return_unroutable'), of(messages, 'drop_unroutable')),
-    ...{ connections_opened: of(churn, 'connection_created'), connections_closed: of(churn, 'connection_closed') },
-    ...{ channels_opened: of(churn, 'channel_created'), queues_declared: of(churn, 'queue_declared') },
+    ...{
+      publish: rateOf(messages, 'publish'),
+      confirm: rateOf(messages, 'confirm'),
+      deliver: rateOf(messages, 'deliver_get'),
+    },
+    ...{ acknowledge: rateOf(messages, 'ack'), redeliver: rateOf(messages, 'redeliver') },
+    unroutable: sum(rateOf(messages, 'return_unroutable'), rateOf(messages, 'drop_unroutable')),
+    ...{
+      connections_opened: rateOf(churn, 'connection_created'),
+      connections_closed: rateOf(churn, 'connection_closed'),
+    },
+    ...{ channels_opened: rateOf(churn, 'channel_created'), queues_declared: rateOf(churn, 'queue_declared') },
   };
 }
 
@@ -93,7 +103,7 @@ export const rateIn = (stats: Fields, name: string): number | null => numberOf(a
 const sum = (one: number | null, other: number | null): number | null =>
   one === null && other === null ? null : (one ?? 0) + (other ?? 0);
 
-const used = (amount: unknown, limit: unknown) => ({ used: numberOf(amount), limit: numberOf(limit) });
+const usage = (amount: unknown, limit: unknown) => ({ used: numberOf(amount), limit: numberOf(limit) });
 
 /** Up to 3.x, some statistics are strings when unavailable. */
 const numberOf = (value: unknown): number | null =>

@@ -1,9 +1,9 @@
 import type { AlarmRecord, EventKind, EventRecord, NodeRecord, WatchRecord } from './record.js';
 
-export type Looked = Omit<WatchRecord, 'events'>;
+export type WatchSample = Omit<WatchRecord, 'events'>;
 
 /** Returns the changes between two records. For the first record, returns the existing problems. */
-export function eventsBetween(before: Looked | undefined, after: Looked): readonly EventRecord[] {
+export function eventsBetween(before: WatchSample | undefined, after: WatchSample): readonly EventRecord[] {
   const event = (kind: EventKind, node: string | null, message: string): EventRecord => ({
     ...{ time: after.time, kind, node, message },
   });
@@ -20,7 +20,7 @@ export function eventsBetween(before: Looked | undefined, after: Looked): readon
  * Returns the record to compare the next one with, replacing unknown values with the last known ones. A node that was
  * already down is then not reported again after a period without answers.
  */
-export function remembered(before: Looked | undefined, after: Looked): Looked {
+export function mergeLastKnown(before: WatchSample | undefined, after: WatchSample): WatchSample {
   const nodes = after.nodes.map((node): NodeRecord => {
     const known = before?.nodes.find(sameName(node));
     if (known === undefined) return node;
@@ -32,21 +32,29 @@ export function remembered(before: Looked | undefined, after: Looked): Looked {
   return { ...after, nodes, alarms: after.statistics_time === null ? (before?.alarms ?? []) : after.alarms };
 }
 
-type Make = (kind: EventKind, node: string | null, message: string) => EventRecord;
+type EventFactory = (kind: EventKind, node: string | null, message: string) => EventRecord;
 
 const sameName =
   ({ name }: { readonly name: string }) =>
   (other: { readonly name: string }): boolean =>
     other.name === name;
 
-function answerEvents(before: Looked | undefined, after: Looked, event: Make): readonly EventRecord[] {
-  const did = before === undefined || before.answered_by !== null;
-  const does = after.answered_by !== null;
-  if (did && !does) return [event('nobody_answers', null, after.problem ?? 'no node answers')];
-  return !did && does ? [event('somebody_answers', null, `${after.answered_by} answers`)] : [];
+function answerEvents(
+  before: WatchSample | undefined,
+  after: WatchSample,
+  event: EventFactory,
+): readonly EventRecord[] {
+  const answeredBefore = before === undefined || before.answered_by !== null;
+  const answersNow = after.answered_by !== null;
+  if (answeredBefore && !answersNow) return [event('nobody_answers', null, after.problem ?? 'no node answers')];
+  return !answeredBefore && answersNow ? [event('somebody_answers', null, `${after.answered_by} answers`)] : [];
 }
 
-function memberEvents(before: Looked | undefined, after: Looked, event: Make): readonly EventRecord[] {
+function memberEvents(
+  before: WatchSample | undefined,
+  after: WatchSample,
+  event: EventFactory,
+): readonly EventRecord[] {
   if (before === undefined) return [];
   const joined = after.nodes.filter((node) => !before.nodes.some(sameName(node)));
   const left = before.nodes.filter((node) => !after.nodes.some(sameName(node)));
@@ -56,10 +64,10 @@ function memberEvents(before: Looked | undefined, after: Looked, event: Make): r
   ];
 }
 
-function nodeEvents(before: NodeRecord | undefined, after: NodeRecord, event: Make): readonly EventRecord[] {
+function nodeEvents(before: NodeRecord | undefined, after: NodeRecord, event: EventFactory): readonly EventRecord[] {
   const { name } = after;
-  const found: EventRecord[] = [];
-  const add = (kind: EventKind, message: string) => found.push(event(kind, name, `${name} ${message}`));
+  const events: EventRecord[] = [];
+  const add = (kind: EventKind, message: string) => events.push(event(kind, name, `${name} ${message}`));
   if (after.running === false && before?.running !== false) add('down', 'is down');
   if (after.running === true && before?.running === false) add('up', 'is running again');
   else if (wasRestarted(before, after)) add('restarted', 'was restarted');
@@ -71,27 +79,30 @@ function nodeEvents(before: NodeRecord | undefined, after: NodeRecord, event: Ma
   if (after.drained === false && before?.drained === true) add('revived', 'is back in service');
   if (before?.version && after.version && before.version !== after.version)
     add('version', `runs RabbitMQ ${after.version}, previously ${before.version}`);
-  const apart = (node: NodeRecord | undefined) => node?.partitions.join(', ') ?? '';
-  if (apart(after) !== '' && apart(after) !== apart(before)) add('partition', `is partitioned from ${apart(after)}`);
-  if (apart(after) === '' && apart(before) !== '' && after.running === true && after.uptime !== null)
+  const partitionsOf = (node: NodeRecord | undefined) => node?.partitions.join(', ') ?? '';
+  if (partitionsOf(after) !== '' && partitionsOf(after) !== partitionsOf(before))
+    add('partition', `is partitioned from ${partitionsOf(after)}`);
+  if (partitionsOf(after) === '' && partitionsOf(before) !== '' && after.running === true && after.uptime !== null)
     add('partition_over', 'is no longer partitioned');
-  return found;
+  return events;
 }
 
 /** Detects a restart between two records by a lower uptime. */
 const wasRestarted = (before: NodeRecord | undefined, { uptime, running }: NodeRecord): boolean =>
   before?.uptime != null && uptime !== null && running === true && uptime < before.uptime;
 
-function alarmEvents(before: Looked | undefined, after: Looked, event: Make): readonly EventRecord[] {
+function alarmEvents(before: WatchSample | undefined, after: WatchSample, event: EventFactory): readonly EventRecord[] {
   const isIn = (alarms: readonly AlarmRecord[], { node, resource }: AlarmRecord) =>
     alarms.some((one) => one.node === node && one.resource === resource);
   const raised = after.alarms.filter((alarm) => !isIn(before?.alarms ?? [], alarm));
-  const over = (before?.alarms ?? []).filter((alarm) => !isIn(after.alarms, alarm));
+  const cleared = (before?.alarms ?? []).filter((alarm) => !isIn(after.alarms, alarm));
   return [
-    ...raised.map((alarm) => event('alarm', alarm.node, `${alarm.node} has a ${alarmWord(alarm)} alarm`)),
-    ...over.map((alarm) => event('alarm_over', alarm.node, `${alarm.node} no longer has a ${alarmWord(alarm)} alarm`)),
+    ...raised.map((alarm) => event('alarm', alarm.node, `${alarm.node} has a ${alarmLabel(alarm)} alarm`)),
+    ...cleared.map((alarm) =>
+      event('alarm_over', alarm.node, `${alarm.node} no longer has a ${alarmLabel(alarm)} alarm`),
+    ),
   ];
 }
 
 /** Returns a resource's display name, such as `file descriptors`. */
-export const alarmWord = ({ resource }: Pick<AlarmRecord, 'resource'>): string => resource.replace('_', ' ');
+export const alarmLabel = ({ resource }: Pick<AlarmRecord, 'resource'>): string => resource.replace('_', ' ');

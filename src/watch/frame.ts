@@ -18,12 +18,12 @@ export class Frame {
 
   /** Returns the escapes and text that turn the last frame into this one. Redraws everything after a resize. */
   update(lines: readonly Line[], size: Size): string {
-    const anew = size.columns !== this.#size.columns || size.rows !== this.#size.rows;
-    const before = anew ? [] : this.#rows;
+    const resized = size.columns !== this.#size.columns || size.rows !== this.#size.rows;
+    const before = resized ? [] : this.#rows;
     this.#rows = lines.map((line) => cellsOf(line, size.columns));
     this.#size = size;
     const changes = this.#rows.map((row, at) => this.#change(before[at] ?? [], row, at, size.columns));
-    return (anew ? '\x1b[0m\x1b[2J' : '') + changes.join('');
+    return (resized ? '\x1b[0m\x1b[2J' : '') + changes.join('');
   }
 
   /** Forces a full redraw of the next frame. */
@@ -41,9 +41,9 @@ export class Frame {
     while (to > from && !differs(to - 1)) to--;
     // The second half of a wide character is drawn with its first.
     while (from > 0 && after[from]?.text === '') from--;
-    const place = `\x1b[${row + 1};${from + 1}H`;
+    const moveCursor = `\x1b[${row + 1};${from + 1}H`;
     const text = this.#painted(after.slice(from, Math.min(to, after.length)));
-    return place + text + (to > after.length ? '\x1b[K' : '');
+    return moveCursor + text + (to > after.length ? '\x1b[K' : '');
   }
 
   /** Paints neighbouring cells of one tone together. */
@@ -62,10 +62,11 @@ export class Frame {
 const colourless: readonly Tone[] = ['title', 'chosen'];
 
 const isSame = (one: Cell | undefined, other: Cell | undefined): boolean =>
-  one?.text === other?.text && (one?.tone === other?.tone || (one?.text === ' ' && bare(one) && bare(other)));
+  one?.text === other?.text &&
+  (one?.tone === other?.tone || (one?.text === ' ' && hasNoBackground(one) && hasNoBackground(other)));
 
 /** A blank looks alike in every tone that has no background. */
-const bare = (cell: Cell | undefined): boolean => cell?.tone !== 'chosen';
+const hasNoBackground = (cell: Cell | undefined): boolean => cell?.tone !== 'chosen';
 
 function cellsOf(line: Line, columns: number): readonly Cell[] {
   const cells: Cell[] = [];
@@ -81,7 +82,7 @@ function cellsOf(line: Line, columns: number): readonly Cell[] {
       if (width === 2) cells.push({ text: '', tone });
     }
   }
-  while (cells.at(-1)?.text === ' ' && bare(cells.at(-1))) cells.pop();
+  while (cells.at(-1)?.text === ' ' && hasNoBackground(cells.at(-1))) cells.pop();
   return cells;
 }
 

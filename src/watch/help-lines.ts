@@ -1,6 +1,6 @@
 import { type Line, segment } from './segments.js';
 
-const keys: readonly (readonly [string, string])[] = [
+const keyHelp: readonly (readonly [string, string])[] = [
   ['q, Ctrl-C', 'quit'],
   ['tab', 'select the next list: queues, nodes, events'],
   ['↑ ↓, PgUp PgDn, Home End', 'scroll the selected (highlighted) list'],
@@ -10,7 +10,7 @@ const keys: readonly (readonly [string, string])[] = [
   ['?', 'show or hide this help'],
 ];
 
-const words: readonly string[] = [
+const helpNotes: readonly string[] = [
   'Rates come from the server: the mean of its latest samples, about 5 s.',
   'http: response time of the node for a small request; none: no response.',
   'A node is silent if its peers report it as running but it does not answer.',
@@ -20,9 +20,9 @@ const words: readonly string[] = [
 export function helpLines(rows: number): readonly Line[] {
   const lines: readonly Line[] = [
     [],
-    ...keys.map(([key, does]): Line => [segment(key.padEnd(26), 'title'), segment(does)]),
+    ...keyHelp.map(([key, action]): Line => [segment(key.padEnd(26), 'title'), segment(action)]),
     [],
-    ...words.map((text): Line => [segment(text, 'faint')]),
+    ...helpNotes.map((text): Line => [segment(text, 'faint')]),
   ];
   return lines.slice(0, Math.max(0, rows));
 }

@@ -1,31 +1,31 @@
-import { shareOf } from './amounts.js';
+import { percentUsed } from './amounts.js';
 import type { QueueRecord, WatchRecord } from './record.js';
 
 /** Maximum sparkline width. */
-const longest = 240;
+const maxSamples = 240;
 
-type Values = (number | null)[];
+type Samples = (number | null)[];
 
 /** Recent values for the sparklines, newest last. */
 export class History {
-  readonly #cluster = new Map<string, Values>();
-  readonly #memory = new Map<string, Values>();
-  readonly #queues = new Map<string, Values>();
+  readonly #cluster = new Map<string, Samples>();
+  readonly #memory = new Map<string, Samples>();
+  readonly #queues = new Map<string, Samples>();
 
   add(record: WatchRecord): void {
     for (const [name, value] of Object.entries({ ...record.totals, ...record.rates })) push(this.#cluster, name, value);
-    keep(
+    retainSeries(
       this.#memory,
       record.nodes.map(({ name }) => name),
     );
-    for (const node of record.nodes) push(this.#memory, node.name, shareOf(node.memory));
+    for (const node of record.nodes) push(this.#memory, node.name, percentUsed(node.memory));
     const { longest: queues = [] } = record.queues ?? {};
-    keep(this.#queues, queues.map(queueKey));
+    retainSeries(this.#queues, queues.map(queueKey));
     for (const queue of queues) push(this.#queues, queueKey(queue), queue.messages);
   }
 
   /** Returns the history of a rate or total by its key in the record. */
-  of(name: string): readonly (number | null)[] {
+  series(name: string): readonly (number | null)[] {
     return this.#cluster.get(name) ?? [];
   }
 
@@ -42,15 +42,15 @@ export class History {
 
 export const queueKey = ({ vhost, name }: Pick<QueueRecord, 'vhost' | 'name'>): string => `${vhost}\0${name}`;
 
-function push(series: Map<string, Values>, name: string, value: number | null): void {
+function push(series: Map<string, Samples>, name: string, value: number | null): void {
   const values = series.get(name) ?? [];
   values.push(value);
-  if (values.length > longest) values.shift();
+  if (values.length > maxSamples) values.shift();
   series.set(name, values);
 }
 
 /** Drops series that are no longer listed, because a cluster keeps creating new queues. */
-function keep(series: Map<string, Values>, names: readonly string[]): void {
+function retainSeries(series: Map<string, Samples>, names: readonly string[]): void {
   const wanted = new Set(names);
   for (const name of series.keys()) if (!wanted.has(name)) series.delete(name);
 }

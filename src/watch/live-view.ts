@@ -1,10 +1,10 @@
 import type { Clock } from '../operations/clock.js';
 import { Frame } from './frame.js';
 import { History } from './history.js';
-import { keysIn, pressed } from './keys.js';
+import { applyKey, splitKeys } from './keys.js';
 import { type EventRecord, type QueueSort, queueSorts, type WatchRecord } from './record.js';
-import { furthest, type Size, screenLines } from './screen-lines.js';
-import { firstView, type ScreenState, type View } from './screen-state.js';
+import { maxScrollOffsets, type Size, screenLines } from './screen-lines.js';
+import { initialView, type ScreenState, type View } from './screen-state.js';
 
 /** The output terminal. */
 export interface Canvas {
@@ -23,7 +23,7 @@ export interface LiveViewOptions {
 }
 
 /** Maximum number of events kept. */
-const most = 500;
+const maxEvents = 500;
 
 /** The screen of `watch`: shows records, handles keys and redraws only the changes. */
 export class LiveView {
@@ -31,7 +31,7 @@ export class LiveView {
   readonly #history = new History();
   #events: readonly EventRecord[] = [];
   #record: WatchRecord | undefined;
-  #view: View = firstView;
+  #view: View = initialView;
   #sort: QueueSort = 'messages';
   #ended = false;
   #drawing: Promise<void> = Promise.resolve();
@@ -49,7 +49,7 @@ export class LiveView {
   /** Shows a record. While paused, still collects history and events for later. */
   show(record: WatchRecord): void {
     this.#history.add(record);
-    this.#events = [...this.#events, ...record.events].slice(-most);
+    this.#events = [...this.#events, ...record.events].slice(-maxEvents);
     if (!this.#view.paused) this.#record = record;
     this.draw();
   }
@@ -61,7 +61,7 @@ export class LiveView {
   }
 
   typed(text: string): void {
-    for (const key of keysIn(text)) this.#press(key);
+    for (const key of splitKeys(text)) this.#press(key);
     this.draw();
   }
 
@@ -95,8 +95,11 @@ export class LiveView {
 
   #press(key: string): void {
     const { quit, sort } = this.options;
-    const reach = { furthest: furthest(this.#state(), this.#size), page: Math.max(1, Math.floor(this.#size.rows / 4)) };
-    const effect = pressed(key, this.#view, reach);
+    const limits = {
+      furthest: maxScrollOffsets(this.#state(), this.#size),
+      page: Math.max(1, Math.floor(this.#size.rows / 4)),
+    };
+    const effect = applyKey(key, this.#view, limits);
     if (effect === 'quit' || effect === 'interrupt') quit(effect);
     else if (effect === 'redraw') this.#frame.forget();
     else if (effect === 'sort' || effect === 'sort-back') this.#cycleSort(effect, sort);
@@ -116,14 +119,19 @@ export class LiveView {
   #state(): ScreenState {
     const { replay, clock } = this.options;
     return {
-      ...{ record: sorted(this.#record, this.#sort), history: this.#history, events: this.#events, now: clock.now() },
+      ...{
+        record: sortQueues(this.#record, this.#sort),
+        history: this.#history,
+        events: this.#events,
+        now: clock.now(),
+      },
       ...{ view: this.#view, replay: replay && { ...replay, ended: this.#ended } },
     };
   }
 }
 
 /** Re-sorts the known queues at once. The next interval fetches the right queues for the new key. */
-function sorted(record: WatchRecord | undefined, by: QueueSort): WatchRecord | undefined {
+function sortQueues(record: WatchRecord | undefined, by: QueueSort): WatchRecord | undefined {
   const { queues } = record ?? {};
   if (record === undefined || !queues || queues.sorted_by === by) return record;
   const longest = queues.longest.toSorted((a, b) => b[by] - a[by]);

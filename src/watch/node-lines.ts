@@ -1,20 +1,20 @@
-import { age, amount, bytes, percent, rate, shareOf } from './amounts.js';
-import { alarmWord } from './events-between.js';
+import { formatAge, formatAmount, formatBytes, formatPercent, formatRate, percentUsed } from './amounts.js';
+import { alarmLabel } from './events-between.js';
 import type { History } from './history.js';
 import type { NodeRecord, WatchRecord } from './record.js';
 import type { Line, Tone } from './segments.js';
 import { sparkline } from './sparkline.js';
-import { type Column, fitting, rowLine, titleLine } from './table-lines.js';
+import { fitColumns, rowLine, type ScreenColumn, titleLine } from './table-lines.js';
 
 /** Returns a header and one row per node. Unhealthy nodes come first, in case not all rows fit. */
 export function nodeLines(
   record: WatchRecord,
   history: History,
   columns: number,
-): { title: (chosen: boolean) => Line; rows: readonly Line[] } {
-  const all = fitting(columnsOf(record, history, columns), columns, { least: 16, most: 40 });
+): { title: (focused: boolean) => Line; rows: readonly Line[] } {
+  const all = fitColumns(columnsOf(record, history, columns), columns, { least: 16, most: 40 });
   return {
-    title: (chosen) => titleLine(all, chosen),
+    title: (focused) => titleLine(all, focused),
     rows: record.nodes.toSorted((a, b) => rank(a, record) - rank(b, record)).map((node) => rowLine(all, node)),
   };
 }
@@ -24,14 +24,14 @@ export function stateOf(
   node: NodeRecord,
   { answered_by, alarms }: Pick<WatchRecord, 'answered_by' | 'alarms'>,
 ): { text: string; tone: Tone } {
-  const own = alarms.filter((alarm) => alarm.node === node.name).map(alarmWord);
+  const nodeAlarms = alarms.filter((alarm) => alarm.node === node.name).map(alarmLabel);
   if (node.running === false) return { text: 'down', tone: 'bad' };
   if (node.running === null)
     return answered_by === null
       ? { text: node.http?.problem ?? 'loading …', tone: 'bad' }
       : { text: 'non-member', tone: 'warn' };
   if (node.partitions.length > 0) return { text: 'partitioned', tone: 'bad' };
-  if (own.length > 0) return { text: `alarm: ${own.join(', ')}`, tone: 'bad' };
+  if (nodeAlarms.length > 0) return { text: `alarm: ${nodeAlarms.join(', ')}`, tone: 'bad' };
   if (node.drained === true) return { text: 'drained', tone: 'warn' };
   if (node.http?.answers === false) return { text: `silent: ${node.http.problem ?? ''}`, tone: 'warn' };
   return { text: 'running', tone: 'good' };
@@ -40,7 +40,7 @@ export function stateOf(
 const rank = (node: NodeRecord, record: WatchRecord): number =>
   ['bad', 'warn', 'good'].indexOf(stateOf(node, record).tone);
 
-function columnsOf(record: WatchRecord, history: History, width: number): readonly Column<NodeRecord>[] {
+function columnsOf(record: WatchRecord, history: History, width: number): readonly ScreenColumn<NodeRecord>[] {
   const state = (node: NodeRecord) => stateOf(node, record);
   const wide = width >= 120;
   return [
@@ -57,8 +57,8 @@ function columnsOf(record: WatchRecord, history: History, width: number): readon
       width: 6,
       align: 'right',
       rank: 80,
-      show: ({ memory }) => percent(shareOf(memory)),
-      tone: ({ memory }) => fullness(shareOf(memory)),
+      show: ({ memory }) => formatPercent(percentUsed(memory)),
+      tone: ({ memory }) => usageTone(percentUsed(memory)),
     },
     ...(wide
       ? [
@@ -76,19 +76,19 @@ function columnsOf(record: WatchRecord, history: History, width: number): readon
       width: 9,
       align: 'right',
       rank: 70,
-      show: ({ disk }) => bytes(disk.free),
-      tone: ({ disk }) => shortness(disk),
+      show: ({ disk }) => formatBytes(disk.free),
+      tone: ({ disk }) => diskTone(disk),
     },
     {
       title: 'fds',
       width: 5,
       align: 'right',
       rank: 40,
-      show: ({ file_descriptors: fds }) => percent(shareOf(fds)),
-      tone: ({ file_descriptors: fds }) => fullness(shareOf(fds)),
+      show: ({ file_descriptors: fds }) => formatPercent(percentUsed(fds)),
+      tone: ({ file_descriptors: fds }) => usageTone(percentUsed(fds)),
     },
-    { title: 'run q', width: 5, align: 'right', rank: 20, show: ({ run_queue }) => amount(run_queue) },
-    { title: 'conn/s', width: 6, align: 'right', rank: 50, show: (node) => rate(node.connections_opened) },
+    { title: 'run q', width: 5, align: 'right', rank: 20, show: ({ run_queue }) => formatAmount(run_queue) },
+    { title: 'conn/s', width: 6, align: 'right', rank: 50, show: (node) => formatRate(node.connections_opened) },
     ...(wide
       ? [
           {
@@ -96,7 +96,7 @@ function columnsOf(record: WatchRecord, history: History, width: number): readon
             width: 6,
             align: 'right' as const,
             rank: 15,
-            show: (node: NodeRecord) => rate(node.channels_opened),
+            show: (node: NodeRecord) => formatRate(node.channels_opened),
           },
         ]
       : []),
@@ -108,16 +108,17 @@ function columnsOf(record: WatchRecord, history: History, width: number): readon
       show: httpText,
       tone: ({ http }) => (http?.answers === false ? 'warn' : 'plain'),
     },
-    { title: 'up', width: 4, align: 'right', rank: 30, show: ({ uptime }) => age(uptime) },
+    { title: 'up', width: 4, align: 'right', rank: 30, show: ({ uptime }) => formatAge(uptime) },
     ...(wide ? [{ title: 'version', width: 12, rank: 12, show: ({ version }: NodeRecord) => version ?? '–' }] : []),
   ];
 }
 
 const httpText = ({ http }: NodeRecord): string =>
-  http === null ? '…' : http.answers ? `${amount(http.milliseconds)} ms` : 'none';
+  http === null ? '…' : http.answers ? `${formatAmount(http.milliseconds)} ms` : 'none';
 
-const fullness = (share: number | null): Tone => (share === null || share < 80 ? 'plain' : share < 95 ? 'warn' : 'bad');
+const usageTone = (share: number | null): Tone =>
+  share === null || share < 80 ? 'plain' : share < 95 ? 'warn' : 'bad';
 
 /** Returns the tone for free disk space as it nears the limit that blocks publishers. */
-const shortness = ({ free, limit }: NodeRecord['disk']): Tone =>
+const diskTone = ({ free, limit }: NodeRecord['disk']): Tone =>
   free === null || limit === null || free > limit * 2 ? 'plain' : free > limit ? 'warn' : 'bad';

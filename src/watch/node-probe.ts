@@ -1,4 +1,4 @@
-import { getOverview, identity } from '../api/overview.js';
+import { getOverview, identityColumns } from '../api/overview.js';
 import type { Node } from '../cluster/cluster.js';
 import { shortReason } from '../cluster/no-node-answers.js';
 import { CliError, Interrupted, TimedOut, Unavailable } from '../errors.js';
@@ -34,7 +34,7 @@ export class NodeProbe {
     const elapsed = stopwatch();
     const took = () => Math.round(elapsed());
     try {
-      const { node, rabbitmq_version } = await getOverview(api, identity);
+      const { node, rabbitmq_version } = await getOverview(api, identityColumns);
       if (node !== undefined && name.includes('@') && node !== name)
         throw new Unavailable(`${node} answers at this address`);
       this.http = { answers: true, milliseconds: took(), problem: null };
@@ -46,14 +46,14 @@ export class NodeProbe {
         return;
       }
       if (error instanceof Interrupted) return;
-      this.http = { answers: false, milliseconds: took(), problem: reason(error) };
+      this.http = { answers: false, milliseconds: took(), problem: describeProbeError(error) };
       this.error = error;
     }
   }
 }
 
 /** Returns a reason short enough for a table column. */
-export function reason(error: CliError): string {
+export function describeProbeError(error: CliError): string {
   if (error instanceof TimedOut) return 'no answer in time';
   return error instanceof Unavailable ? shortReason(error) : (error.message.split('\n', 1)[0] ?? '');
 }

@@ -138,7 +138,7 @@ export type EventKind =
   | 'somebody_answers';
 
 /** Whether an event needs attention. */
-export const isBad = ({ kind }: Pick<EventRecord, 'kind'>): boolean =>
+export const needsAttention = ({ kind }: Pick<EventRecord, 'kind'>): boolean =>
   ['down', 'silent', 'restarted', 'alarm', 'partition', 'nobody_answers'].includes(kind);
 
 /**

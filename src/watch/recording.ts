@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import { DataError } from '../errors.js';
 import { fileError } from '../file-error.js';
 import { recordLine, type WatchRecord } from './record.js';
-import { wrongInRecord } from './record-check.js';
+import { findInvalidField } from './record-check.js';
 
 /** An append-only file with one record per line. */
 export class Recording {
@@ -44,37 +44,37 @@ export class Recording {
  * Yields the records of a file in order. Ignores a truncated last line, as left by a killed recorder. Throws DataError
  * with the line number for an invalid record.
  */
-export async function* recorded(path: string): AsyncGenerator<WatchRecord, void> {
-  let held: { readonly text: string; readonly number: number } | undefined;
+export async function* readRecording(path: string): AsyncGenerator<WatchRecord, void> {
+  let pending: { readonly text: string; readonly number: number } | undefined;
   let number = 0;
   try {
     for await (const text of createInterface({ input: createReadStream(path), crlfDelay: Number.POSITIVE_INFINITY })) {
       number++;
       if (text.trim() === '') continue;
-      if (held !== undefined) yield parse(path, held);
-      held = { text, number };
+      if (pending !== undefined) yield parseRecord(path, pending);
+      pending = { text, number };
     }
   } catch (error) {
     if (error instanceof DataError) throw error;
     throw fileError(error, path, 'read');
   }
-  if (held === undefined) throw new DataError(`--replay: ${path} is empty`);
-  if (isWhole(held.text)) yield parse(path, held);
+  if (pending === undefined) throw new DataError(`--replay: ${path} is empty`);
+  if (isValidJson(pending.text)) yield parseRecord(path, pending);
 }
 
-function parse(path: string, { text, number }: { readonly text: string; readonly number: number }): WatchRecord {
-  const record = isWhole(text) ? (JSON.parse(text) as { readonly version?: unknown } | null) : undefined;
-  const wrong = record?.version === 1 ? wrongInRecord(record) : 'version';
-  if (wrong === undefined) return record as WatchRecord;
-  const later = typeof record?.version === 'number' && record.version > 1;
+function parseRecord(path: string, { text, number }: { readonly text: string; readonly number: number }): WatchRecord {
+  const record = isValidJson(text) ? (JSON.parse(text) as { readonly version?: unknown } | null) : undefined;
+  const invalidField = record?.version === 1 ? findInvalidField(record) : 'version';
+  if (invalidField === undefined) return record as WatchRecord;
+  const isNewer = typeof record?.version === 'number' && record.version > 1;
   throw new DataError(`--replay: line ${number} of ${path} is not a valid rabbitctl watch record`, {
-    hint: later
+    hint: isNewer
       ? `It has format version ${record.version}: a newer rabbitctl wrote it.`
-      : `The field ${wrong} does not match the format of watch --record FILE.`,
+      : `The field ${invalidField} does not match the format of watch --record FILE.`,
   });
 }
 
-function isWhole(text: string): boolean {
+function isValidJson(text: string): boolean {
   try {
     JSON.parse(text);
     return true;

@@ -8,18 +8,18 @@ import { type Canvas, LiveView } from './live-view.js';
 import { recordLine, type WatchRecord } from './record.js';
 import { Recording } from './recording.js';
 import { replay } from './replay.js';
-import { reportFile } from './report/report-file.js';
+import { checkReportPath } from './report/report-file.js';
 import { ReportWriter } from './report/report-writer.js';
 import { Sampler } from './sampler.js';
 
 /** The part of the command context that `watch` uses. */
-export interface AskedWatch {
+export interface WatchContext {
   readonly cluster: Cluster;
   readonly flags: WatchFlags;
-  readonly face: 'text' | 'json' | 'erlang';
+  readonly outputFormat: 'text' | 'json' | 'erlang';
   readonly colour: StreamColours;
   readonly signal: AbortSignal;
-  fullScreen(events: CanvasEvents): Promise<Taken | undefined>;
+  fullScreen(events: CanvasEvents): Promise<FullScreenCanvas | undefined>;
   note(line: string): void;
 }
 
@@ -34,7 +34,7 @@ export interface WatchFlags {
 }
 
 /** The terminal in full-screen mode. */
-interface Taken extends Canvas {
+interface FullScreenCanvas extends Canvas {
   /** True if keyboard input is available. */
   readonly keyboard: boolean;
   close(): void;
@@ -47,21 +47,21 @@ interface CanvasEvents {
 }
 
 /** Watches until the time is up, the recording ends or the user quits. */
-export function runWatch(asked: AskedWatch): Result {
-  return { kind: 'passed', verbatim: true, writesFiles: true, start: (sink) => new Watch(asked).run(sink) };
+export function runWatch(context: WatchContext): Result {
+  return { kind: 'passed', verbatim: true, writesFiles: true, start: (sink) => new Watch(context).run(sink) };
 }
 
 class Watch {
-  readonly #context: AskedWatch;
+  readonly #context: WatchContext;
   readonly #stop = new AbortController();
   readonly #signal: AbortSignal;
   readonly #sampler: Sampler;
   #view: LiveView | undefined;
   #terminalLost = false;
 
-  constructor(asked: AskedWatch) {
-    const { cluster, flags, signal } = asked;
-    this.#context = asked;
+  constructor(context: WatchContext) {
+    const { cluster, flags, signal } = context;
+    this.#context = context;
     this.#signal = AbortSignal.any([signal, this.#stop.signal]);
     const until = flags.for === undefined ? undefined : systemClock.now() + flags.for;
     this.#sampler = new Sampler(cluster, { interval: flags.interval, clock: systemClock, signal: this.#signal, until });
@@ -73,7 +73,7 @@ class Watch {
     const recording = flags.record === undefined ? undefined : await Recording.open(flags.record);
     let report: ReportWriter | undefined;
     try {
-      report = flags.report === undefined ? undefined : new ReportWriter(await reportFile(flags.report, flags));
+      report = flags.report === undefined ? undefined : new ReportWriter(await checkReportPath(flags.report, flags));
       await this.#show(sink, async (record) => {
         await recording?.add(record);
         report?.add(record);
@@ -86,7 +86,7 @@ class Watch {
     return 0;
   }
 
-  async #show(sink: Sink, keep: (record: WatchRecord) => Promise<void>): Promise<void> {
+  async #show(sink: Sink, store: (record: WatchRecord) => Promise<void>): Promise<void> {
     const records = this.#records();
     // Fetch the first record before entering full-screen mode, so that login errors and password prompts appear on the
     // normal screen.
@@ -98,10 +98,10 @@ class Watch {
     // Redraw every second, so that stale data is marked even if no record arrives.
     const stopClock = view === undefined ? undefined : systemClock.every(1000, () => view.draw());
     try {
-      for (let got: Next = first; !got.done; got = await next()) {
-        await keep(got.value);
-        view?.show(got.value);
-        if (view === undefined && !this.#onlyReport) await sink('stdout', Buffer.from(recordLine(got.value)));
+      for (let current: NextRecord = first; !current.done; current = await next()) {
+        await store(current.value);
+        view?.show(current.value);
+        if (view === undefined && !this.#onlyReport) await sink('stdout', Buffer.from(recordLine(current.value)));
       }
       // Keep the view open after the recording ends.
       if (view !== undefined && canvas?.keyboard && !this.#terminalLost && this.#context.flags.replay !== undefined) {
@@ -130,9 +130,9 @@ class Watch {
     return file !== undefined && report !== undefined && speed === undefined;
   }
 
-  async #canvas(): Promise<Taken | undefined> {
-    const { face, flags, fullScreen } = this.#context;
-    if (face !== 'text' || this.#onlyReport) return undefined;
+  async #canvas(): Promise<FullScreenCanvas | undefined> {
+    const { outputFormat, flags, fullScreen } = this.#context;
+    if (outputFormat !== 'text' || this.#onlyReport) return undefined;
     const view = () => this.#view;
     return fullScreen({
       typed: (text) => view()?.typed(text),
@@ -161,14 +161,14 @@ class Watch {
   }
 }
 
-type Next = IteratorResult<WatchRecord, void>;
+type NextRecord = IteratorResult<WatchRecord, void>;
 
 /** Resolves to the next record, or to `done` on abort. Removes its listener, because the signal may live for days. */
-function untilAborted(coming: Promise<Next>, signal: AbortSignal): Promise<Next> {
+function untilAborted(pending: Promise<NextRecord>, signal: AbortSignal): Promise<NextRecord> {
   return new Promise((resolve, reject) => {
     const end = () => resolve({ done: true, value: undefined });
     if (signal.aborted) end();
     onAbort(signal, end);
-    coming.then(resolve, reject).finally(() => signal.removeEventListener('abort', end));
+    pending.then(resolve, reject).finally(() => signal.removeEventListener('abort', end));
   });
 }

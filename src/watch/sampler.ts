@@ -3,11 +3,11 @@ import type { Cluster } from '../cluster/cluster.js';
 import { CliError, Interrupted, NotPermitted } from '../errors.js';
 import type { Clock } from '../operations/clock.js';
 import { alarmsOf } from './alarms-of.js';
-import { askMembers, askStatistics, nodeRecord, type Statistics, unknownNode } from './ask-cluster.js';
-import { askQueues } from './ask-queues.js';
-import { Background } from './background.js';
-import { eventsBetween, type Looked, remembered } from './events-between.js';
-import { NodeProbe, reason } from './node-probe.js';
+import { fetchMembers, fetchStatistics, nodeRecord, type Statistics, unknownNode } from './ask-cluster.js';
+import { fetchLongestQueues } from './ask-queues.js';
+import { BackgroundRequest } from './background.js';
+import { eventsBetween, mergeLastKnown, type WatchSample } from './events-between.js';
+import { describeProbeError, NodeProbe } from './node-probe.js';
 import { nodesToWatch } from './nodes-to-watch.js';
 import { type NodeRecord, type QueueSort, type QueuesRecord, rateNames, type WatchRecord } from './record.js';
 
@@ -31,17 +31,17 @@ export class Sampler {
   readonly #options: SamplerOptions;
   #probes: readonly NodeProbe[] = [];
   #lead: NodeProbe | undefined;
-  readonly #statistics: Background<Statistics>;
-  readonly #queues: Background<QueuesRecord>;
+  readonly #statistics: BackgroundRequest<Statistics>;
+  readonly #queues: BackgroundRequest<QueuesRecord>;
   #last: WatchRecord | undefined;
   /** The last known state, used to detect events. */
-  #known: Looked | undefined;
+  #known: WatchSample | undefined;
 
   constructor(cluster: Cluster, options: SamplerOptions) {
     this.#cluster = cluster;
     this.#options = options;
-    this.#statistics = new Background(options.clock);
-    this.#queues = new Background(options.clock);
+    this.#statistics = new BackgroundRequest(options.clock);
+    this.#queues = new BackgroundRequest(options.clock);
   }
 
   /**
@@ -81,22 +81,22 @@ export class Sampler {
   /** Waits at most `ms` for `work`, and cancels the timer so that it does not keep the process alive. */
   async #waitAtMost(ms: number, work: Promise<unknown>): Promise<void> {
     const { clock, signal } = this.#options;
-    const enough = new AbortController();
-    const sleeping = clock.sleep(ms, AbortSignal.any([signal, enough.signal])).catch(() => {});
+    const timer = new AbortController();
+    const sleeping = clock.sleep(ms, AbortSignal.any([signal, timer.signal])).catch(() => {});
     await Promise.race([work, sleeping]);
-    enough.abort();
+    timer.abort();
   }
 
   /** Fetches the members from the node that answered last, else from the next one not known to be unresponsive. */
   async #fetchMembers(): Promise<{ readonly members?: readonly ClusterNode[]; readonly problem: string | null }> {
-    const able = this.#responsiveProbes();
+    const candidates = this.#responsiveProbes();
     const failed: CliError[] = this.#probes
-      .filter((probe) => !able.includes(probe))
+      .filter((probe) => !candidates.includes(probe))
       .flatMap(({ error }) => error ?? []);
-    for (const [at, probe] of able.entries()) {
+    for (const [at, probe] of candidates.entries()) {
       try {
         // The last candidate gets the full request timeout.
-        const members = await askMembers(probe.node.api, at < able.length - 1 ? patience : undefined);
+        const members = await fetchMembers(probe.node.api, at < candidates.length - 1 ? failoverMs : undefined);
         this.#lead = probe;
         return { members, problem: null };
       } catch (error) {
@@ -107,7 +107,7 @@ export class Sampler {
     const [first] = failed;
     if (this.#last === undefined && first && failed.every((error) => error instanceof NotPermitted)) throw first;
     this.#lead = undefined;
-    return { problem: [...new Set(failed.map(reason))].join(', ') || 'no node answers' };
+    return { problem: [...new Set(failed.map(describeProbeError))].join(', ') || 'no node answers' };
   }
 
   #responsiveProbes(): readonly NodeProbe[] {
@@ -126,43 +126,44 @@ export class Sampler {
 
   /** Fetches statistics, from a different node if the last request failed. */
   #fetchStatistics(time: string): Promise<void> {
-    const able = this.#responsiveProbes();
-    const other = this.#statistics.failed ? able.find((probe) => probe !== this.#lead) : undefined;
+    const candidates = this.#responsiveProbes();
+    const other = this.#statistics.failed ? candidates.find((probe) => probe !== this.#lead) : undefined;
     const probe = this.#lead === undefined ? undefined : (other ?? this.#lead);
-    return this.#statistics.ask(time, 0, probe && (() => askStatistics(probe.node.api)));
+    return this.#statistics.ask(time, 0, probe && (() => fetchStatistics(probe.node.api)));
   }
 
   /** Spends at most a tenth of the time on listing queues, however many there are. */
   #fetchQueues(time: string): Promise<void> {
     const api = this.#lead?.node.api;
-    return this.#queues.ask(time, 10, api && (() => askQueues(api, this.sort, time, 30_000)));
+    return this.#queues.ask(time, 10, api && (() => fetchLongestQueues(api, this.sort, time, 30_000)));
   }
 
   #record(time: string, members: readonly ClusterNode[] | undefined, problem: string | null): WatchRecord {
-    const told = members === undefined ? undefined : this.#statistics.since(Date.parse(time) - oldest);
+    const statistics =
+      members === undefined ? undefined : this.#statistics.since(Date.parse(time) - maxStatisticsAgeMs);
     const rows = (members ?? []).map((row) => ({
-      ...(row.running === false ? {} : told?.value.rows.find(({ name }) => name === row.name)),
+      ...(row.running === false ? {} : statistics?.value.rows.find(({ name }) => name === row.name)),
       ...row,
     }));
-    const looked: Looked = {
+    const sample: WatchSample = {
       ...{ version: 1 as const, time, cluster: this.#cluster.name, interval: this.#options.interval / 1000 },
       ...{ answered_by: members === undefined ? null : (this.#lead?.node.name ?? null), problem },
-      ...{ statistics_time: told?.time ?? null },
+      ...{ statistics_time: statistics?.time ?? null },
       nodes: this.#probes.map((probe) => nodeOf(probe, rows)).toSorted((a, b) => (a.name < b.name ? -1 : 1)),
-      ...{ totals: told?.value.totals ?? noTotals, rates: told?.value.rates ?? noRates },
+      ...{ totals: statistics?.value.totals ?? noTotals, rates: statistics?.value.rates ?? noRates },
       ...{ queues: this.#queues.last?.value ?? null, alarms: alarmsOf(rows) },
     };
-    const events = eventsBetween(this.#known, looked);
-    this.#known = remembered(this.#known, looked);
-    return { ...looked, events };
+    const events = eventsBetween(this.#known, sample);
+    this.#known = mergeLastKnown(this.#known, sample);
+    return { ...sample, events };
   }
 }
 
 /** Timeout in ms after which a previously answering node counts as hanging and the next one is asked. */
-const patience = 2000;
+const failoverMs = 2000;
 
 /** Maximum age of usable statistics in ms. */
-const oldest = 30_000;
+const maxStatisticsAgeMs = 30_000;
 
 function nodeOf({ node: { name }, http, version }: NodeProbe, rows: readonly ClusterNode[]): NodeRecord {
   const row = rows.find((one) => one.name === name);

@@ -16,17 +16,17 @@ export interface ScreenState {
 }
 
 export interface View {
-  readonly focus: Section;
+  readonly focus: ScreenSection;
   /** Scroll offset of each list, in rows. */
-  readonly scroll: Readonly<Record<Section, number>>;
+  readonly scroll: Readonly<Record<ScreenSection, number>>;
   readonly help: boolean;
   readonly paused: boolean;
 }
 
 export const sections = ['queues', 'nodes', 'events'] as const;
-export type Section = (typeof sections)[number];
+export type ScreenSection = (typeof sections)[number];
 
-export const firstView: View = {
+export const initialView: View = {
   focus: 'queues',
   scroll: { queues: 0, nodes: 0, events: 0 },
   help: false,

@@ -25,7 +25,7 @@ export function cell(text: string, width: number, tone: Tone = 'plain', align: '
 export const widthOf = (line: Line): number => line.reduce((sum, { text }) => sum + displayWidth(text), 0);
 
 /** Truncates a line to the screen width. */
-export function clipped(line: Line, columns: number): Line {
+export function clipLine(line: Line, columns: number): Line {
   let room = columns;
   return line.flatMap(({ text, tone }) => {
     if (room <= 0) return [];
@@ -36,7 +36,7 @@ export function clipped(line: Line, columns: number): Line {
 }
 
 /** Aligns two parts to the ends of a line. If they do not fit, drops the right part and then truncates the left. */
-export function spread(left: Line, right: Line, columns: number): Line {
+export function justifyLine(left: Line, right: Line, columns: number): Line {
   const gap = columns - widthOf(left) - widthOf(right);
-  return gap < 2 ? clipped(left, columns) : [...left, { text: ' '.repeat(gap), tone: 'plain' }, ...right];
+  return gap < 2 ? clipLine(left, columns) : [...left, { text: ' '.repeat(gap), tone: 'plain' }, ...right];
 }

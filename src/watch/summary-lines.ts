@@ -1,30 +1,30 @@
 import { clockTime } from '../operations/progress/time-text.js';
-import { amount, rate } from './amounts.js';
+import { formatAmount, formatRate } from './amounts.js';
 import type { RateName, TotalsRecord, WatchRecord } from './record.js';
 import type { ScreenState } from './screen-state.js';
-import { cell, clipped, type Line, segment, spread } from './segments.js';
+import { cell, clipLine, justifyLine, type Line, segment } from './segments.js';
 import { sparkline } from './sparkline.js';
 
 /** Renders the header: cluster, status, answering node and time. */
 export function headLine({ record, now, view, replay }: ScreenState, columns: number): Line {
-  if (record === undefined) return clipped([segment('loading …', 'title')], columns);
-  const left = [segment(record.cluster, 'title'), segment('  '), ...standing(record)];
-  const late = replay === undefined && now - Date.parse(record.time) > Math.max(3000, record.interval * 3000);
-  const every =
+  if (record === undefined) return clipLine([segment('loading …', 'title')], columns);
+  const left = [segment(record.cluster, 'title'), segment('  '), ...clusterSummary(record)];
+  const isStale = replay === undefined && now - Date.parse(record.time) > Math.max(3000, record.interval * 3000);
+  const pace =
     replay === undefined ? `every ${record.interval} s` : `replay ×${replay.speed}${replay.ended ? ', ended' : ''}`;
   const right = [
     ...(view.paused ? [segment('paused', 'warn'), segment(' · ', 'faint')] : []),
     segment(record.answered_by === null ? '' : `${record.answered_by} · `, 'faint'),
-    segment(clockTime(record.time), late ? 'warn' : 'plain'),
-    segment(` · ${every}`, 'faint'),
+    segment(clockTime(record.time), isStale ? 'warn' : 'plain'),
+    segment(` · ${pace}`, 'faint'),
   ];
-  return spread(left, right, columns);
+  return justifyLine(left, right, columns);
 }
 
-function standing({ nodes, answered_by, alarms, problem, time, statistics_time }: WatchRecord): Line {
+function clusterSummary({ nodes, answered_by, alarms, problem, time, statistics_time }: WatchRecord): Line {
   if (answered_by === null) return [segment(`no node answers: ${problem ?? ''}`, 'bad')];
   const running = nodes.filter((node) => node.running === true).length;
-  const apart = nodes.filter(({ partitions }) => partitions.length > 0).length;
+  const partitioned = nodes.filter(({ partitions }) => partitions.length > 0).length;
   const silent = nodes.filter(({ running: runs, http }) => runs === true && http?.answers === false).length;
   return [
     segment(
@@ -32,7 +32,7 @@ function standing({ nodes, answered_by, alarms, problem, time, statistics_time }
       running < nodes.length ? 'bad' : 'good',
     ),
     ...(alarms.length > 0 ? [segment(`, ${alarms.length} alarm${alarms.length === 1 ? '' : 's'}`, 'bad')] : []),
-    ...(apart > 0 ? [segment(', partitioned', 'bad')] : []),
+    ...(partitioned > 0 ? [segment(', partitioned', 'bad')] : []),
     ...staleness(time, statistics_time),
     ...(silent > 0 ? [segment(`, ${silent} silent`, 'warn')] : []),
   ];
@@ -50,8 +50,8 @@ export function gaugeLines({ record, history }: ScreenState, columns: number): r
   const half = columns >= 70 ? Math.floor((columns - 2) / 2) : columns;
   const gauge = ({ label, name, kind }: Gauge): Line => {
     const value = kind === 'rate' ? record?.rates[name as RateName] : record?.totals[name as keyof TotalsRecord];
-    const text = kind === 'rate' ? `${rate(value)}/s` : amount(value);
-    const bars = sparkline(history.of(name), Math.max(0, half - 25));
+    const text = kind === 'rate' ? `${formatRate(value)}/s` : formatAmount(value);
+    const bars = sparkline(history.series(name), Math.max(0, half - 25));
     return [
       cell(label, 14),
       cell(text, 9, 'title', 'right'),
@@ -91,10 +91,10 @@ export function totalsLine({ record }: ScreenState, columns: number): Line {
   if (record === undefined) return [];
   const { totals, rates } = record;
   const words = [
-    `queues ${amount(totals.queues)}`,
-    ...[`connections ${amount(totals.connections)}`, `channels ${amount(totals.channels)}`],
-    ...[`consumers ${amount(totals.consumers)}`, `redelivered ${rate(rates.redeliver)}/s`],
-    ...[`unroutable ${rate(rates.unroutable)}/s`, `confirmed ${rate(rates.confirm)}/s`],
+    `queues ${formatAmount(totals.queues)}`,
+    ...[`connections ${formatAmount(totals.connections)}`, `channels ${formatAmount(totals.channels)}`],
+    ...[`consumers ${formatAmount(totals.consumers)}`, `redelivered ${formatRate(rates.redeliver)}/s`],
+    ...[`unroutable ${formatRate(rates.unroutable)}/s`, `confirmed ${formatRate(rates.confirm)}/s`],
   ];
-  return clipped([segment(words.join(' · '), 'faint')], columns);
+  return clipLine([segment(words.join(' · '), 'faint')], columns);
 }

@@ -1,7 +1,7 @@
 import { cell, type Line, type Segment, type Tone } from './segments.js';
 
 /** A column of a table of the screen. */
-export interface Column<Row> {
+export interface ScreenColumn<Row> {
   readonly title: string;
   readonly width: number;
   readonly align?: 'right';
@@ -12,35 +12,35 @@ export interface Column<Row> {
 }
 
 /** Returns the columns that fit. The first one takes the remaining width, up to `most`. */
-export function fitting<Row>(
-  columns: readonly Column<Row>[],
+export function fitColumns<Row>(
+  columns: readonly ScreenColumn<Row>[],
   width: number,
   { least, most }: { readonly least: number; readonly most: number },
-): readonly Column<Row>[] {
+): readonly ScreenColumn<Row>[] {
   const [first, ...others] = columns;
   if (first === undefined) return [];
   const kept = new Set(others);
-  const taken = () => [...kept].reduce((sum, column) => sum + column.width + gap.length, 0);
+  const usedWidth = () => [...kept].reduce((sum, column) => sum + column.width + columnGap.length, 0);
   for (const column of others.toSorted((a, b) => a.rank - b.rank)) {
-    if (width - taken() >= least) break;
+    if (width - usedWidth() >= least) break;
     kept.delete(column);
   }
-  const room = Math.max(1, Math.min(most, width - taken()));
+  const room = Math.max(1, Math.min(most, width - usedWidth()));
   return [{ ...first, width: room }, ...others.filter((column) => kept.has(column))];
 }
 
-export const titleLine = <Row>(columns: readonly Column<Row>[], chosen: boolean): Line =>
+export const titleLine = <Row>(columns: readonly ScreenColumn<Row>[], focused: boolean): Line =>
   columns.flatMap(({ title, width, align }, at): readonly Segment[] => [
-    ...between(at),
-    cell(title, width, chosen && at === 0 ? 'chosen' : 'title', align ?? 'left'),
+    ...separator(at),
+    cell(title, width, focused && at === 0 ? 'chosen' : 'title', align ?? 'left'),
   ]);
 
-export const rowLine = <Row>(columns: readonly Column<Row>[], row: Row): Line =>
+export const rowLine = <Row>(columns: readonly ScreenColumn<Row>[], row: Row): Line =>
   columns.flatMap(({ width, align, show, tone }, at): readonly Segment[] => [
-    ...between(at),
+    ...separator(at),
     cell(show(row), width, tone?.(row) ?? 'plain', align ?? 'left'),
   ]);
 
-const between = (at: number): readonly Segment[] => (at === 0 ? [] : [{ text: gap, tone: 'plain' }]);
+const separator = (at: number): readonly Segment[] => (at === 0 ? [] : [{ text: columnGap, tone: 'plain' }]);
 
-const gap = '  ';
+const columnGap = '  ';

@@ -1,12 +1,12 @@
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { decompressed, readText } from '../../src/api/body.js';
+import { decompressBody, readText } from '../../src/api/body.js';
 
 function textOf(bytes: Uint8Array): Promise<string> {
   const body = Readable.from([bytes]);
   const headers = { 'content-encoding': 'gzip', 'content-length': String(bytes.length) };
-  return readText(decompressed({ status: 200, headers, body }));
+  return readText(decompressBody({ status: 200, headers, body }));
 }
 
 const first = gzipSync('{"a":');

@@ -138,8 +138,8 @@ describe('faults', () => {
       setTimeout(() => response.end(request.method === 'GET' ? '}' : ''), 200);
     });
     const management = api({ url: `http://127.0.0.1:${port}` });
-    expect(await management.request('GET', path`overview`, { patience: 100 })).toEqual({});
-    expect(await management.request('PUT', path`overview`, { patience: 100 })).toBeUndefined();
+    expect(await management.request('GET', path`overview`, { failoverTimeout: 100 })).toEqual({});
+    expect(await management.request('PUT', path`overview`, { failoverTimeout: 100 })).toBeUndefined();
   });
 
   test('the caller gives up: its own error, or Interrupted', async () => {

@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import { describe, expect, test } from 'vitest';
-import { begunOrNone, itemsOf } from '../../src/api/items.js';
-import { listItems } from '../../src/api/list-items.js';
+import { prefetchOrEmpty, streamItems } from '../../src/api/items.js';
+import { streamJsonArray } from '../../src/api/list-items.js';
 import { path } from '../../src/api/management-api.js';
 import { NotFound, Unavailable } from '../../src/errors.js';
-import { begun, collected } from '../../src/items.js';
+import { collectItems, prefetchFirstBatch } from '../../src/items.js';
 import { api, json, serve } from './servers.js';
 
 const faults = {
@@ -17,7 +17,7 @@ async function* inPieces(text: string, size: number) {
   for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
 }
 
-const itemsIn = (text: string, size: number) => collected(listItems(inPieces(text, size), faults));
+const itemsIn = (text: string, size: number) => collectItems(streamJsonArray(inPieces(text, size), faults));
 
 describe('listItems', () => {
   const items = [
@@ -67,7 +67,7 @@ describe('listItems', () => {
       seen.push('more');
       yield Buffer.from(':3}]');
     }
-    for await (const some of listItems(chunks(), faults)) seen.push(some);
+    for await (const some of streamJsonArray(chunks(), faults)) seen.push(some);
     expect(seen).toEqual([[{ n: 1 }, { n: 2 }], 'more', [{ n: 3 }]]);
   });
 });
@@ -84,7 +84,7 @@ describe('items', () => {
     const management = api({ url: `http://127.0.0.1:${port}` });
     const start = process.memoryUsage().rss;
     let [count, most] = [0, 0];
-    for await (const items of itemsOf(management, path`queues`)) {
+    for await (const items of streamItems(management, path`queues`)) {
       count += items.length;
       most = Math.max(most, process.memoryUsage().rss - start);
     }
@@ -99,15 +99,18 @@ describe('items', () => {
         : json(response, { error: 'Object Not Found', reason: 'Not Found' }, 404),
     );
     const management = api({ url: `http://127.0.0.1:${port}` });
-    await expect(begun(itemsOf(management, path`queues/none`))).rejects.toBeInstanceOf(NotFound);
-    expect(await collected(await begunOrNone(management, itemsOf(management, path`queues/none`)))).toEqual([]);
+    await expect(prefetchFirstBatch(streamItems(management, path`queues/none`))).rejects.toBeInstanceOf(NotFound);
+    expect(await collectItems(await prefetchOrEmpty(management, streamItems(management, path`queues/none`)))).toEqual(
+      [],
+    );
   });
 
   test('a body that ends too early is an error after the rows that came', async () => {
     const { port } = await serve((_request, response) => response.end('[{"name":"a"},{"name":"b"},{"na'));
     const seen: unknown[] = [];
     const reading = (async () => {
-      for await (const items of itemsOf(api({ url: `http://127.0.0.1:${port}` }), path`queues`)) seen.push(...items);
+      for await (const items of streamItems(api({ url: `http://127.0.0.1:${port}` }), path`queues`))
+        seen.push(...items);
     })();
     await expect(reading).rejects.toBeInstanceOf(Unavailable);
     expect(seen).toEqual([{ name: 'a' }, { name: 'b' }]);

@@ -2,7 +2,7 @@ import type { ServerResponse } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { path } from '../../src/api/management-api.js';
-import { connectionsAtOnce } from '../../src/api/transport.js';
+import { maxConnections } from '../../src/api/transport.js';
 import { Interrupted } from '../../src/errors.js';
 import { api, failure, serve, serveRaw } from './servers.js';
 import { Tunnel } from './tunnel.js';
@@ -49,8 +49,8 @@ async function oneTooMany() {
   });
   const tunnel = new Tunnel(port);
   const management = api({ url: 'http://mq1:15672', connect: tunnel.connect });
-  const busy = Array.from({ length: connectionsAtOnce }, () => management.request('GET', path`overview`));
-  await expect.poll(() => held.length).toBe(connectionsAtOnce);
+  const busy = Array.from({ length: maxConnections }, () => management.request('GET', path`overview`));
+  await expect.poll(() => held.length).toBe(maxConnections);
   const stop = new AbortController();
   const waiting = failure(management.request('GET', path`users`, { signal: stop.signal }));
   await sleep(20);
@@ -75,7 +75,7 @@ test('what waits for its turn when all is closed needs no line', async () => {
   await management.close();
   for (const error of [...failures, waiting]) expect(await error).toBeInstanceOf(Interrupted);
   await sleep(20);
-  expect(tunnel.opened).toHaveLength(connectionsAtOnce);
+  expect(tunnel.opened).toHaveLength(maxConnections);
 });
 
 test('a line whose request is given up while it is made is the next one’s', async () => {
@@ -112,13 +112,13 @@ test('waiting requests go on after failed connections, and close ends them', asy
   const tunnel = new Tunnel(port);
   let attempts = 0;
   const connect: Tunnel['connect'] = async (host, at) => {
-    if (++attempts > connectionsAtOnce) return tunnel.connect(host, at);
+    if (++attempts > maxConnections) return tunnel.connect(host, at);
     await sleep(50);
     throw new Error('refused');
   };
   const management = api({ url: 'http://mq1:15672', connect });
   const failures = Array.from({ length: 30 }, () => failure(management.request('GET', path`overview`)));
-  await expect.poll(() => asked, { timeout: 10_000 }).toBe(connectionsAtOnce);
+  await expect.poll(() => asked, { timeout: 10_000 }).toBe(maxConnections);
   await management.close();
   await Promise.all(failures);
   await expect.poll(() => sockets.size).toBe(0);

@@ -14,7 +14,7 @@ import { listQueues } from '../../src/api/queues.js';
 import * as users from '../../src/api/users.js';
 import * as vhosts from '../../src/api/vhosts.js';
 import { NotFound, TimedOut } from '../../src/errors.js';
-import { collected } from '../../src/items.js';
+import { collectItems } from '../../src/items.js';
 import { itemsByRequest } from '../items-by-request.js';
 
 type Seen = [method: string, path: string, options?: RequestOptions | undefined];
@@ -52,7 +52,7 @@ const lists: readonly [string, (api: ManagementApi) => Promise<unknown>, ...Seen
   ['listFeatureFlags', listFeatureFlags, 'GET', 'feature-flags'],
   [
     'consumerItems',
-    (api) => collected(consumerItems(api, 'v', ['queue.name'])),
+    (api) => collectItems(consumerItems(api, 'v', ['queue.name'])),
     'GET',
     'consumers/v',
     { query: { columns: 'queue.name' } },

@@ -47,8 +47,8 @@ describe('the tunnel', () => {
       return tunnel.connect(host, at);
     };
     const management = api({ url: 'http://mq1:15672', connect });
-    expect(await management.request('GET', path`overview`, { patience: 80 })).toEqual({});
-    const silent = failure(management.request('GET', path`users`, { patience: 80 }));
+    expect(await management.request('GET', path`overview`, { failoverTimeout: 80 })).toEqual({});
+    const silent = failure(management.request('GET', path`users`, { failoverTimeout: 80 }));
     expect(await silent).toMatchObject({ why: 'timeout', reached: true });
   });
 

@@ -4,7 +4,7 @@ import { ApiRefused } from '../../src/api/errors.js';
 import type { HealthFinding } from '../../src/checks/finding.js';
 import type { Thresholds } from '../../src/checks/thresholds.js';
 import type { Cluster, Node } from '../../src/cluster/cluster.js';
-import { thresholdNames, thresholdOf } from '../../src/config/health-thresholds.js';
+import { resolveThreshold, thresholdNames } from '../../src/config/health-thresholds.js';
 import { CheckFailed, type CliError, NotFound } from '../../src/errors.js';
 import type { HealthReport } from '../../src/health/report.js';
 import { type HealthOptions, takeHealth } from '../../src/health/take-health.js';
@@ -100,7 +100,7 @@ export function clusterOf(nodes: readonly Node[], members: readonly string[]): C
 }
 
 export const usualLimits = Object.fromEntries(
-  thresholdNames.map((name) => [name, thresholdOf(name, undefined)]),
+  thresholdNames.map((name) => [name, resolveThreshold(name, undefined)]),
 ) as Thresholds;
 
 /** The report about a cluster of three. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { thresholdOf } from '../../src/config/health-thresholds.js';
+import { resolveThreshold } from '../../src/config/health-thresholds.js';
 import { failed, findingLines, healthOf, notFound, three, usualLimits } from './clusters.js';
 
 test('an alarm, told once though all nodes know it, and not measured as well', async () => {
@@ -50,11 +50,11 @@ test.each([
 });
 
 test('thresholds of the user', async () => {
-  const limits = { ...usualLimits, memory: thresholdOf('memory', [10]) };
+  const limits = { ...usualLimits, memory: resolveThreshold('memory', [10]) };
   expect(findingLines(await healthOf([{ row: { mem_used: 20, mem_limit: 100 } }], { limits }))).toEqual([
     'warning memory rabbit@mq1: uses 20 % of its memory limit (more than 10 %)',
   ]);
-  const off = { ...usualLimits, memory: thresholdOf('memory', []) };
+  const off = { ...usualLimits, memory: resolveThreshold('memory', []) };
   expect(findingLines(await healthOf([{ row: { mem_used: 99, mem_limit: 100 } }], { limits: off }))).toEqual([]);
 });
 

@@ -2,15 +2,15 @@ import { expect, it } from 'vitest';
 import { commands } from '../surface/snapshot.js';
 import { broker } from './broker.js';
 import { commandLinesIn } from './example-words.js';
-import { ownTool } from './own-tool.js';
+import { nodeTool } from './own-tool.js';
 import { run } from './world.js';
 
 // What a user may do over HTTP is tried for each tag by test/hosts/every-tag.test.ts; of these no tag is ever asked.
-it.each(commands.filter(({ definition }) => definition.byOwnTool === true))(
+it.each(commands.filter(({ definition }) => definition.nodeToolOnly === true))(
   '$name: with --api-only the way out is told, whoever asks: nothing is asked over HTTP',
   async ({ name, definition }) => {
     const node = await broker();
-    const tool = ownTool(node.url);
+    const tool = nodeTool(node.url);
     const example = definition.examples.find((line) => line.includes(name)) ?? '';
     const words = (commandLinesIn(example)[0] ?? []).map((word) => word.replace(/rabbit@\w+/, 'rabbit@mq1'));
     const { code, stderr } = await run(['--config', tool.config, '--api-only', ...words], { input: '{}' });

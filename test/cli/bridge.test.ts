@@ -1,13 +1,13 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { commandLine } from '../../src/cli/bridge.js';
+import { splitCommandLine } from '../../src/cli/bridge.js';
 import { parseInput } from '../../src/cli/parse.js';
 import { programArgv } from '../program.js';
 import { broker } from './broker.js';
 import { run, table } from './world.js';
 
 async function parse(words: string | readonly string[]) {
-  const { name = '', argv } = commandLine(typeof words === 'string' ? words.split(' ') : words, table);
+  const { name = '', argv } = splitCommandLine(typeof words === 'string' ? words.split(' ') : words, table);
   return { name, ...(await parseInput(await table.load(name), name, argv)) };
 }
 

@@ -2,8 +2,8 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { calledAs } from '../../src/cli/called-as.js';
-import { commandsOfTool, toolsWith } from '../../src/cli/tool-commands.js';
+import { invokedTool } from '../../src/cli/called-as.js';
+import { commandsOfTool, toolsWithCommand } from '../../src/cli/tool-commands.js';
 import type { Tool } from '../../src/cli/tools.js';
 import { tools } from '../../src/cli/tools.js';
 import { inventory } from '../surface/inventory.js';
@@ -89,9 +89,9 @@ describe('called by the name of a tool', () => {
     const load = async (name: Tool) => (await commandsOfTool(name, table).load('grow')).tool;
     expect(await load('rabbitmq-queues')).toBe('rabbitmq-queues');
     expect(await load('rabbitmq-streams')).toBe('rabbitmq-streams');
-    expect(toolsWith({ name: 'grow', summary: '', section: '', tool: 'rabbitmq-queues', valueOptions: [] })).toEqual([
-      'rabbitmq-queues',
-    ]);
+    expect(
+      toolsWithCommand({ name: 'grow', summary: '', section: '', tool: 'rabbitmq-queues', valueOptions: [] }),
+    ).toEqual(['rabbitmq-queues']);
   });
 
   it.each<readonly [string, object, string | undefined]>([
@@ -108,6 +108,6 @@ describe('called by the name of a tool', () => {
     ['rabbitctl', { argv: ['/usr/bin/node', '/usr/local/bin/rabbitctl'], argv0: 'node', versions: {} }, undefined],
     ['another name', { argv: ['/usr/bin/node', '/x/rabbitmqctl2'], argv0: 'node', versions: {} }, undefined],
   ])('%s', (_, run, expected) => {
-    expect(calledAs(run as never)).toBe(expected);
+    expect(invokedTool(run as never)).toBe(expected);
   });
 });

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { commandLine } from '../../src/cli/bridge.js';
+import { splitCommandLine } from '../../src/cli/bridge.js';
 import { table } from './world.js';
 
 const rows: readonly (readonly [string, string | undefined, string])[] = [
@@ -37,29 +37,32 @@ const rows: readonly (readonly [string, string | undefined, string])[] = [
 ];
 
 it.each(rows)('%j: %j, and %j', (typed, name, left) => {
-  expect(commandLine(words(typed), table)).toMatchObject({ name, argv: words(left) });
+  expect(splitCommandLine(words(typed), table)).toMatchObject({ name, argv: words(left) });
 });
 
 it('an empty word is a word: no command is called that', () => {
-  expect(commandLine(['', 'list_queues'], table)).toMatchObject({ name: '', argv: ['list_queues'] });
-  expect(commandLine(['-p', '', 'list_queues', ''], table)).toMatchObject({
+  expect(splitCommandLine(['', 'list_queues'], table)).toMatchObject({ name: '', argv: ['list_queues'] });
+  expect(splitCommandLine(['-p', '', 'list_queues', ''], table)).toMatchObject({
     name: 'list_queues',
     argv: ['-p', '', ''],
   });
 });
 
 it('a lone - is a word', () => {
-  expect(commandLine(['export_definitions', '-'], table)).toMatchObject({ name: 'export_definitions', argv: ['-'] });
+  expect(splitCommandLine(['export_definitions', '-'], table)).toMatchObject({
+    name: 'export_definitions',
+    argv: ['-'],
+  });
 });
 
 const words = (line: string): readonly string[] => (line === '' ? [] : line.split(' '));
 
 it('a command of two words is found behind and between options; one word alone is none', () => {
   const words = { ...table, names: [...table.names, 'plugins list'] };
-  expect(commandLine(['-q', 'plugins', '-n', 'rabbit@mq1', 'list', '-m'], words)).toMatchObject({
+  expect(splitCommandLine(['-q', 'plugins', '-n', 'rabbit@mq1', 'list', '-m'], words)).toMatchObject({
     name: 'plugins list',
     argv: ['-q', '-n', 'rabbit@mq1', '-m'],
   });
-  expect(commandLine(['plugins', 'frobnicate'], words)).toMatchObject({ name: 'plugins', argv: ['frobnicate'] });
-  expect(commandLine(['plugins'], words)).toMatchObject({ name: 'plugins', argv: [] });
+  expect(splitCommandLine(['plugins', 'frobnicate'], words)).toMatchObject({ name: 'plugins', argv: ['frobnicate'] });
+  expect(splitCommandLine(['plugins'], words)).toMatchObject({ name: 'plugins', argv: [] });
 });

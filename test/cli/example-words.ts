@@ -1,8 +1,8 @@
-import { bashLine } from '../../src/cli/completion/shell-words.js';
+import { splitBashLine } from '../../src/cli/completion/shell-words.js';
 
 /** The words of each `rabbitctl` in a line of a shell: behind pipes, in `<(…)` and `"$(…)"`, before `>`. */
 export function commandLinesIn(example: string): readonly (readonly string[])[] {
-  const { words } = bashLine(`${example.replace(/"\$(\(.*\))"/, '<$1')} `);
+  const { words } = splitBashLine(`${example.replace(/"\$(\(.*\))"/, '<$1')} `);
   const starts = words.flatMap((word, index) => (/^(<\()?rabbitctl$/.test(word) ? [index] : []));
   return starts.map((start) => {
     const rest = words.slice(start + 1);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { commandLine } from '../../src/cli/bridge.js';
+import { splitCommandLine } from '../../src/cli/bridge.js';
 import { parseInput } from '../../src/cli/parse.js';
 import { instanceOf } from '../commands/fakes.js';
 import { commands, table } from '../surface/snapshot.js';
@@ -11,7 +11,7 @@ describe.each(commands)('$name', ({ definition }) => {
     const lines = commandLinesIn(example.replace('"$ENCRYPTED"', `'{encrypted,<<"rZ8y">>}'`));
     expect(lines.length).toBeGreaterThan(0);
     for (const words of lines) {
-      const line = commandLine(words, table);
+      const line = splitCommandLine(words, table);
       expect(table.names).toContain(line.name);
       const found = await table.load(line.name ?? '');
       const { args, flags } = await parseInput(found, line.name ?? '', line.argv);
@@ -30,8 +30,8 @@ it('every command has an example that is about it', () => {
 });
 
 it('a command that only calls the node tool extends NodeToolCommand', () => {
-  const onlyCalls = /^async run\(\) \{\s*return this\.ownTool\(\);\s*\}$/;
+  const onlyCalls = /^async run\(\) \{\s*return this\.nodeTool\(\);\s*\}$/;
   const found = commands.filter(({ definition }) => onlyCalls.test(String(definition.prototype.run)));
   expect(found.length).toBeGreaterThan(50);
-  expect(found.filter(({ definition }) => !definition.byOwnTool).map(({ name }) => name)).toEqual([]);
+  expect(found.filter(({ definition }) => !definition.nodeToolOnly).map(({ name }) => name)).toEqual([]);
 });

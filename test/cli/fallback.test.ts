@@ -4,7 +4,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { formatterNames } from '../../src/format/formatter.js';
 import { until } from '../lab/until.js';
 import { type Broker, broker, refuse } from './broker.js';
-import { type OwnTool, ownTool } from './own-tool.js';
+import { nodeTool, type OwnTool } from './own-tool.js';
 import { type Ran, run, World, type WorldOptions } from './world.js';
 
 let node: Broker;
@@ -14,7 +14,7 @@ beforeEach(async () => {
     'GET queues/%2F': [{ name: 'q', vhost: '/', type: 'classic', messages: 1 }],
     'GET users': 401,
   });
-  tool = ownTool(node.url, { stdout: 'what the tool prints\n' });
+  tool = nodeTool(node.url, { stdout: 'what the tool prints\n' });
 });
 const ask = (words: readonly string[], options?: WorldOptions): Promise<Ran> =>
   run(['--config', tool.config, ...words], options);
@@ -85,13 +85,13 @@ describe('what HTTP cannot give, the node’s own tool does', () => {
   });
 
   it('a node with a full host name is named so', async () => {
-    tool = ownTool(node.url, { node: 'rabbit@mq1.example.com' });
+    tool = nodeTool(node.url, { node: 'rabbit@mq1.example.com' });
     await ask(['stop_app']);
     expect(tool.calls()[0]?.words).toEqual(['--longnames', '--node', 'rabbit@mq1.example.com', 'stop_app']);
   });
 
   it('its exit code and its errors are ours', async () => {
-    tool = ownTool(node.url, { stderr: 'Error:\n{:bad, "thing"}\n', code: 70 });
+    tool = nodeTool(node.url, { stderr: 'Error:\n{:bad, "thing"}\n', code: 70 });
     expect(await ask(['list_queues', 'pid'])).toEqual({
       code: 70,
       stdout: '',
@@ -108,7 +108,7 @@ describe('what HTTP cannot give, the node’s own tool does', () => {
 
 it('a banner that came early, on a terminal, is not printed again by the tool', async () => {
   node = await broker({ 'GET users': (response) => void setTimeout(() => refuse(response, 401), 700) });
-  tool = ownTool(node.url, { stdout: 'what the tool prints\n' });
+  tool = nodeTool(node.url, { stdout: 'what the tool prints\n' });
   const ran = await ask(['list_users'], { terminal: true });
   expect(ran.stdout).toBe('Listing users ...\nwhat the tool prints\n');
   expect(tool.calls()).toMatchObject([{ words: ['--node', 'rabbit@mq1', 'list_users', '--quiet'] }]);
@@ -116,7 +116,7 @@ it('a banner that came early, on a terminal, is not printed again by the tool', 
 
 it('nor is that of export_definitions into a file', async () => {
   node = await broker({ 'GET definitions': (response) => void setTimeout(() => refuse(response, 401), 700) });
-  tool = ownTool(node.url, { stdout: '{}' });
+  tool = nodeTool(node.url, { stdout: '{}' });
   const file = join(dirname(tool.config), 'definitions.json');
   const ran = await ask(['export_definitions', file], { terminal: true });
   expect(ran.stdout).toBe(`Exporting definitions in JSON to a file at "${file}" ...\n`);
@@ -149,14 +149,14 @@ describe('no usable HTTP at all', () => {
       'GET vhosts/v': 404,
       'PUT vhosts/v': (response) => response.destroy(),
     });
-    tool = ownTool(node.url);
+    tool = nodeTool(node.url);
     expect((await ask(['add_vhost', 'v'])).code).toBe(69);
     expect(tool.calls()).toEqual([]);
   });
 
   it('neither way: one error that says both, with the code of the second', async () => {
     await node.stop();
-    tool = ownTool(node.url, { stderr: 'rabbitctl-cannot: tool-missing\n', code: 69 });
+    tool = nodeTool(node.url, { stderr: 'rabbitctl-cannot: tool-missing\n', code: 69 });
     const ran = await ask(['list_users']);
     expect(ran.code).toBe(69);
     expect(ran.stderr).toMatch(
@@ -168,7 +168,7 @@ describe('no usable HTTP at all', () => {
 describe('a server that fails', () => {
   it('the tool answers a read', async () => {
     node = await broker({ 'GET users': 500 });
-    tool = ownTool(node.url, { stdout: 'what the tool prints\n' });
+    tool = nodeTool(node.url, { stdout: 'what the tool prints\n' });
     expect(await ask(['list_users'])).toMatchObject({
       ...{ code: 0, stdout: 'what the tool prints\n' },
       stderr: expect.stringMatching(
@@ -191,7 +191,7 @@ describe('a server that fails', () => {
           response.end('{"name":"log","vhost":"/","type":"stream"}]');
         },
       });
-      tool = ownTool(node.url, { stdout: 'what the tool prints\n' });
+      tool = nodeTool(node.url, { stdout: 'what the tool prints\n' });
       const ran = await world.run(['--config', tool.config, 'list_queues', '-q', '--formatter', formatter]);
       expect(ran.code).toBe(69);
       expect(ran.stdout).toContain('first');
@@ -201,7 +201,7 @@ describe('a server that fails', () => {
 
   it('a change is not asked for again', async () => {
     node = await broker({ 'GET whoami': { name: 'guest' }, 'GET vhosts/v': 404, 'PUT vhosts/v': 500 });
-    tool = ownTool(node.url);
+    tool = nodeTool(node.url);
     expect((await ask(['add_vhost', 'v'])).code).toBe(69);
     expect(tool.calls()).toEqual([]);
   });
@@ -211,7 +211,7 @@ describe('a server that fails', () => {
     let file: string;
     beforeEach(async () => {
       node = await broker({ 'GET definitions': 500, 'GET cluster-name': { name: 'Köln' } });
-      tool = ownTool(node.url, {
+      tool = nodeTool(node.url, {
         stdout: `10:00:00.000 [warning] a line of the log\n${JSON.stringify(definitions)}\n`,
       });
       file = join(dirname(tool.config), 'definitions.json');
@@ -238,7 +238,7 @@ describe('a server that fails', () => {
     });
 
     it('the tool fails as well: both reasons are told', async () => {
-      tool = ownTool(node.url, { stderr: 'no such luck\n', code: 70 });
+      tool = nodeTool(node.url, { stderr: 'no such luck\n', code: 70 });
       const ran = await ask(['export_definitions', '-']);
       expect(ran).toMatchObject({ code: 69, stdout: '' });
       expect(ran.stderr).toMatch(/HTTP: .*Köln(.|\n)*Own tool of rabbit@mq1: .* code 70\n.*no such luck/);
@@ -265,7 +265,7 @@ describe('--api-only', () => {
 describe('secrets', () => {
   it('a password on stdin leaves no room for options that nobody typed', async () => {
     node = await broker({ 'GET users/alice': (response) => void setTimeout(() => refuse(response, 401), 700) });
-    tool = ownTool(node.url);
+    tool = nodeTool(node.url);
     const ran = await ask(['add_user', 'alice', 's3cret'], { terminal: true, env: { RABBITCTL_TIMEOUT: '7' } });
     expect(ran.code).toBe(0);
     expect(tool.calls()).toMatchObject([{ words: ['--node', 'rabbit@mq1', 'add_user', 'alice'], stdin: 's3cret\n' }]);

@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream';
 import { expect, test } from 'vitest';
-import type { Outside } from '../../src/cli/outside.js';
+import type { CliProcess } from '../../src/cli/outside.js';
 import { Terminal } from '../../src/cli/terminal.js';
 import { UsageError } from '../../src/errors.js';
 
@@ -15,7 +15,7 @@ function terminal(env: Record<string, string> = { TERM: 'xterm' }, isTTY = true)
   const seen = { stdout: '', stderr: '' };
   stdout.on('data', (chunk) => (seen.stdout += chunk));
   stderr.on('data', (chunk) => (seen.stderr += chunk));
-  const outside = { env, stdin, stdout, stderr, signal: new AbortController().signal } as unknown as Outside;
+  const outside = { env, stdin, stdout, stderr, signal: new AbortController().signal } as unknown as CliProcess;
   return { terminal: new Terminal(outside), stdin, stdout, seen, raw };
 }
 

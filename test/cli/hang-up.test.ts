@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { untilHungUp } from '../../src/cli/hang-up.js';
+import { abortOnHangUp } from '../../src/cli/hang-up.js';
 import { World } from './world.js';
 
 it.each([
@@ -13,7 +13,7 @@ it.each([
   const before = process.listenerCount('SIGHUP');
   try {
     writeFileSync(join(place, 'status'), `SigBlk:\t0000000000000001\nSigIgn:\t${ignored}\nSigCgt:\t0000000000000001\n`);
-    const { leave } = untilHungUp(new World().outside, join(place, 'status'));
+    const { leave } = abortOnHangUp(new World().outside, join(place, 'status'));
     expect(process.listenerCount('SIGHUP') - before).toBe(listeners);
     leave();
     expect(process.listenerCount('SIGHUP')).toBe(before);

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, realpathSync, symlinkSync, writeFil
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import { guidePlace } from '../../src/cli/guide-place.js';
+import { locateGuide } from '../../src/cli/guide-place.js';
 import { guideOf } from '../../src/cli/guides.js';
 import { RabbitHelp } from '../../src/cli/help.js';
 import { commandsOfTool } from '../../src/cli/tool-commands.js';
@@ -16,7 +16,7 @@ const onTerminal = (columns: number) => new RabbitHelp(table.config, { isTTY: tr
 const helpOf = (name: string, help = new RabbitHelp(table.config)) => {
   const found = commands.find((each) => each.name === name);
   if (found === undefined) throw new Error(`there is no ${name}`);
-  return help.ofCommand(name, found.definition);
+  return help.commandHelp(name, found.definition);
 };
 
 describe('on a terminal', () => {
@@ -30,7 +30,7 @@ describe('on a terminal', () => {
 
   it.each([30, 40, 80])('the lists of commands and options fit %i columns', (columns) => {
     const help = onTerminal(columns);
-    const lines = (help.overview(table) + help.ofGlobalOptions()).split('\n');
+    const lines = (help.overview(table) + help.globalOptionsHelp()).split('\n');
     expect(lines.filter((line) => line.length > columns)).toEqual([]);
   });
 
@@ -133,9 +133,9 @@ describe('the guide', () => {
     const program = join(place, 'bin/rabbitctl');
     const node = { argv: ['node', program], execPath: '/usr/bin/node', versions: {} } as unknown as NodeJS.Process;
     const bun = { argv: [], execPath: program, versions: { bun: '1' } } as unknown as NodeJS.Process;
-    expect(guidePlace('docs/health.md', node)).toBe(`${place}/docs/health.md`);
-    expect(guidePlace('docs/health.md', bun)).toBe(`${place}/share/doc/rabbitctl/docs/health.md`);
-    expect(guidePlace('docs/watch.md', bun)).toBe("docs/watch.md in rabbitctl's sources");
-    expect(guidePlace('https://www.rabbitmq.com/docs/cli', bun)).toBe('https://www.rabbitmq.com/docs/cli');
+    expect(locateGuide('docs/health.md', node)).toBe(`${place}/docs/health.md`);
+    expect(locateGuide('docs/health.md', bun)).toBe(`${place}/share/doc/rabbitctl/docs/health.md`);
+    expect(locateGuide('docs/watch.md', bun)).toBe("docs/watch.md in rabbitctl's sources");
+    expect(locateGuide('https://www.rabbitmq.com/docs/cli', bun)).toBe('https://www.rabbitmq.com/docs/cli');
   });
 });

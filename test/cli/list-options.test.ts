@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { listed, parseFilter, parseLimit } from '../../src/cli/list-options.js';
+import { applyListOptions, parseFilter, parseLimit } from '../../src/cli/list-options.js';
 import { UsageError } from '../../src/errors.js';
 import { nothing, type Result, type Row } from '../../src/format/result.js';
 import { Atom, Float } from '../../src/format/term.js';
@@ -15,8 +15,8 @@ const rows: readonly Row[] = [
 const list: Result = { kind: 'rows', columns: ['name', 'messages', 'state'], rows, streamed: true };
 const filter = (text: string) => parseFilter(text);
 
-async function names(options: Parameters<typeof listed>[1]): Promise<string> {
-  const result = await listed(list, options);
+async function names(options: Parameters<typeof applyListOptions>[1]): Promise<string> {
+  const result = await applyListOptions(list, options);
   if (result.kind !== 'rows' || !(Symbol.iterator in result.rows)) throw new Error('no rows');
   return [...result.rows].map(([name]) => name).join('');
 }
@@ -33,7 +33,7 @@ describe('--sort', () => {
 
   it('says which column was likely meant', async () => {
     const hint = 'Did you mean messages? Listed are name, messages, state.';
-    await expect(listed(list, { sort: '-mesages' })).rejects.toMatchObject({ exitCode: 64, hint });
+    await expect(applyListOptions(list, { sort: '-mesages' })).rejects.toMatchObject({ exitCode: 64, hint });
   });
 });
 
@@ -56,8 +56,8 @@ describe('--filter', () => {
   it.each(['messages', '>3', 'name~(', ''])('%j is none', (text) => expect(() => filter(text)).toThrow(UsageError));
 
   it('refuses a word where there are numbers, and a column that is not listed', async () => {
-    await expect(listed(list, { filter: filter('messages>many') })).rejects.toBeInstanceOf(UsageError);
-    await expect(listed(list, { filter: filter('nmae=a') })).rejects.toMatchObject({
+    await expect(applyListOptions(list, { filter: filter('messages>many') })).rejects.toBeInstanceOf(UsageError);
+    await expect(applyListOptions(list, { filter: filter('nmae=a') })).rejects.toMatchObject({
       message: '--filter: no column "nmae" is listed',
     });
   });
@@ -69,17 +69,19 @@ it('filters first, then sorts, then cuts, also rows that come some at a time', a
   async function* slowly() {
     for (const row of rows) yield [row];
   }
-  const result = await listed({ ...list, rows: slowly() } as Result, { sort: 'name', limit: 1 });
+  const result = await applyListOptions({ ...list, rows: slowly() } as Result, { sort: 'name', limit: 1 });
   expect(result).toMatchObject({ rows: [['a', 3, { name: 'running' }]], streamed: true });
 });
 
 it.each(['-1', 'some', '1.5', ''])('--limit %j is none', (word) => expect(() => parseLimit(word)).toThrow(UsageError));
 
 it('what is no list of rows has nothing to sort', async () => {
-  expect(await listed(nothing, {})).toBe(nothing);
-  await expect(listed(nothing, { limit: 1 })).rejects.toBeInstanceOf(UsageError);
+  expect(await applyListOptions(nothing, {})).toBe(nothing);
+  await expect(applyListOptions(nothing, { limit: 1 })).rejects.toBeInstanceOf(UsageError);
   const passed: Result = { kind: 'passed', start: async () => 0 };
-  await expect(listed(passed, { limit: 1 })).rejects.toThrow("cannot be applied to what the node's own tool prints");
+  await expect(applyListOptions(passed, { limit: 1 })).rejects.toThrow(
+    "cannot be applied to what the node's own tool prints",
+  );
 });
 
 describe('on a command line', () => {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { json } from '../api/servers.js';
 import { broker, refuse } from './broker.js';
-import { ownTool } from './own-tool.js';
+import { nodeTool } from './own-tool.js';
 import { run } from './world.js';
 
 it('a login that the broker never took, as of guest from afar, is not said to be lost', async () => {
@@ -11,7 +11,7 @@ it('a login that the broker never took, as of guest from afar, is not said to be
     'GET users/guest': 401,
     'DELETE users/guest': 401,
   });
-  const tool = ownTool(node.url, { stdout: 'Deleting user "guest" ...\n' });
+  const tool = nodeTool(node.url, { stdout: 'Deleting user "guest" ...\n' });
   const { code, stderr } = await run(['--config', tool.config, 'delete_user', 'guest']);
   expect(code).toBe(0);
   expect(stderr).toMatch(/^Asking the node's own rabbitmqctl: .*\n$/);

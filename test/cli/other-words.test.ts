@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { otherWords } from '../../src/cli/other-words.js';
+import { translateSynonym } from '../../src/cli/other-words.js';
 import { run, table } from './world.js';
 
 describe.each([
@@ -122,7 +122,7 @@ describe.each([
   ],
 ] as const)('%s', (_, rows) => {
   it.each(Object.entries(rows))('%s is %s here', async (typed, meant) => {
-    expect(otherWords(typed.split(' '), table.names)).toBe(meant);
+    expect(translateSynonym(typed.split(' '), table.names)).toBe(meant);
     const known = table.names.some((name) => `${meant} `.startsWith(`${name} `));
     expect({ meant, known }).toEqual({ meant, known: true });
     const ran = await run(typed.split(' '));
@@ -131,7 +131,7 @@ describe.each([
 });
 
 it.each(['frobnicate', 'frobnicate queues', ''])('%j is nobody’s word', (typed) => {
-  expect(otherWords(typed.split(' '), table.names)).toBeUndefined();
+  expect(translateSynonym(typed.split(' '), table.names)).toBeUndefined();
 });
 
 it('words of rabbitmqadmin behind -n NODE are not taken for a command of a plugin', async () => {

@@ -23,7 +23,7 @@ interface Says {
 }
 
 /** The own tools of one node: what they print, and the code they end with. */
-export function ownTool(url: string, { node = 'rabbit@mq1', ...says }: Says = {}): OwnTool {
+export function nodeTool(url: string, { node = 'rabbit@mq1', ...says }: Says = {}): OwnTool {
   const place = mkdtempSync(join(tmpdir(), 'rabbitctl-own-tool-'));
   onTestFinished(() => rmSync(place, { recursive: true, force: true }));
   for (const [name, text] of Object.entries(says)) writeFileSync(join(place, name), String(text));
@@ -46,7 +46,7 @@ ssh = { exec = ${JSON.stringify(exec)} }
 /** Two nodes of one config file with a tool each; the API of neither answers. */
 export function twoOwnTools(first: Says, second: Says) {
   const nowhere = 'http://127.0.0.1:1';
-  const [one, two] = [ownTool(nowhere, first), ownTool(nowhere, { node: 'rabbit@mq2', ...second })];
+  const [one, two] = [nodeTool(nowhere, first), nodeTool(nowhere, { node: 'rabbit@mq2', ...second })];
   const exec = (config: string) => /exec = \[.*\]/.exec(readFileSync(config, 'utf8'))?.[0];
   writeFileSync(
     one.config,

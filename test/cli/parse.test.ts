@@ -1,6 +1,17 @@
 import { describe, expect, it } from 'vitest';
-import { columnsOf, flag, integer, oneOf, option, ours, secret, text, verbatim, vhost } from '../../src/cli/input.js';
-import { type Input, parseInput } from '../../src/cli/parse.js';
+import {
+  columnsOf,
+  flag,
+  integer,
+  oneOf,
+  option,
+  rabbitctlOnly,
+  secret,
+  text,
+  verbatim,
+  vhost,
+} from '../../src/cli/input.js';
+import { type ParsedInput, parseInput } from '../../src/cli/parse.js';
 import { UsageError } from '../../src/errors.js';
 import { sampleCommand } from './sample-command.js';
 
@@ -16,11 +27,11 @@ const definition = sampleCommand({
     offline: flag('a switch'),
     'queue-type': option('a type'),
     unit: oneOf('a unit', ['gb', 'mb'], 'gb'),
-    here: ours(flag('only of rabbitctl')),
+    here: rabbitctlOnly(flag('only of rabbitctl')),
   },
 });
 
-const parse = (...words: readonly string[]): Promise<Input> => parseInput(definition, 'sample', words);
+const parse = (...words: readonly string[]): Promise<ParsedInput> => parseInput(definition, 'sample', words);
 const failure = (...words: readonly string[]): Promise<UsageError> =>
   parse(...words).then(
     () => expect.fail(`${words.join(' ')} was taken`),

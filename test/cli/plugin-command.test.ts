@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { wordsForNode } from '../../src/cli/plugin-command.js';
-import { mayBeOfPlugin } from '../../src/cli/unknown-command.js';
-import { slips } from '../../src/nearest.js';
+import { buildOnNodeArgv } from '../../src/cli/plugin-command.js';
+import { mayBePluginCommand } from '../../src/cli/unknown-command.js';
+import { editDistance } from '../../src/nearest.js';
 import { run, table } from './world.js';
 
 const asked = (line: string, env = {}) => {
   const words = line.split(' ');
-  return wordsForNode(words, words.indexOf('greet'), undefined, env)?.join(' ');
+  return buildOnNodeArgv(words, words.indexOf('greet'), undefined, env)?.join(' ');
 };
 
 describe('the words that a node is asked', () => {
@@ -36,13 +36,13 @@ describe('the words that a node is asked', () => {
 });
 
 it.each(['greet', 'list_greetings', 'auth_status', 'sharding_status', 'greeter'])('%s may be of a plugin', (name) => {
-  expect(mayBeOfPlugin(name, [], table)).toBe(true);
+  expect(mayBePluginCommand(name, [], table)).toBe(true);
 });
 
 it.each(['list_qeues', 'lst_quues', 'rest', 'top', 'join', 'enable', 'stop-app', 'listqueues', 'Greet', 'plugins'])(
   '%s is taken for a slip, or none of a tool',
   (name) => {
-    expect(mayBeOfPlugin(name, [], table)).toBe(false);
+    expect(mayBePluginCommand(name, [], table)).toBe(false);
   },
 );
 
@@ -53,8 +53,8 @@ it.each([
   ['', 'ab', 2],
   ['same', 'same', 0],
 ])('%j is %j with slips: %i… counted', (one, other, count) => {
-  expect(slips(one, other)).toBe(count);
-  expect(slips(other, one)).toBe(count);
+  expect(editDistance(one, other)).toBe(count);
+  expect(editDistance(other, one)).toBe(count);
 });
 
 describe('what is said of one that nobody was asked for', () => {

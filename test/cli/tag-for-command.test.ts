@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { LoginRefused, TagNeeded } from '../../src/api/errors.js';
 import type { CommandClass } from '../../src/cli/base-command.js';
-import { tagForCommand } from '../../src/cli/tag-for-command.js';
+import { withRequiredTag } from '../../src/cli/tag-for-command.js';
 
 const queues = { section: 'queues' } as unknown as CommandClass;
 const wholeCluster = { section: 'whole_cluster' } as unknown as CommandClass;
@@ -21,11 +21,11 @@ it.each([
   // A version may want more than others do.
   ['cluster_status', queues, 'administrator', 'ops', 'administrator\n'],
 ])('%s: who lacks a tag is told of the one that all of it needs', async (name, definition, tag, username, hint) => {
-  const told = await tagForCommand(refused(tag, username), name, definition);
+  const told = await withRequiredTag(refused(tag, username), name, definition);
   expect(told).toMatchObject({ message: 'not so', exitCode: 77, hint: expect.stringContaining(`the tag ${hint}`) });
 });
 
 it('a login that is refused stays what it is', async () => {
   const error = new LoginRefused('no', { credentialsGiven: true, hint: 'the password is wrong' });
-  expect(await tagForCommand(error, 'rolling-restart', wholeCluster)).toBe(error);
+  expect(await withRequiredTag(error, 'rolling-restart', wholeCluster)).toBe(error);
 });

@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { unlessDown } from '../../src/cli/unless-down.js';
-import type { Passed, Sink } from '../../src/format/result.js';
+import { throwIfNodeDown } from '../../src/cli/unless-down.js';
+import type { PassThroughResult, Sink } from '../../src/format/result.js';
 
-const passed = (start: (sink: Sink) => Promise<number>): Passed => ({ kind: 'passed', start });
+const passed = (start: (sink: Sink) => Promise<number>): PassThroughResult => ({ kind: 'passed', start });
 
 /** What a slow reader gets, in its order. */
-async function seen(tool: Passed): Promise<{ readonly code: number; readonly text: string }> {
+async function seen(tool: PassThroughResult): Promise<{ readonly code: number; readonly text: string }> {
   let text = '';
   let taking: Promise<void> = Promise.resolve();
   const sink: Sink = (_stream, chunk) => {
@@ -16,7 +16,7 @@ async function seen(tool: Passed): Promise<{ readonly code: number; readonly tex
     });
     return taking;
   };
-  return { code: await unlessDown(tool, 'rabbit@mq1', true).start(sink), text };
+  return { code: await throwIfNodeDown(tool, 'rabbit@mq1', true).start(sink), text };
 }
 
 it('what was held comes out in its order, and nothing overtakes it', async () => {

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { broker } from './broker.js';
-import { ownTool, twoOwnTools } from './own-tool.js';
+import { nodeTool, twoOwnTools } from './own-tool.js';
 import { run } from './world.js';
 
 const overview = { node: 'rabbit@mq1', rabbitmq_version: '4.0.5', erlang_version: '27.1' };
@@ -9,7 +9,7 @@ const nodes = [{ name: 'rabbit@mq1', running: true }];
 
 async function lab(stdout = 'said\n') {
   const node = await broker({ 'GET overview': overview, 'GET nodes': nodes });
-  return ownTool(node.url, { stdout });
+  return nodeTool(node.url, { stdout });
 }
 
 describe('on-node', () => {
@@ -61,7 +61,7 @@ describe('which node', () => {
 describe('--all-nodes', () => {
   it('members are named by the own tool where guest, which nobody gave, may not log in', async () => {
     const node = await broker({ 'GET overview': 401, 'GET nodes': 401 });
-    const tool = ownTool(node.url, { stdout: '{"running_nodes":["rabbit@mq1"]}' });
+    const tool = nodeTool(node.url, { stdout: '{"running_nodes":["rabbit@mq1"]}' });
     const { code, stdout } = await run(['--config', tool.config, 'on-node', '--all-nodes', '--', 'rabbitmqctl', 'x']);
     expect({ code, stdout }).toEqual({ code: 0, stdout: 'rabbit@mq1: {"running_nodes":["rabbit@mq1"]}\n' });
   });

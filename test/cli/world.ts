@@ -1,10 +1,10 @@
 import { PassThrough } from 'node:stream';
 import { main } from '../../src/cli/main.js';
-import type { Outside } from '../../src/cli/outside.js';
-import { tableOf } from '../../src/cli/table-of-commands.js';
+import type { CliProcess } from '../../src/cli/outside.js';
+import { createCommandTable } from '../../src/cli/table-of-commands.js';
 import { sourceConfig } from '../sources.js';
 
-export const table = tableOf(await sourceConfig());
+export const table = createCommandTable(await sourceConfig());
 
 export interface WorldOptions {
   readonly env?: Readonly<Record<string, string>>;
@@ -18,7 +18,7 @@ export interface WorldOptions {
 
 /** A process of its own for the pipeline: streams, environment, Ctrl-C. */
 export class World {
-  readonly outside: Outside;
+  readonly outside: CliProcess;
   readonly stdin: PassThrough & { isTTY?: boolean } = new PassThrough();
   readonly #interruption = new AbortController();
   readonly #streams = { stdout: new PassThrough(), stderr: new PassThrough() };

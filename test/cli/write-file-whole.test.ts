@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, expect, test, vi } from 'vitest';
-import { writeFileWhole } from '../../src/cli/write-file-whole.js';
+import { writeFileAtomically } from '../../src/cli/write-file-whole.js';
 
 /** A disk that takes its time to make a file. */
 vi.mock('node:fs', async (original) => {
@@ -23,7 +23,7 @@ afterAll(() => rmSync(place, { recursive: true }));
 
 test('what breaks off before the file is there leaves none behind', async () => {
   const chunks = Readable.from([new Uint8Array(1)]).map(() => Promise.reject(new Error('cut short')));
-  await expect(writeFileWhole(join(place, 'backup.json'), chunks)).rejects.toThrow('cut short');
+  await expect(writeFileAtomically(join(place, 'backup.json'), chunks)).rejects.toThrow('cut short');
   await new Promise((resolve) => setTimeout(resolve, 300));
   expect(readdirSync(place)).toEqual([]);
 });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ApiRefused } from '../../src/api/errors.js';
 import { type ManagementApi, path } from '../../src/api/management-api.js';
-import { awaitCheck } from '../../src/cluster/await-check.js';
+import { pollHealthCheck } from '../../src/cluster/await-check.js';
 import { NotFound } from '../../src/errors.js';
 
 const check = path`health/checks/node-is-quorum-critical`;
@@ -21,7 +21,7 @@ function answering(...answers: readonly (object | Error)[]): ManagementApi {
 }
 
 const wait = (api: ManagementApi, seconds: number) =>
-  awaitCheck(api, { check, seconds, signal: new AbortController().signal, lacks: 'check of quorums' });
+  pollHealthCheck(api, { check, seconds, signal: new AbortController().signal, lacks: 'check of quorums' });
 
 test('a check that fails is asked again until it is well', async () => {
   expect(await wait(answering(failed(), { status: 'ok' }), 5)).toMatchObject({ ok: true });

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { compareVersions, type Feature, features, has } from '../../src/cluster/capabilities.js';
+import { compareVersions, type Feature, features, hasFeature } from '../../src/cluster/capabilities.js';
 
 const src = new URL('../../src/', import.meta.url);
 
@@ -10,12 +10,12 @@ describe('capabilities', () => {
     ['ram_nodes', ['3.8.9', '4.0.5', '4.2.9'], ['4.3.0', '4.3.0-rc.1', '5.0.0']],
     ['cluster_status_cpu_cores', ['3.10.18', '3.11.9', '3.13.7', '4.0.5'], ['3.10.8', '3.11.0', '3.11.8']],
   ] satisfies [Feature, string[], string[]][])('%s', (feature, yes, no) => {
-    expect(yes.filter((version) => !has(version, feature))).toEqual([]);
-    expect(no.filter((version) => has(version, feature))).toEqual([]);
+    expect(yes.filter((version) => !hasFeature(version, feature))).toEqual([]);
+    expect(no.filter((version) => hasFeature(version, feature))).toEqual([]);
   });
 
   it('take a version that cannot be read for a new one', () => {
-    expect([has('', 'pre_hashed_password'), has('unknown', 'ram_nodes')]).toEqual([true, false]);
+    expect([hasFeature('', 'pre_hashed_password'), hasFeature('unknown', 'ram_nodes')]).toEqual([true, false]);
   });
 
   it('compare versions by number', () => {

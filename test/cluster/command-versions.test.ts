@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { hasCommand, lifeOf } from '../../src/cluster/command-versions.js';
+import { describeVersionRange, hasCommand } from '../../src/cluster/command-versions.js';
 import { inventory } from '../surface/inventory.js';
 
 const releases = { '3.8': '3.8.9', '3.10': '3.10.8', '4.0': '4.0.5', '4.3': '4.3.6' };
@@ -15,17 +15,17 @@ it.each(Object.entries(releases))('the commands of %s are those of the inventory
 });
 
 it('says since when and how long there is a command', () => {
-  expect([lifeOf('schema_info'), lifeOf('peek'), lifeOf('set_stream_retention_policy'), lifeOf('status')]).toEqual([
-    'up to 4.2.9',
-    'from 3.8.10 on',
-    'from 3.9.0 to 4.0.9',
-    undefined,
-  ]);
+  expect([
+    describeVersionRange('schema_info'),
+    describeVersionRange('peek'),
+    describeVersionRange('set_stream_retention_policy'),
+    describeVersionRange('status'),
+  ]).toEqual(['up to 4.2.9', 'from 3.8.10 on', 'from 3.9.0 to 4.0.9', undefined]);
 });
 
 it('knows that what an older series was given, too, came to the newer one later', () => {
   const name = 'queues transfer_leadership';
-  expect(lifeOf(name)).toBe('from 4.2.9 on, but not from 4.3.0 to 4.3.2');
+  expect(describeVersionRange(name)).toBe('from 4.2.9 on, but not from 4.3.0 to 4.3.2');
   const versions = ['4.2.8', '4.2.9', '4.3.0', '4.3.2', '4.3.3'];
   expect(versions.filter((version) => hasCommand(version, name))).toEqual(['4.2.9', '4.3.3']);
 });

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { openApi } from '../../src/api/client.js';
 import { ApiUnavailable } from '../../src/api/errors.js';
 import { type ManagementApi, path, type RequestOptions } from '../../src/api/management-api.js';
-import { type Candidate, FailoverApi } from '../../src/cluster/failover-api.js';
+import { FailoverApi, type FailoverCandidate } from '../../src/cluster/failover-api.js';
 import { NoNodeAnswers } from '../../src/cluster/no-node-answers.js';
 import { CheckFailed, DataError, NotFound, NotPermitted, TimedOut, type Unavailable } from '../../src/errors.js';
 import { json, serve } from '../api/servers.js';
@@ -102,7 +102,7 @@ describe('whichever node answers', () => {
     const { api, limits } = cluster({ a: refused(), b: refused(), c: 'C' }, undefined, undefined, 8_000);
     await api.request('GET', path`queues`);
     await api.request('GET', path`queues`, { deadline: 100 });
-    const rounded = limits.map(({ deadline, patience }) =>
+    const rounded = limits.map(({ deadline, failoverTimeout: patience }) =>
       [deadline, patience].map((ms) => ms && Math.ceil(ms / 10) * 10),
     );
     expect(rounded.slice(0, 3)).toEqual([
@@ -208,7 +208,7 @@ function cluster(answers: Answers, named = Object.keys(answers), failsLater?: Un
     if (given instanceof Error) throw given;
     return given ?? '';
   };
-  const candidate = (name: string): Candidate => ({
+  const candidate = (name: string): FailoverCandidate => ({
     name,
     api: {
       url: `http://${name}:15672`,

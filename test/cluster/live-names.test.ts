@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { liveNames } from '../../src/cluster/live-names.js';
-import { configFrom } from '../../src/config/config-text.js';
+import { parseConfig } from '../../src/config/config-text.js';
 import { resolveSettings } from '../../src/config/settings.js';
 import { serve } from '../api/servers.js';
 
@@ -13,7 +13,7 @@ it.each([
 ])('a cluster that hangs is asked again later %s', async (_, cache, expected) => {
   const { port } = await serve(() => {});
   const env = { XDG_CACHE_HOME: cache };
-  const { config } = await configFrom('', 'c.toml');
+  const { config } = await parseConfig('', 'c.toml');
   const machine = { hostname: 'lap', user: 'ops' };
   const settings = resolveSettings({ flags: { url: `http://127.0.0.1:${port}` }, env, config, machine });
   let later = 0;

@@ -2,8 +2,8 @@ import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { afterEach } from 'vitest';
 import type { Cluster } from '../../src/cluster/cluster.js';
-import { openCluster, type Surroundings } from '../../src/cluster/open.js';
-import { configFrom } from '../../src/config/config-text.js';
+import { openCluster, type ProcessContext } from '../../src/cluster/open.js';
+import { parseConfig } from '../../src/config/config-text.js';
 import { resolveSettings, type SettingsFlags } from '../../src/config/settings.js';
 import type { Host } from '../../src/ssh/host.js';
 import { type BrokerFacts, type FakeBroker, fakeBroker } from './fake-broker.js';
@@ -32,7 +32,7 @@ export async function broke(facts: BrokerFacts): Promise<FakeBroker> {
 }
 
 /** An API at which nothing listens. */
-export const refusing: Surroundings['openApi'] = ({ url }) => ({
+export const refusing: ProcessContext['openApi'] = ({ url }) => ({
   url,
   request: async () => {
     const { ApiUnavailable } = await import('../../src/api/errors.js');
@@ -54,13 +54,13 @@ export async function open(
   flags: SettingsFlags,
   file = '',
   tools: Readonly<Record<string, unknown>> = {},
-  openApi?: Surroundings['openApi'],
-  askSecret?: Surroundings['askSecret'],
+  openApi?: ProcessContext['openApi'],
+  askSecret?: ProcessContext['askSecret'],
 ) {
   const said: string[] = [];
   const ran: string[] = [];
   const connected: string[] = [];
-  const { config } = await configFrom(file, 'c.toml');
+  const { config } = await parseConfig(file, 'c.toml');
   const settings = resolveSettings({ flags, env: {}, config, machine: { hostname: 'lap', user: 'me' } });
   const host: Host = {
     name: 'a fake',

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { policiesThatMatch } from '../../src/cluster/policies-that-match.js';
-import { countsFor } from '../../src/cluster/policy-keys.js';
+import { supportsPolicyKeys } from '../../src/cluster/policy-keys.js';
 import { NotOverHttp } from '../../src/errors.js';
 
 const policy = (name: string, given: object = {}) => ({
@@ -52,6 +52,6 @@ describe('keys that another version takes', () => {
     ['stream', 'max-length', '4.3.6', false],
     ['stream', 'max-length-bytes', '4.3.6', true],
   ] as const)('%s, %s, %s: %s', (type, key, rabbitmq, counts) => {
-    expect(countsFor(type, [key], rabbitmq)).toBe(counts);
+    expect(supportsPolicyKeys(type, [key], rabbitmq)).toBe(counts);
   });
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseJson } from '../../src/api/json.js';
-import { toldByHttp } from '../../src/cluster/told-by-http.js';
+import { isExactOverHttp } from '../../src/cluster/told-by-http.js';
 import type { Properties } from '../../src/format/term.js';
 
 test.each([
@@ -13,10 +13,10 @@ test.each([
   [false, '{"x":[{"y":1.0e3}]}'],
 ])('%s of %s', (told, text) => {
   const { arguments: fields } = parseJson(`{"arguments":${text}}`) as { readonly arguments: Properties };
-  expect(toldByHttp(fields, false)).toBe(told);
+  expect(isExactOverHttp(fields, false)).toBe(told);
 });
 
 test('several keys are told only where the real tool sorts them', () => {
-  expect(toldByHttp({ a: 1, b: 2 }, true)).toBe(true);
-  expect(toldByHttp({ a: 1, b: 2 }, false)).toBe(false);
+  expect(isExactOverHttp({ a: 1, b: 2 }, true)).toBe(true);
+  expect(isExactOverHttp({ a: 1, b: 2 }, false)).toBe(false);
 });

@@ -109,7 +109,7 @@ it('restart_vhost: starts it where it does not run, and says so', async () => {
 });
 
 it('trace_off: a virtual host that is not there is no failure, as in the real tool', async () => {
-  const { result } = await runCommand(traceOff, { flags: { vhost: 'v' }, face: 'json' });
+  const { result } = await runCommand(traceOff, { flags: { vhost: 'v' }, outputFormat: 'json' });
   expect(result).toMatchObject({ value: { node: 'rabbit@mq1', result: 'ok', value: 'Trace disabled for vhost v' } });
 });
 

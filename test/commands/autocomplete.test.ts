@@ -3,7 +3,7 @@ import autocomplete from '../../src/commands/autocomplete.js';
 import { run } from '../cli/world.js';
 
 it('is about no node', () => {
-  expect(autocomplete.about).toBeUndefined();
+  expect(autocomplete.target).toBeUndefined();
 });
 
 it.each([

@@ -35,7 +35,7 @@ it('where HTTP does not tell the protocols the node’s own tool does', async ()
 });
 
 it('an address is text over HTTP, which JSON and Erlang do not print', async () => {
-  const json = { face: 'json', flags: { formatter: 'json' } };
+  const json = { outputFormat: 'json', flags: { formatter: 'json' } };
   expect((await connections(['peer_host'], json)).error).toBeInstanceOf(NotOverHttp);
   const { result, notes } = await connections(['peer_host'], { ...json, apiOnly: true });
   expect(rowsOf(result)).toEqual([['10.0.0.1']]);

@@ -39,7 +39,7 @@ const api: ManagementApi = {
 };
 
 describe.each(formatterNames)('%s', (formatter) => {
-  const face = formatter.startsWith('json') ? 'json' : formatter === 'erlang' ? 'erlang' : 'text';
+  const outputFormat = formatter.startsWith('json') ? 'json' : formatter === 'erlang' ? 'erlang' : 'text';
 
   it('prints what each command gives back, where the node’s own tool is not asked', async () => {
     const printed: string[] = [];
@@ -59,7 +59,7 @@ describe.each(formatterNames)('%s', (formatter) => {
     runCommand(definition, {
       args: await valuesOf(definition.args),
       flags: { ...(await valuesOf(definition.flags)), vhost: '/', formatter },
-      ...{ api, face, secret: 'secret', confirm: async () => true },
+      ...{ api, outputFormat, secret: 'secret', confirm: async () => true },
     });
 });
 

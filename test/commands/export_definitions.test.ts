@@ -100,7 +100,7 @@ it('the Erlang format is the node’s own tool’s: eval tells the term in Base6
     instanceOf(exportDefinitions, {
       args: { file },
       flags: erlang,
-      ownTool: (options: unknown) => {
+      nodeTool: (options: unknown) => {
         asked.push(options);
         return {
           kind: 'passed',

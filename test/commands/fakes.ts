@@ -1,9 +1,9 @@
 import type { ManagementApi, RequestOptions } from '../../src/api/management-api.js';
 import type { BaseCommand, CommandClass } from '../../src/cli/base-command.js';
-import type { OwnToolOptions } from '../../src/cli/context.js';
+import type { NodeToolOptions } from '../../src/cli/context.js';
 import { CliError, NotFound } from '../../src/errors.js';
 import type { Result } from '../../src/format/result.js';
-import { collected } from '../../src/items.js';
+import { collectItems } from '../../src/items.js';
 import { withTool } from '../cluster/with-tool.js';
 import { itemsByRequest } from '../items-by-request.js';
 
@@ -51,7 +51,7 @@ export interface Given {
   readonly answers?: Answers;
   /** In the place of the answers: a client of a server. */
   readonly api?: ManagementApi;
-  readonly face?: 'text' | 'json' | 'erlang';
+  readonly outputFormat?: 'text' | 'json' | 'erlang';
   readonly apiOnly?: boolean;
   /** What the config file says of health. */
   readonly health?: object;
@@ -74,7 +74,7 @@ export interface Done {
   readonly seen: readonly Seen[];
   readonly notes: readonly string[];
   /** What was handed to the node's own tool. */
-  readonly passed: readonly (OwnToolOptions | undefined)[];
+  readonly passed: readonly (NodeToolOptions | undefined)[];
   readonly error: CliError | undefined;
 }
 
@@ -94,7 +94,7 @@ export function instanceOf(command: CommandClass, context: Readonly<Record<strin
 export async function runCommand(command: CommandClass, given: Given = {}): Promise<Done> {
   const seen: Seen[] = [];
   const notes: string[] = [];
-  const passed: (OwnToolOptions | undefined)[] = [];
+  const passed: (NodeToolOptions | undefined)[] = [];
   const api = given.api ?? fakeApi(given.answers ?? {}, seen);
   const version = async () => {
     if (given.version !== undefined) throw given.version;
@@ -124,13 +124,13 @@ export async function runCommand(command: CommandClass, given: Given = {}): Prom
     node,
     signal: given.signal ?? new AbortController().signal,
     commands: ['list_queues'],
-    face: given.face ?? 'text',
+    outputFormat: given.outputFormat ?? 'text',
     interactive: given.interactive ?? false,
     onTerminal: false,
     colour: given.colour ?? { stdout: false, stderr: false },
     announced: false,
     version,
-    ownTool: (options?: OwnToolOptions): Result => {
+    nodeTool: (options?: NodeToolOptions): Result => {
       passed.push(options);
       return { kind: 'passed', start: async () => 0 };
     },
@@ -153,7 +153,7 @@ export async function runCommand(command: CommandClass, given: Given = {}): Prom
 /** Rows that come as they are read are all there. */
 async function whole(result: Result | undefined): Promise<Result | undefined> {
   if (result?.kind !== 'rows' || !(Symbol.asyncIterator in result.rows)) return result;
-  return { ...result, rows: await collected(result.rows) };
+  return { ...result, rows: await collectItems(result.rows) };
 }
 
 export const requests = (seen: readonly Seen[]): readonly string[] => seen.map(({ request }) => request);

@@ -73,12 +73,12 @@ test('--skip leaves a check out; one that there is not is refused', async () => 
 test('forced colour reaches the piped report, but neither JSON nor the line for Nagios', async () => {
   const colour = { stdout: true, stderr: false };
   expect((await health(alarm, { colour })).stdout).toContain('\x1b[31m');
-  expect((await health(alarm, { colour, face: 'json' })).stdout).not.toContain('\x1b');
+  expect((await health(alarm, { colour, outputFormat: 'json' })).stdout).not.toContain('\x1b');
   expect((await health(alarm, { colour, flags: { nagios: true } })).stdout).not.toContain('\x1b');
 });
 
 test('JSON', async () => {
-  const { code, stdout } = await health({ ...long, ...alarm }, { face: 'json' });
+  const { code, stdout } = await health({ ...long, ...alarm }, { outputFormat: 'json' });
   expect(code).toBe(2);
   expect(JSON.parse(stdout)).toMatchObject({
     ...{ version: 1, cluster: 'lab', level: 'critical' },

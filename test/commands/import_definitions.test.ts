@@ -41,7 +41,7 @@ describe('over HTTP', () => {
       args: { file: from.file },
       flags: { format: from.format ?? 'json', verify: from.verify ?? false, 'dry-run': from.dry ?? false },
       ...{ note: (line: string) => notes.push(line), signal: new AbortController().signal },
-      ...{ stdin, face: 'text', version: async () => ({ rabbitmq: '4.0.5', erlang: '27.2' }) },
+      ...{ stdin, outputFormat: 'text', version: async () => ({ rabbitmq: '4.0.5', erlang: '27.2' }) },
     };
     return instanceOf(importDefinitions, context).run();
   };

@@ -19,7 +19,7 @@ describe('shovels', () => {
 
   it('those of the node, from 3.13.2 on of all nodes, in the words of the tool', async () => {
     const ask = async (rabbitmq: string) =>
-      (await runCommand(shovelStatus, { answers: shovels, face: 'json', rabbitmq })).result;
+      (await runCommand(shovelStatus, { answers: shovels, outputFormat: 'json', rabbitmq })).result;
     expect(await ask('3.10.8')).toMatchObject({ columns });
     expect(rowsOf(await ask('3.10.8'))).toEqual([['s', 'amqp://', 'running', '', 'dynamic', '/']]);
     expect(rowsOf(await ask('4.0.5'))).toHaveLength(2);
@@ -35,7 +35,7 @@ describe('shovels', () => {
   it('one that starts has empty addresses; beside one that runs each has its own keys', async () => {
     const starting = { node: 'rabbit@mq1', name: 't', vhost: '/', type: 'dynamic', state: 'starting' };
     const answers = { 'GET shovels': [shovel, starting] };
-    const { result } = await runCommand(shovelStatus, { answers, face: 'json', rabbitmq: '4.0.5' });
+    const { result } = await runCommand(shovelStatus, { answers, outputFormat: 'json', rabbitmq: '4.0.5' });
     const addresses = { source: '', source_protocol: '', destination: '', destination_protocol: '' };
     expect(result).toEqual({
       kind: 'value',
@@ -48,21 +48,21 @@ describe('shovels', () => {
     const old = await runCommand(shovelStatus, {
       answers: { 'GET shovels': [starting] },
       rabbitmq: '3.10.8',
-      face: 'json',
+      outputFormat: 'json',
     });
     expect(old.result).toMatchObject({ columns: [...['destination', 'name', 'source'], ...columns.slice(2)] });
   });
 
   it('numbers of messages stay numbers', async () => {
     const answers = { 'GET shovels': [{ ...shovel, forwarded: 7, remaining: 'unlimited' }] };
-    const { result } = await runCommand(shovelStatus, { answers, face: 'json', rabbitmq: '4.1.4' });
+    const { result } = await runCommand(shovelStatus, { answers, outputFormat: 'json', rabbitmq: '4.1.4' });
     expect(rowsOf(result)).toEqual([[7, 's', 'unlimited', 'amqp://', 'running', '', 'dynamic', '/']]);
   });
 
   it('a field whose word is not known, and a plugin that is off, go to the tool', async () => {
     const answers = { 'GET shovels': [{ ...shovel, novelty: 7 }] };
-    expect((await runCommand(shovelStatus, { answers, face: 'json' })).error).toBeInstanceOf(NotOverHttp);
-    expect((await runCommand(shovelStatus, { face: 'json' })).error).toBeInstanceOf(NotOverHttp);
+    expect((await runCommand(shovelStatus, { answers, outputFormat: 'json' })).error).toBeInstanceOf(NotOverHttp);
+    expect((await runCommand(shovelStatus, { outputFormat: 'json' })).error).toBeInstanceOf(NotOverHttp);
   });
 
   it('one of another node is restarted from 3.10 on', async () => {
@@ -96,7 +96,7 @@ describe('federation links', () => {
   it('those of the node; --only-down leaves out what runs', async () => {
     const { result } = await runCommand(federationStatus, {
       answers: links,
-      face: 'json',
+      outputFormat: 'json',
       flags: { 'only-down': true },
     });
     expect(result).toMatchObject({ columns: expect.arrayContaining(['error', 'local_connection', 'last_changed']) });
@@ -105,7 +105,7 @@ describe('federation links', () => {
 
   it('one of a queue tells its consumer', async () => {
     const answers = { 'GET federation-links': [{ ...link, queue: 'q', consumer_tag: 'federation' }, link] };
-    const { result } = await runCommand(federationStatus, { answers, face: 'json' });
+    const { result } = await runCommand(federationStatus, { answers, outputFormat: 'json' });
     expect(result).toMatchObject({ kind: 'value', value: [{ queue: 'q', consumer_tag: 'federation' }, { queue: '' }] });
   });
 

@@ -16,7 +16,12 @@ const answers = { 'GET queues/%2F/matched': { name: 'matched', type: 'classic' }
 const args = { name: 'matched' };
 
 it('has definitions as terms; as JSON, in the form of the version', async () => {
-  const { result } = await runCommand(command, { args, answers, flags: { formatter: 'erlang' }, face: 'erlang' });
+  const { result } = await runCommand(command, {
+    args,
+    answers,
+    flags: { formatter: 'erlang' },
+    outputFormat: 'erlang',
+  });
   expect(result).toMatchObject({
     rows: [['/', 'p', '^m', 'all', [new Tuple('max-length', 5)], 2]],
     streamed: false,
@@ -26,7 +31,7 @@ it('has definitions as terms; as JSON, in the form of the version', async () => 
   const glued = '{<<"max-length">>,5}{<<"overflow">>,<<"drop-head">>}';
   expect(table.result).toMatchObject({ rows: [['/', 'p', '^m', 'all', glued, 2]] });
   const json = async (rabbitmq: string) =>
-    (await runCommand(command, { args, answers, face: 'json', rabbitmq })).result;
+    (await runCommand(command, { args, answers, outputFormat: 'json', rabbitmq })).result;
   const told = (definition: unknown) => ({ value: { result: 'ok', policies: [{ name: 'p', definition }] } });
   expect(await json('4.0.5')).toMatchObject(told([['max-length', 5]]));
   expect(await json('4.3.6')).toMatchObject(told({ 'max-length': 5 }));
@@ -35,7 +40,7 @@ it('has definitions as terms; as JSON, in the form of the version', async () => 
 it('a queue that is not there is an error, as JSON an answer; an exchange is not looked for', async () => {
   const nobody = { args: { name: 'nobody' }, answers };
   expect((await runCommand(command, nobody)).error).toMatchObject({ exitCode: 65 });
-  const { result } = await runCommand(command, { ...nobody, face: 'json' });
+  const { result } = await runCommand(command, { ...nobody, outputFormat: 'json' });
   expect(result).toMatchObject({ value: { result: 'error', policies: [] } });
   const exchange = await runCommand(command, { ...nobody, flags: { 'object-type': 'exchange' } });
   expect(exchange.result).toMatchObject({ rows: [] });

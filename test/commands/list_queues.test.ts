@@ -82,8 +82,8 @@ describe('list_queues', () => {
   it('arguments are text over HTTP, but JSON and Erlang need their types', async () => {
     const given = { args: { columns: ['arguments'] }, answers: { [route]: [classic] } };
     expect((await runCommand(listQueues, given)).error).toBeUndefined();
-    expect((await runCommand(listQueues, { ...given, face: 'json' })).error).toBeInstanceOf(NotOverHttp);
-    expect((await runCommand(listQueues, { ...given, face: 'erlang' })).error).toBeInstanceOf(NotOverHttp);
+    expect((await runCommand(listQueues, { ...given, outputFormat: 'json' })).error).toBeInstanceOf(NotOverHttp);
+    expect((await runCommand(listQueues, { ...given, outputFormat: 'erlang' })).error).toBeInstanceOf(NotOverHttp);
   });
 
   it('an argument 1.0 may be a float or a decimal: asked of the node’s own tool, and 1.0 with --api-only', async () => {
@@ -112,7 +112,7 @@ describe('list_queues', () => {
       cluster,
       args: { columns },
       flags: { vhost: '/' },
-      face: 'text',
+      outputFormat: 'text',
     }).run();
     await expect(running).rejects.toMatchObject({ why: 'not-management', exitCode: 69 });
   });

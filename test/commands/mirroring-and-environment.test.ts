@@ -86,7 +86,10 @@ describe('environment', () => {
   const told = [new Tuple(new Atom('rabbit'), [new Tuple(new Atom('a'), new Atom('b'))])];
 
   it('as JSON comes over HTTP; as text, in the order of the tool, from the tool', async () => {
-    expect((await runCommand(environment, { face: 'json', answers })).result).toEqual({ kind: 'value', value: told });
+    expect((await runCommand(environment, { outputFormat: 'json', answers })).result).toEqual({
+      kind: 'value',
+      value: told,
+    });
     const { error, seen } = await runCommand(environment, { answers });
     expect(error).toBeInstanceOf(NotOverHttp);
     expect(seen).toEqual([]);
@@ -97,9 +100,9 @@ describe('environment', () => {
   });
 
   it('is the tool’s where a version does not tell it, but not where the user may not see it', async () => {
-    expect((await runCommand(environment, { face: 'json' })).error).toBeInstanceOf(NotOverHttp);
+    expect((await runCommand(environment, { outputFormat: 'json' })).error).toBeInstanceOf(NotOverHttp);
     const refused = new NotPermitted('no');
     const hidden = { 'GET config/effective': refused };
-    expect((await runCommand(environment, { face: 'json', answers: hidden })).error).toBe(refused);
+    expect((await runCommand(environment, { outputFormat: 'json', answers: hidden })).error).toBe(refused);
   });
 });

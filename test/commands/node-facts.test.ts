@@ -41,7 +41,7 @@ describe('what a node tells', () => {
         ],
       }),
     };
-    expect(await answerOf(alarms, { answers, face: 'json' })).toMatchObject({
+    expect(await answerOf(alarms, { answers, outputFormat: 'json' })).toMatchObject({
       ...{ result: 'ok', local: ['Memory alarm on node rabbit@mq1'] },
       global: ['Free disk space alarm on node rabbit@mq2'],
     });
@@ -97,7 +97,7 @@ describe('what a node tells', () => {
   });
 
   it('is_running', async () => {
-    expect(await answerOf(isRunning, { answers: { 'GET overview': {} }, face: 'json' })).toMatchObject({
+    expect(await answerOf(isRunning, { answers: { 'GET overview': {} }, outputFormat: 'json' })).toMatchObject({
       result: true,
     });
   });

@@ -22,7 +22,7 @@ const answers = {
 
 it('logins are rows, in JSON an object that names the node', async () => {
   expect(rowsOf((await runCommand(listAttempts, { answers })).result)).toEqual([['http', 3, 1, 2]]);
-  const { result } = await runCommand(listAttempts, { answers, face: 'json', flags: { formatter: 'json' } });
+  const { result } = await runCommand(listAttempts, { answers, outputFormat: 'json', flags: { formatter: 'json' } });
   expect(result).toEqual({ kind: 'value', value: { attempts: [counts], node: 'rabbit@mq1', result: 'ok' } });
 });
 

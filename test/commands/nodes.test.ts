@@ -48,7 +48,7 @@ describe('check_alarms', () => {
       value: 'Node rabbit@mq1 reported no alarms, local or clusterwide',
     });
     expect((await runCommand(checkAlarms, { ...given, flags: { silent: true } })).result).toEqual({ kind: 'nothing' });
-    expect((await runCommand(checkAlarms, { ...given, face: 'json' })).result).toMatchObject({
+    expect((await runCommand(checkAlarms, { ...given, outputFormat: 'json' })).result).toMatchObject({
       value: { result: 'ok' },
     });
   });
@@ -63,8 +63,8 @@ describe('check_alarms', () => {
   it('fails with the server’s reason when the check does and names no alarm', async () => {
     const answer = { status: 'failed', reason: 'the alarm handler does not answer' };
     const silent = new ApiRefused(answer.reason, { status: 503, answer });
-    for (const face of ['text', 'json'] as const) {
-      const { error } = await runCommand(checkAlarms, { answers: { [route]: silent }, face });
+    for (const outputFormat of ['text', 'json'] as const) {
+      const { error } = await runCommand(checkAlarms, { answers: { [route]: silent }, outputFormat });
       expect(error).toMatchObject({ message: answer.reason, exitCode: 69 });
     }
   });
@@ -81,7 +81,7 @@ it('status is the node’s own tool’s, unless that is forbidden', async () => 
 });
 
 it('cluster_status as a whole Erlang term is the node’s own tool’s', async () => {
-  const { error, seen } = await runCommand(clusterStatus, { face: 'erlang' });
+  const { error, seen } = await runCommand(clusterStatus, { outputFormat: 'erlang' });
   expect(error).toBeInstanceOf(NotOverHttp);
   expect(seen).toEqual([]);
 });
@@ -115,7 +115,7 @@ describe('cluster_status', () => {
       expect.stringContaining('Unknown here: rabbit@mq2 does not answer over HTTP'),
       'Unknown here: HTTP has no statistics of rabbit@mq2 yet.',
     ]);
-    const json = await runCommand(clusterStatus, { answers, apiOnly: true, face: 'json' });
+    const json = await runCommand(clusterStatus, { answers, apiOnly: true, outputFormat: 'json' });
     expect(json.result).toMatchObject({
       value: {
         cpu_cores: { 'rabbit@mq1': 2, 'rabbit@mq2': null },
@@ -125,7 +125,7 @@ describe('cluster_status', () => {
   });
 
   it('as the classic term needs no statistics', async () => {
-    const { result, notes } = await runCommand(clusterStatus, { answers, apiOnly: true, face: 'erlang' });
+    const { result, notes } = await runCommand(clusterStatus, { answers, apiOnly: true, outputFormat: 'erlang' });
     expect([result?.kind, notes]).toEqual(['value', []]);
   });
 });
@@ -153,7 +153,7 @@ it('set_cluster_name sends the name', async () => {
 it('version is the node’s; --client is ours, and asks nobody', async () => {
   const answers = { 'GET overview': { rabbitmq_version: '4.0.5' } };
   expect((await runCommand(version, { answers })).result).toEqual({ kind: 'value', value: '4.0.5' });
-  expect((await runCommand(version, { answers, face: 'json' })).result).toMatchObject({
+  expect((await runCommand(version, { answers, outputFormat: 'json' })).result).toMatchObject({
     value: { node: 'rabbit@mq1', result: 'ok', value: { version: '4.0.5' } },
   });
   const ours = await runCommand(version, { flags: { client: true } });
@@ -161,7 +161,7 @@ it('version is the node’s; --client is ours, and asks nobody', async () => {
     kind: 'value',
     value: [expect.stringMatching(/^\d+\.\d+\.\d+$/), 'commit: unknown', expect.stringMatching(/^build: Node\.js /)],
   });
-  const asJson = await runCommand(version, { flags: { client: true }, face: 'json' });
+  const asJson = await runCommand(version, { flags: { client: true }, outputFormat: 'json' });
   expect(asJson.result).toMatchObject({ kind: 'value', value: { commit: 'unknown' } });
 });
 

@@ -4,7 +4,7 @@ import { run } from '../cli/world.js';
 
 describe('rolling-upgrade', () => {
   it('asks its own questions, and stops in order on Ctrl-C', () => {
-    expect({ ...command }).toMatchObject({ stopsInOrder: true, section: 'whole_cluster' });
+    expect({ ...command }).toMatchObject({ stopsGracefully: true, section: 'whole_cluster' });
   });
 
   it.each([

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import settings from '../../src/commands/settings.js';
-import { configFrom } from '../../src/config/config-text.js';
+import { parseConfig } from '../../src/config/config-text.js';
 import { run } from '../cli/world.js';
 import { runCommand } from './fakes.js';
 
@@ -28,7 +28,7 @@ it('--import prints a config file that we can read', async () => {
   );
   const { result } = await runCommand(settings, { flags: { import: file } });
   const text = result?.kind === 'value' ? String(result.value) : '';
-  const { config } = await configFrom(text, 'imported.toml');
+  const { config } = await parseConfig(text, 'imported.toml');
   expect([...config.clusters.keys()]).toEqual(['prod']);
 });
 

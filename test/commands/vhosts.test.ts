@@ -101,7 +101,7 @@ it('delete_vhost: one that is protected from deletion is 65', async () => {
   const answers = { 'DELETE vhosts/shop': new ApiRefused('it is protected', { status: 412, answer: {} }) };
   const { error } = await runCommand(deleteVhost, { args: { vhost: 'shop' }, answers });
   expect(error).toMatchObject({ message: 'it is protected', exitCode: 65 });
-  const asJson = await runCommand(deleteVhost, { args: { vhost: 'shop' }, answers, face: 'json' });
+  const asJson = await runCommand(deleteVhost, { args: { vhost: 'shop' }, answers, outputFormat: 'json' });
   expect(asJson.error?.exitCode).toBe(69);
 });
 
@@ -126,7 +126,8 @@ it('list_vhosts: columns that the version lacks are refused; only JSON does not 
     'GET vhosts': [{ name: '/', protected_from_deletion: true, metadata: { tags: [] } }],
   };
   const columns = ['name', 'protected_from_deletion', 'metadata'];
-  const on = (rabbitmq: string) => runCommand(listVhosts, { args: { columns }, answers, rabbitmq, face: 'json' });
+  const on = (rabbitmq: string) =>
+    runCommand(listVhosts, { args: { columns }, answers, rabbitmq, outputFormat: 'json' });
   expect((await on('4.0.5')).error).toMatchObject({
     message: 'Info key(s) protected_from_deletion,metadata are not supported',
     exitCode: 64,

@@ -38,7 +38,12 @@ async function watched(
       report: undefined,
       ...flags,
     },
-    ...{ cluster: fakeCluster([fakeNode(name, [name])]), face: 'text', colour: { stdout: true, stderr: true }, signal },
+    ...{
+      cluster: fakeCluster([fakeNode(name, [name])]),
+      outputFormat: 'text',
+      colour: { stdout: true, stderr: true },
+      signal,
+    },
     note: (line: string) => notes.push(line),
     fullScreen: async (events: Events) =>
       terminal

@@ -2,8 +2,8 @@ import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { readConfig, usualConfigFile } from '../../src/config/config-file.js';
-import { configFrom } from '../../src/config/config-text.js';
+import { defaultConfigFile, readConfig } from '../../src/config/config-file.js';
+import { parseConfig } from '../../src/config/config-text.js';
 import { type CliError, ConfigError } from '../../src/errors.js';
 
 const errors: Readonly<Record<string, readonly [text: string, says: string]>> = {
@@ -106,7 +106,7 @@ const errors: Readonly<Record<string, readonly [text: string, says: string]>> = 
 describe('a config file is refused for', () => {
   for (const [name, [text, says]] of Object.entries(errors)) {
     it(name, async () => {
-      const error = (await configFrom(text, 'c.toml').catch((caught: unknown) => caught)) as CliError;
+      const error = (await parseConfig(text, 'c.toml').catch((caught: unknown) => caught)) as CliError;
       expect(error).toBeInstanceOf(ConfigError);
       expect(`${error.message} ${error.hint ?? ''}`).toContain(says);
       expect(error.exitCode).toBe(78);
@@ -114,7 +114,7 @@ describe('a config file is refused for', () => {
   }
 
   it('a bad URL without showing the password in it', async () => {
-    const error = (await configFrom('[defaults]\napi = { url = "ftp://u:s3cret@x" }', 'c.toml').catch(
+    const error = (await parseConfig('[defaults]\napi = { url = "ftp://u:s3cret@x" }', 'c.toml').catch(
       (caught: unknown) => caught,
     )) as CliError;
     expect(error.message).not.toContain('s3cret');
@@ -151,7 +151,7 @@ describe('the config file', () => {
     expect(
       await named({ config: join(home, 'xdg/rabbitctl/config.toml') }, { RABBITCTL_CONFIG: join(home, 'own.toml') }),
     ).toBe('xdg');
-    expect(usualConfigFile({ HOME: home, XDG_CONFIG_HOME: 'relative' })).toBe(
+    expect(defaultConfigFile({ HOME: home, XDG_CONFIG_HOME: 'relative' })).toBe(
       join(home, '.config/rabbitctl/config.toml'),
     );
   });

@@ -2,11 +2,11 @@ import { expect, it, onTestFinished } from 'vitest';
 import { path } from '../../src/api/management-api.js';
 import { deviceLogin } from '../../src/config/oauth/device-login.js';
 import { TokenServer } from '../../src/config/oauth/token-server.js';
-import type { Surroundings } from '../../src/config/surroundings.js';
+import type { ProcessContext } from '../../src/config/surroundings.js';
 import { broke, open, three } from '../cluster/opened.js';
 import { authorizationServer, given, refusing } from './authorization-server.js';
 
-const surroundings: Surroundings = { env: {}, warn: () => {}, askSecret: async () => 'nothing is asked here' };
+const surroundings: ProcessContext = { env: {}, warn: () => {}, askSecret: async () => 'nothing is asked here' };
 const device = [200, { device_code: 'd', user_code: 'WDJB-MJHT', verification_uri: 'https://sso', interval: 0.05 }];
 
 async function served(answers: Parameters<typeof authorizationServer>[0]) {

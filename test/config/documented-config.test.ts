@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { configFrom } from '../../src/config/config-text.js';
+import { parseConfig } from '../../src/config/config-text.js';
 import { resolveSettings } from '../../src/config/settings.js';
 import { root } from '../surface/source-imports.js';
 
@@ -23,7 +23,7 @@ const blocksOf = (page: string, language: string): readonly Block[] => {
 /** A line that stands for what a cluster has. */
 const whole = ({ text }: Block): string =>
   /^\s*\[/m.test(text) ? text : `[clusters.one]\nnodes = ["rabbit@mq1", "rabbit@mq2"]\n${text}`;
-const read = async (block: Block) => (await configFrom(whole(block), '/etc/rabbitctl.toml')).config;
+const read = async (block: Block) => (await parseConfig(whole(block), '/etc/rabbitctl.toml')).config;
 
 const configs = pages.filter((page) => page.endsWith('.md')).flatMap((page) => blocksOf(page, 'toml'));
 

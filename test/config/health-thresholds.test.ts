@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { configFrom } from '../../src/config/config-text.js';
-import { readThreshold, thresholdOf } from '../../src/config/health-thresholds.js';
+import { parseConfig } from '../../src/config/config-text.js';
+import { parseThreshold, resolveThreshold } from '../../src/config/health-thresholds.js';
 import { resolveSettings } from '../../src/config/settings.js';
 import { settingsReport } from '../../src/config/settings-report.js';
 
@@ -12,20 +12,20 @@ test.each([
   ['-1', undefined],
   ['80%', undefined],
 ])('%j as a threshold', (text, given) => {
-  expect(readThreshold(text)).toEqual(given);
+  expect(parseThreshold(text)).toEqual(given);
 });
 
 test('what is not given is as usual; the warning never passes the critical value', () => {
-  expect(thresholdOf('memory', undefined)).toEqual({ warning: 80, critical: 95 });
-  expect(thresholdOf('memory', [70])).toEqual({ warning: 70, critical: 95 });
-  expect(thresholdOf('memory', [97])).toEqual({ warning: 97, critical: 97 });
-  expect(thresholdOf('disk', [100])).toEqual({ warning: 100, critical: 100 });
-  expect(thresholdOf('queue-length', [5])).toEqual({ warning: 5, critical: undefined });
-  expect(thresholdOf('memory', [])).toEqual({ warning: undefined, critical: undefined });
+  expect(resolveThreshold('memory', undefined)).toEqual({ warning: 80, critical: 95 });
+  expect(resolveThreshold('memory', [70])).toEqual({ warning: 70, critical: 95 });
+  expect(resolveThreshold('memory', [97])).toEqual({ warning: 97, critical: 97 });
+  expect(resolveThreshold('disk', [100])).toEqual({ warning: 100, critical: 100 });
+  expect(resolveThreshold('queue-length', [5])).toEqual({ warning: 5, critical: undefined });
+  expect(resolveThreshold('memory', [])).toEqual({ warning: undefined, critical: undefined });
 });
 
 const settingsOf = async (text: string) => {
-  const { config } = await configFrom(text, '/etc/rabbitctl.toml');
+  const { config } = await parseConfig(text, '/etc/rabbitctl.toml');
   return resolveSettings({ flags: {}, env: {}, config, machine: { hostname: 'lap', user: 'ops' } });
 };
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { afterEach, beforeEach, expect } from 'vitest';
 import type { OAuthClient } from '../../src/config/layer.js';
-import type { Surroundings } from '../../src/config/surroundings.js';
+import type { ProcessContext } from '../../src/config/surroundings.js';
 import { Tokens } from '../../src/config/tokens.js';
 import { authorizationServer } from './authorization-server.js';
 
@@ -28,7 +28,7 @@ export async function server(...settings: Parameters<typeof authorizationServer>
 }
 
 /** One run of the tool: what is said on stderr, --debug too, and the tokens. */
-export function run(more: Partial<Surroundings> = {}) {
+export function run(more: Partial<ProcessContext> = {}) {
   const said: string[] = [];
   const env = { XDG_CACHE_HOME: home, CLIENT_SECRET: secrets[0], HTTP_PROXY: 'http://not.used:1' };
   const warn = (line: string) => void said.push(line);

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { PasswordSource } from '../../src/config/layer.js';
-import { type PasswordMeans, Passwords } from '../../src/config/passwords.js';
+import { type PasswordInputs, Passwords } from '../../src/config/passwords.js';
 import { ConfigError, UsageError } from '../../src/errors.js';
 
 let folder: string;
@@ -76,6 +76,6 @@ describe('a password', () => {
   });
 });
 
-function fetched(value: PasswordSource, means: Partial<PasswordMeans> = {}): Promise<string> {
+function fetched(value: PasswordSource, means: Partial<PasswordInputs> = {}): Promise<string> {
   return new Passwords({ env: {}, ...means }).fetch({ value, origin: 'clusters.prod in c.toml:3' }, 'ops');
 }

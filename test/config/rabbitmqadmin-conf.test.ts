@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { configFrom } from '../../src/config/config-text.js';
+import { parseConfig } from '../../src/config/config-text.js';
 import { convertRabbitmqadminConf, importRabbitmqadminConf } from '../../src/config/rabbitmqadmin-conf.js';
 import { DataError } from '../../src/errors.js';
 
@@ -89,7 +89,7 @@ api = { url = "https://otherhost:15671/rabbit", username = "ops", password_env =
   it.each([v1, v2])('becomes a config file of ours, without any password', async (text) => {
     const converted = await convertRabbitmqadminConf(text, 'x.conf');
     expect(converted).not.toMatch(/secret|a%/);
-    const { config, holdsPassword } = await configFrom(converted, 'c.toml');
+    const { config, holdsPassword } = await parseConfig(converted, 'c.toml');
     expect(config.clusters.size).toBeGreaterThan(1);
     expect(holdsPassword).toBe(false);
   });

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { configFrom } from '../../src/config/config-text.js';
+import { parseConfig } from '../../src/config/config-text.js';
 import { type Environment, resolveSettings, type SettingsFlags } from '../../src/config/settings.js';
 import { settingsReport } from '../../src/config/settings-report.js';
 
@@ -56,7 +56,7 @@ it.each(['s3cr/et', 's3cr@et', 's3cr/e@t'])('of a proxy not its password, whatev
 });
 
 async function report(flags: SettingsFlags, env: Environment = {}): Promise<string[]> {
-  const { config } = await configFrom(file, 'c.toml');
+  const { config } = await parseConfig(file, 'c.toml');
   const settings = resolveSettings({ flags, env, config, machine: { hostname: 'lap', user: 'me' } });
   return settingsReport(settings).map(
     ({ node, name, value, origin }) => `${node ? `${node} ` : ''}${name} = ${value} (${origin})`,

@@ -1,11 +1,11 @@
 import { expect, test, vi } from 'vitest';
-import { linesTo, memory } from '../../src/format/node-outlets.js';
+import { memoryOutlet, prefixedOutlet } from '../../src/format/node-outlets.js';
 
-const target = () => memory({ gone: new Promise(() => {}) });
+const target = () => memoryOutlet({ gone: new Promise(() => {}) });
 
 test('lines are whole however they come, the last one completed', async () => {
   const seen = target();
-  const lines = linesTo(seen, 'a: ');
+  const lines = prefixedOutlet(seen, 'a: ');
   for (const chunk of ['on', '', 'e\n', Buffer.from('two\nth'), 'ree\n\nfo', 'u', 'r']) await lines.write(chunk);
   expect(seen.text()).toBe('a: one\na: two\na: three\na: \n');
   await lines.end();
@@ -14,7 +14,7 @@ test('lines are whole however they come, the last one completed', async () => {
 
 test('a chunk that its writer uses again is not changed', async () => {
   const seen = target();
-  const lines = linesTo(seen, '');
+  const lines = prefixedOutlet(seen, '');
   const chunk = Buffer.from('abc');
   await lines.write(chunk);
   chunk.write('xyz');
@@ -24,7 +24,7 @@ test('a chunk that its writer uses again is not changed', async () => {
 
 test('a long line is put together once, not at every piece of it', async () => {
   const seen = target();
-  const lines = linesTo(seen, 'a: ');
+  const lines = prefixedOutlet(seen, 'a: ');
   const concat = vi.spyOn(Buffer, 'concat');
   const chunk = Buffer.alloc(1024, 'x');
   for (let count = 0; count < 2000; count++) await lines.write(chunk);

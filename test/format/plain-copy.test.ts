@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { plainCopy } from '../../src/format/plain-copy.js';
+import { pipeFilter } from '../../src/format/plain-copy.js';
 
 const copied = (...chunks: readonly Uint8Array[]): string => {
-  const copy = plainCopy();
+  const copy = pipeFilter();
   return Buffer.concat([...chunks.map(copy.take), copy.end()]).toString('utf8');
 };
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'utf8');
@@ -46,7 +46,7 @@ describe('what old tools write into pipes', () => {
   });
 
   test('is written as soon as its line is, and before it where nothing is held', () => {
-    const copy = plainCopy();
+    const copy = pipeFilter();
     const taken = (text: string) => Buffer.from(copy.take(bytes(text))).toString();
     expect(taken('waiting for ')).toBe('waiting for ');
     expect(taken('one\ntwo \x1b[1m')).toBe('one\ntwo ');
@@ -55,7 +55,7 @@ describe('what old tools write into pipes', () => {
   });
 
   test('a long line with an escape is looked at once', () => {
-    const copy = plainCopy();
+    const copy = pipeFilter();
     const chunk = bytes('x'.repeat(4096));
     const start = process.cpuUsage();
     copy.take(bytes('\x1b[1m'));

@@ -2,11 +2,11 @@ import { describe, expect, test } from 'vitest';
 import { Unavailable } from '../../src/errors.js';
 import { print } from '../../src/format/print.js';
 import type { Result } from '../../src/format/result.js';
-import { screenCopy } from '../../src/format/screen-copy.js';
+import { terminalFilter } from '../../src/format/screen-copy.js';
 import { capture, options } from './printing.js';
 
 const copied = (...chunks: readonly Uint8Array[]): string => {
-  const copy = screenCopy();
+  const copy = terminalFilter();
   return chunks.map(copy.take).join('') + copy.end();
 };
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'utf8');

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { connect } from 'amqplib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { protocolNames } from '../../src/cluster/protocol-words.js';
-import { chosenServices } from '../../src/generate/chosen-services.js';
+import { selectServices } from '../../src/generate/chosen-services.js';
 import { clusterServices } from '../../src/generate/cluster-services.js';
 import { haproxy } from '../../src/generate/haproxy.js';
 import { nginx } from '../../src/generate/nginx.js';
@@ -120,7 +120,7 @@ withLab('trixie', 'generate, by the tools that read it', (lab: () => Lab) => {
       ...clusterOf(members.flatMap(listenersOf), { members, hosts }),
       name: 'ä "b\n{',
     });
-    const services = chosenServices(of, { protocols: undefined, usual: protocolNames, ports: {} });
+    const services = selectServices(of, { protocols: undefined, usual: protocolNames, ports: {} });
     const options = { bindAddress: '::', maxConnections: 10_000 };
     expect(await tryRun(['haproxy', '-c', '-f', file('all.cfg', haproxy(of, services, options))])).toMatchObject({
       code: 0,

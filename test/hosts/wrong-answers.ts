@@ -1,4 +1,4 @@
-import { tagOf } from '../../src/cli/needs.js';
+import { requiredTag } from '../../src/cli/needs.js';
 import { compareVersions } from '../../src/cluster/capabilities.js';
 import { hasCommand } from '../../src/cluster/command-versions.js';
 import type { Finished } from '../lab/child-process.js';
@@ -39,7 +39,7 @@ function expected(version: string, line: string, how: Line): Expected {
   const own = typeof tag === 'object' ? tag[version] : tag;
   const isOverHttp = compareVersions(version, overHttp) >= 0 && compareVersions(version, overHttpUntil) < 0;
   return {
-    needed: own ?? (tagOf(line.split(' ')[0] ?? '').split(' ')[0] as Tag),
+    needed: own ?? (requiredTag(line.split(' ')[0] ?? '').split(' ')[0] as Tag),
     other,
     result,
     byTool: !isOverHttp,

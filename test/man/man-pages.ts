@@ -2,12 +2,12 @@ import { globalFlags } from '../../src/cli/global-flags.js';
 import { type HelpPage, helpPage, optionLine } from '../../src/cli/help-page.js';
 import type { Flag } from '../../src/cli/input.js';
 import { sections } from '../../src/cli/sections.js';
-import type { TableOfCommands } from '../../src/cli/table-of-commands.js';
+import type { CommandTable } from '../../src/cli/table-of-commands.js';
 import { exitCodes, filesAndVariables } from './facts.js';
 import { bold, section, tagged, text } from './roff.js';
 
 /** The manual: `rabbitctl.1`, and a page for each command (`rabbitctl-list_queues.1`), name to roff. No dates. */
-export async function manPages(table: TableOfCommands): Promise<ReadonlyMap<string, string>> {
+export async function manPages(table: CommandTable): Promise<ReadonlyMap<string, string>> {
   const pages = new Map([['rabbitctl.1', mainPage(table)]]);
   for (const name of table.names) {
     const page = helpPage(name, await table.load(name));
@@ -22,7 +22,7 @@ const pageName = (name: string): string => `rabbitctl-${name.replaceAll(' ', '-'
 const title = (name: string, version: string): string =>
   `.TH ${name.toUpperCase().replaceAll('-', '\\-')} 1 "" "rabbitctl ${version}" "rabbitctl"\n.nh\n`;
 
-function mainPage(table: TableOfCommands): string {
+function mainPage(table: CommandTable): string {
   const options = Object.entries<Flag>(globalFlags).filter(([, spec]) => spec.hidden !== true);
   const commands = Object.entries(sections).flatMap(([name, heading]) => {
     const found = table.names.flatMap((each) => table.describe(each) ?? []).filter((each) => each.section === name);

@@ -2,12 +2,12 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { tableOf } from '../../src/cli/table-of-commands.js';
+import { createCommandTable } from '../../src/cli/table-of-commands.js';
 import { sourceConfig } from '../sources.js';
 import { manPages } from './man-pages.js';
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
-const pages = await manPages(tableOf(await sourceConfig()));
+const pages = await manPages(createCommandTable(await sourceConfig()));
 await rm(`${root}/dist/man`, { recursive: true, force: true });
 await mkdir(`${root}/dist/man`, { recursive: true });
 for (const [name, roff] of pages) await writeFile(`${root}/dist/man/${name}`, roff);

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { UsageError } from '../../src/errors.js';
-import { askedOfNode, checkAskedOfNode, nodeOptionsOf } from '../../src/operations/asked-node.js';
+import { nodeOptionsOf, parseNodeArguments, validateNodeInput } from '../../src/operations/asked-node.js';
 
-const asked = (...words: readonly string[]) => askedOfNode('drain-node', words);
+const asked = (...words: readonly string[]) => parseNodeArguments('drain-node', words);
 
 it.each([
   [['rabbit@mq2'], { action: 'run', nodes: ['rabbit@mq2'], run: undefined }],
@@ -23,11 +23,11 @@ it.each([[[]], [['plan']], [['mq1', 'mq2']], [['status', 'mq2']], [['history', '
 );
 
 it('a state that there is not is refused before anything is asked', () => {
-  expect(() => checkAskedOfNode('drain-node', ['mq2'], { 'state-timeout': { drian: 5 } })).toThrow(
+  expect(() => validateNodeInput('drain-node', ['mq2'], { 'state-timeout': { drian: 5 } })).toThrow(
     'there is no state drian',
   );
   // Whoever only looks has no use for it.
-  checkAskedOfNode('drain-node', ['status'], { 'state-timeout': { drian: 5 } });
+  validateNodeInput('drain-node', ['status'], { 'state-timeout': { drian: 5 } });
 });
 
 it('what was not asked for is as in every run', () => {
@@ -41,9 +41,9 @@ it('what was not asked for is as in every run', () => {
 });
 
 it('a cluster is made of two nodes at least', () => {
-  expect(askedOfNode('create-cluster', ['plan', 'mq1', 'mq2', 'mq3'])).toEqual({
+  expect(parseNodeArguments('create-cluster', ['plan', 'mq1', 'mq2', 'mq3'])).toEqual({
     ...{ action: 'plan', nodes: ['mq1', 'mq2', 'mq3'], run: undefined },
   });
-  expect(() => askedOfNode('create-cluster', ['mq1'])).toThrow('which nodes?');
+  expect(() => parseNodeArguments('create-cluster', ['mq1'])).toThrow('which nodes?');
   expect(nodeOptionsOf('create-cluster', ['mq1', 'mq2'], { name: 'prod' })).toMatchObject({ clusterName: 'prod' });
 });

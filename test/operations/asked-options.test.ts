@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import { UsageError } from '../../src/errors.js';
-import { type AskedOptions, checkAsked, runOptionsOf } from '../../src/operations/asked-options.js';
+import { type OperationFlags, runOptionsOf, validateOperationInput } from '../../src/operations/asked-options.js';
 
-const plain: AskedOptions = {
+const plain: OperationFlags = {
   ...{ nodes: undefined, canary: undefined, soak: undefined, 'hook-before': undefined, 'hook-after': undefined },
   ...{ 'hook-on': 'local', 'state-timeout': {}, 'backup-dir': undefined, 'cold-backup': false },
 };
-const upgrade: AskedOptions = { ...plain, to: '4.0.9', packages: 'auto' };
-const own: Partial<AskedOptions> = {
+const upgrade: OperationFlags = { ...plain, to: '4.0.9', packages: 'auto' };
+const own: Partial<OperationFlags> = {
   ...{ packages: 'command', 'install-command': ['i', '{version}'], 'stop-command': ['s'] },
   ...{ 'start-command': ['t'], 'version-command': ['v'], 'commands-on': 'local' },
 };
@@ -20,7 +20,7 @@ it('what nobody asks for is not there, or as it always is', () => {
 });
 
 it('takes all that was typed', () => {
-  const asked: AskedOptions = {
+  const asked: OperationFlags = {
     ...{ ...upgrade, ...own, nodes: ['rabbit@mq2'], canary: 1, soak: 30, 'backup-dir': '/b', 'cold-backup': true },
     ...{ 'hook-before': ['/h', 'x'], 'hook-on': 'node', 'state-timeout': { install: 9 }, hold: true, khepri: true },
     ...{ 'allow-unsupported-path': true, 'allow-small-disk': false, 'parallel-stage': 2, 'feature-flags': 'leave' },
@@ -33,7 +33,7 @@ it('takes all that was typed', () => {
   });
 });
 
-it.each<[string, AskedOptions, string]>([
+it.each<[string, OperationFlags, string]>([
   ['an upgrade without a version', { ...plain, packages: 'auto' }, 'to which version?'],
   ['cold backups to nowhere', { ...upgrade, 'cold-backup': true }, 'needs --backup-dir'],
   ['a time for a state that there is not', { ...upgrade, 'state-timeout': { instal: 9 } }, 'no state instal'],
@@ -45,7 +45,7 @@ it.each<[string, AskedOptions, string]>([
 });
 
 it('a restart by own commands needs no package manager, but all three of them', () => {
-  const three: AskedOptions = { ...plain, 'stop-command': ['s'], 'start-command': ['t'], 'version-command': ['v'] };
+  const three: OperationFlags = { ...plain, 'stop-command': ['s'], 'start-command': ['t'], 'version-command': ['v'] };
   expect(runOptionsOf('restart', three)).toMatchObject({
     ...{ packages: 'command', commands: { stop: ['s'], start: ['t'], version: ['v'], where: 'node' } },
   });
@@ -62,7 +62,7 @@ it('names the state that was meant', () => {
 
 it('only plan and run need to know what is wanted', () => {
   const asked = (action: 'resume' | 'plan' | undefined) => () =>
-    checkAsked('upgrade', { args: { action }, flags: plain });
+    validateOperationInput('upgrade', { args: { action }, flags: plain });
   expect(asked('resume')).not.toThrow();
   expect(asked('plan')).toThrow(UsageError);
   expect(asked(undefined)).toThrow(UsageError);

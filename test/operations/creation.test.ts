@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
 import { printJson } from '../../src/api/json.js';
-import { changesPassword, lackingDefinitions, readDefinitions } from '../../src/operations/creation/definitions.js';
-import { placesIn } from '../../src/operations/membership/replica-lag.js';
+import { changesPassword, findMissingDefinitions, readDefinitions } from '../../src/operations/creation/definitions.js';
+import { parseLogPositions } from '../../src/operations/membership/replica-lag.js';
 
 describe('definitions that a cluster lacks', () => {
   const queue = {
@@ -19,7 +19,11 @@ describe('definitions that a cluster lacks', () => {
   it('are those that are not there, and those that are there otherwise', () => {
     const wanted = { vhosts: [{ name: '/' }, { name: 'shop' }], queues: [queue, { ...queue, name: 'new' }] };
     const there = { vhosts: [{ name: '/', limits: [] }], queues: [{ ...queue, durable: false }] };
-    expect(lackingDefinitions(wanted, there)).toEqual(['vhosts: shop', 'queues: orders / (durable)', 'queues: new /']);
+    expect(findMissingDefinitions(wanted, there)).toEqual([
+      'vhosts: shop',
+      'queues: orders / (durable)',
+      'queues: new /',
+    ]);
   });
 
   it('are none for what 4.0 adds to a queue, or for another order of keys', () => {
@@ -40,8 +44,8 @@ describe('definitions that a cluster lacks', () => {
       queues: [{ ...queue, arguments: { 'x-queue-type': 'classic' } }],
       bindings: [{ ...old.bindings[0], arguments: { b: 2, a: 1 } }],
     };
-    expect(lackingDefinitions(old, there)).toEqual([]);
-    expect(lackingDefinitions(there, { ...there, queues: old.queues })).toEqual(['queues: orders / (arguments)']);
+    expect(findMissingDefinitions(old, there)).toEqual([]);
+    expect(findMissingDefinitions(there, { ...there, queues: old.queues })).toEqual(['queues: orders / (arguments)']);
   });
 
   it('tells a password that would lock us out', () => {
@@ -56,7 +60,7 @@ describe('definitions that a cluster lacks', () => {
       queues: [{ name: 'orders', vhost: '/', durable: true }],
       global_parameters: [{ name: 'cluster_name', value: 'old' }],
     };
-    expect(lackingDefinitions(wanted, { queues: [queue], global_parameters: [] })).toEqual([]);
+    expect(findMissingDefinitions(wanted, { queues: [queue], global_parameters: [] })).toEqual([]);
   });
 });
 
@@ -96,10 +100,10 @@ describe('how far a replica is', () => {
       { 'Node Name': 'a', 'Raft State': 'leader', [log]: 12, 'Commit Index': 11 },
       { 'Node Name': 'b', 'Raft State': 'follower', [log]: 7, 'Commit Index': 7 },
     ];
-    expect(placesIn(rows('Log Index'), 'b')).toEqual({ goal: 11, own: 7 });
-    expect(placesIn(rows('Last Log Index'), 'b')).toEqual({ goal: 11, own: 7 });
-    expect(placesIn(rows('Last Log Index').slice(1), 'b')).toEqual({ own: 7 });
-    expect(placesIn(rows('Log Index'), 'c')).toEqual({ goal: 11 });
+    expect(parseLogPositions(rows('Log Index'), 'b')).toEqual({ goal: 11, own: 7 });
+    expect(parseLogPositions(rows('Last Log Index'), 'b')).toEqual({ goal: 11, own: 7 });
+    expect(parseLogPositions(rows('Last Log Index').slice(1), 'b')).toEqual({ own: 7 });
+    expect(parseLogPositions(rows('Log Index'), 'c')).toEqual({ goal: 11 });
   });
 
   it('of a stream, which may be empty', () => {
@@ -107,9 +111,9 @@ describe('how far a replica is', () => {
       { role: 'writer', node: 'a', offset: 20, committed_offset: 19 },
       { role: 'replica', node: 'b', offset: 'undefined', committed_offset: 'undefined' },
     ];
-    expect(placesIn(rows, 'b')).toEqual({ goal: 19, own: 0 });
+    expect(parseLogPositions(rows, 'b')).toEqual({ goal: 19, own: 0 });
     expect(
-      placesIn(
+      parseLogPositions(
         [
           { role: 'writer', node: 'a', offset: 'undefined' },
           { role: 'replica', node: 'b' },

@@ -2,11 +2,11 @@ import { expect, it } from 'vitest';
 import type { Engine } from '../../src/operations/engine.js';
 import type { Member } from '../../src/operations/member.js';
 import { nodeContext } from '../../src/operations/node-context.js';
-import { isReplaced, lookAt } from '../../src/operations/node-facts.js';
+import { inspectNode, isReplaced } from '../../src/operations/node-facts.js';
 import type { NodePlan } from '../../src/operations/plan.js';
 import type { BrokerProbe } from '../../src/ssh/broker-service.js';
 import type { JobState } from '../../src/ssh/launcher.js';
-import type { Installed } from '../../src/ssh/packages/package-manager.js';
+import type { InstalledPackages } from '../../src/ssh/packages/package-manager.js';
 import { withTool } from '../cluster/with-tool.js';
 
 const noon = 1_795_600_000;
@@ -18,11 +18,17 @@ const down: BrokerProbe = {
   processes: 0,
   registered: false,
 };
-const old: Installed = { version: '4.0.5-1', rabbitmq: '4.0.5', installedAt: noon - 9000, held: false, packages: [] };
-const fresh: Installed = { ...old, version: '4.0.9-1', rabbitmq: '4.0.9', installedAt: noon + 100 };
+const old: InstalledPackages = {
+  version: '4.0.5-1',
+  rabbitmq: '4.0.5',
+  installedAt: noon - 9000,
+  held: false,
+  packages: [],
+};
+const fresh: InstalledPackages = { ...old, version: '4.0.9-1', rabbitmq: '4.0.9', installedAt: noon + 100 };
 const restarted: BrokerProbe = { ...runs, instance: 'b:2:2', startedAt: noon + 200 };
 
-it.each<[string, BrokerProbe, Installed | undefined, boolean]>([
+it.each<[string, BrokerProbe, InstalledPackages | undefined, boolean]>([
   ['a node with the old package', runs, old, false],
   ['one that was not restarted after the installation', runs, fresh, false],
   ['one that was started after it', restarted, fresh, true],
@@ -37,7 +43,7 @@ it.each<[string, BrokerProbe, Installed | undefined, boolean]>([
 
 interface Shown {
   readonly probe: BrokerProbe;
-  readonly installed?: Installed;
+  readonly installed?: InstalledPackages;
   readonly jobs?: Readonly<Record<string, JobState>>;
   readonly drained?: boolean;
 }
@@ -56,7 +62,7 @@ function lookAtNode({ probe, installed = old, jobs = {}, drained = false }: Show
   const engine = {
     ...{ run: 'r', members: [member, peer], plan: { options: { kind: 'upgrade', timeouts: {} } } },
   } as unknown as Engine;
-  return lookAt(nodeContext(engine, member, plan, 'gate'));
+  return inspectNode(nodeContext(engine, member, plan, 'gate'));
 }
 
 const running: JobState = { state: 'running' };

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Cluster } from '../../src/cluster/cluster.js';
-import { type AskedOfCommand, nodeOperation } from '../../src/operations/node-operation.js';
+import { type NodeOperationInput, nodeOperation } from '../../src/operations/node-operation.js';
 
 it.each(['drain-node', 'create-cluster'] as const)('%s takes of its context only what it may look at', (kind) => {
   const context = {
@@ -11,6 +11,6 @@ it.each(['drain-node', 'create-cluster'] as const)('%s takes of its context only
     get node(): never {
       throw new Error('it is not about a node');
     },
-  } as unknown as AskedOfCommand;
+  } as unknown as NodeOperationInput;
   expect(nodeOperation(kind, context)).toMatchObject({ kind: 'passed', verbatim: true });
 });

@@ -3,13 +3,13 @@ import { createHash } from 'node:crypto';
 import { chownSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { putFiles } from '../../src/operations/backup/configuration-files.js';
+import { restoreFiles } from '../../src/operations/backup/configuration-files.js';
 import { appendScript } from '../../src/operations/backup/put-data-scripts.js';
-import { keepData } from '../../src/operations/data-copy.js';
+import { createDataCopy } from '../../src/operations/data-copy.js';
 import type { Member } from '../../src/operations/member.js';
 import { copyCookie } from '../../src/operations/membership/cookie.js';
 import type { NodeContext } from '../../src/operations/node-context.js';
-import { putStopRecord } from '../../src/operations/stopping/stop-record.js';
+import { writeStopRecord } from '../../src/operations/stopping/stop-record.js';
 import { BrokerHome, nobody } from './broker-home.js';
 
 /** Whoever can write in the directories of a broker is to gain nothing by what root does there. Only root can try that. */
@@ -57,7 +57,7 @@ describe.skipIf(process.getuid?.() !== 0)('links that the user rabbitmq has put 
   it('the record of a stopped cluster overwrites nothing', async () => {
     plant('rabbitctl-stop.json.new');
     const record = { version: 1, run: 'r', cluster: 'c', by: 'me', begun: '', order: [], done: true } as const;
-    await putStopRecord(member, record).catch(() => {});
+    await writeStopRecord(member, record).catch(() => {});
     untouched();
   });
 
@@ -80,10 +80,10 @@ describe.skipIf(process.getuid?.() !== 0)('links that the user rabbitmq has put 
     } as unknown as NodeContext;
     const link = join(home, 'rabbitctl-run.unfinished');
     machine.program('rm', `/bin/rm "$@"; ln -s ${join(place, 'of-root')} ${link}`);
-    await expect(keepData(context)).rejects.toThrow('cannot be kept');
+    await expect(createDataCopy(context)).rejects.toThrow('cannot be kept');
     untouched();
     rmSync(join(place, 'bin/rm'));
-    await keepData(context);
+    await createDataCopy(context);
     expect(statSync(join(home, 'rabbitctl-run/data')).uid).toBe(nobody);
   });
 
@@ -93,13 +93,13 @@ describe.skipIf(process.getuid?.() !== 0)('links that the user rabbitmq has put 
       writeFileSync(join(place, 'then', settings, file), 'then', { mode: 0o640 });
       return execFileSync('tar', ['-C', join(place, 'then'), '-czf', '-', join(settings, file).slice(1)]);
     };
-    await putFiles(member, archive('conf.d/10.conf'));
+    await restoreFiles(member, archive('conf.d/10.conf'));
     expect(readFileSync(join(settings, 'conf.d/10.conf'), 'utf8')).toBe('then');
     expect(statSync(join(settings, 'conf.d/10.conf')).mode & 0o777).toBe(0o640);
     rmSync(join(settings, 'conf.d'), { recursive: true });
     symlinkSync(join(place, 'of-root'), join(settings, 'conf.d'));
     chownSync(settings, nobody, nobody);
-    await expect(putFiles(member, archive('conf.d/10.conf'))).rejects.toMatchObject({
+    await expect(restoreFiles(member, archive('conf.d/10.conf'))).rejects.toMatchObject({
       hint: expect.stringContaining('nothing was written'),
     });
     untouched();

@@ -2,7 +2,7 @@ import { afterEach, expect, it, vi } from 'vitest';
 import { CheckFailed, Locked } from '../../src/errors.js';
 import { recordedRuns } from '../../src/operations/journal.js';
 import { lockParameter } from '../../src/operations/lock-record.js';
-import { unfinishedBefore } from '../../src/operations/unfinished.js';
+import { leftoverHoldWarnings } from '../../src/operations/unfinished.js';
 import { useTool } from './simulation/operator.js';
 import { openScene, type Scene, type SceneOptions } from './simulation/scene.js';
 
@@ -136,9 +136,9 @@ it('a run whose lock is gone is not gone on with, but on purpose', async () => {
   expect(error?.message).toMatch(/^the lock of run \S+ is gone from the cluster$/);
   const [{ plan } = { plan: undefined }] = recordedRuns(one.stateDirectory);
   const now = plan?.nodes.map((node, index) => ({ ...node, held: index === 0 })) ?? [];
-  const warned = plan && unfinishedBefore(one.stateDirectory, { ...plan, nodes: now });
+  const warned = plan && leftoverHoldWarnings(one.stateDirectory, { ...plan, nodes: now });
   expect(warned).toMatchObject([{ level: 'warning', message: expect.stringContaining(`held on ${now[0]?.name}. `) }]);
-  expect(plan && unfinishedBefore(one.stateDirectory, plan)).toEqual([]);
+  expect(plan && leftoverHoldWarnings(one.stateDirectory, plan)).toEqual([]);
   expect(await use('resume --take-over')).toMatchObject({ code: 0 });
 });
 

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { systemClock } from '../../src/operations/clock.js';
-import { keepData } from '../../src/operations/data-copy.js';
+import { createDataCopy } from '../../src/operations/data-copy.js';
 import type { NodeContext } from '../../src/operations/node-context.js';
 import type { Override } from '../../src/operations/run-options.js';
 import { Stopwatch } from '../../src/operations/stopwatch.js';
@@ -20,7 +20,7 @@ async function keep(free: number, limit: number, overrides: readonly Override[] 
     timeout: 60,
   } as unknown as NodeContext;
   try {
-    await keepData(context);
+    await createDataCopy(context);
     return existsSync(join(machine.home, 'rabbitctl-run', 'data'));
   } finally {
     machine.remove();

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { Locked, Unavailable } from '../../src/errors.js';
-import { lockParameter, mayStartBeside, planParameter } from '../../src/operations/lock-record.js';
+import { lockParameter, mayStartDuringRun, planParameter } from '../../src/operations/lock-record.js';
 import type { Plan } from '../../src/operations/plan.js';
 import { RunLock } from '../../src/operations/run-lock.js';
 import { handClock, membersWith } from './parameter-store.js';
@@ -135,5 +135,5 @@ it.each([
   ['upgrade', undefined, true, 'verify'],
   ['remove-node', undefined, false, 'verify'],
 ] as const)('during %s of %s start-node may start rabbit@mq2: %s', (kind, node, may, state = undefined) => {
-  expect(mayStartBeside({ kind, node, state }, 'rabbit@mq2')).toBe(may);
+  expect(mayStartDuringRun({ kind, node, state }, 'rabbit@mq2')).toBe(may);
 });

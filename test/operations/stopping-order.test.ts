@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { type Stopped, startOrder } from '../../src/operations/stopping/start-order.js';
-import { readStopRecord, type StopRecord } from '../../src/operations/stopping/stop-record.js';
-import { stoppedMachine } from '../../src/operations/stopping/stopped-machine.js';
+import { type StoppedNode, startOrder } from '../../src/operations/stopping/start-order.js';
+import { parseStopRecord, type StopRecord } from '../../src/operations/stopping/stop-record.js';
+import { readStoppedMachine } from '../../src/operations/stopping/stopped-machine.js';
 import { member } from './preflight/surveys.js';
 
 const [mq1, mq2, mq3] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'] as const;
@@ -12,8 +12,8 @@ const record: StopRecord = {
 const node = (
   name: string,
   ranWith: readonly string[],
-  more: Partial<NonNullable<Stopped['machine']>> = {},
-): Stopped => ({
+  more: Partial<NonNullable<StoppedNode['machine']>> = {},
+): StoppedNode => ({
   ...{
     name,
     runs: false,
@@ -48,7 +48,7 @@ describe('with Mnesia', () => {
   });
 
   it('one that is not reached comes last: what it knows nobody knows', () => {
-    const silent: Stopped = { name: mq1, runs: false, machine: undefined };
+    const silent: StoppedNode = { name: mq1, runs: false, machine: undefined };
     expect(startOrder([silent, node(mq2, [mq2, mq3]), node(mq3, [mq3])])).toMatchObject({
       order: [mq3, mq2, mq1],
       last: [mq3],
@@ -62,14 +62,14 @@ it('with Khepri they are started side by side, whatever older data say', () => {
 });
 
 it('a record that cannot be read is none', () => {
-  expect(readStopRecord(JSON.stringify(record))).toEqual(record);
+  expect(parseStopRecord(JSON.stringify(record))).toEqual(record);
   for (const text of [undefined, '', '{"version":1', 'null', '[]', '{"version":2,"order":[]}'])
-    expect(readStopRecord(text)).toBeUndefined();
+    expect(parseStopRecord(text)).toBeUndefined();
 });
 
 it('what the stop of another cluster left on the same machine is no record of this one', async () => {
   const tools = { rabbitctl: { code: 0, stdout: `record ${JSON.stringify(record)}\n` } };
-  const recordFor = async (name: string) => (await stoppedMachine(member(name, { tools }).member)).record;
+  const recordFor = async (name: string) => (await readStoppedMachine(member(name, { tools }).member)).record;
   expect(await recordFor(mq1)).toEqual(record);
   expect(await recordFor('second@mq1')).toBeUndefined();
 });

@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { connect, createServer, type Server } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { Interrupted } from '../../src/errors.js';
-import { agentKeys } from '../../src/ssh/agent-keys.js';
+import { listAgentKeys } from '../../src/ssh/agent-keys.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
 import type { SshSettings } from '../../src/ssh/ssh-settings.js';
 import { eventually, me, noSshd, Scratch, type Sshd } from './sshd.js';
@@ -91,9 +91,9 @@ describe.skipIf(noSshd)(`an agent${noSshd ? `: skipped, ${noSshd}` : ''}`, () =>
     const { socket } = await slow('middling', 600);
     const skipped: string[] = [];
     const skip = (_name: string, reason: string) => void skipped.push(reason);
-    expect(await agentKeys(socket, { connectDeadline: 300, skip })).toEqual([]);
+    expect(await listAgentKeys(socket, { connectDeadline: 300, skip })).toEqual([]);
     expect(skipped).toEqual(['no answer within 0.2 seconds']);
-    expect(await agentKeys(socket, { connectDeadline: 15_000, skip })).toMatchObject([{ comment: 'in-agent' }]);
+    expect(await listAgentKeys(socket, { connectDeadline: 15_000, skip })).toMatchObject([{ comment: 'in-agent' }]);
   });
 
   it('is let go when the host is closed', async () => {

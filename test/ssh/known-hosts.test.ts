@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { hashedName, knownName, parseKnownHosts, standing } from '../../src/ssh/known-hosts.js';
+import { hashedName, knownName, lookUpHostKey, parseKnownHosts } from '../../src/ssh/known-hosts.js';
 
 const key = keyOf('ssh-ed25519', 'one');
 const other = keyOf('ssh-ed25519', 'other');
@@ -30,12 +30,12 @@ describe('known_hosts', () => {
     ],
     ['a broken hash', '|1|xyz', 'mq1', 'unknown'],
   ])('finds a host by %s', (_what, names, asked, expected) => {
-    expect(standing(parseKnownHosts('f', `${names} ssh-ed25519 ${key}\n`), asked, key).is).toBe(expected);
+    expect(lookUpHostKey(parseKnownHosts('f', `${names} ssh-ed25519 ${key}\n`), asked, key).is).toBe(expected);
   });
 
   it('passes over comments, empty and broken lines, and counts them', () => {
     const text = `# mq1 ssh-ed25519 ${key}\n\nmq1\n  mq1 ssh-ed25519 ${other} a comment\r\n`;
-    expect(standing(parseKnownHosts('f', text), 'mq1', key)).toMatchObject({
+    expect(lookUpHostKey(parseKnownHosts('f', text), 'mq1', key)).toMatchObject({
       is: 'changed',
       entry: { file: 'f', line: 4 },
     });
@@ -52,21 +52,21 @@ describe('known_hosts', () => {
     ['another type than the key’s own', `ssh-rsa ${other}`],
     ['the very key under another type', `ssh-rsa ${key}`],
   ])('passes over %s, as ssh does', (_what, line) => {
-    expect(standing(parseKnownHosts('f', `mq1 ${line}\n`), 'mq1', key).is).toBe('unknown');
+    expect(lookUpHostKey(parseKnownHosts('f', `mq1 ${line}\n`), 'mq1', key).is).toBe('unknown');
   });
 
   it('does not pass over a revocation whose type is wrong', () => {
     const entries = parseKnownHosts('f', `mq1 ssh-ed25519 ${key}\n@revoked mq1 ssh-rsa ${key}\n`);
-    expect(standing(entries, 'mq1', key).is).toBe('revoked');
+    expect(lookUpHostKey(entries, 'mq1', key).is).toBe('revoked');
   });
 
   it('takes any of several keys', () => {
     const entries = parseKnownHosts('f', `mq1 ssh-rsa ${rsa}\nmq1 ssh-ed25519 ${other}\nmq1 ssh-ed25519 ${key}\n`);
-    expect(standing(entries, 'mq1', key)).toEqual({ is: 'known' });
+    expect(lookUpHostKey(entries, 'mq1', key)).toEqual({ is: 'known' });
   });
 
   it('takes a key of another type for a changed one, as OpenSSH does', () => {
-    expect(standing(parseKnownHosts('f', `mq1 ssh-rsa ${rsa}\n`), 'mq1', key).is).toBe('changed');
+    expect(lookUpHostKey(parseKnownHosts('f', `mq1 ssh-rsa ${rsa}\n`), 'mq1', key).is).toBe('changed');
   });
 
   it('lets a revocation win over every other line, also of a later file', () => {
@@ -74,15 +74,17 @@ describe('known_hosts', () => {
       ...parseKnownHosts('f', `mq1 ssh-ed25519 ${key}\n`),
       ...parseKnownHosts('g', `@revoked * ssh-ed25519 ${key}\n`),
     ];
-    expect(standing(entries, 'mq1', key)).toMatchObject({ is: 'revoked', entry: { file: 'g' } });
+    expect(lookUpHostKey(entries, 'mq1', key)).toMatchObject({ is: 'revoked', entry: { file: 'g' } });
   });
 
   it('does not take an authority’s key for the host’s own', () => {
-    expect(standing(parseKnownHosts('f', `@cert-authority * ssh-ed25519 ${key}\n`), 'mq1', key).is).toBe('unknown');
+    expect(lookUpHostKey(parseKnownHosts('f', `@cert-authority * ssh-ed25519 ${key}\n`), 'mq1', key).is).toBe(
+      'unknown',
+    );
   });
 
   it('tells where an unknown host’s key is known', () => {
-    const found = standing(parseKnownHosts('f', `10.0.0.1 ssh-ed25519 ${key}\n`), 'mq1', key);
+    const found = lookUpHostKey(parseKnownHosts('f', `10.0.0.1 ssh-ed25519 ${key}\n`), 'mq1', key);
     expect(found).toMatchObject({ is: 'unknown', elsewhere: [{ line: 1 }] });
   });
 

@@ -1,20 +1,20 @@
 import { expect, it } from 'vitest';
 import { Interrupted, TimedOut, Unavailable } from '../../src/errors.js';
-import { LateStart } from '../../src/ssh/late-start.js';
-import { Limits } from '../../src/ssh/limits.js';
+import { StartWatchdog } from '../../src/ssh/late-start.js';
+import { CommandLimits } from '../../src/ssh/limits.js';
 
 const never = () => new Promise<never>(() => {});
 const soon = { note: 20, end: 60 };
 
-function waiting(options: ConstructorParameters<typeof Limits>[0] = {}) {
-  const limits = new Limits(options, 'rabbitmqctl status on ops@mq1:2222');
+function waiting(options: ConstructorParameters<typeof CommandLimits>[0] = {}) {
+  const limits = new CommandLimits(options, 'rabbitmqctl status on ops@mq1:2222');
   const lines: string[] = [];
-  return { limits, lines, late: new LateStart(limits, 'ops@mq1:2222', (line) => lines.push(line)) };
+  return { limits, lines, late: new StartWatchdog(limits, 'ops@mq1:2222', (line) => lines.push(line)) };
 }
 
 it('what does not begin after the login is told of, then given up', async () => {
   const { limits, lines, late } = waiting();
-  late.asked(soon);
+  late.start(soon);
   const failure: unknown = await limits.race(never()).catch((error: unknown) => error);
   expect(lines).toEqual([
     expect.stringMatching(/^ops@mq1:2222: logged in, but nothing has begun there for 0\.02 seconds\.\n.*~\/\.bashrc.*/),
@@ -31,23 +31,23 @@ it('what does not begin after the login is told of, then given up', async () => 
 
 it('what has begun may take its time', async () => {
   const { limits, lines, late } = waiting();
-  late.asked(soon);
-  late.over();
-  late.asked(soon);
+  late.start(soon);
+  late.stop();
+  late.start(soon);
   await expect(limits.race(new Promise((resolve) => setTimeout(resolve, 120, 'done')))).resolves.toBe('done');
   expect(lines).toEqual([]);
 });
 
 it('a deadline meanwhile says what it waited for; before the login and once it has begun it does not', async () => {
   const { limits, late } = waiting({ deadline: 20 });
-  late.asked();
+  late.start();
   const failure: unknown = await limits.race(never()).catch((error: unknown) => error);
-  late.over();
+  late.stop();
   expect(failure).toBeInstanceOf(TimedOut);
   expect(failure).toMatchObject({ hint: expect.stringContaining('~/.bashrc') });
   const begun = waiting({ deadline: 20 });
-  begun.late.asked();
-  begun.late.over();
+  begun.late.start();
+  begun.late.stop();
   await expect(begun.limits.race(never())).rejects.toMatchObject({ name: 'TimedOut', hint: undefined });
   await expect(waiting({ deadline: 20 }).limits.race(never())).rejects.toMatchObject({ hint: undefined });
 });
@@ -56,11 +56,11 @@ it('Ctrl-C at once is only that; later it says what hung', async () => {
   const press = async (since: number) => {
     const controller = new AbortController();
     const { limits, late } = waiting({ signal: controller.signal });
-    late.asked();
+    late.start();
     limits.waitsFor = { hint: 'It hung.', since };
     controller.abort();
     const failure: unknown = await limits.race(never()).catch((error: unknown) => error);
-    late.over();
+    late.stop();
     expect(failure).toBeInstanceOf(Interrupted);
     return (failure as Interrupted).hint;
   };

@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { passedTool } from '../../src/cli/passed-tool.js';
+import { passThroughTool } from '../../src/cli/passed-tool.js';
 import type { CliError } from '../../src/errors.js';
 import type { Host } from '../../src/ssh/host.js';
 import { localHost } from '../../src/ssh/local.js';
@@ -68,7 +68,7 @@ describe('what the tool reads from stdin', () => {
       },
     };
     let said = '';
-    const passed = passedTool({ name: node, host, sudo } as never, 'rabbitmqctl', ['--node', node, ...words], {
+    const passed = passThroughTool({ name: node, host, sudo } as never, 'rabbitmqctl', ['--node', node, ...words], {
       input: 's3cret\n',
     });
     await passed.start((_stream, chunk) => {

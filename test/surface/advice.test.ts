@@ -1,8 +1,8 @@
 import ts from 'typescript';
 import { describe, expect, it } from 'vitest';
-import { commandToType, type Options } from '../../src/advice.js';
-import { commandLine } from '../../src/cli/bridge.js';
-import { wantsNode } from '../../src/cli/connect.js';
+import { type AdviceOptions, commandToType } from '../../src/advice.js';
+import { splitCommandLine } from '../../src/cli/bridge.js';
+import { requiresNodeName } from '../../src/cli/connect.js';
 import { parseInput } from '../../src/cli/parse.js';
 import { allFlags } from '../../src/cli/specs.js';
 import { commandOf } from '../../src/operations/run-kind.js';
@@ -46,9 +46,9 @@ async function parse(name: string, words: readonly string[], options: Advised['o
     expect(Object.keys(specs)).toContain(key);
     return [key, value ?? (specs[key]?.type === 'boolean' ? true : sample)] as const;
   });
-  if (wantsNode(definition)) expect('node' in options || 'all-nodes' in options).toBe(true);
-  const [line = []] = commandLinesIn(commandToType(name, words, Object.fromEntries(given) as Options));
-  const typed = commandLine(line, table);
+  if (requiresNodeName(definition)) expect('node' in options || 'all-nodes' in options).toBe(true);
+  const [line = []] = commandLinesIn(commandToType(name, words, Object.fromEntries(given) as AdviceOptions));
+  const typed = splitCommandLine(line, table);
   expect(typed.name).toBe(name);
   await parseInput(definition, name, typed.argv);
 }

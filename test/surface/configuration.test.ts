@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { configFrom } from '../../src/config/config-text.js';
+import { parseConfig } from '../../src/config/config-text.js';
 import { root } from './source-imports.js';
 
 const page = readFileSync(join(root, 'docs/configuration.md'), 'utf8');
@@ -9,7 +9,7 @@ const page = readFileSync(join(root, 'docs/configuration.md'), 'utf8');
 it.each(['defaults', 'clusters.a', 'defaults.api', 'defaults.ssh', 'defaults.api.oauth'])(
   'docs/configuration.md names every key of %s',
   async (section) => {
-    const refusal = await configFrom(`[${section}]\nnonsense = 1\n`, 'config.toml').catch((error: unknown) => error);
+    const refusal = await parseConfig(`[${section}]\nnonsense = 1\n`, 'config.toml').catch((error: unknown) => error);
     const known = /Known: (.*)\.$/.exec((refusal as { hint?: string }).hint ?? '')?.[1]?.split(', ') ?? [];
     expect(known.length).toBeGreaterThan(3);
     expect(known.filter((key) => !new RegExp(`\\b${key}\\b`).test(page))).toEqual([]);

@@ -51,9 +51,9 @@ it('an exported function or class of the inner folders has a doc comment', () =>
 /** What the name and the types say already. */
 const clearByName: readonly string[] = [
   'src/api/errors.ts ApiUnavailable',
-  'src/api/exchange-errors.ts cutShort',
+  'src/api/exchange-errors.ts truncatedError',
   'src/api/users.ts tagsOf',
-  'src/config/node-settings.ts first',
+  'src/config/node-settings.ts firstSetting',
   'src/config/url.ts withPort',
   'src/format/erlang-leaves.ts codePoint',
   'src/format/term.ts Atom',

@@ -50,7 +50,7 @@ const rowsOf = ({ rows }: Recorded): readonly RecordedRow[] =>
 
 const toolsAlone = new Set(
   commands
-    .filter(({ definition }) => /^async run\(\)\s*\{\s*return this\.ownTool\(/.test(String(definition.prototype.run)))
+    .filter(({ definition }) => /^async run\(\)\s*\{\s*return this\.nodeTool\(/.test(String(definition.prototype.run)))
     .map(({ name }) => name),
 );
 

@@ -1,11 +1,11 @@
 import { RabbitHelp } from '../../src/cli/help.js';
 import { type HelpPage, helpPage } from '../../src/cli/help-page.js';
 import { sections } from '../../src/cli/sections.js';
-import type { TableOfCommands } from '../../src/cli/table-of-commands.js';
+import type { CommandTable } from '../../src/cli/table-of-commands.js';
 import { examples } from '../hosts/example-story.js';
 
 /** docs/reference/: the name of each page and its text, made from the declarations: one a section, and what leads to them. */
-export async function referencePages(table: TableOfCommands): Promise<ReadonlyMap<string, string>> {
+export async function referencePages(table: CommandTable): Promise<ReadonlyMap<string, string>> {
   const pages = new Map<string, string>();
   const contents: string[] = [];
   for (const [section, title] of Object.entries(sections)) {
@@ -18,7 +18,7 @@ export async function referencePages(table: TableOfCommands): Promise<ReadonlyMa
     const links = names.map((name) => `[${name}](${page}#${anchor(name)})`);
     contents.push(`**[${title}](${page})**: ${links.join(', ')}`);
   }
-  const options = `## Options of every command\n\n\`\`\`\n${new RabbitHelp(table.config).ofGlobalOptions().trimEnd()}\n\`\`\``;
+  const options = `## Options of every command\n\n\`\`\`\n${new RabbitHelp(table.config).globalOptionsHelp().trimEnd()}\n\`\`\``;
   pages.set('README.md', `${['# Commands', made, ...contents, options, examplesText()].join('\n\n')}\n`);
   return pages;
 }

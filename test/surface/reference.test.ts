@@ -2,14 +2,14 @@ import { readdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { tableOf } from '../../src/cli/table-of-commands.js';
+import { createCommandTable } from '../../src/cli/table-of-commands.js';
 import { sourceConfig } from '../sources.js';
 import { differencesText } from './differences-text.js';
 import { parityText } from './parity-text.js';
 import { referencePages } from './reference-text.js';
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
-const pages = await referencePages(tableOf(await sourceConfig()));
+const pages = await referencePages(createCommandTable(await sourceConfig()));
 
 test('docs/reference says what the declarations say (npm run docs)', async () => {
   for (const [name, text] of pages) expect(await readFile(`${root}/docs/reference/${name}`, 'utf8')).toBe(text);

@@ -1,10 +1,10 @@
 import { RabbitHelp } from '../../src/cli/help.js';
 import type { Argument, Flag } from '../../src/cli/input.js';
 import { sections } from '../../src/cli/sections.js';
-import { tableOf } from '../../src/cli/table-of-commands.js';
+import { createCommandTable } from '../../src/cli/table-of-commands.js';
 import { sourceConfig } from '../sources.js';
 
-export const table = tableOf(await sourceConfig());
+export const table = createCommandTable(await sourceConfig());
 
 export const help = new RabbitHelp(table.config);
 
@@ -34,7 +34,13 @@ export function tree(): string {
 export function inputs(): string {
   return commands
     .map(({ name, definition, args, flags }) => {
-      const { tool = 'ours', about = 'cluster', allNodes = false, formatter = 'string', timeout = 'none' } = definition;
+      const {
+        tool = 'ours',
+        target: about = 'cluster',
+        allNodes = false,
+        formatter = 'string',
+        timeout = 'none',
+      } = definition;
       return [
         `${name}: ${tool}, about ${about}, all nodes ${allNodes}, formatter ${formatter}, timeout ${timeout}`,
         ...args.map(argumentLine),
@@ -47,8 +53,10 @@ export function inputs(): string {
 
 /** What `help COMMAND` prints, and `help options`. */
 export function helpTexts(): string {
-  const texts = commands.map(({ name, definition }) => `$ rabbitctl help ${name}\n${help.ofCommand(name, definition)}`);
-  return [`$ rabbitctl help options\n${help.ofGlobalOptions()}`, ...texts].join('\n');
+  const texts = commands.map(
+    ({ name, definition }) => `$ rabbitctl help ${name}\n${help.commandHelp(name, definition)}`,
+  );
+  return [`$ rabbitctl help options\n${help.globalOptionsHelp()}`, ...texts].join('\n');
 }
 
 function argumentLine([name, spec]: readonly [string, Argument]): string {
@@ -61,7 +69,7 @@ function flagLine([name, spec]: readonly [string, Flag]): string {
     spec.char && `-${spec.char}`,
     spec.type === 'option' ? 'value' : spec.type,
     spec.type === 'boolean' && spec.allowNo && `--no-${name}`,
-    spec.ours && 'ours',
+    spec.rabbitctlOnly && 'ours',
     spec.choices?.join('|'),
     spec.default !== undefined && `default ${JSON.stringify(spec.default)}`,
   ];

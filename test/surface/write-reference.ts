@@ -1,7 +1,7 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { tableOf } from '../../src/cli/table-of-commands.js';
+import { createCommandTable } from '../../src/cli/table-of-commands.js';
 import { sourceConfig } from '../sources.js';
 import { differencesText } from './differences-text.js';
 import { parityText } from './parity-text.js';
@@ -10,7 +10,7 @@ import { referencePages } from './reference-text.js';
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 await rm(`${root}/docs/reference`, { recursive: true, force: true });
 await mkdir(`${root}/docs/reference`);
-for (const [name, text] of await referencePages(tableOf(await sourceConfig()))) {
+for (const [name, text] of await referencePages(createCommandTable(await sourceConfig()))) {
   await writeFile(`${root}/docs/reference/${name}`, text);
 }
 await writeFile(`${root}/docs/differences.md`, differencesText());

@@ -4,7 +4,7 @@ import type { Host } from '../../src/ssh/host.js';
 import type { JobState, Launcher } from '../../src/ssh/launcher.js';
 import { nodeBroker } from '../../src/ssh/node-broker.js';
 import { aptPackages } from '../../src/ssh/packages/apt.js';
-import { detectPackages } from '../../src/ssh/packages/detect.js';
+import { detectPackageManager } from '../../src/ssh/packages/detect.js';
 import type { Package, PackageManager } from '../../src/ssh/packages/package-manager.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
 import { systemdLauncher } from '../../src/ssh/systemd-launcher.js';
@@ -78,7 +78,7 @@ describe.each(suites)('apt of $suite', ({ suite, later, prefix }) => {
     const said = async (...argv: string[]) => (await machine().run(argv)).stdout.trim();
 
     test('what was staged is installed without a repository, and starts nothing', async () => {
-      expect(await detectPackages(host)).toBe('apt');
+      expect(await detectPackageManager(host)).toBe('apt');
       const patch = await apt.candidate(`${present}+patch1`);
       expect(await apt.changes(patch)).toEqual([{ name: 'rabbitmq-server', from: present, to: patch }]);
       await apt.stage(patch);

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { eventsBetween, type Looked, remembered } from '../../src/watch/events-between.js';
+import { eventsBetween, mergeLastKnown, type WatchSample } from '../../src/watch/events-between.js';
 import type { NodeRecord, WatchRecord } from '../../src/watch/record.js';
 import { nodeRecord, record } from './records.js';
 
 const name = 'rabbit@mq1';
 const one = (more: Partial<NodeRecord> = {}, of: Partial<WatchRecord> = {}) =>
   record(0, { nodes: [nodeRecord(name, more)], ...of });
-const told = (before: Looked | undefined, after: Looked) =>
+const told = (before: WatchSample | undefined, after: WatchSample) =>
   eventsBetween(before, after).map(({ kind, node, message }) => `${kind} ${node ?? '-'}: ${message}`);
 const silent = { answers: false, milliseconds: 5000, problem: 'no answer in time' };
 
@@ -82,7 +82,7 @@ test('what could not be known for a while is not told anew', () => {
     { running: null, uptime: null, http: silent },
     { answered_by: null, statistics_time: null, alarms: [] },
   );
-  const known = remembered(down, nobody);
+  const known = mergeLastKnown(down, nobody);
   expect(told(known, down)).toEqual(['somebody_answers -: rabbit@mq1 answers']);
   expect(told(known, one())).toEqual([
     'somebody_answers -: rabbit@mq1 answers',
@@ -93,6 +93,9 @@ test('what could not be known for a while is not told anew', () => {
 });
 
 test('a node that comes back was not restarted as well, when its statistics come later', () => {
-  const known = [one({ running: false, uptime: null }), one({ uptime: null })].reduce<Looked>(remembered, one());
+  const known = [one({ running: false, uptime: null }), one({ uptime: null })].reduce<WatchSample>(
+    mergeLastKnown,
+    one(),
+  );
   expect(told(known, one({ uptime: 1000 }))).toEqual([]);
 });

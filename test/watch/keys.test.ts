@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
-import { keysIn, pressed } from '../../src/watch/keys.js';
-import { firstView, type View } from '../../src/watch/screen-state.js';
+import { applyKey, splitKeys } from '../../src/watch/keys.js';
+import { initialView, type View } from '../../src/watch/screen-state.js';
 
 const reach = { furthest: { queues: 30, nodes: 0, events: 3 }, page: 10 };
-const after = (keys: string, view: View = firstView): View =>
-  keysIn(keys).reduce<View>((seen, key) => {
-    const effect = pressed(key, seen, reach);
+const after = (keys: string, view: View = initialView): View =>
+  splitKeys(keys).reduce<View>((seen, key) => {
+    const effect = applyKey(key, seen, reach);
     return typeof effect === 'string' ? seen : effect;
   }, view);
 
 test('keys that come in one piece are told apart', () => {
-  expect(keysIn('q\x1b[A\x1bOB\x1b[5~é\x1b[1;5C?')).toEqual([
+  expect(splitKeys('q\x1b[A\x1bOB\x1b[5~é\x1b[1;5C?')).toEqual([
     'q',
     '\x1b[A',
     '\x1bOB',
@@ -38,11 +38,11 @@ test('tab goes round, shift and tab the other way', () => {
 
 test('help goes with any key, which then does nothing else', () => {
   expect(after('?').help).toBe(true);
-  expect(after('?\t')).toEqual(firstView);
+  expect(after('?\t')).toEqual(initialView);
 });
 
 test('wishes', () => {
-  const wish = (key: string) => pressed(key, firstView, reach);
+  const wish = (key: string) => applyKey(key, initialView, reach);
   expect(['q', '\x03', '\x0c', 's', '\x1b[C', '\x1b[D'].map(wish)).toEqual([
     'quit',
     'interrupt',
@@ -52,5 +52,5 @@ test('wishes', () => {
     'sort-back',
   ]);
   expect(after(' ').paused).toBe(true);
-  expect(after('\x00x')).toEqual(firstView);
+  expect(after('\x00x')).toEqual(initialView);
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { DataError, Defect } from '../../src/errors.js';
 import type { WatchRecord } from '../../src/watch/record.js';
-import { Recording, recorded } from '../../src/watch/recording.js';
+import { Recording, readRecording } from '../../src/watch/recording.js';
 import { replay } from '../../src/watch/replay.js';
 import { Slots } from '../../src/watch/report/slots.js';
 import { QuickClock } from './clusters.js';
@@ -28,12 +28,12 @@ test('what is recorded is what is played, and a second recording is appended', a
     await recording.add(record(after, { cluster: 'a\nb \u2028' }));
     await recording.close();
   }
-  expect(await all(recorded(path))).toEqual([0, 2].map((after) => record(after, { cluster: 'a\nb \u2028' })));
+  expect(await all(readRecording(path))).toEqual([0, 2].map((after) => record(after, { cluster: 'a\nb \u2028' })));
 });
 
 test('a recorder that was killed left half a line: the rest is played', async () => {
   const path = file(`${JSON.stringify(record())}\n\n${JSON.stringify(record(2)).slice(0, 90)}`);
-  expect(await all(recorded(path))).toEqual([record()]);
+  expect(await all(readRecording(path))).toEqual([record()]);
 });
 
 test.each([
@@ -42,8 +42,8 @@ test.each([
   [`${JSON.stringify(record())}\nnonsense\n${JSON.stringify(record())}\n`, /line 2 of .* is no record/],
   [`{"version":2,"time":"x","nodes":[]}\n`, /line 1/],
 ])('no recording: %j', async (text, message) => {
-  await expect(all(recorded(file(text)))).rejects.toThrow(message);
-  await expect(all(recorded(file(text)))).rejects.toBeInstanceOf(DataError);
+  await expect(all(readRecording(file(text)))).rejects.toThrow(message);
+  await expect(all(readRecording(file(text)))).rejects.toBeInstanceOf(DataError);
 });
 
 const without = (key: string) => ({ ...record(2), [key]: undefined });
@@ -61,7 +61,7 @@ test.each<readonly [string, object]>([
   ],
   ['events.time', { ...record(2), events: [{ time: 'soon', kind: 'up', node: null, message: '' }] }],
 ])('a line with another %s is named, whatever would become of it', async (key, odd) => {
-  const error = await all(recorded(file(`${JSON.stringify(record())}\n${JSON.stringify(odd)}\n`))).catch(
+  const error = await all(readRecording(file(`${JSON.stringify(record())}\n${JSON.stringify(odd)}\n`))).catch(
     (thrown: unknown) => thrown,
   );
   expect(error).toBeInstanceOf(DataError);
@@ -79,7 +79,7 @@ test('a chart of what is no time ends', () => {
 });
 
 test('a file that is not there', async () => {
-  await expect(all(recorded('/dev/null/x'))).rejects.toThrow(/cannot be read/);
+  await expect(all(readRecording('/dev/null/x'))).rejects.toThrow(/cannot be read/);
   await expect(Recording.open('/dev/null/x')).rejects.toThrow(/cannot be written/);
 });
 

@@ -1,6 +1,6 @@
 import { History } from '../../src/watch/history.js';
 import { type NodeRecord, type QueueRecord, rateNames, type WatchRecord } from '../../src/watch/record.js';
-import { firstView, type ScreenState } from '../../src/watch/screen-state.js';
+import { initialView, type ScreenState } from '../../src/watch/screen-state.js';
 
 export const noon = Date.parse('2026-11-30T12:00:00.000Z');
 
@@ -62,5 +62,5 @@ export function stateOf(records: readonly WatchRecord[], more: Partial<ScreenSta
   for (const one of records) history.add(one);
   const last = records.at(-1);
   const now = last === undefined ? noon : Date.parse(last.time);
-  return { record: last, history, events: records.flatMap(({ events }) => events), now, view: firstView, ...more };
+  return { record: last, history, events: records.flatMap(({ events }) => events), now, view: initialView, ...more };
 }

@@ -65,7 +65,7 @@ test('slots: however long it lasts there are at most 600, and the worst of each 
     slots.add('least', noon + at * 1000, at === 5000 ? 0 : 7, 'smallest');
   }
   expect([slots.count, slots.width]).toEqual([313, 32_000]);
-  expect([slots.peak('most'), Math.min(...slots.of('least').map(Number))]).toEqual([99, 0]);
-  expect(slots.of('most').filter((value) => value === 99)).toHaveLength(1);
-  expect(slots.of('nobody')).toEqual(Array(313).fill(null));
+  expect([slots.peak('most'), Math.min(...slots.series('least').map(Number))]).toEqual([99, 0]);
+  expect(slots.series('most').filter((value) => value === 99)).toHaveLength(1);
+  expect(slots.series('nobody')).toEqual(Array(313).fill(null));
 });

@@ -1,7 +1,7 @@
 import { describe, expect, it, test } from 'vitest';
 import { displayWidth } from '../../src/format/display-width.js';
 import { type Size, screenLines } from '../../src/watch/screen-lines.js';
-import { firstView, type ScreenState } from '../../src/watch/screen-state.js';
+import { initialView, type ScreenState } from '../../src/watch/screen-state.js';
 import { nodeRecord, queueRecord, record, stateOf } from './records.js';
 
 const textOf = (state: ScreenState, size: Size): readonly string[] =>
@@ -30,7 +30,7 @@ const states: Readonly<Record<string, ScreenState>> = {
   'fifty nodes, 10,000 queues': stateOf([
     record(0, { nodes: fifty, queues: manyQueues, events: Array(40).fill(down) }),
   ]),
-  help: stateOf([record()], { view: { ...firstView, help: true } }),
+  help: stateOf([record()], { view: { ...initialView, help: true } }),
   'a long recording': stateOf(
     Array.from({ length: 500 }, (_, at) => record(at * 2, { cluster: '群'.repeat(60) })),
     {
@@ -81,7 +81,7 @@ test('of many nodes those that are not well come first, and what is not seen is 
   expect(lines.join('\n')).toContain('longest of 10,000 q');
   expect(lines.some((line) => line.includes('rabbit@mq2 is down'))).toBe(true);
   const scrolled = stateOf([record(0, { nodes: fifty })], {
-    view: { ...firstView, scroll: { ...firstView.scroll, nodes: 49 } },
+    view: { ...initialView, scroll: { ...initialView.scroll, nodes: 49 } },
   });
   expect(textOf(scrolled, usual).join('\n')).toContain('rabbit@mq50');
 });

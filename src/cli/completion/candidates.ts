@@ -15,7 +15,7 @@ export interface Candidates {
 export const noCandidates: Candidates = { found: [] };
 
 /** Returns the candidates with the typed prefix, except those with invisible or control characters. */
-export const beginningWith = (typed: string, words: Iterable<string>): Candidates => ({
+export const matchPrefix = (typed: string, words: Iterable<string>): Candidates => ({
   found: [...new Set(words)]
     .filter((word) => word.startsWith(typed) && visible(word) === word)
     .map((word) => ({ word })),

@@ -1,8 +1,8 @@
 import type { Flag } from '../input.js';
-import { dashed, separated, takesNextWord, valueOptionsOf } from '../value-options.js';
+import { normaliseDashes, splitShortOptions, takesNextWord, valueOptionsOf } from '../value-options.js';
 
 /** An unfinished command line, parsed leniently because it may not be valid yet. */
-export interface Given {
+export interface PartialLine {
   readonly words: readonly string[];
   /** Option values by name; empty for a switch. */
   readonly flags: ReadonlyMap<string, string>;
@@ -13,7 +13,11 @@ export interface Given {
 }
 
 /** Parses the arguments up to the cursor, excluding the command name. */
-export function given(argv: readonly string[], specs: Readonly<Record<string, Flag>>, untilFirstWord = false): Given {
+export function parsePartialLine(
+  argv: readonly string[],
+  specs: Readonly<Record<string, Flag>>,
+  untilFirstWord = false,
+): PartialLine {
   const valueOptions = valueOptionsOf(specs);
   const letters = new Map(Object.entries(specs).map(([name, { char }]) => [`-${char}`, name]));
   const nameOf = (option: string): string => letters.get(option) ?? option.replace(/^--(no-)?/, '');
@@ -29,11 +33,12 @@ export function given(argv: readonly string[], specs: Readonly<Record<string, Fl
       onlyWords = true;
     } else {
       const [, long, value] = /^(--[^=]+)=(.*)$/s.exec(word) ?? [];
-      const options = long === undefined ? separated(dashed(word), valueOptions) : [dashed(long)];
+      const options =
+        long === undefined ? splitShortOptions(normaliseDashes(word), valueOptions) : [normaliseDashes(long)];
       for (const option of options) flags.set(nameOf(option), value ?? '');
       if (long !== undefined) continue;
       const last = nameOf(options.at(-1) ?? '');
-      if (takesNextWord(dashed(word), valueOptions)) {
+      if (takesNextWord(normaliseDashes(word), valueOptions)) {
         if (index + 1 === argv.length) return { words, flags, pending: last, onlyWords };
         flags.set(last, argv[++index] ?? '');
       } else if (!word.startsWith('--') && valueOptions.has(options.at(-1) ?? '')) {

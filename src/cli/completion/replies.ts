@@ -8,14 +8,14 @@ import type { TypedWord } from './shell-words.js';
 export function bashReply({ found, files }: Candidates, current: TypedWord, breaks: string): string {
   const { quote } = current;
   if (quote !== undefined) {
-    return lines(
+    return formatReply(
       found.map(({ word }) => quotedFor[quote.sign](word.slice(quote.before))),
       files,
     );
   }
   const kept = keptByReadline(current.raw, breaks);
-  const answers = found.map(({ word }) => escapedWord(word));
-  return lines(
+  const answers = found.map(({ word }) => escapeForBash(word));
+  return formatReply(
     answers.map((answer) => (answer.startsWith(kept) ? answer.slice(kept.length) : answer)),
     files,
   );
@@ -23,7 +23,7 @@ export function bashReply({ found, files }: Candidates, current: TypedWord, brea
 
 /** Formats candidates as `word:description` for zsh's _describe, which does its own quoting. */
 export const zshReply = ({ found, files }: Candidates): string =>
-  lines(
+  formatReply(
     found.map(({ word, description }) => {
       const safe = word.replace(/[\\:]/g, '\\$&');
       return description === undefined ? safe : `${safe}:${description}`;
@@ -32,12 +32,12 @@ export const zshReply = ({ found, files }: Candidates): string =>
   );
 
 /** Formats candidates as word, tab, description for fish and PowerShell, which do their own quoting. */
-export const plainReply = ({ found, files }: Candidates): string => lines(found.map(withTab), files);
+export const plainReply = ({ found, files }: Candidates): string => formatReply(found.map(withTab), files);
 
 const withTab = ({ word, description }: Candidate): string =>
   description === undefined ? word : `${word}\t${description}`;
 
-function lines(answers: readonly string[], files: Candidates['files']): string {
+function formatReply(answers: readonly string[], files: Candidates['files']): string {
   const all = files === undefined ? answers : [...answers, `:${files}`];
   return all.map((line) => `${line}\n`).join('');
 }
@@ -48,13 +48,13 @@ const quotedFor = {
 } as const;
 
 /** Escapes characters that are special to bash. An empty string and the `=` after an option stay unchanged. */
-const escapedWord = (word: string): string => word.replace(/[^\p{L}\p{N}_@%+=:,./^-]/gu, '\\$&');
+const escapeForBash = (word: string): string => word.replace(/[^\p{L}\p{N}_@%+=:,./^-]/gu, '\\$&');
 
 function keptByReadline(raw: string, breaks: string): string {
   for (let at = raw.length - 1; at >= 0; at--) {
-    const sign = raw[at] ?? '';
+    const character = raw[at] ?? '';
     // readline keeps @ as part of the word, because it may start a host name.
-    if (breaks.includes(sign) && raw[at - 1] !== '\\') return raw.slice(0, sign === '@' ? at : at + 1);
+    if (breaks.includes(character) && raw[at - 1] !== '\\') return raw.slice(0, character === '@' ? at : at + 1);
   }
   return '';
 }

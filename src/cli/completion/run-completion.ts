@@ -1,9 +1,9 @@
-import type { Outside } from '../outside.js';
-import type { TableOfCommands } from '../table-of-commands.js';
-import { handedOver } from './ask-later.js';
+import type { CliProcess } from '../outside.js';
+import type { CommandTable } from '../table-of-commands.js';
+import { inheritedArguments } from './ask-later.js';
 import { complete } from './complete.js';
 import { bashReply, plainReply, zshReply } from './replies.js';
-import { bashLine, unquoted } from './shell-words.js';
+import { splitBashLine, unquoteWord } from './shell-words.js';
 
 /**
  * Implements `rabbitctl __complete SHELL …`, which the `completion` scripts call on each TAB. Prints one candidate per
@@ -12,36 +12,32 @@ import { bashLine, unquoted } from './shell-words.js';
  * then the preceding words. Without arguments, uses those from `askLater`.
  * An error is one line on stderr, which the scripts discard to keep the prompt clean.
  */
-export async function runCompletion(
-  words: readonly string[],
-  table: TableOfCommands,
-  outside: Outside,
-): Promise<number> {
+export async function runCompletion(words: readonly string[], table: CommandTable, proc: CliProcess): Promise<number> {
   try {
-    const [shell, first = '', ...rest] = words.length > 0 ? words : handedOver(outside.env);
-    const text = await reply(shell, first, rest, table, outside);
+    const [shell, first = '', ...rest] = words.length > 0 ? words : inheritedArguments(proc.env);
+    const text = await buildReply(shell, first, rest, table, proc);
     // Wait for the write: the process exits right afterwards.
-    await new Promise((resolve) => outside.stdout.write(text, resolve));
+    await new Promise((resolve) => proc.stdout.write(text, resolve));
     return 0;
   } catch (error) {
-    outside.stderr.write(`no completion: ${error instanceof Error ? error.message : error}\n`);
+    proc.stderr.write(`no completion: ${error instanceof Error ? error.message : error}\n`);
     return 1;
   }
 }
 
-async function reply(
+async function buildReply(
   shell: string | undefined,
   first: string,
   rest: readonly string[],
-  table: TableOfCommands,
-  outside: Outside,
+  table: CommandTable,
+  proc: CliProcess,
 ): Promise<string> {
   if (shell === 'bash') {
-    const { words, current } = bashLine(first);
-    return bashReply(await complete(words.slice(1), current.text, table, outside), current, rest[0] ?? '');
+    const { words, current } = splitBashLine(first);
+    return bashReply(await complete(words.slice(1), current.text, table, proc), current, rest[0] ?? '');
   }
   const current = first.slice(1);
-  if (shell === 'zsh') return zshReply(await complete(rest, current, table, outside));
+  if (shell === 'zsh') return zshReply(await complete(rest, current, table, proc));
   // The PowerShell script has already removed the quotes.
-  return plainReply(await complete(rest, shell === 'fish' ? unquoted(current) : current, table, outside));
+  return plainReply(await complete(rest, shell === 'fish' ? unquoteWord(current) : current, table, proc));
 }

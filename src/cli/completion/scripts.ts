@@ -1,6 +1,6 @@
 import { tools } from '../tools.js';
 
-const linked = tools.join(' ');
+const linkNames = tools.join(' ');
 
 /**
  * The scripts that `rabbitctl completion SHELL` prints. Each calls `rabbitctl __complete` and leaves the rest to its
@@ -48,7 +48,7 @@ _rabbitctl_links_to() {
 _rabbitctl_register() {
   local name
   complete -o bashdefault -o default -F _rabbitctl rabbitctl
-  for name in ${linked}; do
+  for name in ${linkNames}; do
     _rabbitctl_links_to "$name" && complete -o bashdefault -o default -F _rabbitctl "$name"
   done
   return 0

@@ -12,12 +12,12 @@ export interface TypedLine {
 }
 
 /** Splits a command line up to the cursor as bash does: handles quotes and backslashes, but no expansions. */
-export function bashLine(line: string): TypedLine {
+export function splitBashLine(line: string): TypedLine {
   const words: string[] = [];
   let at = 0;
   for (;;) {
     while (/\s/.test(line[at] ?? '')) at++;
-    const { end, ...word } = wordFrom(line, at);
+    const { end, ...word } = readWord(line, at);
     if (end >= line.length) return { words, current: word };
     words.push(word.text);
     at = end;
@@ -25,25 +25,26 @@ export function bashLine(line: string): TypedLine {
 }
 
 /** Unquotes a single word from any of the shells. */
-export const unquoted = (raw: string): string => wordFrom(raw, 0, true).text;
+export const unquoteWord = (raw: string): string => readWord(raw, 0, true).text;
 
-function wordFrom(line: string, start: number, whole = false): TypedWord & { readonly end: number } {
+function readWord(line: string, start: number, whole = false): TypedWord & { readonly end: number } {
   let text = '';
   let quote: TypedWord['quote'];
   let at = start;
   for (; at < line.length; at++) {
-    const sign = line[at] ?? '';
-    if (quote === undefined && !whole && /\s/.test(sign)) break;
-    if (quote === undefined && (sign === '"' || sign === "'")) quote = { sign, before: text.length };
-    else if (sign === quote?.sign) quote = undefined;
-    else if (sign === '\\' && escapes(quote?.sign, line[at + 1])) text += line[++at] ?? '';
-    else text += sign;
+    const character = line[at] ?? '';
+    if (quote === undefined && !whole && /\s/.test(character)) break;
+    if (quote === undefined && (character === '"' || character === "'"))
+      quote = { sign: character, before: text.length };
+    else if (character === quote?.sign) quote = undefined;
+    else if (character === '\\' && isEscapable(quote?.sign, line[at + 1])) text += line[++at] ?? '';
+    else text += character;
   }
   return { text, raw: line.slice(start, at), end: at, ...(quote !== undefined && { quote }) };
 }
 
 /** In double quotes, a backslash is literal except before these characters. */
-function escapes(quote: string | undefined, next: string | undefined): boolean {
+function isEscapable(quote: string | undefined, next: string | undefined): boolean {
   if (quote === "'") return false;
   return quote === undefined || (next !== undefined && '"\\$`'.includes(next));
 }

@@ -2,7 +2,7 @@ import type { NameKind } from '../../cluster/live-names.js';
 import type { Argument, Flag } from '../input.js';
 
 /** The source of completions for one position in a command line. */
-export type Source =
+export type CompletionSource =
   | { readonly from: 'words'; readonly words: readonly string[] }
   | { readonly from: 'names'; readonly kind: NameKind | 'cluster' | 'node' }
   /** `or` also offers names, for an argument that may be a file or a name. */
@@ -10,23 +10,27 @@ export type Source =
   | { readonly from: 'directories' }
   | { readonly from: 'nowhere' };
 
-const words = (all: string): Source => ({ from: 'words', words: all.split(' ') });
-const names = (kind: NameKind | 'cluster' | 'node'): Source => ({ from: 'names', kind });
-const files: Source = { from: 'files' };
-const nowhere: Source = { from: 'nowhere' };
+const words = (all: string): CompletionSource => ({ from: 'words', words: all.split(' ') });
+const names = (kind: NameKind | 'cluster' | 'node'): CompletionSource => ({ from: 'names', kind });
+const files: CompletionSource = { from: 'files' };
+const nowhere: CompletionSource = { from: 'nowhere' };
 
 const formatters = words(
   'table pretty_table csv json json_stream erlang string string_per_line inspect report encrypted_conf_value',
 );
 
 /**
- * Returns the source for an option's value: its declared choices, or else one chosen by its name and the other `given`
+ * Returns the source for an option's value: its declared choices, or else one chosen by its name and the other `otherFlags`
  * options.
  */
-export function sourceOfFlag(name: string, { choices }: Flag, given: ReadonlyMap<string, string>): Source {
+export function sourceOfFlag(
+  name: string,
+  { choices }: Flag,
+  otherFlags: ReadonlyMap<string, string>,
+): CompletionSource {
   if (choices !== undefined) return { from: 'words', words: choices };
-  if (name === 'destination') return names(given.get('destination-type') === 'exchange' ? 'exchange' : 'queue');
-  return ofFlag[name] ?? nowhere;
+  if (name === 'destination') return names(otherFlags.get('destination-type') === 'exchange' ? 'exchange' : 'queue');
+  return flagSources[name] ?? nowhere;
 }
 
 /** Returns the source for an argument: its declared choices, or else one chosen by its name and command. */
@@ -35,18 +39,18 @@ export function sourceOfArgument(
   name: string,
   { choices }: Argument,
   before: readonly string[],
-): Source {
+): CompletionSource {
   if (choices !== undefined) return { from: 'words', words: choices };
   // `on-node -- rabbitmqctl …`: the node tool's arguments are not completed.
   if (command === 'on-node') return before.length === 0 ? tools : nowhere;
-  return (name === 'name' ? ofName[command] : ofArgument[name]) ?? nowhere;
+  return (name === 'name' ? nameSourcesByCommand[command] : argumentSources[name]) ?? nowhere;
 }
 
 const tools = words(
   'rabbitmqctl rabbitmq-diagnostics rabbitmq-queues rabbitmq-streams rabbitmq-upgrade rabbitmq-plugins',
 );
 
-const ofFlag: Readonly<Record<string, Source>> = {
+const flagSources: Readonly<Record<string, CompletionSource>> = {
   node: names('node'),
   nodes: names('node'),
   'preferred-leader-node': names('node'),
@@ -101,7 +105,7 @@ const plugins = words(
   rabbitmq_web_mqtt rabbitmq_web_stomp`.replaceAll(/\s+/g, ' '),
 );
 
-const ofArgument: Readonly<Record<string, Source>> = {
+const argumentSources: Readonly<Record<string, CompletionSource>> = {
   plugin: plugins,
   queue: names('queue'),
   queue_name: names('queue'),
@@ -135,7 +139,7 @@ const ofArgument: Readonly<Record<string, Source>> = {
 };
 
 /** Sources for the `name` argument, whose meaning depends on the command. Names of new objects cannot be completed. */
-const ofName: Readonly<Record<string, Source>> = {
+const nameSourcesByCommand: Readonly<Record<string, CompletionSource>> = {
   clear_policy: names('policy'),
   set_policy: names('policy'),
   clear_operator_policy: names('operator-policy'),

@@ -4,42 +4,46 @@ import { readConfig } from '../../config/config-file.js';
 import { thisMachine } from '../../config/machine.js';
 import type { SettingsFlags } from '../../config/outer-layers.js';
 import { resolveSettings } from '../../config/settings.js';
-import type { Outside } from '../outside.js';
-import { askLater } from './ask-later.js';
-import { beginningWith, type Candidates, noCandidates } from './candidates.js';
-import type { Given } from './given.js';
-import type { Source } from './sources.js';
+import type { CliProcess } from '../outside.js';
+import { refreshInBackground } from './ask-later.js';
+import { type Candidates, matchPrefix, noCandidates } from './candidates.js';
+import type { PartialLine } from './given.js';
+import type { CompletionSource } from './sources.js';
 
-interface Around {
-  readonly parsed: Given;
-  readonly outside: Outside;
+interface CompletionContext {
+  readonly parsed: PartialLine;
+  readonly proc: CliProcess;
   /** List items that are already on the command line. */
   readonly taken: readonly string[];
 }
 
 /** Returns a source's candidates that start with `typed`. In a comma-separated list, completes the last item. */
-export async function candidatesOf(source: Source, typed: string, around: Around): Promise<Candidates> {
+export async function findCandidates(
+  source: CompletionSource,
+  typed: string,
+  context: CompletionContext,
+): Promise<Candidates> {
   if (source.from === 'nowhere') return noCandidates;
-  if (source.from === 'names') return beginningWith(typed, await namesFor(source.kind, typed, around));
+  if (source.from === 'names') return matchPrefix(typed, await namesFor(source.kind, typed, context));
   if (source.from === 'directories') return { found: [], files: source.from };
   if (source.from === 'files') {
     // A broken config file must not prevent file completion.
-    const names = source.or === undefined ? [] : await namesFor(source.or, typed, around).catch(() => []);
-    return { ...beginningWith(typed, names), files: source.from };
+    const names = source.or === undefined ? [] : await namesFor(source.or, typed, context).catch(() => []);
+    return { ...matchPrefix(typed, names), files: source.from };
   }
   const comma = typed.lastIndexOf(',') + 1;
   const earlier = typed.slice(0, comma);
-  const left = source.words.filter((word) => !around.taken.includes(word));
-  return beginningWith(
+  const unused = source.words.filter((word) => !context.taken.includes(word));
+  return matchPrefix(
     typed,
-    left.map((word) => `${earlier}${word}`),
+    unused.map((word) => `${earlier}${word}`),
   );
 }
 
 async function namesFor(
-  kind: Extract<Source, { from: 'names' }>['kind'],
+  kind: Extract<CompletionSource, { from: 'names' }>['kind'],
   typed: string,
-  { parsed, outside }: Around,
+  { parsed, proc: outside }: CompletionContext,
 ): Promise<readonly string[]> {
   const flags = settingsFlags(parsed.flags);
   const config = await readConfig(flags, outside.env);
@@ -54,7 +58,7 @@ async function namesFor(
     config,
     machine: outside.machine ?? (await thisMachine(false)),
   });
-  const live = await liveNames(wanted, settings, outside.env, () => askLater(outside.env));
+  const live = await liveNames(wanted, settings, outside.env, () => refreshInBackground(outside.env));
   if (kind !== 'node') return live;
   return [...configuredNodes(config, flags), ...live].map((node) => `${typed.slice(0, comma)}${node}`);
 }
@@ -67,9 +71,9 @@ function configuredNodes({ clusters }: Config, { cluster }: SettingsFlags): read
 
 function settingsFlags(flags: ReadonlyMap<string, string>): SettingsFlags {
   const values = ['node', 'cluster', 'config', 'url', 'username', 'password-file', 'token-file', 'ssh', 'ca', 'cert'];
-  const given = [...values, 'key', 'server-name'].flatMap((name) => {
+  const entries = [...values, 'key', 'server-name'].flatMap((name) => {
     const value = flags.get(name);
     return value === undefined || value === '' ? [] : [[name, value.replace(/^~(?=\/)/, process.env.HOME ?? '~')]];
   });
-  return { ...Object.fromEntries(given), ...(flags.has('tunnel') && { tunnel: true }) };
+  return { ...Object.fromEntries(entries), ...(flags.has('tunnel') && { tunnel: true }) };
 }

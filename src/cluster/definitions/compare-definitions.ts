@@ -1,5 +1,5 @@
 import { type ObjectKind, objectKinds } from './object-kinds.js';
-import { canonical, type DefinedObject, type DefinedObjects } from './read-definitions.js';
+import { canonicalJson, type DefinedObject, type DefinedObjects } from './read-definitions.js';
 
 /** An object that differs between two sets of definitions. */
 export interface Difference {
@@ -16,7 +16,7 @@ export interface FieldDifference {
   readonly to: unknown;
 }
 
-export interface Comparing {
+export interface CompareOptions {
   /** Ignores password hashes, which change each time a password is set. */
   readonly ignorePasswords?: boolean;
   readonly ignore?: ReadonlySet<ObjectKind>;
@@ -26,7 +26,7 @@ export interface Comparing {
 export function compareDefinitions(
   first: DefinedObjects,
   second: DefinedObjects,
-  { ignorePasswords = false, ignore = new Set() }: Comparing = {},
+  { ignorePasswords = false, ignore = new Set() }: CompareOptions = {},
 ): readonly Difference[] {
   const differences: Difference[] = [];
   for (const [id, object] of first) {
@@ -40,7 +40,7 @@ export function compareDefinitions(
   for (const [id, object] of second) {
     if (!first.has(id)) differences.push({ object, change: 'added', fields: [] });
   }
-  return differences.filter(({ object }) => !ignore.has(object.kind)).toSorted(inOrder);
+  return differences.filter(({ object }) => !ignore.has(object.kind)).toSorted(byImportOrder);
 }
 
 /** Returns the fields that differ between two objects with the same name. */
@@ -48,7 +48,7 @@ export function differingFields(first: DefinedObject, second: DefinedObject): re
   const names = [...new Set([...Object.keys(first.fields), ...Object.keys(second.fields)])];
   return names
     .map((field) => ({ field, from: first.fields[field], to: second.fields[field] }))
-    .filter(({ from, to }) => canonical(from ?? null) !== canonical(to ?? null));
+    .filter(({ from, to }) => canonicalJson(from ?? null) !== canonicalJson(to ?? null));
 }
 
 /** True for fields that describe a password or its hash. */
@@ -56,7 +56,7 @@ export const isPassword = (field: string): boolean =>
   ['password', 'password_hash', 'hashing_algorithm'].includes(field);
 
 /** Sorts in the server's import order, then by name. */
-function inOrder({ object: one }: Difference, { object: other }: Difference): number {
+function byImportOrder({ object: one }: Difference, { object: other }: Difference): number {
   const rank = objectKinds.indexOf(one.kind) - objectKinds.indexOf(other.kind);
   return rank || compare(one.vhost ?? '', other.vhost ?? '') || compare(one.name, other.name);
 }

@@ -1,20 +1,20 @@
 import { exportDefinitions } from '../../api/definitions.js';
 import type { ManagementApi, RequestOptions } from '../../api/management-api.js';
-import { type DefinedObjects, type Reading, readDefinitions } from './read-definitions.js';
+import { type DefinedObjects, type ReadDefinitionsOptions, readDefinitions } from './read-definitions.js';
 
 /** Fetches a cluster's current definitions. Propagates export errors. */
-export async function definitionsOf(
+export async function fetchDefinitions(
   api: ManagementApi,
   name: string,
   options: Pick<RequestOptions, 'signal' | 'deadline'> = {},
-  reading: Reading = {},
+  readOptions: ReadDefinitionsOptions = {},
 ): Promise<DefinedObjects> {
-  return readDefinitions(await textOf(exportDefinitions(api, undefined, options)), name, reading);
+  return readDefinitions(await collectText(exportDefinitions(api, undefined, options)), name, readOptions);
 }
 
 /** Concatenates all chunks into a string. */
-export async function textOf(pieces: AsyncIterable<Uint8Array>): Promise<string> {
-  const read: Uint8Array[] = [];
-  for await (const piece of pieces) read.push(piece);
-  return Buffer.concat(read).toString();
+export async function collectText(chunks: AsyncIterable<Uint8Array>): Promise<string> {
+  const received: Uint8Array[] = [];
+  for await (const chunk of chunks) received.push(chunk);
+  return Buffer.concat(received).toString();
 }

@@ -6,13 +6,13 @@ import { differenceJson, fieldsText, objectText } from './difference-text.js';
 /** Formats differences like `diff`: - only in the first, + only in the second, ~ changed. Empty if there are none. */
 export function differencesText(names: readonly [string, string], differences: readonly Difference[]): string {
   if (differences.length === 0) return '';
-  const lines = differences.map((difference) => `${marks[difference.change]} ${lineOf(difference)}\n`);
+  const lines = differences.map((difference) => `${marks[difference.change]} ${differenceLine(difference)}\n`);
   return visibleLines(`--- ${names[0]}\n+++ ${names[1]}\n${lines.join('')}`);
 }
 
 const marks: Readonly<Record<Difference['change'], string>> = { removed: '-', added: '+', changed: '~' };
 
-const lineOf = ({ object, fields }: Difference): string =>
+const differenceLine = ({ object, fields }: Difference): string =>
   fields.length === 0 ? objectText(object) : `${objectText(object)}: ${fieldsText(fields)}`;
 
 /** Formats differences as JSON: `{"version":1,"equal":false,"first":…,"second":…,"differences":[…]}`. */
@@ -21,6 +21,6 @@ export function differencesJson(
   differences: readonly Difference[],
 ): string {
   const equal = differences.length === 0;
-  const told = { version: 1, equal, first, second, differences: differences.map(differenceJson) };
-  return `${visibleJson(printJson(told))}\n`;
+  const report = { version: 1, equal, first, second, differences: differences.map(differenceJson) };
+  return `${visibleJson(printJson(report))}\n`;
 }

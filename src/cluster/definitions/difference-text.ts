@@ -1,12 +1,12 @@
 import { parseJson, printJson } from '../../api/json.js';
 import { redactText } from '../../ssh/redact.js';
 import { type Difference, type FieldDifference, isPassword } from './compare-definitions.js';
-import { kinds } from './object-kinds.js';
-import { canonical, type DefinedObject } from './read-definitions.js';
+import { kindSpecs } from './object-kinds.js';
+import { canonicalJson, type DefinedObject } from './read-definitions.js';
 
 /** `queue orders in shop`, `user bob`. */
 export function objectText({ kind, vhost, name }: DefinedObject): string {
-  const { noun } = kinds[kind];
+  const { noun } = kindSpecs[kind];
   return `${noun} ${name}${vhost === undefined ? '' : ` in ${vhost}`}`;
 }
 
@@ -15,7 +15,7 @@ export function objectText({ kind, vhost, name }: DefinedObject): string {
  * and hashes.
  */
 export function fieldsText(fields: readonly FieldDifference[]): string {
-  const shown = fields.flatMap(apart);
+  const shown = fields.flatMap(splitByKey);
   const secret = shown.some(({ field }) => isPassword(field));
   return [
     ...shown.filter(({ field }) => !isPassword(field)).map(fieldText),
@@ -25,15 +25,15 @@ export function fieldsText(fields: readonly FieldDifference[]): string {
 
 const fieldText = ({ field, from, to }: FieldDifference): string => `${field} ${shortText(from)} → ${shortText(to)}`;
 
-function apart({ field, from, to }: FieldDifference): readonly FieldDifference[] {
-  if (!isPlain(from) || !isPlain(to)) return [{ field, from, to }];
+function splitByKey({ field, from, to }: FieldDifference): readonly FieldDifference[] {
+  if (!isPlainObject(from) || !isPlainObject(to)) return [{ field, from, to }];
   const names = [...new Set([...Object.keys(from), ...Object.keys(to)])];
   return names
     .map((name) => ({ field: `${field}.${name}`, from: from[name], to: to[name] }))
-    .filter((of) => canonical(of.from ?? null) !== canonical(of.to ?? null));
+    .filter((difference) => canonicalJson(difference.from ?? null) !== canonicalJson(difference.to ?? null));
 }
 
-const isPlain = (value: unknown): value is Record<string, unknown> =>
+const isPlainObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
 
 function shortText(value: unknown): string {

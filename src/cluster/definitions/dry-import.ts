@@ -3,11 +3,11 @@ import type { ManagementApi } from '../../api/management-api.js';
 import type { Result } from '../../format/result.js';
 import type { Term } from '../../format/term.js';
 import { visibleJson, visibleLines } from '../../format/visible.js';
-import { definitionsOf, textOf } from './definitions-of.js';
-import { importOutlook, outlookJson, outlookText } from './import-outlook.js';
+import { collectText, fetchDefinitions } from './definitions-of.js';
+import { importPreviewJson, importPreviewText, previewImport } from './import-outlook.js';
 import { readDefinitions } from './read-definitions.js';
 
-interface DryImport {
+interface DryRunImportOptions {
   readonly signal: AbortSignal;
   readonly json: boolean;
   /** Exit with 69 if an object would still differ from the file after the import. */
@@ -15,16 +15,16 @@ interface DryImport {
 }
 
 /** Previews an import against the cluster's current definitions, changing nothing. Throws DataError for invalid definitions. */
-export async function dryImport(
+export async function dryRunImport(
   api: ManagementApi,
   chunks: () => AsyncIterable<Uint8Array>,
-  { signal, json, verify }: DryImport,
+  { signal, json, verify }: DryRunImportOptions,
 ): Promise<Result> {
-  const file = readDefinitions(await textOf(chunks()), 'the file');
-  const outlook = importOutlook(await definitionsOf(api, 'the export', { signal }), file);
-  const shown = json ? outlookJson(outlook) : visibleLines(outlookText(outlook));
-  if (!verify || outlook.kept.length === 0) return { kind: 'value', value: shown as Term };
-  const text = typeof shown === 'string' ? shown : visibleJson(printJson(shown));
+  const file = readDefinitions(await collectText(chunks()), 'the file');
+  const preview = previewImport(await fetchDefinitions(api, 'the export', { signal }), file);
+  const output = json ? importPreviewJson(preview) : visibleLines(importPreviewText(preview));
+  if (!verify || preview.kept.length === 0) return { kind: 'value', value: output as Term };
+  const text = typeof output === 'string' ? output : visibleJson(printJson(output));
   return {
     kind: 'passed',
     verbatim: true,

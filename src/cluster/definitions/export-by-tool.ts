@@ -22,9 +22,9 @@ export async function explainFailedExport(api: ManagementApi, error: Unavailable
  * Exports the definitions with rabbitmqctl on the first node where it succeeds. Throws Unavailable with all reasons if
  * every node fails.
  */
-export async function exportByTool(
+export async function exportViaNodeTool(
   nodes: readonly Node[],
-  overHttp: Unavailable,
+  httpError: Unavailable,
   { signal, deadline }: RequestOptions,
 ): Promise<Uint8Array> {
   const failures: string[] = [];
@@ -50,7 +50,7 @@ export async function exportByTool(
   }
   throw new Unavailable('could not export the definitions from any node, over HTTP or with the node tool', {
     reached: true,
-    hint: [`HTTP: ${overHttp.message}`, ...failures].join('\n'),
-    cause: overHttp,
+    hint: [`HTTP: ${httpError.message}`, ...failures].join('\n'),
+    cause: httpError,
   });
 }

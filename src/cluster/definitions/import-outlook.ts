@@ -1,10 +1,10 @@
 import { type Difference, differingFields, type FieldDifference, isPassword } from './compare-definitions.js';
 import { differenceJson, fieldsText, objectText } from './difference-text.js';
-import { kinds } from './object-kinds.js';
+import { kindSpecs } from './object-kinds.js';
 import type { DefinedObject, DefinedObjects } from './read-definitions.js';
 
 /** The predicted effect of an import. */
-export interface ImportOutlook {
+export interface ImportPreview {
   readonly added: readonly DefinedObject[];
   /** Changes from the cluster's values to the file's. */
   readonly changed: readonly Difference[];
@@ -16,33 +16,35 @@ export interface ImportOutlook {
   readonly stays: readonly DefinedObject[];
 }
 
-/** Predicts the effect of importing `file` into a cluster with the definitions `now`. */
-export function importOutlook(now: DefinedObjects, file: DefinedObjects): ImportOutlook {
+/** Predicts the effect of importing `file` into a cluster with the definitions `current`. */
+export function previewImport(current: DefinedObjects, file: DefinedObjects): ImportPreview {
   const added: DefinedObject[] = [];
   const changed: Difference[] = [];
   const kept: Difference[] = [];
   for (const [id, object] of file) {
-    const present = now.get(id);
-    if (present === undefined) {
+    const existing = current.get(id);
+    if (existing === undefined) {
       added.push(object);
       continue;
     }
-    const fields = importedFields(present, object);
-    if (fields.length > 0) (kinds[object.kind].kept ? kept : changed).push({ object, change: 'changed', fields });
+    const fields = importedFields(existing, object);
+    if (fields.length > 0) (kindSpecs[object.kind].kept ? kept : changed).push({ object, change: 'changed', fields });
   }
   const same = file.size - added.length - changed.length - kept.length;
-  const stays = [...now.values()].filter(({ id }) => !file.has(id));
+  const stays = [...current.values()].filter(({ id }) => !file.has(id));
   return { added, changed, kept, same, left: stays.length, stays };
 }
 
 /** Describes the objects that are missing or differ from the file after an import that the server accepted. */
-export function notImported(now: DefinedObjects, file: DefinedObjects): readonly string[] {
+export function findImportMismatches(current: DefinedObjects, file: DefinedObjects): readonly string[] {
   return [...file].flatMap(([id, object]) => {
-    const present = now.get(id);
-    if (present === undefined) return [`${objectText(object)} is missing after the import`];
-    const fields = importedFields(present, object).filter(({ field }) => !isPassword(field) || isHash(object));
+    const existing = current.get(id);
+    if (existing === undefined) return [`${objectText(object)} is missing after the import`];
+    const fields = importedFields(existing, object).filter(
+      ({ field }) => !isPassword(field) || hasHashedPassword(object),
+    );
     if (fields.length === 0) return [];
-    const why = kinds[object.kind].kept ? 'already existed and was not changed' : 'differs from the file';
+    const why = kindSpecs[object.kind].kept ? 'already existed and was not changed' : 'differs from the file';
     return [`${objectText(object)} ${why} (cluster → file): ${fieldsText(fields)}`];
   });
 }
@@ -51,21 +53,21 @@ export function notImported(now: DefinedObjects, file: DefinedObjects): readonly
  * Returns the differences that matter to an import. Fields omitted from the file stay unchanged; for policies, queues
  * and exchanges they mean the default, except for a queue's type.
  */
-function importedFields(present: DefinedObject, object: DefinedObject): readonly FieldDifference[] {
+function importedFields(existing: DefinedObject, object: DefinedObject): readonly FieldDifference[] {
   const onlyWritten = object.kind === 'users' || object.kind === 'vhosts';
-  return differingFields(present, object).filter(
+  return differingFields(existing, object).filter(
     ({ field }) =>
       !(onlyWritten || (object.kind === 'queues' && field === 'type')) ||
       object.written.has(field) ||
-      (isPassword(field) && isWithPassword(object)),
+      (isPassword(field) && hasPlainPassword(object)),
   );
 }
 
-const isHash = ({ fields }: DefinedObject): boolean => fields.password === undefined;
-const isWithPassword = ({ written }: DefinedObject): boolean => written.has('password');
+const hasHashedPassword = ({ fields }: DefinedObject): boolean => fields.password === undefined;
+const hasPlainPassword = ({ written }: DefinedObject): boolean => written.has('password');
 
 /** Formats the preview as text: one line per object, then the totals. */
-export function outlookText({ added, changed, kept, same, left }: ImportOutlook): string {
+export function importPreviewText({ added, changed, kept, same, left }: ImportPreview): string {
   const lines = [
     ...added.map((object) => `+ ${objectText(object)}`),
     ...changed.map(({ object, fields }) => `~ ${objectText(object)}: ${fieldsText(fields)}`),
@@ -77,7 +79,7 @@ export function outlookText({ added, changed, kept, same, left }: ImportOutlook)
 }
 
 /** Formats the preview as JSON. */
-export function outlookJson({ added, changed, kept, same, left }: ImportOutlook): object {
+export function importPreviewJson({ added, changed, kept, same, left }: ImportPreview): object {
   return {
     added: added.map((object) => differenceJson({ object, change: 'added', fields: [] })),
     ...{ changed: changed.map(differenceJson), kept: kept.map(differenceJson), same, left },

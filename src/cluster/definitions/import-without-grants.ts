@@ -3,13 +3,13 @@ import { isFound } from '../../api/is-found.js';
 import { parseJson } from '../../api/json.js';
 import type { ManagementApi, RequestOptions } from '../../api/management-api.js';
 import { deletePermission, type Permission } from '../../api/permissions.js';
-import { asRecord, objectsIn } from '../../api/shapes.js';
+import { asRecord, filterObjects } from '../../api/shapes.js';
 import { listVhosts, type Vhost } from '../../api/vhosts.js';
 import { whoAmI } from '../../api/who-am-i.js';
 import { CliError } from '../../errors.js';
 import { visible } from '../../format/visible.js';
 
-export interface Import extends Pick<RequestOptions, 'signal' | 'deadline'> {
+export interface ImportOptions extends Pick<RequestOptions, 'signal' | 'deadline'> {
   readonly chunks: () => AsyncIterable<Uint8Array>;
   /** Returns the definitions as a string after sending; undefined if they were too large to keep. */
   readonly text: () => string | undefined;
@@ -23,18 +23,18 @@ export interface Import extends Pick<RequestOptions, 'signal' | 'deadline'> {
  */
 export async function importWithoutGrants(
   api: ManagementApi,
-  { chunks, text, warn, ...waiting }: Import,
+  { chunks, text, warn, ...options }: ImportOptions,
 ): Promise<void> {
   // Fetch these first: the import may change rabbitctl's own password.
   const [before, user] = await Promise.all([vhostNames(api), whoAmI(api)]);
-  const imported = importDefinitions(api, chunks, waiting);
+  const imported = importDefinitions(api, chunks, options);
   // Revoke after a failure too: a rejected object stops the import halfway, and virtual hosts are created first.
   const failed = await imported.then(
     () => false,
     () => true,
   );
   try {
-    await takeBack(api, { before, user, text: text(), warn });
+    await revokeImplicitGrants(api, { before, user, text: text(), warn });
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     if (!failed) warn(`${user} may have full permissions in virtual hosts created by this import: ${error.message}`);
@@ -42,26 +42,26 @@ export async function importWithoutGrants(
   return imported;
 }
 
-interface Given {
+interface RevokeOptions {
   readonly before: ReadonlySet<string>;
   readonly user: string;
   readonly text: string | undefined;
   readonly warn: (line: string) => void;
 }
 
-async function takeBack(api: ManagementApi, { before, user, text, warn }: Given): Promise<void> {
-  const defined = text === undefined ? undefined : objectsOf(text);
+async function revokeImplicitGrants(api: ManagementApi, { before, user, text, warn }: RevokeOptions): Promise<void> {
+  const defined = text === undefined ? undefined : parseVhostsAndPermissions(text);
   if (defined === undefined) {
-    const made = [...(await vhostNames(api))].filter((name) => !before.has(name));
-    if (made.length === 0) return;
-    const list = visible(made.slice(0, 20).join(', ')) + (made.length > 20 ? ', …' : '');
+    const created = [...(await vhostNames(api))].filter((name) => !before.has(name));
+    if (created.length === 0) return;
+    const list = visible(created.slice(0, 20).join(', ')) + (created.length > 20 ? ', …' : '');
     warn(
       `${user} has full permissions in the new virtual hosts, unless the file sets others: ${list}. Use clear_permissions to revoke them.`,
     );
     return;
   }
   const { vhosts, permissions } = defined;
-  const granted = new Set(permissions.filter((one) => one.user === user).map(({ vhost }) => vhost));
+  const granted = new Set(permissions.filter((permission) => permission.user === user).map(({ vhost }) => vhost));
   for (const { name = '' } of vhosts) {
     if (!before.has(name) && !granted.has(name)) await isFound(deletePermission(api, name, user));
   }
@@ -70,20 +70,20 @@ async function takeBack(api: ManagementApi, { before, user, text, warn }: Given)
 const vhostNames = async (api: ManagementApi): Promise<ReadonlySet<string>> =>
   new Set((await listVhosts(api, ['name'])).map(({ name = '' }) => name));
 
-interface Defined {
+interface VhostsAndPermissions {
   readonly vhosts: readonly Vhost[];
   readonly permissions: readonly Permission[];
 }
 
 /** Returns undefined if parsing fails; the server may still have accepted the text. */
-function objectsOf(text: string): Defined | undefined {
+function parseVhostsAndPermissions(text: string): VhostsAndPermissions | undefined {
   try {
     const { vhosts, permissions } = asRecord(parseJson(text));
-    return { vhosts: listed(vhosts), permissions: listed(permissions) };
+    return { vhosts: toObjectList(vhosts), permissions: toObjectList(permissions) };
   } catch {
     return undefined;
   }
 }
 
-const listed = <Item extends object>(value: unknown): readonly Item[] =>
-  Array.isArray(value) ? objectsIn<Item>(value) : [];
+const toObjectList = <Item extends object>(value: unknown): readonly Item[] =>
+  Array.isArray(value) ? filterObjects<Item>(value) : [];

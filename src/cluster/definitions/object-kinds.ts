@@ -19,7 +19,7 @@ export const objectKinds = [
 export type ObjectKind = (typeof objectKinds)[number];
 
 /** How objects of one kind are identified and compared. */
-export interface Kind {
+export interface ObjectKindSpec {
   /** Singular name for messages. */
   readonly noun: string;
   /** The identifying fields. For objects in a virtual host, `vhost` comes first, then the name. */
@@ -30,13 +30,15 @@ export interface Kind {
   readonly kept?: true;
 }
 
-export const kinds: Readonly<Record<ObjectKind, Kind>> = {
+export const kindSpecs: Readonly<Record<ObjectKind, ObjectKindSpec>> = {
   users: {
     noun: 'user',
     key: ['name'],
     fields: ({ password_hash = '', password, hashing_algorithm, tags = '', limits = {} }) => ({
-      ...(password === undefined ? { password_hash, hashing_algorithm: algorithm(hashing_algorithm) } : { password }),
-      ...{ tags: listed(tags), limits },
+      ...(password === undefined
+        ? { password_hash, hashing_algorithm: algorithmOrDefault(hashing_algorithm) }
+        : { password }),
+      ...{ tags: normaliseTags(tags), limits },
     }),
   },
   vhosts: {
@@ -44,20 +46,20 @@ export const kinds: Readonly<Record<ObjectKind, Kind>> = {
     key: ['name'],
     // Up to 3.8 a virtual host has only a name; later versions export its metadata twice.
     fields: (vhost) => {
-      const { description, tags, default_queue_type } = { ...asRecord(vhost.metadata), ...defined(vhost) };
+      const { description, tags, default_queue_type } = { ...asRecord(vhost.metadata), ...omitNullish(vhost) };
       const type = default_queue_type === 'undefined' ? undefined : default_queue_type;
-      const told = description === 'Default virtual host' ? '' : (description ?? '');
-      return { description: told, tags: listed(tags ?? ''), default_queue_type: type ?? 'classic' };
+      const customDescription = description === 'Default virtual host' ? '' : (description ?? '');
+      return { description: customDescription, tags: normaliseTags(tags ?? ''), default_queue_type: type ?? 'classic' };
     },
   },
-  permissions: { noun: 'permission', key: ['vhost', 'user'], fields: only('configure', 'write', 'read') },
+  permissions: { noun: 'permission', key: ['vhost', 'user'], fields: pickFields('configure', 'write', 'read') },
   topic_permissions: {
     noun: 'topic permission',
     key: ['vhost', 'user', 'exchange'],
-    fields: only('write', 'read'),
+    fields: pickFields('write', 'read'),
   },
-  parameters: { noun: 'parameter', key: ['vhost', 'component', 'name'], fields: only('value') },
-  global_parameters: { noun: 'global parameter', key: ['name'], fields: only('value') },
+  parameters: { noun: 'parameter', key: ['vhost', 'component', 'name'], fields: pickFields('value') },
+  global_parameters: { noun: 'global parameter', key: ['name'], fields: pickFields('value') },
   policies: {
     noun: 'policy',
     key: ['vhost', 'name'],
@@ -70,8 +72,8 @@ export const kinds: Readonly<Record<ObjectKind, Kind>> = {
     noun: 'exchange',
     key: ['vhost', 'name'],
     kept: true,
-    fields: ({ type, durable = true, auto_delete = false, internal = false, arguments: given = {} }) => ({
-      ...{ type, durable, auto_delete, internal, arguments: given },
+    fields: ({ type, durable = true, auto_delete = false, internal = false, arguments: args = {} }) => ({
+      ...{ type, durable, auto_delete, internal, arguments: args },
     }),
   },
   queues: {
@@ -79,9 +81,9 @@ export const kinds: Readonly<Record<ObjectKind, Kind>> = {
     key: ['vhost', 'name'],
     kept: true,
     // The type is an argument, a separate field, or absent for a classic queue.
-    fields: ({ type, durable = true, auto_delete = false, arguments: given = {} }) => {
-      const { 'x-queue-type': written, ...rest } = asRecord(given);
-      return { durable, auto_delete, type: written ?? type, arguments: rest };
+    fields: ({ type, durable = true, auto_delete = false, arguments: args = {} }) => {
+      const { 'x-queue-type': declaredType, ...rest } = asRecord(args);
+      return { durable, auto_delete, type: declaredType ?? type, arguments: rest };
     },
   },
   bindings: {
@@ -92,14 +94,14 @@ export const kinds: Readonly<Record<ObjectKind, Kind>> = {
   },
 };
 
-function only(...names: readonly string[]): Kind['fields'] {
+function pickFields(...names: readonly string[]): ObjectKindSpec['fields'] {
   return (object) => Object.fromEntries(names.map((name) => [name, object[name]]));
 }
 
-const algorithm = (name: unknown): unknown => name ?? 'rabbit_password_hashing_sha256';
+const algorithmOrDefault = (name: unknown): unknown => name ?? 'rabbit_password_hashing_sha256';
 
 /** Normalises tags (`a,b` in old versions, a list in new ones) to a sorted list. */
-function listed(tags: unknown): readonly string[] {
+function normaliseTags(tags: unknown): readonly string[] {
   const list = Array.isArray(tags) ? tags.map(String) : String(tags).split(',');
   return list
     .map((tag) => tag.trim())
@@ -107,5 +109,5 @@ function listed(tags: unknown): readonly string[] {
     .toSorted();
 }
 
-const defined = (object: Fields): Fields =>
+const omitNullish = (object: Fields): Fields =>
   Object.fromEntries(Object.entries(object).filter(([, field]) => field !== undefined && field !== null));

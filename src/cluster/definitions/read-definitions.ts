@@ -1,7 +1,7 @@
 import { parseJson, printJson } from '../../api/json.js';
 import { asRecord } from '../../api/shapes.js';
 import { DataError } from '../../errors.js';
-import { kinds, type ObjectKind, objectKinds } from './object-kinds.js';
+import { kindSpecs, type ObjectKind, objectKinds } from './object-kinds.js';
 
 /** An object in definitions, uniquely identified by `id`. */
 export interface DefinedObject {
@@ -19,7 +19,7 @@ export interface DefinedObject {
 
 export type DefinedObjects = ReadonlyMap<string, DefinedObject>;
 
-export interface Reading {
+export interface ReadDefinitionsOptions {
   /** Global parameters to exclude from the definitions. */
   readonly without?: ReadonlySet<string>;
 }
@@ -28,13 +28,17 @@ export interface Reading {
  * Parses exported definitions of any version. Omits cluster-specific data: the version, internal parameters and those
  * in `without`. Throws DataError for invalid definitions.
  */
-export function readDefinitions(text: string, name: string, { without = new Set() }: Reading = {}): DefinedObjects {
-  const whole = parsed(text, name);
+export function readDefinitions(
+  text: string,
+  name: string,
+  { without = new Set() }: ReadDefinitionsOptions = {},
+): DefinedObjects {
+  const root = parseRoot(text, name);
   const objects = new Map<string, DefinedObject>();
   const types = new Map<string, string>();
   for (const kind of objectKinds) {
-    for (const item of listIn(whole, kind, name)) {
-      const object = objectOf(kind, item, types);
+    for (const item of listForKind(root, kind, name)) {
+      const object = toDefinedObject(kind, item, types);
       if (kind === 'vhosts') types.set(object.name, String(object.fields.default_queue_type));
       if (kind === 'global_parameters' && (without.has(object.name) || /^(imported_|internal_)/.test(object.name)))
         continue;
@@ -44,32 +48,32 @@ export function readDefinitions(text: string, name: string, { without = new Set(
   return objects;
 }
 
-function parsed(text: string, name: string): Readonly<Record<string, unknown>> {
+function parseRoot(text: string, name: string): Readonly<Record<string, unknown>> {
   try {
-    const whole = parseJson(text);
-    if (typeof whole === 'object' && whole !== null && !Array.isArray(whole)) return asRecord(whole);
+    const root = parseJson(text);
+    if (typeof root === 'object' && root !== null && !Array.isArray(root)) return asRecord(root);
   } catch (cause) {
     throw new DataError(`${name} is not valid JSON: ${(cause as Error).message}`, { cause });
   }
   throw new DataError(`${name} has no valid definitions: expected a JSON object`);
 }
 
-function listIn(whole: Readonly<Record<string, unknown>>, kind: ObjectKind, name: string): readonly object[] {
-  const list = whole[kind] ?? [];
+function listForKind(root: Readonly<Record<string, unknown>>, kind: ObjectKind, name: string): readonly object[] {
+  const list = root[kind] ?? [];
   if (Array.isArray(list)) return list.filter((item) => typeof item === 'object' && item !== null);
   throw new DataError(`${name} has no valid definitions: "${kind}" must be a list`);
 }
 
-function objectOf(kind: ObjectKind, item: object, types: ReadonlyMap<string, string>): DefinedObject {
+function toDefinedObject(kind: ObjectKind, item: object, types: ReadonlyMap<string, string>): DefinedObject {
   const record = asRecord(item);
-  const { key, fields } = kinds[kind];
+  const { key, fields } = kindSpecs[kind];
   const { vhost } = record;
   const compared = fields(record);
   return {
     kind,
-    id: `${kind} ${canonical(key.map((field) => record[field] ?? (field === 'arguments' ? {} : '')))}`,
+    id: `${kind} ${canonicalJson(key.map((field) => record[field] ?? (field === 'arguments' ? {} : '')))}`,
     ...(typeof vhost === 'string' && { vhost }),
-    name: nameOf(kind, record),
+    name: displayName(kind, record),
     written: new Set([...Object.keys(record), ...Object.keys(asRecord(record.metadata)), ...writtenType(record)]),
     // A queue without a type has its virtual host's default type.
     fields:
@@ -81,25 +85,25 @@ function objectOf(kind: ObjectKind, item: object, types: ReadonlyMap<string, str
 const writtenType = (record: Readonly<Record<string, unknown>>): readonly string[] =>
   asRecord(record.arguments)['x-queue-type'] === undefined ? [] : ['type'];
 
-function nameOf(kind: ObjectKind, record: Readonly<Record<string, unknown>>): string {
-  const word = (field: string) => String(record[field] ?? '');
-  if (kind === 'permissions') return word('user');
-  if (kind === 'topic_permissions') return `${word('user')} on ${word('exchange')}`;
-  if (kind === 'parameters') return `${word('component')} ${word('name')}`;
-  if (kind !== 'bindings') return word('name');
-  const given = asRecord(record.arguments);
-  const more = Object.keys(given).length === 0 ? '' : `, ${canonical(given)}`;
-  return `${word('source')} → ${word('destination_type')} ${word('destination')} (key ${word('routing_key')}${more})`;
+function displayName(kind: ObjectKind, record: Readonly<Record<string, unknown>>): string {
+  const text = (field: string) => String(record[field] ?? '');
+  if (kind === 'permissions') return text('user');
+  if (kind === 'topic_permissions') return `${text('user')} on ${text('exchange')}`;
+  if (kind === 'parameters') return `${text('component')} ${text('name')}`;
+  if (kind !== 'bindings') return text('name');
+  const args = asRecord(record.arguments);
+  const suffix = Object.keys(args).length === 0 ? '' : `, ${canonicalJson(args)}`;
+  return `${text('source')} → ${text('destination_type')} ${text('destination')} (key ${text('routing_key')}${suffix})`;
 }
 
 /** Returns canonical JSON for comparison: keys are sorted, list order is kept. */
-export function canonical(value: unknown): string {
-  return printJson(inOrder(value));
+export function canonicalJson(value: unknown): string {
+  return printJson(sortKeys(value));
 }
 
-function inOrder(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(inOrder);
+function sortKeys(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(sortKeys);
   if (typeof value !== 'object' || value === null || Object.getPrototypeOf(value) !== Object.prototype) return value;
   const entries = Object.entries(value).toSorted(([one], [other]) => (one < other ? -1 : 1));
-  return Object.fromEntries(entries.map(([key, member]) => [key, inOrder(member)]));
+  return Object.fromEntries(entries.map(([key, member]) => [key, sortKeys(member)]));
 }

@@ -6,19 +6,19 @@ import { gunzip } from 'node:zlib';
 import { DataError } from '../../errors.js';
 import { readingFile } from '../../file-error.js';
 import type { Cluster } from '../cluster.js';
-import { definitionsOf } from './definitions-of.js';
-import { type DefinedObjects, type Reading, readDefinitions } from './read-definitions.js';
+import { fetchDefinitions } from './definitions-of.js';
+import { type DefinedObjects, type ReadDefinitionsOptions, readDefinitions } from './read-definitions.js';
 
 /** One side of a comparison, named as on the command line. */
-export interface Side {
+export interface DiffSource {
   readonly name: string;
   readonly objects: DefinedObjects;
 }
 
-export interface Clusters {
+export interface DiffClusters {
   /** The cluster selected with -C or -n. */
   readonly own: Cluster;
-  readonly other: (asked: {
+  readonly other: (target: {
     readonly cluster: string | undefined;
     readonly node: string | undefined;
   }) => Promise<Cluster>;
@@ -30,26 +30,30 @@ export interface Clusters {
  * node (`rabbit@mq1`) or a configured cluster. Undefined means the selected cluster. Throws FileError for an unreadable
  * file, DataError for invalid content, ConfigError for an unknown cluster, and request errors.
  */
-export async function sideOf(word: string | undefined, clusters: Clusters, reading: Reading): Promise<Side> {
+export async function loadDiffSource(
+  source: string | undefined,
+  clusters: DiffClusters,
+  options: ReadDefinitionsOptions,
+): Promise<DiffSource> {
   const { own, signal } = clusters;
-  if (word === undefined)
-    return { name: own.name, objects: await definitionsOf(own.api, own.name, { signal }, reading) };
-  if (isFile(word)) return { name: word, objects: readDefinitions(await textOfFile(word), word, reading) };
+  if (source === undefined)
+    return { name: own.name, objects: await fetchDefinitions(own.api, own.name, { signal }, options) };
+  if (isFile(source)) return { name: source, objects: readDefinitions(await readSourceFile(source), source, options) };
   const cluster = await clusters.other(
-    word.includes('@') ? { cluster: undefined, node: word } : { cluster: word, node: undefined },
+    source.includes('@') ? { cluster: undefined, node: source } : { cluster: source, node: undefined },
   );
   try {
-    return { name: word, objects: await definitionsOf(cluster.api, word, { signal }, reading) };
+    return { name: source, objects: await fetchDefinitions(cluster.api, source, { signal }, options) };
   } finally {
     await cluster.close();
   }
 }
 
-const isFile = (word: string): boolean => existsSync(word) || /[/\\]|\.json(\.gz)?$/.test(word);
+const isFile = (source: string): boolean => existsSync(source) || /[/\\]|\.json(\.gz)?$/.test(source);
 
-async function textOfFile(word: string): Promise<string> {
-  const isDirectory = await readingFile(word, async () => (await stat(word)).isDirectory());
-  const file = isDirectory ? join(word, 'definitions.json') : word;
+async function readSourceFile(source: string): Promise<string> {
+  const isDirectory = await readingFile(source, async () => (await stat(source)).isDirectory());
+  const file = isDirectory ? join(source, 'definitions.json') : source;
   const bytes = await readingFile(file, () => readFile(file));
   if (bytes[0] !== 0x1f || bytes[1] !== 0x8b) return bytes.toString();
   try {

@@ -2,7 +2,7 @@ import type { ManagementApi, RequestOptions } from '../../api/management-api.js'
 import type { Node } from '../cluster.js';
 import { isServerError } from '../http-cannot-answer.js';
 
-export interface OwnExport {
+export interface ExportFallback {
   /** Nodes for the fallback, in order of preference. Undefined with --api-only. */
   readonly nodes: (() => Promise<readonly Node[]>) | undefined;
   readonly warn: (line: string) => void;
@@ -12,13 +12,13 @@ export interface OwnExport {
  * Wraps an API to fall back to a node tool if exporting definitions fails with HTTP 5xx, as it always does with a
  * non-ASCII cluster name. All reads of a cluster's definitions go through here.
  */
-export function withOwnExport(api: ManagementApi, { nodes, warn }: OwnExport): ManagementApi {
-  const told = new Set<string>();
+export function withExportFallback(api: ManagementApi, { nodes, warn }: ExportFallback): ManagementApi {
+  const warned = new Set<string>();
   const warnOnce = (line: string) => {
-    if (!told.has(line)) warn(line);
-    told.add(line);
+    if (!warned.has(line)) warn(line);
+    warned.add(line);
   };
-  const own = { nodes, warn: warnOnce };
+  const fallback = { nodes, warn: warnOnce };
   return {
     get url() {
       return api.url;
@@ -27,16 +27,16 @@ export function withOwnExport(api: ManagementApi, { nodes, warn }: OwnExport): M
     items: (path, options) => api.items(path, options),
     stream: (method, path, options) => {
       const answer = api.stream(method, path, options);
-      return method === 'GET' && path === 'definitions' ? exported(api, answer, own, options) : answer;
+      return method === 'GET' && path === 'definitions' ? streamExport(api, answer, fallback, options) : answer;
     },
     close: () => api.close(),
   };
 }
 
-async function* exported(
+async function* streamExport(
   api: ManagementApi,
   overHttp: AsyncIterable<Uint8Array>,
-  { nodes, warn }: OwnExport,
+  { nodes, warn }: ExportFallback,
   options: RequestOptions = {},
 ): AsyncGenerator<Uint8Array, void> {
   try {
@@ -44,10 +44,10 @@ async function* exported(
   } catch (error) {
     // A 5xx response fails before any chunk is yielded.
     if (!isServerError(error)) throw error;
-    const { exportByTool, explainFailedExport } = await import('./export-by-tool.js');
+    const { exportViaNodeTool, explainFailedExport } = await import('./export-by-tool.js');
     const explained = await explainFailedExport(api, error);
     if (nodes === undefined) throw explained;
     warn(`Using rabbitmqctl on the node: ${explained.message}`);
-    yield await exportByTool(await nodes(), explained, options);
+    yield await exportViaNodeTool(await nodes(), explained, options);
   }
 }

@@ -1,7 +1,7 @@
 import { Atom, type Properties, type Term, Tuple } from '../../format/term.js';
-import { has } from '../capabilities.js';
+import { hasFeature } from '../capabilities.js';
 import type { ClusterStatus, Listener } from './cluster-status.js';
-import { maintenance } from './cluster-status-text.js';
+import { maintenanceLabel } from './cluster-status-text.js';
 import { listenerInterface, listenerPurpose } from './listener-purpose.js';
 
 /** The object of `--formatter json`, with the keys of the node's version. */
@@ -12,14 +12,14 @@ export function clusterStatusJson(status: ClusterStatus): Properties {
   return {
     alarms: status.alarms.map(({ node, resource }) => ({ node, resource, type: 'resource_limit' })),
     cluster_name: status.clusterName,
-    ...(has(version, 'cluster_status_tags') && { cluster_tags: emptyAsList(status.clusterTags as Properties) }),
-    ...(has(version, 'cluster_status_cpu_cores') && { cpu_cores: byNode((node) => node.cpuCores ?? null) }),
+    ...(hasFeature(version, 'cluster_status_tags') && { cluster_tags: emptyAsList(status.clusterTags as Properties) }),
+    ...(hasFeature(version, 'cluster_status_cpu_cores') && { cpu_cores: byNode((node) => node.cpuCores ?? null) }),
     disk_nodes: status.discNodes.toSorted(),
     feature_flags: status.featureFlags as readonly unknown[] as readonly Properties[],
     listeners: byNode((node) => node.listeners.map(listenerJson(version))),
-    maintenance_status: byNode((node) => maintenance(node.underMaintenance)),
+    maintenance_status: byNode((node) => maintenanceLabel(node.underMaintenance)),
     partitions: Object.fromEntries(status.partitions),
-    ...(has(version, 'ram_nodes') ? { ram_nodes: status.ramNodes.toSorted() } : {}),
+    ...(hasFeature(version, 'ram_nodes') ? { ram_nodes: status.ramNodes.toSorted() } : {}),
     running_nodes: status.runningNodes.toSorted(),
     versions: byNode((node) => ({
       erlang_version: node.erlangRelease ?? null,

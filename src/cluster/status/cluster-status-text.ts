@@ -1,4 +1,4 @@
-import { has } from '../capabilities.js';
+import { hasFeature } from '../capabilities.js';
 import type { ClusterStatus, Listener } from './cluster-status.js';
 import { listenerInterface, listenerPurpose } from './listener-purpose.js';
 
@@ -7,7 +7,7 @@ export function clusterStatusText(status: ClusterStatus): string {
   const version = status.rabbitmqVersion;
   const cores = status.nodes.reduce((sum, node) => sum + (node.cpuCores ?? 0), 0);
   const tags = Object.entries(status.clusterTags).map(([key, tag]) => `${key}: ${String(tag)}`);
-  const withCores = has(version, 'cluster_status_cpu_cores');
+  const withCores = hasFeature(version, 'cluster_status_cpu_cores');
   const sections: readonly (readonly [string, readonly string[]] | undefined)[] = [
     [
       'Basics',
@@ -16,7 +16,7 @@ export function clusterStatusText(status: ClusterStatus): string {
         ...(withCores ? [`Total CPU cores available cluster-wide: ${cores}`] : []),
       ],
     ],
-    has(version, 'cluster_status_tags') ? ['Cluster Tags', orNone(tags)] : undefined,
+    hasFeature(version, 'cluster_status_tags') ? ['Cluster Tags', orNone(tags)] : undefined,
     ['Disk Nodes', status.discNodes.toSorted()],
     status.ramNodes.length > 0 ? ['RAM Nodes', status.ramNodes.toSorted()] : undefined,
     ['Running Nodes', status.runningNodes.toSorted()],
@@ -35,7 +35,7 @@ export function clusterStatusText(status: ClusterStatus): string {
       : undefined,
     [
       'Maintenance status',
-      status.nodes.map((node) => `Node: ${node.name}, status: ${maintenance(node.underMaintenance)}`),
+      status.nodes.map((node) => `Node: ${node.name}, status: ${maintenanceLabel(node.underMaintenance)}`),
     ],
     ['Alarms', orNone(status.alarms.map(alarmLine))],
     [
@@ -50,7 +50,8 @@ export function clusterStatusText(status: ClusterStatus): string {
     .join('\n\n');
 }
 
-export const maintenance = (marked: boolean): string => (marked ? 'marked for maintenance' : 'not under maintenance');
+export const maintenanceLabel = (marked: boolean): string =>
+  marked ? 'marked for maintenance' : 'not under maintenance';
 
 /** One alarm, as `alarms`, `status` and the health checks word it. */
 export const alarmLine = ({ node, resource }: ClusterStatus['alarms'][number]): string =>

@@ -1,9 +1,9 @@
 import { listFeatureFlags } from '../../api/feature-flags.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { type ClusterNode, listNodes } from '../../api/nodes.js';
-import { getOverview, getWholeOverview, identity, type Overview } from '../../api/overview.js';
+import { getFullOverview, getOverview, identityColumns, type Overview } from '../../api/overview.js';
 import { CliError, Unavailable } from '../../errors.js';
-import { has } from '../capabilities.js';
+import { hasFeature } from '../capabilities.js';
 import type { Cluster, Node } from '../cluster.js';
 import type { ClusterStatus, MemberStatus } from './cluster-status.js';
 import { getAlarms } from './get-alarms.js';
@@ -13,13 +13,14 @@ import { getAlarms } from './get-alarms.js';
  * answer (drained, or its port is blocked) leaves a gap. Propagates errors from the node's own API.
  */
 export async function gatherClusterStatus(node: Node, cluster: Cluster): Promise<ClusterStatus> {
-  const { api, overview } = await whoAnswers(node);
+  const { api, overview } = await fetchNodeOverview(node);
   // Query configured nodes early if they have listeners, and so are running. A tunnel to any other would be wasted.
   const alive = new Set(overview.listeners?.map((listener) => listener.node));
-  const toldOfAll = isPlainProduct(overview) && has(overview.rabbitmq_version ?? '', 'erlang_release_of_members');
-  const early = toldOfAll ? [] : cluster.nodes.filter(({ name }) => alive.has(name) && name !== node.name);
-  const listening = new Map(early.map((peer) => [peer.name, hear(peer.name, async () => peer)]));
-  for (const heard of listening.values()) heard.catch(() => {});
+  const reportsAllVersions =
+    isPlainProduct(overview) && hasFeature(overview.rabbitmq_version ?? '', 'erlang_release_of_members');
+  const early = reportsAllVersions ? [] : cluster.nodes.filter(({ name }) => alive.has(name) && name !== node.name);
+  const pending = new Map(early.map((peer) => [peer.name, queryPeer(peer.name, async () => peer)]));
+  for (const replies of pending.values()) replies.catch(() => {});
   const [nodes, featureFlags, alarms] = await Promise.all([
     listNodes(api, columns),
     listFeatureFlags(api),
@@ -28,15 +29,15 @@ export async function gatherClusterStatus(node: Node, cluster: Cluster): Promise
   const running = nodes.filter((member) => member.running === true);
   const others = running.filter((member) => nameOf(member) !== node.name);
   const peerNamed = async (name: string) => (await cluster.named([name]))[0];
-  const heard = await Promise.all(
-    others.map((member): ReturnType<typeof hear> | Heard => {
+  const replies = await Promise.all(
+    others.map((member): ReturnType<typeof queryPeer> | PeerReply => {
       const name = nameOf(member);
       // A member on an older version must be queried directly.
-      if (toldOfAll && member.erlang_version !== undefined) return [name, member];
-      return listening.get(name) ?? hear(name, () => peerNamed(name));
+      if (reportsAllVersions && member.erlang_version !== undefined) return [name, member];
+      return pending.get(name) ?? queryPeer(name, () => peerNamed(name));
     }),
   );
-  const overviews = new Map<string, Heard[1]>([[node.name, overview], ...heard]);
+  const overviews = new Map<string, PeerReply[1]>([[node.name, overview], ...replies]);
   const members = running.map((member) => memberStatus(member, overview, overviews.get(nameOf(member))));
   return {
     clusterName: overview.cluster_name ?? '',
@@ -52,7 +53,7 @@ export async function gatherClusterStatus(node: Node, cluster: Cluster): Promise
     featureFlags,
     rabbitmqVersion: overview.rabbitmq_version ?? '',
     gaps: [
-      ...heard.flatMap(([name, answer]) =>
+      ...replies.flatMap(([name, answer]) =>
         answer instanceof CliError ? [`${name} does not answer over HTTP (${answer.message})`] : [],
       ),
       ...members
@@ -69,25 +70,25 @@ const columns = 'name type running being_drained processors partitions erlang_ve
 const isPlainProduct = ({ product_name, product_version, rabbitmq_version }: Overview): boolean =>
   product_name === 'RabbitMQ' && product_version === rabbitmq_version;
 
-type Heard = readonly [name: string, answer: Pick<Overview, ToldOfMember> | CliError];
-type ToldOfMember = 'product_name' | 'product_version' | 'rabbitmq_version' | 'erlang_version';
+type PeerReply = readonly [name: string, answer: Pick<Overview, VersionField> | CliError];
+type VersionField = 'product_name' | 'product_version' | 'rabbitmq_version' | 'erlang_version';
 
 /**
  * Fetches the overview first. It names the answering node, which saves an identity check, and a wrong password causes
  * only one failed login.
  */
-async function whoAnswers(node: Node): Promise<{ readonly api: ManagementApi; readonly overview: Overview }> {
-  const overview = await getWholeOverview(node.address);
+async function fetchNodeOverview(node: Node): Promise<{ readonly api: ManagementApi; readonly overview: Overview }> {
+  const overview = await getFullOverview(node.address);
   if (overview.node === node.name) return { api: node.address, overview };
-  return { api: node.api, overview: await getWholeOverview(node.api) };
+  return { api: node.api, overview: await getFullOverview(node.api) };
 }
 
 /** Queries a peer directly: before 4.3, each node reports only its own Erlang release. */
-async function hear(name: string, find: () => Promise<Node | undefined>): Promise<Heard> {
+async function queryPeer(name: string, find: () => Promise<Node | undefined>): Promise<PeerReply> {
   try {
     const peer = await find();
     if (peer === undefined) throw new Unavailable('it is no longer a member');
-    const answer = await getOverview(peer.address, [...identity, 'product_name', 'product_version']);
+    const answer = await getOverview(peer.address, [...identityColumns, 'product_name', 'product_version']);
     return [name, answer.node === name ? answer : await getOverview(peer.api)];
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
@@ -95,14 +96,14 @@ async function hear(name: string, find: () => Promise<Node | undefined>): Promis
   }
 }
 
-function memberStatus(member: ClusterNode, view: Overview, answer: Heard[1] | undefined): MemberStatus {
+function memberStatus(member: ClusterNode, view: Overview, answer: PeerReply[1] | undefined): MemberStatus {
   const name = nameOf(member);
-  const own = answer instanceof CliError ? undefined : answer;
+  const versions = answer instanceof CliError ? undefined : answer;
   return {
     name,
-    productName: own?.product_name ?? 'RabbitMQ',
-    rabbitmqVersion: own?.product_version ?? own?.rabbitmq_version,
-    erlangRelease: own?.erlang_version,
+    productName: versions?.product_name ?? 'RabbitMQ',
+    rabbitmqVersion: versions?.product_version ?? versions?.rabbitmq_version,
+    erlangRelease: versions?.erlang_version,
     // A node that has just joined has no statistics for a few seconds; zero cores would be wrong.
     cpuCores: member.processors || undefined,
     // A drained node suspends its HTTP listener, so a node that answered is in service. 4.x also reports this

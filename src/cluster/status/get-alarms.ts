@@ -19,7 +19,7 @@ export async function getAlarms(api: ManagementApi, { allowUnknown = false } = {
     if (!(error instanceof NotFound)) throw error;
     const nodes = await listNodes(api, ['name', 'running', 'mem_alarm', 'disk_free_alarm']);
     const silent = nodes.find(
-      ({ running, mem_alarm, disk_free_alarm }) => running && !(isTold(mem_alarm) && isTold(disk_free_alarm)),
+      ({ running, mem_alarm, disk_free_alarm }) => running && !(isReported(mem_alarm) && isReported(disk_free_alarm)),
     );
     // A node without statistics reports no alarms even if it has some.
     if (silent !== undefined && !allowUnknown)
@@ -34,4 +34,4 @@ export async function getAlarms(api: ManagementApi, { allowUnknown = false } = {
 /** The health check's resource names (seen on 4.0.5). */
 const resources: Readonly<Record<string, Alarm['resource']>> = { memory: 'memory', disk: 'disk', 'disk space': 'disk' };
 
-const isTold = (alarm: unknown): boolean => typeof alarm === 'boolean';
+const isReported = (alarm: unknown): boolean => typeof alarm === 'boolean';

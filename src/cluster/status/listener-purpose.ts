@@ -1,5 +1,5 @@
 import type { Listener } from '../../api/overview.js';
-import { has } from '../capabilities.js';
+import { hasFeature } from '../capabilities.js';
 
 const purposes: Readonly<Record<string, string>> = {
   amqp: 'AMQP 0-9-1 and AMQP 1.0',
@@ -28,7 +28,7 @@ const purposes: Readonly<Record<string, string>> = {
  */
 export function listenerPurpose(protocol: string, version: string): string {
   const purpose = purposes[protocol] ?? protocol;
-  return has(version, 'one_websocket') ? purpose : purpose.replace('WebSocket', 'WebSockets');
+  return hasFeature(version, 'one_websocket') ? purpose : purpose.replace('WebSocket', 'WebSockets');
 }
 
 /** `::` → `[::]`; IPv4 as it is. */

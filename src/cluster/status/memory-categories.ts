@@ -10,8 +10,8 @@ export interface MemoryCategory {
 export function memoryCategories(memory: Readonly<Record<string, unknown>>): readonly MemoryCategory[] {
   const { total, strategy: _, ...categories } = memory;
   const totals = typeof total === 'object' && total !== null ? Object.values(total as Record<string, number>) : [];
-  const whole = Math.max(...totals, 1);
+  const largestTotal = Math.max(...totals, 1);
   return Object.entries(categories)
-    .flatMap(([name, bytes]) => (typeof bytes === 'number' ? [{ name, bytes, share: bytes / whole }] : []))
+    .flatMap(([name, bytes]) => (typeof bytes === 'number' ? [{ name, bytes, share: bytes / largestTotal }] : []))
     .toSorted((one, other) => other.bytes - one.bytes);
 }

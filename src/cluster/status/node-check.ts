@@ -1,19 +1,23 @@
-import { healthCheckIfAny } from '../../api/health.js';
+import { healthCheckIfSupported } from '../../api/health.js';
 import type { Path } from '../../api/management-api.js';
 import { CheckFailed, NotOverHttp } from '../../errors.js';
 import { nothing, type Result, value } from '../../format/result.js';
 import type { Node } from '../cluster.js';
 
-interface Said {
+interface CheckOutputOptions {
   /** The message on success. */
-  readonly well: string;
+  readonly successMessage: string;
   readonly json: boolean;
   readonly silent: boolean;
 }
 
 /** Runs a node's health check. Throws CheckFailed with the server's reason, or NotOverHttp if this version lacks the check. */
-export async function nodeCheck(node: Node, check: Path, { well, json, silent }: Said): Promise<Result> {
-  const verdict = await healthCheckIfAny(node.api, check);
+export async function runNodeCheck(
+  node: Node,
+  check: Path,
+  { successMessage: well, json, silent }: CheckOutputOptions,
+): Promise<Result> {
+  const verdict = await healthCheckIfSupported(node.api, check);
   if (verdict === undefined) throw new NotOverHttp('this version of RabbitMQ has no such check over HTTP');
   if (!verdict.ok) {
     const { status: _, reason, ...details } = verdict.answer;

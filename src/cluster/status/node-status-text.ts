@@ -3,10 +3,10 @@ import { listenerLine } from './listener-purpose.js';
 import { memoryCategories } from './memory-categories.js';
 import type { NodeStatus } from './node-status.js';
 
-export type Unit = keyof typeof bytesIn;
+export type MemoryUnit = keyof typeof bytesPerUnit;
 
 /** Bytes in a unit, as rabbitmq_cli `core/memory.ex` counts them. */
-export const bytesIn = {
+export const bytesPerUnit = {
   bytes: 1,
   kb: 1e3,
   kib: 2 ** 10,
@@ -19,9 +19,9 @@ export const bytesIn = {
 } as const;
 
 /** Formats the sections of `rabbitmqctl status`, with the lines that the HTTP API has data for. */
-export function nodeStatusText(status: NodeStatus, unit: Unit): string {
+export function nodeStatusText(status: NodeStatus, unit: MemoryUnit): string {
   const { node, overview } = status;
-  const amount = (bytes: number): string => `${decimal((bytes / bytesIn[unit]) * 1e4, 1e4)} ${unit}`;
+  const amount = (bytes: number): string => `${formatDecimal((bytes / bytesPerUnit[unit]) * 1e4, 1e4)} ${unit}`;
   const sections: readonly (readonly [string, readonly (string | undefined)[]])[] = [
     [
       'Runtime',
@@ -68,13 +68,13 @@ function memoryLines({ node, memory }: NodeStatus, amount: (bytes: number) => st
     line('Calculation strategy', strategy ?? node.mem_calculation_strategy),
     node.mem_limit === undefined ? undefined : `Memory high watermark computed to: ${amount(node.mem_limit)}`,
     ...(parts.length === 0 ? [] : ['']),
-    ...parts.map(({ name, bytes, share }) => `${name}: ${amount(bytes)} (${decimal(share * 1e4, 100)} %)`),
+    ...parts.map(({ name, bytes, share }) => `${name}: ${amount(bytes)} (${formatDecimal(share * 1e4, 100)} %)`),
   ];
 }
 
-/** Rounds `scaled`, divides it by `by` and formats the result like an Elixir float: 0.0, not 0. */
-export function decimal(scaled: number, by: number): string {
-  const rounded = Math.round(scaled) / by;
+/** Rounds `scaled`, divides it by `divisor` and formats the result like an Elixir float: 0.0, not 0. */
+export function formatDecimal(scaled: number, divisor: number): string {
+  const rounded = Math.round(scaled) / divisor;
   return Number.isInteger(rounded) ? rounded.toFixed(1) : String(rounded);
 }
 
@@ -83,8 +83,8 @@ const listenerLines = ({ node, overview }: NodeStatus): readonly string[] =>
     .filter((listener) => listener.node === node.name)
     .map(listenerLine(overview.rabbitmq_version ?? ''));
 
-const line = (label: string, fact: unknown): string | undefined =>
-  fact === undefined ? undefined : `${label}: ${String(fact)}`;
+const line = (label: string, value: unknown): string | undefined =>
+  value === undefined ? undefined : `${label}: ${String(value)}`;
 
 const bullets = (items: readonly string[] | undefined): readonly string[] => (items ?? []).map((item) => ` * ${item}`);
 

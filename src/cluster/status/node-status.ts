@@ -1,5 +1,5 @@
 import { type ClusterNode, getNodeWithMemory } from '../../api/nodes.js';
-import { getWholeOverview, type Overview } from '../../api/overview.js';
+import { getFullOverview, type Overview } from '../../api/overview.js';
 import type { Properties, Term } from '../../format/term.js';
 import type { Node } from '../cluster.js';
 import type { Alarm } from './cluster-status.js';
@@ -16,18 +16,18 @@ export interface NodeStatus {
 
 /** Sends three parallel requests, all to the node itself. */
 export async function gatherNodeStatus(node: Node): Promise<NodeStatus> {
-  const [overview, whole, alarms] = await Promise.all([
-    getWholeOverview(node.api),
+  const [overview, details, alarms] = await Promise.all([
+    getFullOverview(node.api),
     getNodeWithMemory(node.api, node.name),
     getAlarms(node.api),
   ]);
-  const memory = typeof whole.memory === 'object' && whole.memory !== null ? whole.memory : {};
-  return { node: whole, overview, alarms, memory: memory as Readonly<Record<string, unknown>> };
+  const memory = typeof details.memory === 'object' && details.memory !== null ? details.memory : {};
+  return { node: details, overview, alarms, memory: memory as Readonly<Record<string, unknown>> };
 }
 
 /** Builds the JSON object of `status` from the fields available over HTTP. */
 export function nodeStatusJson({ node, overview, alarms, memory }: NodeStatus): Properties {
-  const known = {
+  const fields = {
     pid: node.os_pid === undefined ? undefined : Number(node.os_pid),
     uptime: node.uptime === undefined ? undefined : Math.floor(node.uptime / 1000),
     is_under_maintenance: node.being_drained,
@@ -52,7 +52,7 @@ export function nodeStatusJson({ node, overview, alarms, memory }: NodeStatus): 
       .filter((listener) => listener.node === node.name)
       .map(listenerJson(overview.rabbitmq_version ?? '')),
   };
-  return withoutUndefined(known) as Properties;
+  return withoutUndefined(fields) as Properties;
 }
 
 /** Recursively omits unknown fields rather than printing a possibly wrong value. */

@@ -13,8 +13,8 @@ const aliases: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Normalises a protocol name to the one that listeners use: AMQP and amqp091 become amqp. */
-export function protocolName(typed: string): string {
-  const word = typed.toLowerCase();
+export function normaliseProtocol(input: string): string {
+  const word = input.toLowerCase();
   const [pattern, name] = aliases.find(([alias]) => alias.test(word)) ?? [word, word];
   return word.replace(pattern, name);
 }

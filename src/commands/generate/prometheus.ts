@@ -1,10 +1,10 @@
 import { BaseCommand } from '../../cli/base-command.js';
 import { duration } from '../../cli/duration-input.js';
-import { flag, option, ours, withDefault } from '../../cli/input.js';
+import { flag, option, rabbitctlOnly, withDefault } from '../../cli/input.js';
 import type { Result } from '../../format/result.js';
 
 const setting = (description: string, value: string) =>
-  ours(withDefault(option(`${description}; default ${value}`), value));
+  rabbitctlOnly(withDefault(option(`${description}; default ${value}`), value));
 
 export default class GeneratePrometheus extends BaseCommand<typeof GeneratePrometheus> {
   static override readonly section = 'whole_cluster';
@@ -13,8 +13,8 @@ export default class GeneratePrometheus extends BaseCommand<typeof GenerateProme
     job: setting('name of the job', 'rabbitmq'),
     interval: duration('scrape interval: 30s, 1m; default 15s', 15_000),
     path: setting('metrics path: /metrics/per-object, /metrics/detailed', '/metrics'),
-    tls: ours(flag('scrape the TLS listeners instead of the plain ones')),
-    'ca-file': ours(option("PEM file of the CA that signed the nodes' certificates, on the Prometheus host")),
+    tls: rabbitctlOnly(flag('scrape the TLS listeners instead of the plain ones')),
+    'ca-file': rabbitctlOnly(option("PEM file of the CA that signed the nodes' certificates, on the Prometheus host")),
   };
   static override examples = [
     'rabbitctl -C prod generate prometheus > prometheus.yml',

@@ -1,18 +1,21 @@
-import { wholeNumber } from '../../cli/balancer-options.js';
+import { parsePositiveInteger } from '../../cli/balancer-options.js';
 import { BaseCommand } from '../../cli/base-command.js';
-import { flag, oneOf, ours, parsedOption, withDefault } from '../../cli/input.js';
+import { flag, oneOf, parsedOption, rabbitctlOnly, withDefault } from '../../cli/input.js';
 import { UsageError } from '../../errors.js';
 import type { Result } from '../../format/result.js';
 
-const number = <T extends number | undefined>(description: string, byDefault: T) =>
-  ours(withDefault(parsedOption(description, wholeNumber), byDefault));
+const numberOption = <T extends number | undefined>(description: string, defaultValue: T) =>
+  rabbitctlOnly(withDefault(parsedOption(description, parsePositiveInteger), defaultValue));
 
 export default class GenerateSystemdOverride extends BaseCommand<typeof GenerateSystemdOverride> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Prints a systemd drop-in with limits for rabbitmq-server.service, based on current usage';
   static override flags = {
-    'file-descriptors': number('LimitNOFILE; default twice what the busiest node has open, at least 65536', undefined),
-    'memory-max': ours(
+    'file-descriptors': numberOption(
+      'LimitNOFILE; default twice what the busiest node has open, at least 65536',
+      undefined,
+    ),
+    'memory-max': rabbitctlOnly(
       parsedOption(
         'MemoryMax: 12G, 90%; default none. The kernel kills a broker that exceeds it',
         (word: string, name: string): string | undefined => {
@@ -21,11 +24,11 @@ export default class GenerateSystemdOverride extends BaseCommand<typeof Generate
         },
       ),
     ),
-    tasks: number('TasksMax; default set by systemd', undefined),
-    'start-seconds': number('TimeoutStartSec; default 3600, because a node may wait for its peers', 3600),
-    'stop-seconds': number('TimeoutStopSec; default 600, because a node first writes its data to disk', 600),
-    restart: ours(oneOf('Restart', ['on-failure', 'always', 'no'], 'on-failure')),
-    'core-dumps': ours(flag('LimitCORE=infinity')),
+    tasks: numberOption('TasksMax; default set by systemd', undefined),
+    'start-seconds': numberOption('TimeoutStartSec; default 3600, because a node may wait for its peers', 3600),
+    'stop-seconds': numberOption('TimeoutStopSec; default 600, because a node first writes its data to disk', 600),
+    restart: rabbitctlOnly(oneOf('Restart', ['on-failure', 'always', 'no'], 'on-failure')),
+    'core-dumps': rabbitctlOnly(flag('LimitCORE=infinity')),
   };
   static override examples = [
     'rabbitctl -C prod generate systemd-override',

@@ -1,25 +1,25 @@
 import { NodeToolCommand } from '../../cli/base-command.js';
 import { flag, words } from '../../cli/input.js';
-import { changedWhere, checkWhere, checkWhich } from '../../cli/plugins-input.js';
+import { changeModeFlags, checkOnlineOffline, checkPluginSelection } from '../../cli/plugins-input.js';
 
 export default class PluginsEnable extends NodeToolCommand<typeof PluginsEnable> {
   static override readonly section = 'plugin_management';
   static override summary = 'Enables plugins and their dependencies on the node';
   static override readonly tool = 'rabbitmq-plugins';
   static override readonly toolFormatter = 'plugins';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
-  static override changes = true;
+  static override modifiesNode = true;
   static override args = { plugin: words('names of plugins; omit with --all') };
   static override flags = {
-    ...changedWhere,
+    ...changeModeFlags,
     all: flag('enable all available plugins'),
   };
   static override examples = ['rabbitctl -n rabbit@mq1 plugins enable rabbitmq_shovel'];
 
   override validate(): void {
     const { plugin } = this.args;
-    checkWhich(plugin, this.flags.all);
-    checkWhere(this.flags);
+    checkPluginSelection(plugin, this.flags.all);
+    checkOnlineOffline(this.flags);
   }
 }

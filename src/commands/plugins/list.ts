@@ -7,7 +7,7 @@ export default class PluginsList extends NodeToolCommand<typeof PluginsList> {
   static override summary = 'Lists the plugins, and which of them are enabled';
   static override readonly tool = 'rabbitmq-plugins';
   static override readonly toolFormatter = 'plugins';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override args = { pattern: optional(text('part of a plugin name, or a regular expression')) };
   static override flags = {

@@ -1,20 +1,20 @@
 import { NodeToolCommand } from '../../cli/base-command.js';
 import { words } from '../../cli/input.js';
-import { changedWhere, checkWhere } from '../../cli/plugins-input.js';
+import { changeModeFlags, checkOnlineOffline } from '../../cli/plugins-input.js';
 
 export default class PluginsSet extends NodeToolCommand<typeof PluginsSet> {
   static override readonly section = 'plugin_management';
   static override summary = 'Enables exactly these plugins on the node, and disables all others';
   static override readonly tool = 'rabbitmq-plugins';
   static override readonly toolFormatter = 'plugins';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
-  static override changes = true;
+  static override modifiesNode = true;
   static override args = { plugin: words('names of plugins; omit to disable all') };
-  static override flags = changedWhere;
+  static override flags = changeModeFlags;
   static override examples = ['rabbitctl -n rabbit@mq1 plugins set rabbitmq_management rabbitmq_shovel'];
 
   override validate(): void {
-    checkWhere(this.flags);
+    checkOnlineOffline(this.flags);
   }
 }

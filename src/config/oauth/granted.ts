@@ -1,5 +1,5 @@
 /** The tokens from a login. */
-export interface Granted {
+export interface TokenGrant {
   readonly accessToken: string;
   /** Epoch time in ms. Undefined if the server gives no expiry; the token is then used until a node refuses it. */
   readonly expiresAt?: number;

@@ -1,7 +1,7 @@
 import type { OAuthClient } from '../layer.js';
-import type { Surroundings } from '../surroundings.js';
+import type { ProcessContext } from '../surroundings.js';
 import { deviceLogin } from './device-login.js';
-import type { Granted } from './granted.js';
+import type { TokenGrant } from './granted.js';
 import { OAuthRefused } from './oauth-refused.js';
 import { TokenCache } from './token-cache.js';
 import { TokenServer } from './token-server.js';
@@ -13,21 +13,21 @@ import { TokenServer } from './token-server.js';
 export async function oauthToken(
   client: OAuthClient,
   origin: string,
-  surroundings: Surroundings,
-  refused?: string,
+  context: ProcessContext,
+  refusedToken?: string,
 ): Promise<string> {
-  const cache = new TokenCache(client, surroundings);
-  const kept = await cache.read();
-  if (kept !== undefined && kept.accessToken !== refused && isFresh(kept)) return kept.accessToken;
-  const server = new TokenServer(client, origin, surroundings);
-  const granted = (await refreshed(server, kept)) ?? (await login(server, surroundings));
+  const cache = new TokenCache(client, context);
+  const cached = await cache.read();
+  if (cached !== undefined && cached.accessToken !== refusedToken && isFresh(cached)) return cached.accessToken;
+  const server = new TokenServer(client, origin, context);
+  const granted = (await tryRefresh(server, cached)) ?? (await login(server, context));
   await cache.write(granted);
   return granted.accessToken;
 }
 
-function login(server: TokenServer, surroundings: Surroundings): Promise<Granted> {
+function login(server: TokenServer, context: ProcessContext): Promise<TokenGrant> {
   const { flow, scopes, audience } = server.client;
-  if (flow === 'device_code') return deviceLogin(server, surroundings);
+  if (flow === 'device_code') return deviceLogin(server, context);
   return server.grant({
     grant_type: 'client_credentials',
     ...(scopes.length > 0 && { scope: scopes.join(' ') }),
@@ -36,8 +36,8 @@ function login(server: TokenServer, surroundings: Surroundings): Promise<Granted
 }
 
 /** Returns undefined if there is no refresh token or the server refuses it. */
-async function refreshed(server: TokenServer, kept: Granted | undefined): Promise<Granted | undefined> {
-  const token = kept?.refreshToken;
+async function tryRefresh(server: TokenServer, cached: TokenGrant | undefined): Promise<TokenGrant | undefined> {
+  const token = cached?.refreshToken;
   if (token === undefined) return undefined;
   try {
     const granted = await server.grant({ grant_type: 'refresh_token', refresh_token: token });
@@ -49,4 +49,4 @@ async function refreshed(server: TokenServer, kept: Granted | undefined): Promis
 }
 
 /** Leaves a margin, so that the token does not expire in transit. */
-const isFresh = ({ expiresAt }: Granted): boolean => expiresAt === undefined || Date.now() + 10_000 < expiresAt;
+const isFresh = ({ expiresAt }: TokenGrant): boolean => expiresAt === undefined || Date.now() + 10_000 < expiresAt;

@@ -1,42 +1,43 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import type { OAuthClient } from '../layer.js';
-import { cacheFolder, readPrivate, writePrivate } from '../private-file.js';
-import type { Surroundings } from '../surroundings.js';
+import { cacheDirectory, readPrivate, writePrivate } from '../private-file.js';
+import type { ProcessContext } from '../surroundings.js';
 import { isToken } from '../tokens.js';
-import type { Granted } from './granted.js';
+import type { TokenGrant } from './granted.js';
 
 /** Caches one client's token between invocations, in a file that only its owner can read. */
 export class TokenCache {
   readonly #file: string;
-  readonly #warn: Surroundings['warn'];
+  readonly #warn: ProcessContext['warn'];
 
-  constructor(client: OAuthClient, { env, warn }: Surroundings) {
-    this.#file = join(cacheFolder(env), 'tokens', `${fingerprint(client)}.json`);
+  constructor(client: OAuthClient, { env, warn }: ProcessContext) {
+    this.#file = join(cacheDirectory(env), 'tokens', `${fingerprint(client)}.json`);
     this.#warn = warn;
   }
 
   /** Returns undefined if no usable token is cached. */
-  async read(): Promise<Granted | undefined> {
+  async read(): Promise<TokenGrant | undefined> {
     try {
       const text = await readPrivate(this.#file);
       if (text === undefined) {
         this.#warn(`${this.#file} is ignored: other users can read or write it`);
         return undefined;
       }
-      return granted(JSON.parse(text));
+      return parseGrant(JSON.parse(text));
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') this.#warn(`${this.#file} is ignored: ${reason(error)}`);
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT')
+        this.#warn(`${this.#file} is ignored: ${describeCacheError(error)}`);
       return undefined;
     }
   }
 
   /** A failed write only warns: the next invocation logs in again. */
-  async write(kept: Granted): Promise<void> {
+  async write(grant: TokenGrant): Promise<void> {
     try {
-      await writePrivate(this.#file, JSON.stringify(kept));
+      await writePrivate(this.#file, JSON.stringify(grant));
     } catch (error) {
-      this.#warn(`the token could not be cached for the next run: ${reason(error)}`);
+      this.#warn(`the token could not be cached for the next run: ${describeCacheError(error)}`);
     }
   }
 }
@@ -47,8 +48,8 @@ function fingerprint({ flow, issuer, tokenUrl, clientId, scopes, audience }: OAu
   return createHash('sha256').update(facts).digest('hex').slice(0, 32);
 }
 
-function granted(found: unknown): Granted | undefined {
-  const { accessToken, expiresAt, refreshToken } = (found ?? {}) as Readonly<Record<string, unknown>>;
+function parseGrant(json: unknown): TokenGrant | undefined {
+  const { accessToken, expiresAt, refreshToken } = (json ?? {}) as Readonly<Record<string, unknown>>;
   if (typeof accessToken !== 'string' || !isToken(accessToken)) return undefined;
   return {
     accessToken,
@@ -58,4 +59,4 @@ function granted(found: unknown): Granted | undefined {
 }
 
 /** Never uses the parser's message, which quotes the file's content. */
-const reason = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? 'it is damaged';
+const describeCacheError = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? 'it is damaged';

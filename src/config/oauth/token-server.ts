@@ -1,13 +1,13 @@
-import { basic } from '../../api/authorization.js';
+import { basicAuthHeader } from '../../api/authorization.js';
 import { NoTokenNow } from '../../api/errors.js';
-import { type WebAnswer, webExchange } from '../../api/web-exchange.js';
+import { sendWebRequest, type WebResponse } from '../../api/web-exchange.js';
 import { NotPermitted } from '../../errors.js';
 import { environmentProxy } from '../environment-proxy.js';
 import type { OAuthClient } from '../layer.js';
-import { outsideSecret } from '../outside-secret.js';
-import type { Surroundings } from '../surroundings.js';
+import { readSecretFromSource } from '../outside-secret.js';
+import type { ProcessContext } from '../surroundings.js';
 import { isToken } from '../tokens.js';
-import type { Granted } from './granted.js';
+import type { TokenGrant } from './granted.js';
 import { OAuthRefused } from './oauth-refused.js';
 
 type Form = Readonly<Record<string, string>>;
@@ -19,17 +19,17 @@ type Form = Readonly<Record<string, string>>;
 export class TokenServer {
   readonly client: OAuthClient;
   readonly #origin: string;
-  readonly #surroundings: Surroundings;
-  #described: WebAnswer['answer'] | undefined;
+  readonly #surroundings: ProcessContext;
+  #described: WebResponse['answer'] | undefined;
 
-  constructor(client: OAuthClient, origin: string, surroundings: Surroundings) {
+  constructor(client: OAuthClient, origin: string, surroundings: ProcessContext) {
     this.client = client;
     this.#origin = origin;
     this.#surroundings = surroundings;
   }
 
   /** Requests a token. Throws OAuthRefused with the server's error code. */
-  async grant(form: Form): Promise<Granted> {
+  async grant(form: Form): Promise<TokenGrant> {
     const url = this.client.tokenUrl ?? (await this.#address('token_endpoint'));
     const answer = await this.#post(url, form);
     const { access_token: accessToken, expires_in: lifetime, refresh_token: refreshToken } = answer;
@@ -45,16 +45,16 @@ export class TokenServer {
   }
 
   /** Starts a device login (RFC 8628). */
-  async askForDevice(form: Form): Promise<WebAnswer['answer']> {
+  async askForDevice(form: Form): Promise<WebResponse['answer']> {
     return this.#post(this.client.deviceUrl ?? (await this.#address('device_authorization_endpoint')), form);
   }
 
-  async #post(url: string, form: Form): Promise<WebAnswer['answer']> {
+  async #post(url: string, form: Form): Promise<WebResponse['answer']> {
     const { status, answer } = await this.#exchange(url, await this.#identified(form));
     if (status < 300) return answer;
-    const said = [answer.error, answer.error_description].filter((word) => typeof word === 'string').join(': ');
-    const message = `${url} did not issue a token to client "${this.client.clientId}": ${said || `HTTP ${status}`}`;
-    if (isTrouble(status)) throw new NoTokenNow(message);
+    const serverError = [answer.error, answer.error_description].filter((word) => typeof word === 'string').join(': ');
+    const message = `${url} did not issue a token to client "${this.client.clientId}": ${serverError || `HTTP ${status}`}`;
+    if (isTemporaryFailure(status)) throw new NoTokenNow(message);
     throw new OAuthRefused(message, {
       error: typeof answer.error === 'string' ? answer.error : '',
       hint: `check the client, secret and scopes of ${this.#origin}`,
@@ -66,9 +66,9 @@ export class TokenServer {
     const { clientId, clientSecret, clientAuth } = this.client;
     if (clientSecret === undefined) return { form: { client_id: clientId, ...form } };
     const setting = { value: clientSecret, origin: this.#origin };
-    const secret = await outsideSecret(setting, 'client secret', this.#surroundings.env);
+    const secret = await readSecretFromSource(setting, 'client secret', this.#surroundings.env);
     if (clientAuth === 'post') return { form: { client_id: clientId, client_secret: secret, ...form } };
-    return { form, authorization: basic(formEncoded(clientId), formEncoded(secret)) };
+    return { form, authorization: basicAuthHeader(formEncoded(clientId), formEncoded(secret)) };
   }
 
   async #address(name: 'token_endpoint' | 'device_authorization_endpoint'): Promise<string> {
@@ -87,24 +87,24 @@ export class TokenServer {
     });
   }
 
-  async #describe(url: string): Promise<WebAnswer['answer']> {
+  async #describe(url: string): Promise<WebResponse['answer']> {
     const { status, answer } = await this.#exchange(url, {});
     if (status < 300) return answer;
     const message = `${url} did not return an OpenID configuration: HTTP ${status}`;
-    if (isTrouble(status)) throw new NoTokenNow(message);
+    if (isTemporaryFailure(status)) throw new NoTokenNow(message);
     throw new NotPermitted(message, { hint: 'check issuer, or set token_url and device_url instead' });
   }
 
-  #exchange(url: string, request: { readonly form?: Form; readonly authorization?: string }): Promise<WebAnswer> {
+  #exchange(url: string, request: { readonly form?: Form; readonly authorization?: string }): Promise<WebResponse> {
     const { env, signal, debug } = this.#surroundings;
     const proxy = environmentProxy(url, env)?.value;
     const { ca } = this.client;
-    return webExchange({ url, ...request, signal, debug, ...(ca && { ca }), ...(proxy && { proxy }) });
+    return sendWebRequest({ url, ...request, signal, debug, ...(ca && { ca }), ...(proxy && { proxy }) });
   }
 }
 
 /** True for a possibly temporary server problem, as opposed to a refusal of the client. */
-const isTrouble = (status: number): boolean => status >= 500 || status === 429;
+const isTemporaryFailure = (status: number): boolean => status >= 500 || status === 429;
 
 const isSecure = (url: string): boolean => new URL(url).protocol === 'https:';
 

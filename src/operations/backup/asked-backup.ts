@@ -1,15 +1,15 @@
 import { resolve } from 'node:path';
 import { commandToType } from '../../advice.js';
 import { UsageError } from '../../errors.js';
-import type { NodeOptions } from '../asked-node.js';
-import { type Action, actions, checkOptions, nothingAsked, runOptionsOf } from '../asked-options.js';
+import type { NodeOperationFlags } from '../asked-node.js';
+import { type Action, actions, checkOptions, defaultOperationFlags, runOptionsOf } from '../asked-options.js';
 import { commandOf } from '../run-kind.js';
 import type { RestorePart, RunOptions } from '../run-options.js';
 
 /** The command line of `backup` or `restore`. */
-export interface BackupWords {
+export interface BackupCommandLine {
   readonly args: { readonly directory: readonly string[] };
-  readonly flags: Omit<NodeOptions, 'definitions'> & {
+  readonly flags: Omit<NodeOperationFlags, 'definitions'> & {
     readonly cold?: boolean;
     readonly 'with-secrets'?: boolean;
     readonly definitions?: boolean;
@@ -20,7 +20,7 @@ export interface BackupWords {
   };
 }
 
-export interface AskedWords {
+export interface BackupArguments {
   readonly action: Action;
   readonly directory: string | undefined;
   readonly run: string | undefined;
@@ -29,38 +29,42 @@ export interface AskedWords {
 export type BackupKind = 'backup' | 'restore';
 
 /** Validates the command line without contacting the cluster. Throws UsageError. */
-export function checkBackup(kind: BackupKind, asked: BackupWords): void {
-  const { action } = wordsOf(kind, asked.args.directory);
-  const { nodes: _, definitions: __, ...flags } = asked.flags;
-  checkOptions(action, flags, () => (kind === 'backup' ? backupOptions : restoreOptions)(asked));
+export function validateBackupInput(kind: BackupKind, input: BackupCommandLine): void {
+  const { action } = parseBackupArguments(kind, input.args.directory);
+  const { nodes: _, definitions: __, ...flags } = input.flags;
+  checkOptions(action, flags, () => (kind === 'backup' ? backupOptions : restoreOptions)(input));
 }
 
 /** Parses the command-line arguments. Throws UsageError. */
-export function wordsOf(kind: BackupKind, words: readonly string[]): AskedWords {
-  const [first = '', ...rest] = words;
+export function parseBackupArguments(kind: BackupKind, positionals: readonly string[]): BackupArguments {
+  const [first = '', ...rest] = positionals;
   const action = actions.find((known) => known === first);
-  const forRun = action === undefined || action === 'plan' || action === 'run';
-  const [directory, ...more] = action === undefined ? words : rest;
-  const surplus = forRun || action === 'history' ? more : rest;
+  const needsDirectory = action === undefined || action === 'plan' || action === 'run';
+  const [directory, ...more] = action === undefined ? positionals : rest;
+  const surplus = needsDirectory || action === 'history' ? more : rest;
   const usage = `${commandToType(commandOf[kind], ['DIRECTORY'])}, or to preview: ${commandToType(commandOf[kind], ['plan', 'DIRECTORY'])}. For a run in progress: status, resume, abort`;
   if (surplus.length > 0) throw new UsageError(`too many arguments: ${surplus.join(' ')}`, { hint: usage });
-  if (forRun && directory === undefined) throw new UsageError('missing argument: DIRECTORY', { hint: usage });
-  return { action: action ?? 'run', directory: forRun ? directory : undefined, run: forRun ? undefined : directory };
+  if (needsDirectory && directory === undefined) throw new UsageError('missing argument: DIRECTORY', { hint: usage });
+  return {
+    action: action ?? 'run',
+    directory: needsDirectory ? directory : undefined,
+    run: needsDirectory ? undefined : directory,
+  };
 }
 
 /** Builds the run options of a backup. Throws UsageError. */
-export function backupOptions({ args, flags }: BackupWords): RunOptions {
-  return optionsOf('backup', args.directory, flags, {
+export function backupOptions({ args, flags }: BackupCommandLine): RunOptions {
+  return buildOptions('backup', args.directory, flags, {
     coldBackup: flags.cold === true,
     ...(flags['with-secrets'] === true && { withSecrets: true }),
   });
 }
 
-const parts: readonly RestorePart[] = ['definitions', 'configuration', 'data'];
+const restoreParts: readonly RestorePart[] = ['definitions', 'configuration', 'data'];
 
 /** Builds the run options of a restore. Throws UsageError for invalid combinations. */
-export function restoreOptions({ args, flags }: BackupWords): RunOptions {
-  const restores = parts.filter((part) => flags[part] === true);
+export function restoreOptions({ args, flags }: BackupCommandLine): RunOptions {
+  const restores = restoreParts.filter((part) => flags[part] === true);
   if (restores.length === 0) {
     throw new UsageError('specify what to restore', {
       hint: 'Use --definitions and --configuration on a running cluster, or --data when all nodes are stopped.',
@@ -70,17 +74,17 @@ export function restoreOptions({ args, flags }: BackupWords): RunOptions {
     throw new UsageError('--data must be used alone: it restores all nodes while they are stopped');
   if (flags.nodes !== undefined && !restores.includes('configuration'))
     throw new UsageError('--nodes needs --configuration: definitions apply to the whole cluster');
-  return optionsOf('restore', args.directory, flags, { restores });
+  return buildOptions('restore', args.directory, flags, { restores });
 }
 
-function optionsOf(
+function buildOptions(
   kind: BackupKind,
-  words: readonly string[],
-  { nodes, definitions: _ofRestore, ...flags }: BackupWords['flags'],
-  more: Partial<RunOptions>,
+  positionals: readonly string[],
+  { nodes, definitions: _definitions, ...flags }: BackupCommandLine['flags'],
+  extraOptions: Partial<RunOptions>,
 ): RunOptions {
-  const { directory = '' } = wordsOf(kind, words);
+  const { directory = '' } = parseBackupArguments(kind, positionals);
   const chosen = kind === 'restore' && typeof nodes === 'object' ? nodes : undefined;
-  const asked = { ...nothingAsked, ...flags, 'backup-dir': resolve(directory), nodes: chosen };
-  return { ...runOptionsOf(kind, asked), ...more };
+  const input = { ...defaultOperationFlags, ...flags, 'backup-dir': resolve(directory), nodes: chosen };
+  return { ...runOptionsOf(kind, input), ...extraOptions };
 }

@@ -2,18 +2,18 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { listNodes } from '../../api/nodes.js';
-import { getOverview, identity } from '../../api/overview.js';
+import { getOverview, identityColumns } from '../../api/overview.js';
 import { writingFile } from '../../file-error.js';
-import { makeFolder } from '../../make-folder.js';
-import type { AskedMember } from '../member.js';
-import { archiveOfFiles, configurationFiles } from './configuration-files.js';
-import { type BackedUpNode, definitionsFile, fileNow, type Manifest, nodeDirectory } from './manifest.js';
-import { notSound, proveConfiguration } from './proof.js';
+import { makePrivateDirectory } from '../../make-folder.js';
+import type { QueryableMember } from '../member.js';
+import { archiveFiles, listConfigurationFiles } from './configuration-files.js';
+import { type BackedUpNode, definitionsFile, hashBackupFile, type Manifest, nodeDirectory } from './manifest.js';
+import { rethrowAsDamagedCopy, verifyConfigurationArchive } from './proof.js';
 
 /** The source and destination of a backup. */
-export interface Source {
+export interface BackupSource {
   readonly cluster: string;
-  readonly members: readonly AskedMember[];
+  readonly members: readonly QueryableMember[];
   readonly directory: string;
   readonly withSecrets: boolean;
 }
@@ -22,38 +22,43 @@ export interface Source {
  * Backs up the configuration of all nodes in parallel and returns the manifest. The definitions must already be saved.
  * Throws if any node or machine fails: a partial backup is not valid.
  */
-export async function backUpConfiguration({ cluster, members, directory, withSecrets }: Source): Promise<Manifest> {
+export async function backUpConfiguration({
+  cluster,
+  members,
+  directory,
+  withSecrets,
+}: BackupSource): Promise<Manifest> {
   return {
     ...{ format: 'rabbitctl-backup', version: 1, cluster, created: new Date().toISOString(), withSecrets },
-    definitions: await fileNow(directory, definitionsFile),
+    definitions: await hashBackupFile(directory, definitionsFile),
     nodes: await Promise.all(members.map((member) => backUpNode(member, directory, withSecrets))),
   };
 }
 
-async function backUpNode(member: AskedMember, directory: string, withSecrets: boolean): Promise<BackedUpNode> {
+async function backUpNode(member: QueryableMember, directory: string, withSecrets: boolean): Promise<BackedUpNode> {
   const { name, node } = member;
   const [overview, view] = await Promise.all([
-    getOverview(node.api, identity),
+    getOverview(node.api, identityColumns),
     listNodes(node.api, ['name', 'config_files']),
   ]);
-  const read = view.find((of) => of.name === name)?.config_files ?? [];
-  const { files, leftOut } = await configurationFiles(member, { withSecrets, read });
+  const configPaths = view.find((entry) => entry.name === name)?.config_files ?? [];
+  const { files, leftOut } = await listConfigurationFiles(member, { withSecrets, read: configPaths });
   const path = join('nodes', name, 'configuration.tar.gz');
   const archive =
     files.length === 0
       ? emptyArchive
-      : await archiveOfFiles(
+      : await archiveFiles(
           member,
           files.map((file) => file.path),
         );
   await writingFile(join(directory, path), async () => {
-    makeFolder(nodeDirectory(directory, name));
+    makePrivateDirectory(nodeDirectory(directory, name));
     await writeFile(join(directory, path), archive, { mode: 0o600, flush: true });
   });
-  await proveConfiguration(join(directory, path), files).catch(notSound(name));
+  await verifyConfigurationArchive(join(directory, path), files).catch(rethrowAsDamagedCopy(name));
   return {
     ...{ name, rabbitmq: overview.rabbitmq_version ?? '', erlang: overview.erlang_version ?? '' },
-    ...{ configuration: await fileNow(directory, path), files, leftOut },
+    ...{ configuration: await hashBackupFile(directory, path), files, leftOut },
   };
 }
 

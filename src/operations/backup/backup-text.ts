@@ -6,13 +6,13 @@ export function backupText(directory: string, { definitions, nodes }: Manifest):
   const rows = nodes.map((node) => {
     const parts = [
       `${node.name}: ${counted(node.files.length, 'file')}`,
-      ...(node.data === undefined ? [] : [`data (${megabytes(node.data.bytes)})`]),
+      ...(node.data === undefined ? [] : [`data (${formatSize(node.data.bytes)})`]),
       ...(node.leftOut.length === 0 ? [] : [`excluding ${node.leftOut.join(', ')}`]),
     ];
     return `  ${parts.join(', ')}`;
   });
-  return [`Backup in ${directory}`, `  definitions: ${megabytes(definitions.bytes)}`, ...rows, ''].join('\n');
+  return [`Backup in ${directory}`, `  definitions: ${formatSize(definitions.bytes)}`, ...rows, ''].join('\n');
 }
 
-const megabytes = (bytes: number): string =>
+const formatSize = (bytes: number): string =>
   bytes < 1024 ** 2 ? `${Math.ceil(bytes / 1024)} kB` : `${Math.ceil(bytes / 1024 ** 2)} MB`;

@@ -1,7 +1,7 @@
 import { CheckFailed } from '../../errors.js';
 import { asRootArgv, runAsRoot } from '../../ssh/as-root.js';
 import { runPastSudo } from '../../ssh/sudo-output.js';
-import type { AskedMember } from '../member.js';
+import type { QueryableMember } from '../member.js';
 import type { ConfigurationFile } from './manifest.js';
 
 /** The files that configure one node, as they are on its machine. */
@@ -15,8 +15,8 @@ export interface NodeFiles {
  * Lists the files in /etc/rabbitmq and any other config files that the broker reports. With `paths`, lists only those
  * of them that exist. Throws CheckFailed and the errors of `runAsRoot`.
  */
-export async function configurationFiles(
-  { node, name }: AskedMember,
+export async function listConfigurationFiles(
+  { node, name }: QueryableMember,
   { withSecrets, read = [], paths }: { withSecrets: boolean; read?: readonly string[]; paths?: readonly string[] },
 ): Promise<NodeFiles> {
   const argv = ['sh', '-c', listScript, 'rabbitctl', paths === undefined ? 'all' : 'these', ...(paths ?? read)];
@@ -27,35 +27,35 @@ export async function configurationFiles(
     const [, kind, sha256, path] = /^(plain|key) ([0-9a-f]{64}) [ *](.*)$/.exec(line) ?? [];
     return sha256 === undefined || path === undefined ? [] : [{ isKey: kind === 'key', path, sha256 }];
   });
-  const taken = found.filter(({ isKey }) => withSecrets || !isKey);
+  const included = found.filter(({ isKey }) => withSecrets || !isKey);
   return {
-    files: taken.map(({ path, sha256 }) => ({ path, sha256 })),
-    leftOut: found.filter((file) => !taken.includes(file)).map(({ path }) => path),
+    files: included.map(({ path, sha256 }) => ({ path, sha256 })),
+    leftOut: found.filter((file) => !included.includes(file)).map(({ path }) => path),
   };
 }
 
 /** Returns the files as a gzipped tar with owners and modes. Throws CheckFailed and the errors of Host.run. */
-export async function archiveOfFiles({ node, name }: AskedMember, paths: readonly string[]): Promise<Uint8Array> {
-  const pieces: Uint8Array[] = [];
-  let said = '';
+export async function archiveFiles({ node, name }: QueryableMember, paths: readonly string[]): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = [];
+  let stderr = '';
   const argv = ['tar', '-C', '/', '-czhf', '-', '--', ...paths.map((path) => path.replace(/^\/+/, ''))];
   const { code } = await runPastSudo(node.host, asRootArgv(argv), {
     deadline: 120_000,
     onOutput: (stream, chunk) => {
-      if (stream === 'stdout') pieces.push(Buffer.from(chunk));
-      else said += Buffer.from(chunk).toString();
+      if (stream === 'stdout') chunks.push(Buffer.from(chunk));
+      else stderr += Buffer.from(chunk).toString();
     },
   });
-  if (code === 0) return Buffer.concat(pieces);
+  if (code === 0) return Buffer.concat(chunks);
   throw new CheckFailed(`the configuration of ${name} cannot be copied: tar exited with code ${code}`, {
     node: name,
-    hint: said.trim(),
+    hint: stderr.trim(),
   });
 }
 
-/** Unpacks an archive from `archiveOfFiles` over the existing files. Throws CheckFailed and the errors of `runAsRoot`. */
-export async function putFiles({ node, name }: AskedMember, archive: Uint8Array): Promise<void> {
-  const argv = ['sh', '-c', putScript];
+/** Unpacks an archive from `archiveFiles` over the existing files. Throws CheckFailed and the errors of `runAsRoot`. */
+export async function restoreFiles({ node, name }: QueryableMember, archive: Uint8Array): Promise<void> {
+  const argv = ['sh', '-c', restoreScript];
   const { code, stderr } = await runAsRoot(node.host, argv, { deadline: 120_000, input: archive });
   if (code === 0) return;
   throw new CheckFailed(`the configuration of ${name} cannot be written: tar exited with code ${code}`, {
@@ -82,7 +82,7 @@ done
 // Refuses to replace a symlink with a file, because later updates of its target would have no effect. On Debian the
 // user rabbitmq owns /etc/rabbitmq. So the script follows no symlink below a directory that non-root users can write,
 // and enters each directory so that it cannot be swapped.
-const putScript = `
+const restoreScript = `
 enter() {
   cd / && rest=$1/ || return
   while [ -n "$rest" ]; do

@@ -82,7 +82,7 @@ export async function readManifest(directory: string, name = manifestFile): Prom
         : 'Specify the directory that was passed to rabbitctl backup.',
     });
   }
-  const manifest = parsed(await readingFile(file, () => readFile(file, 'utf8')), file);
+  const manifest = parseManifest(await readingFile(file, () => readFile(file, 'utf8')), file);
   if (manifest.format !== 'rabbitctl-backup' || !Array.isArray(manifest.nodes))
     throw new DataError(`${file} is not a backup manifest`);
   if (manifest.version !== 1)
@@ -90,7 +90,7 @@ export async function readManifest(directory: string, name = manifestFile): Prom
   return manifest as unknown as Manifest;
 }
 
-function parsed(text: string, file: string): Readonly<Record<string, unknown>> {
+function parseManifest(text: string, file: string): Readonly<Record<string, unknown>> {
   try {
     return asRecord(JSON.parse(text));
   } catch (cause) {
@@ -99,21 +99,23 @@ function parsed(text: string, file: string): Readonly<Record<string, unknown>> {
 }
 
 /** Returns the current size and checksum of a backup file. Throws FileError if it cannot be read. */
-export async function fileNow(directory: string, path: string): Promise<BackupFile> {
+export async function hashBackupFile(directory: string, path: string): Promise<BackupFile> {
   const hash = createHash('sha256');
   const file = join(directory, path);
   return readingFile(file, async () => {
-    for await (const piece of createReadStream(file)) hash.update(piece);
+    for await (const chunk of createReadStream(file)) hash.update(chunk);
     return { path, bytes: (await stat(file)).size, sha256: hash.digest('hex') };
   });
 }
 
 /** Returns a message for each file that differs from the manifest. No part of such a backup may be restored. */
-export async function damagedFiles(directory: string, files: readonly BackupFile[]): Promise<readonly string[]> {
+export async function findDamagedFiles(directory: string, files: readonly BackupFile[]): Promise<readonly string[]> {
   const problems = await Promise.all(
     files.map(async ({ path, sha256 }) => {
       try {
-        return (await fileNow(directory, path)).sha256 === sha256 ? [] : [`${path} has changed since it was backed up`];
+        return (await hashBackupFile(directory, path)).sha256 === sha256
+          ? []
+          : [`${path} has changed since it was backed up`];
       } catch (error) {
         if (!(error instanceof FileError)) throw error;
         return [error.message];

@@ -4,26 +4,26 @@ import { asRecord } from '../../api/shapes.js';
 import { CheckFailed, CliError, DataError } from '../../errors.js';
 import { readingFile } from '../../file-error.js';
 import type { Verdict } from '../preflight/verdict.js';
-import { type BackedUpNode, type BackupFile, type ConfigurationFile, damagedFiles } from './manifest.js';
+import { type BackedUpNode, type BackupFile, type ConfigurationFile, findDamagedFiles } from './manifest.js';
 import { readArchive } from './read-archive.js';
 
 // These functions verify that a backup is restorable, each by reading a whole file. They throw DataError with the file
 // and the reason, or FileError if it cannot be read.
 
 /** Verifies that the archive unpacks and contains these files as they were on the node. */
-export async function proveConfiguration(archive: string, files: readonly ConfigurationFile[]): Promise<void> {
-  const there = new Map<string, string | undefined>();
-  await readArchive(archive, (path, sha256) => there.set(path, sha256), { hashes: true });
-  const other = files.filter(({ path, sha256 }) => {
+export async function verifyConfigurationArchive(archive: string, files: readonly ConfigurationFile[]): Promise<void> {
+  const checksums = new Map<string, string | undefined>();
+  await readArchive(archive, (path, sha256) => checksums.set(path, sha256), { hashes: true });
+  const mismatched = files.filter(({ path, sha256 }) => {
     const inArchive = path.replace(/^\/+/, '');
-    return !there.has(inArchive) || (there.get(inArchive) ?? sha256) !== sha256;
+    return !checksums.has(inArchive) || (checksums.get(inArchive) ?? sha256) !== sha256;
   });
-  if (other.length === 0) return;
-  throw new DataError(`${archive} has missing or changed files: ${pathsOf(other)}`);
+  if (mismatched.length === 0) return;
+  throw new DataError(`${archive} has missing or changed files: ${pathsOf(mismatched)}`);
 }
 
 /** Verifies that the archive unpacks and contains node data. */
-export async function proveData(archive: string): Promise<void> {
+export async function verifyDataArchive(archive: string): Promise<void> {
   if (!(await readData(archive))) throw new DataError(`${archive} contains no RabbitMQ data`);
 }
 
@@ -33,27 +33,27 @@ export async function proveData(archive: string): Promise<void> {
  */
 export async function readData(archive: string, signal?: AbortSignal): Promise<boolean> {
   let hasMetadata = false;
-  const found = (path: string) => {
+  const onFile = (path: string) => {
     hasMetadata ||= /\/(schema\.DAT|cluster_nodes\.config)$|\/coordination\//.test(path);
   };
-  await readArchive(archive, found, { signal });
+  await readArchive(archive, onFile, { signal });
   return hasMetadata;
 }
 
 /** Throws DataError unless the text holds cluster-wide definitions, which include virtual hosts and users. */
-export function proveDefinitions(text: string, name: string): void {
-  let whole: Readonly<Record<string, unknown>>;
+export function verifyDefinitionsText(text: string, name: string): void {
+  let definitions: Readonly<Record<string, unknown>>;
   try {
-    whole = asRecord(JSON.parse(text));
+    definitions = asRecord(JSON.parse(text));
   } catch (cause) {
     throw new DataError(`${name} is not JSON: ${(cause as Error).message}`, { cause });
   }
-  if (!Array.isArray(whole.vhosts) || !Array.isArray(whole.users))
+  if (!Array.isArray(definitions.vhosts) || !Array.isArray(definitions.users))
     throw new DataError(`${name} contains no cluster-wide definitions`);
 }
 
 /** Converts a DataError about a new copy into an error that names the node and the next step. */
-export const notSound =
+export const rethrowAsDamagedCopy =
   (node: string) =>
   (error: unknown): never => {
     if (!(error instanceof DataError)) throw error;
@@ -66,54 +66,56 @@ export const notSound =
 const pathsOf = (files: readonly ConfigurationFile[]): string => files.map(({ path }) => path).join(', ');
 
 /** The parts of a backup to restore. */
-export interface Parts {
+export interface BackupParts {
   readonly definitions?: BackupFile;
   readonly configuration?: readonly BackedUpNode[];
   readonly data?: readonly BackedUpNode[];
 }
 
 /** Reads all files of the parts. Returns a blocker for each file that has changed since the backup or is not restorable. */
-export async function provenParts(directory: string, parts: Parts): Promise<readonly Verdict[]> {
-  const found: Verdict[] = [];
-  for (const { file, node, prove } of filesOf(parts)) {
+export async function verifyBackupParts(directory: string, parts: BackupParts): Promise<readonly Verdict[]> {
+  const blockers: Verdict[] = [];
+  for (const { file, node, verify: prove } of filesToVerify(parts)) {
     const blocker = (check: string, message: string): Verdict => ({
       ...{ check, level: 'blocker', message },
       ...(node !== undefined && { node }),
     });
-    const [changed] = await damagedFiles(directory, [file]);
+    const [changed] = await findDamagedFiles(directory, [file]);
     if (changed !== undefined) {
-      found.push(blocker('checksums', changed));
+      blockers.push(blocker('checksums', changed));
       continue;
     }
     try {
       await prove(join(directory, file.path));
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
-      found.push(blocker('archives', `${error.message}. It was already damaged when backed up: use another backup`));
+      blockers.push(blocker('archives', `${error.message}. It was already damaged when backed up: use another backup`));
     }
   }
-  if (found.length > 0) return found;
+  if (blockers.length > 0) return blockers;
   return [
     { check: 'checksums', level: 'ok', message: 'all files match their checksums' },
     { check: 'archives', level: 'ok', message: 'all files were read in full and can be restored' },
   ];
 }
 
-interface FileToProve {
+interface FileToVerify {
   readonly file: BackupFile;
   /** Undefined for a cluster-wide file. */
   readonly node: string | undefined;
-  readonly prove: (path: string) => Promise<void>;
+  readonly verify: (path: string) => Promise<void>;
 }
 
-function filesOf({ definitions, configuration = [], data = [] }: Parts): readonly FileToProve[] {
-  const readText = async (path: string) =>
-    proveDefinitions(await readingFile(path, () => readFile(path, 'utf8')), path);
+function filesToVerify({ definitions, configuration = [], data = [] }: BackupParts): readonly FileToVerify[] {
+  const verifyDefinitionsFile = async (path: string) =>
+    verifyDefinitionsText(await readingFile(path, () => readFile(path, 'utf8')), path);
   return [
-    ...(definitions === undefined ? [] : [{ file: definitions, node: undefined, prove: readText }]),
+    ...(definitions === undefined ? [] : [{ file: definitions, node: undefined, verify: verifyDefinitionsFile }]),
     ...configuration.map(({ name, configuration: file, files }) => ({
-      ...{ file, node: name, prove: (path: string) => proveConfiguration(path, files) },
+      ...{ file, node: name, verify: (path: string) => verifyConfigurationArchive(path, files) },
     })),
-    ...data.flatMap(({ name, data: file }) => (file === undefined ? [] : [{ file, node: name, prove: proveData }])),
+    ...data.flatMap(({ name, data: file }) =>
+      file === undefined ? [] : [{ file, node: name, verify: verifyDataArchive }],
+    ),
   ];
 }

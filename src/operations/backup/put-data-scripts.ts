@@ -1,4 +1,4 @@
-import { rabbitmqRuns } from '../../ssh/as-rabbitmq.js';
+import { wrapAsRabbitmq } from '../../ssh/as-rabbitmq.js';
 import { findBroker, recordDirectory } from '../../ssh/broker-scripts.js';
 import { belongsToNode } from './node-files.js';
 
@@ -9,20 +9,20 @@ export const dataHome = '/var/lib/rabbitmq';
  * Allows one script at a time on a machine: a script keeps running after its connection drops. Root holds the lock
  * outside the home of rabbitmq. Work inside that home runs as rabbitmq, because that user can create symlinks there.
  */
-const alone = `
+const takeScriptLock = `
 exec 9>/run/rabbitctl-restore.lock || exit
 flock -w 30 9 || { echo 'an earlier attempt is still running on the machine' >&2; exit 75; }
 `;
 
 /** Writes stdin to archive $2 at offset $3. An interrupted chunk is rewritten from its start. */
-export const appendScript = `${alone}${rabbitmqRuns(`
+export const appendScript = `${takeScriptLock}${wrapAsRabbitmq(`
 umask 077; file=$1/rabbitctl-$2.tar.gz at=$3
 [ -e "$file" ] || : > "$file" || exit
 truncate -s "$at" -- "$file" && cat >> "$file"
 `)}`;
 
 // Checks only this node: other brokers on the machine may keep running. A service in transition counts as running.
-const runs = `
+const brokerRunsFunction = `
 node=$4
 ${findBroker}
 runs() {
@@ -34,10 +34,10 @@ runs() {
 `;
 
 /** Prints how many bytes of archive $2 have arrived. */
-export const sentScript = 'stat -c %s -- "$1/rabbitctl-$2.tar.gz" 2>/dev/null || echo 0';
+export const uploadedBytesScript = 'stat -c %s -- "$1/rabbitctl-$2.tar.gz" 2>/dev/null || echo 0';
 
 /** Unpacks the archive next to the existing data. */
-const unpack = rabbitmqRuns(`
+const unpack = wrapAsRabbitmq(`
 home=$1 sum=$3 file=$1/rabbitctl-$2.tar.gz new=$1/rabbitctl-$2.new
 cd "$home" || exit
 echo "$sum  $file" | sha256sum -c - >/dev/null 2>&1 || { rm -f -- "$file"; echo 'checksum mismatch after the upload: the next attempt uploads the archive again' >&2; exit 1; }
@@ -51,7 +51,7 @@ data=$new/var/lib/rabbitmq/mnesia
 `);
 
 // If another node shares the data directory, moves only the entries named after this node.
-const move = rabbitmqRuns(`${belongsToNode}
+const move = wrapAsRabbitmq(`${belongsToNode}
 node=$4 new=$1/rabbitctl-$2.new others=
 cd "$1" || exit
 for path in mnesia/*@*; do
@@ -76,7 +76,7 @@ sync && rm -rf -- "$1/rabbitctl-$2.new" "$1/rabbitctl-$2.tar.gz"
  * do not depend on the attempt, so a retry finds earlier files. Moves nothing while the broker runs, and masks the
  * service so that it cannot start meanwhile.
  */
-export const putScript = `${alone}${runs}
+export const replaceDataScript = `${takeScriptLock}${brokerRunsFunction}
 ${unpack} || exit
 find_broker
 if [ -n "$service" ]; then
@@ -95,7 +95,7 @@ ${move}
 `;
 
 /** Succeeds if the data of node $3 came from the archive with checksum $2 and no broker has written to it since. */
-export const hasScript = `${belongsToNode}
+export const isRestoredScript = `${belongsToNode}
 mark=$1/mnesia/rabbitctl-restored-$2 node=$3
 [ -e "$mark" ] || exit
 for path in "$1"/mnesia/*; do
@@ -104,13 +104,13 @@ done
 `;
 
 /** Lists the old data kept by this and earlier attempts, one directory per line. */
-export const keptScript = 'ls -d -- "$1/rabbitctl-$2".before-* 2>/dev/null; true';
+export const listPreviousDataScript = 'ls -d -- "$1/rabbitctl-$2".before-* 2>/dev/null; true';
 
 /**
  * Prints the reasons, if any, why the data of node $2 is not in the packages' default location. A mount point counts,
  * because it cannot be moved.
  */
-export const placeScript = `
+export const dataLocationScript = `
 home=$1 node=$2
 ${findBroker}
 find_broker

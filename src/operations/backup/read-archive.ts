@@ -7,7 +7,7 @@ import { DataError } from '../../errors.js';
 import { readingFile } from '../../file-error.js';
 
 /** Called for each file in an archive with its path and checksum. A hard link has no checksum. */
-export type FoundFile = (path: string, sha256: string | undefined) => void;
+export type ArchiveFileCallback = (path: string, sha256: string | undefined) => void;
 
 /**
  * Reads a whole gzipped tar as unpacking would, in constant memory. Hashes files only with `hashes`. Throws DataError
@@ -15,19 +15,19 @@ export type FoundFile = (path: string, sha256: string | undefined) => void;
  */
 export async function readArchive(
   file: string,
-  found: FoundFile,
+  onFile: ArchiveFileCallback,
   { hashes = false, signal }: { readonly hashes?: boolean; readonly signal?: AbortSignal | undefined } = {},
 ): Promise<void> {
   const { size } = await readingFile(file, () => stat(file));
   const gunzip = createGunzip();
-  const tar = new TarReader(found, hashes);
+  const tar = new TarReader(onFile, hashes);
   let cause: unknown;
   await readingFile(file, async () => {
     try {
-      await pipeline(createReadStream(file), gunzip, async (pieces: AsyncIterable<Uint8Array>) => {
-        for await (const piece of pieces) {
+      await pipeline(createReadStream(file), gunzip, async (chunks: AsyncIterable<Uint8Array>) => {
+        for await (const chunk of chunks) {
           signal?.throwIfAborted();
-          tar.read(piece);
+          tar.read(chunk);
         }
       });
       tar.end();
@@ -47,7 +47,7 @@ const blockSize = 512;
 
 /** Parses tar blocks: for each file a header, then its content, padded to whole blocks. */
 class TarReader {
-  readonly #found: FoundFile;
+  readonly #found: ArchiveFileCallback;
   readonly #hashes: boolean;
   readonly #header = Buffer.alloc(blockSize);
   #filled = 0;
@@ -62,15 +62,15 @@ class TarReader {
   #longPath = '';
   #text: Uint8Array[] = [];
 
-  constructor(found: FoundFile, hashes: boolean) {
-    this.#found = found;
+  constructor(onFile: ArchiveFileCallback, hashes: boolean) {
+    this.#found = onFile;
     this.#hashes = hashes;
   }
 
-  read(piece: Uint8Array): void {
-    for (let at = 0; at < piece.length; ) {
+  read(chunk: Uint8Array): void {
+    for (let at = 0; at < chunk.length; ) {
       const wanted = this.#content || this.#padding || blockSize - this.#filled;
-      const part = piece.subarray(at, at + wanted);
+      const part = chunk.subarray(at, at + wanted);
       at += part.length;
       if (this.#content > 0) this.#readContent(part);
       else if (this.#padding > 0) this.#padding -= part.length;
@@ -97,9 +97,9 @@ class TarReader {
     if (this.#ended || sum !== this.#number(148, 8)) throw new Error(`a header is damaged${this.#after()}`);
     this.#type = String.fromCharCode(header[156] ?? 0);
     const isPosix = header.toString('latin1', 257, 263) === 'ustar\0';
-    const folder = isPosix ? this.#word(345, 155) : '';
-    this.#path = this.#longPath || (folder === '' ? '' : `${folder}/`) + this.#word(0, 100);
-    if (!isText(this.#type)) this.#longPath = '';
+    const prefix = isPosix ? this.#word(345, 155) : '';
+    this.#path = this.#longPath || (prefix === '' ? '' : `${prefix}/`) + this.#word(0, 100);
+    if (!isExtendedHeader(this.#type)) this.#longPath = '';
     this.#content = this.#number(124, 12);
     this.#padding = (blockSize - (this.#content % blockSize)) % blockSize;
     this.#hash = this.#hashes && isFile(this.#type) ? createHash('sha256') : undefined;
@@ -109,7 +109,7 @@ class TarReader {
   #readContent(part: Uint8Array): void {
     this.#content -= part.length;
     this.#hash?.update(part);
-    if (isText(this.#type)) this.#text.push(Uint8Array.from(part));
+    if (isExtendedHeader(this.#type)) this.#text.push(Uint8Array.from(part));
     if (this.#content === 0) this.#finish();
   }
 
@@ -138,4 +138,4 @@ class TarReader {
 }
 
 const isFile = (type: string): boolean => type === '0' || type === '\0';
-const isText = (type: string): boolean => type === 'L' || type === 'x';
+const isExtendedHeader = (type: string): boolean => type === 'L' || type === 'x';

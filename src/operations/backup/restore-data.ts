@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { commandToType } from '../../advice.js';
 import { CheckFailed } from '../../errors.js';
-import type { Console } from '../console.js';
-import type { Happening, NodeStanding, RunEvent } from '../event.js';
+import type { RunConsole } from '../console.js';
+import type { NodeProgress, RunEvent, RunEventBody } from '../event.js';
 import { isDataRestore, runsOf } from '../find-run.js';
 import { Journal } from '../journal.js';
 import { MachineLock } from '../machine-lock.js';
@@ -14,7 +14,7 @@ import { newRunId } from '../run-id.js';
 import type { RunOptions } from '../run-options.js';
 import { type DataNode, surveyData } from './data-survey.js';
 import { type Manifest, readManifest } from './manifest.js';
-import { keptData, putData } from './put-data.js';
+import { listPreviousData, replaceNodeData } from './put-data.js';
 
 /**
  * Restores the data of every node in the backup. All brokers must be down, so that old data never meets the newer data
@@ -22,9 +22,9 @@ import { keptData, putData } from './put-data.js';
  * an interrupted restore. Resolves to the exit code.
  */
 export async function restoreData(
-  console: Console,
+  console: RunConsole,
   options: RunOptions,
-  { only, json }: { only: boolean; json: boolean },
+  { planOnly: only, json }: { planOnly: boolean; json: boolean },
 ): Promise<number> {
   const { cluster, clock, stateDirectory } = console;
   const directory = options.backupDir ?? '';
@@ -33,7 +33,7 @@ export async function restoreData(
   const machineLock = only ? undefined : new MachineLock(stateDirectory, cluster.name, names);
   try {
     const { nodes, verdicts } = await surveyData(cluster, manifest, options);
-    const plan = planOf(console, manifest, options, nodes);
+    const plan = buildPlan(console, manifest, options, nodes);
     if (json && only) console.printJson(planJson(plan, verdicts));
     else console.print(`${planText(plan, verdicts)}\n`);
     if (verdicts.some(({ level }) => level === 'blocker')) {
@@ -41,7 +41,7 @@ export async function restoreData(
       return 69;
     }
     if (only) return 0;
-    endEarlierTries(console, plan);
+    closeKilledAttempts(console, plan);
     const todo = nodes.filter(({ isDone }) => !isDone);
     if (todo.length === 0) {
       console.print('Nothing to do: all nodes already have the backup data, and no broker has changed it since.\n');
@@ -49,13 +49,18 @@ export async function restoreData(
     }
     const question = `Restore the data from ${manifest.created} on ${todo.map(({ node }) => node.name).join(', ')}, replacing the current data?`;
     if (!(await console.confirm(question))) return exitCodeOf({ outcome: 'aborted' }, false);
-    return await putAll(console, newRunId(clock.now()), plan, todo, directory);
+    return await restoreNodes(console, newRunId(clock.now()), plan, todo, directory);
   } finally {
     machineLock?.release();
   }
 }
 
-function planOf({ cluster }: Console, { created }: Manifest, options: RunOptions, nodes: readonly DataNode[]): Plan {
+function buildPlan(
+  { cluster }: RunConsole,
+  { created }: Manifest,
+  options: RunOptions,
+  nodes: readonly DataNode[],
+): Plan {
   return {
     ...{ cluster: cluster.name, options, members: nodes.map(({ node }) => node.name) },
     nodes: nodes.map(({ node, isDone }) => ({
@@ -70,8 +75,8 @@ function planOf({ cluster }: Console, { created }: Manifest, options: RunOptions
  * Restores each node and writes a journal like any run. Throws if a node fails; repeating the command continues the
  * restore.
  */
-async function putAll(
-  console: Console,
+async function restoreNodes(
+  console: RunConsole,
   run: string,
   plan: Plan,
   todo: readonly DataNode[],
@@ -79,41 +84,47 @@ async function putAll(
 ): Promise<number> {
   const { clock, signal, stateDirectory } = console;
   const journal = new Journal(stateDirectory, run, plan);
-  const begun = clock.now();
-  const standing = new Map(plan.nodes.map(({ name, standing }) => [name, standing]));
-  const emit = (happening: Happening) => {
-    const event: RunEvent = { version: 1, time: new Date(clock.now()).toISOString(), run, ...happening };
+  const startedAt = clock.now();
+  const progressByNode = new Map(plan.nodes.map(({ name, standing }) => [name, standing]));
+  const emit = (body: RunEventBody) => {
+    const event: RunEvent = { version: 1, time: new Date(clock.now()).toISOString(), run, ...body };
     journal.write(event);
     if (console.renderer === 'ndjson') console.printJson(event);
   };
   try {
-    emit({ event: 'started', kind: 'restore', cluster: plan.cluster, nodes: [...standing.keys()], resumed: false });
+    emit({
+      event: 'started',
+      kind: 'restore',
+      cluster: plan.cluster,
+      nodes: [...progressByNode.keys()],
+      resumed: false,
+    });
     for (const { member, node } of todo) {
-      const from = clock.now();
+      const nodeStartedAt = clock.now();
       emit({ event: 'state', node: node.name, state: 'put-data' });
-      standing.set(node.name, 'half-way');
+      progressByNode.set(node.name, 'half-way');
       const { path = '', sha256 = '' } = node.data ?? {};
-      await demandDown(member);
-      const told = (progress: string) => {
+      await assertDown(member);
+      const report = (progress: string) => {
         if (console.renderer !== 'ndjson') console.print(`${node.name}: ${progress}\n`);
       };
-      await putData(member, { file: join(directory, path), sha256 }, { clock, signal, told });
-      standing.set(node.name, 'done');
-      emit({ event: 'node-done', node: node.name, seconds: (clock.now() - from) / 1000 });
-      const kept = (await keptData(member, { sha256 })).join(', ');
+      await replaceNodeData(member, { file: join(directory, path), sha256 }, { clock, signal, report });
+      progressByNode.set(node.name, 'done');
+      emit({ event: 'node-done', node: node.name, seconds: (clock.now() - nodeStartedAt) / 1000 });
+      const kept = (await listPreviousData(member, { sha256 })).join(', ');
       const before = kept === '' ? 'there was no previous data' : `the previous data is in ${kept}`;
       console.print(`${node.name}: data restored from the backup; ${before}\n`);
     }
     const message = 'the data of all nodes was restored from the backup';
     const hint = `Start all nodes in quick succession: ${commandToType('start-cluster')}`;
-    emit({ event: 'ended', outcome: 'done', message, hint, ...told(standing, begun, clock.now()) });
+    emit({ event: 'ended', outcome: 'done', message, hint, ...runSummary(progressByNode, startedAt, clock.now()) });
     console.print(`${message}\n${hint}\n`);
     return 0;
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);
     // Recorded as aborted: there is no lock, and repeating the command continues the restore.
-    const hint = whatIsThere(standing);
-    emit({ event: 'ended', outcome: 'aborted', message, hint, ...told(standing, begun, clock.now()) });
+    const hint = restoreProgressText(progressByNode);
+    emit({ event: 'ended', outcome: 'aborted', message, hint, ...runSummary(progressByNode, startedAt, clock.now()) });
     console.print(`${hint}\n`);
     throw error;
   } finally {
@@ -121,29 +132,30 @@ async function putAll(
   }
 }
 
-const told = (standing: ReadonlyMap<string, NodeStanding>, begun: number, now: number) => ({
-  ...{ nodes: Object.fromEntries(standing), seconds: (now - begun) / 1000, waited: 0 },
+const runSummary = (progressByNode: ReadonlyMap<string, NodeProgress>, startedAt: number, now: number) => ({
+  ...{ nodes: Object.fromEntries(progressByNode), seconds: (now - startedAt) / 1000, waited: 0 },
 });
 
 /** Lists which nodes have which data. Printed after any failure, because starting a node now would mix old and current data. */
-export function whatIsThere(standing: ReadonlyMap<string, NodeStanding>): string {
-  const those = (of: NodeStanding) => [...standing].flatMap(([name, is]) => (is === of ? [name] : []));
-  const line = (what: string, names: readonly string[]) =>
-    names.length === 0 ? [] : [`${what}: ${names.join(', ')}.`];
+export function restoreProgressText(progressByNode: ReadonlyMap<string, NodeProgress>): string {
+  const nodesWith = (wanted: NodeProgress) =>
+    [...progressByNode].flatMap(([name, progress]) => (progress === wanted ? [name] : []));
+  const line = (label: string, names: readonly string[]) =>
+    names.length === 0 ? [] : [`${label}: ${names.join(', ')}.`];
   return [
-    ...line('Restored', those('done')),
-    ...line('Possibly restored', those('half-way')),
-    ...line('Not restored yet', those('to-do')),
+    ...line('Restored', nodesWith('done')),
+    ...line('Possibly restored', nodesWith('half-way')),
+    ...line('Not restored yet', nodesWith('to-do')),
     'Do not start any node. Repeat the command to continue.',
   ].join('\n');
 }
 
 /** Writes the missing `ended` event to the journals of killed attempts. */
-function endEarlierTries({ stateDirectory, cluster, clock }: Console, { members }: Plan): void {
+function closeKilledAttempts({ stateDirectory, cluster, clock }: RunConsole, { members }: Plan): void {
   for (const { run, plan, events } of runsOf(stateDirectory, cluster.name, members)) {
     if (!isDataRestore(plan) || events.some(({ event }) => event === 'ended')) continue;
     const journal = new Journal(stateDirectory, run, plan);
-    const nodes = Object.fromEntries(members.map((name): [string, NodeStanding] => [name, 'half-way']));
+    const nodes = Object.fromEntries(members.map((name): [string, NodeProgress] => [name, 'half-way']));
     const message = 'the process was killed; a later run continued the restore';
     const time = new Date(clock.now()).toISOString();
     journal.write({
@@ -153,7 +165,7 @@ function endEarlierTries({ stateDirectory, cluster, clock }: Console, { members 
   }
 }
 
-async function demandDown(member: Member): Promise<void> {
+async function assertDown(member: Member): Promise<void> {
   const { processes, service } = await member.service.probe();
   if (processes === 0 && service !== 'active' && service !== 'activating') return;
   throw new CheckFailed(`${member.name} was started during the restore`, { node: member.name });

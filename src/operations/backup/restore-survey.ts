@@ -1,73 +1,76 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { getOwnUser } from '../../api/who-am-i.js';
+import { getCurrentUser } from '../../api/who-am-i.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { isPassword } from '../../cluster/definitions/compare-definitions.js';
-import { definitionsOf } from '../../cluster/definitions/definitions-of.js';
+import { fetchDefinitions } from '../../cluster/definitions/definitions-of.js';
 import { fieldsText, objectText } from '../../cluster/definitions/difference-text.js';
-import { type ImportOutlook, importOutlook } from '../../cluster/definitions/import-outlook.js';
+import { type ImportPreview, previewImport } from '../../cluster/definitions/import-outlook.js';
 import { type DefinedObjects, readDefinitions } from '../../cluster/definitions/read-definitions.js';
 import { readingFile } from '../../file-error.js';
 import { lockParameter, planParameter } from '../lock-record.js';
-import type { AskedMember } from '../member.js';
+import type { QueryableMember } from '../member.js';
 import type { Verdict } from '../preflight/verdict.js';
-import { configurationFiles } from './configuration-files.js';
+import { listConfigurationFiles } from './configuration-files.js';
 import type { BackedUpNode, Manifest } from './manifest.js';
 
 /** The run's lock does not count as a definition. */
-const reading = { without: new Set([lockParameter, planParameter]) };
+const readOptions = { without: new Set([lockParameter, planParameter]) };
 
 /** The definitions of a backup. Throws DataError, FileError. */
-export async function definitionsIn(directory: string, { definitions }: Manifest): Promise<DefinedObjects> {
+export async function readBackupDefinitions(directory: string, { definitions }: Manifest): Promise<DefinedObjects> {
   const file = join(directory, definitions.path);
-  return readDefinitions(await readingFile(file, () => readFile(file, 'utf8')), file, reading);
+  return readDefinitions(await readingFile(file, () => readFile(file, 'utf8')), file, readOptions);
 }
 
 /** Predicts the effect of importing `wanted`. Throws if the export fails. */
-export async function outlookOf(cluster: Cluster, wanted: DefinedObjects): Promise<ImportOutlook> {
-  return importOutlook(await definitionsOf(cluster.api, cluster.name, {}, reading), wanted);
+export async function previewRestoreImport(cluster: Cluster, wanted: DefinedObjects): Promise<ImportPreview> {
+  return previewImport(await fetchDefinitions(cluster.api, cluster.name, {}, readOptions), wanted);
 }
 
 /** True if nothing is left to import. */
-export const isImported = ({ added, changed }: ImportOutlook): boolean => added.length === 0 && changed.length === 0;
+export const isImported = ({ added, changed }: ImportPreview): boolean => added.length === 0 && changed.length === 0;
 
-/** Returns the node's files that are missing or differ from the backup. Throws the errors of `configurationFiles`. */
-export async function otherFiles(member: AskedMember, { files }: BackedUpNode): Promise<readonly string[]> {
+/** Returns the node's files that are missing or differ from the backup. Throws the errors of `listConfigurationFiles`. */
+export async function findChangedFiles(member: QueryableMember, { files }: BackedUpNode): Promise<readonly string[]> {
   if (files.length === 0) return [];
   const paths = files.map(({ path }) => path);
-  const now = await configurationFiles(member, { withSecrets: true, paths });
-  const byPath = new Map(now.files.map(({ path, sha256 }) => [path, sha256]));
+  const current = await listConfigurationFiles(member, { withSecrets: true, paths });
+  const byPath = new Map(current.files.map(({ path, sha256 }) => [path, sha256]));
   return files.filter(({ path, sha256 }) => byPath.get(path) !== sha256).map(({ path }) => path);
 }
 
 /**
  * Returns the files in /etc/rabbitmq that the backup lacks; a restore keeps them. Ignores keys and certificates, which
- * the backup may omit. Throws the errors of `configurationFiles`.
+ * the backup may omit. Throws the errors of `listConfigurationFiles`.
  */
-export async function filesSince(member: AskedMember, { files, leftOut }: BackedUpNode): Promise<readonly string[]> {
+export async function findAddedFiles(
+  member: QueryableMember,
+  { files, leftOut }: BackedUpNode,
+): Promise<readonly string[]> {
   const known = new Set([...files.map(({ path }) => path), ...leftOut]);
-  const now = await configurationFiles(member, { withSecrets: false });
-  return now.files.map(({ path }) => path).filter((path) => !known.has(path));
+  const current = await listConfigurationFiles(member, { withSecrets: false });
+  return current.files.map(({ path }) => path).filter((path) => !known.has(path));
 }
 
 /** Blocks an import that changes the current user's password or removes its administrator tag: the run could not finish. */
-export async function ownUserVerdicts({ api }: Cluster, { changed }: ImportOutlook): Promise<readonly Verdict[]> {
+export async function lockoutVerdicts({ api }: Cluster, { changed }: ImportPreview): Promise<readonly Verdict[]> {
   const users = changed.filter(({ object }) => object.kind === 'users');
   if (users.length === 0) return [];
-  const { name } = await getOwnUser(api);
-  const own = users.find(({ object }) => object.name === name);
-  if (own === undefined) return [];
-  const tags = own.object.fields.tags;
-  const losesTag = own.object.written.has('tags') && !(Array.isArray(tags) && tags.includes('administrator'));
-  const losesPassword = own.fields.some(({ field }) => isPassword(field));
+  const { name } = await getCurrentUser(api);
+  const currentUser = users.find(({ object }) => object.name === name);
+  if (currentUser === undefined) return [];
+  const tags = currentUser.object.fields.tags;
+  const losesTag = currentUser.object.written.has('tags') && !(Array.isArray(tags) && tags.includes('administrator'));
+  const losesPassword = currentUser.fields.some(({ field }) => isPassword(field));
   if (!losesTag && !losesPassword) return [];
-  const what = losesTag ? 'no administrator tag' : 'a different password or salt';
-  const message = `the backup gives the logged-in user ${name} ${what}: the restore could not finish. Log in as another administrator with --username`;
+  const change = losesTag ? 'no administrator tag' : 'a different password or salt';
+  const message = `the backup gives the logged-in user ${name} ${change}: the restore could not finish. Log in as another administrator with --username`;
   return [{ check: 'definitions', level: 'blocker', message }];
 }
 
 /** Warns about objects that will still differ from the backup, and about passwords that the import resets. */
-export function definitionVerdicts({ changed, kept }: ImportOutlook): readonly Verdict[] {
+export function definitionVerdicts({ changed, kept }: ImportPreview): readonly Verdict[] {
   const check = 'definitions';
   const users = changed.filter(
     ({ object, fields }) => object.kind === 'users' && fieldsText(fields).includes('password'),
@@ -91,7 +94,7 @@ export function definitionVerdicts({ changed, kept }: ImportOutlook): readonly V
 }
 
 /** Describes the import: the counts and the first 30 objects. */
-export function outlookLines(outlook: ImportOutlook): readonly string[] {
+export function importPreviewLines(outlook: ImportPreview): readonly string[] {
   const { added, changed, kept, same } = outlook;
   const all = [
     ...added.map((object) => `  + ${objectText(object)}`),
@@ -99,11 +102,11 @@ export function outlookLines(outlook: ImportOutlook): readonly string[] {
   ];
   const more = all.length > 30 ? [`  and ${all.length - 30} more`] : [];
   const counts = `${added.length} to add, ${changed.length} to change, ${same + kept.length} already present`;
-  return [`Definitions: ${counts}.`, ...all.slice(0, 30), ...more, ...stayingText(outlook)];
+  return [`Definitions: ${counts}.`, ...all.slice(0, 30), ...more, ...keptObjectLines(outlook)];
 }
 
 /** Lists the first 20 objects, if any, that exist only in the cluster: a restore deletes nothing. */
-export function stayingText({ stays }: Pick<ImportOutlook, 'stays'>): readonly string[] {
+export function keptObjectLines({ stays }: Pick<ImportPreview, 'stays'>): readonly string[] {
   if (stays.length === 0) return [];
   const more = stays.length > 20 ? ` and ${stays.length - 20} more (diff-definitions lists all)` : '';
   return [`Not in the backup, but kept in the cluster: ${stays.slice(0, 20).map(objectText).join(', ')}${more}.`];

@@ -8,38 +8,39 @@ import type { Turn } from '../node-turn.js';
 import { Paused } from '../paused.js';
 import type { RestorePart } from '../run-options.js';
 import type { Step } from '../step.js';
-import { stateTruths } from '../tables/state-truths.js';
-import { archiveOfFiles, configurationFiles, putFiles } from './configuration-files.js';
+import { nodeConditions } from '../tables/state-truths.js';
+import { archiveFiles, listConfigurationFiles, restoreFiles } from './configuration-files.js';
 import { type BackedUpNode, readManifest } from './manifest.js';
-import { notSound, proveConfiguration } from './proof.js';
-import { definitionsIn, isImported, otherFiles, outlookOf } from './restore-survey.js';
+import { rethrowAsDamagedCopy, verifyConfigurationArchive } from './proof.js';
+import { findChangedFiles, isImported, previewRestoreImport, readBackupDefinitions } from './restore-survey.js';
 
 export interface RestoreFacts {
   /** True if this turn imports no definitions, or all are already imported. */
   readonly imported: boolean;
   /** Files that differ from the backup. */
-  readonly others: readonly string[];
+  readonly changedFiles: readonly string[];
 }
 
 /** The first node's turn imports the definitions; every turn restores its node's files. */
 export const restoreTurn: Turn<RestoreFacts> = {
-  steps: [gate(), importing(), puttingFiles()],
-  look: lookAtRestored,
+  steps: [gateStep(), importStep(), restoreFilesStep()],
+  look: readRestoreFacts,
   isBegun: () => false,
   touchesIn: 'import',
-  stopped: async ({ context }) => stateTruths[context.state],
+  stopped: async ({ context }) => nodeConditions[context.state],
 };
 
 /** Queries the cluster and the node's machine. Throws if either fails. */
-export async function lookAtRestored(context: NodeContext): Promise<RestoreFacts> {
+export async function readRestoreFacts(context: NodeContext): Promise<RestoreFacts> {
   const { engine, member } = context;
   const { backupDir = '' } = engine.plan.options;
   const manifest = await readManifest(backupDir);
-  const node = filesOf(context, manifest.nodes);
+  const node = backedUpNodeFor(context, manifest.nodes);
   return {
     imported:
-      !isImporter(context) || isImported(await outlookOf(engine.cluster, await definitionsIn(backupDir, manifest))),
-    others: node === undefined ? [] : await otherFiles(member, node),
+      !isImporter(context) ||
+      isImported(await previewRestoreImport(engine.cluster, await readBackupDefinitions(backupDir, manifest))),
+    changedFiles: node === undefined ? [] : await findChangedFiles(member, node),
   };
 }
 
@@ -50,17 +51,17 @@ const isImporter = (context: NodeContext): boolean =>
   restores(context, 'definitions') && context.engine.plan.nodes[0]?.name === context.member.name;
 
 /** Returns undefined if no files are restored on this node. */
-function filesOf(context: NodeContext, nodes: readonly BackedUpNode[]): BackedUpNode | undefined {
+function backedUpNodeFor(context: NodeContext, nodes: readonly BackedUpNode[]): BackedUpNode | undefined {
   const { member, engine } = context;
-  const asked = engine.plan.options.nodes?.includes(member.name) ?? true;
-  return restores(context, 'configuration') && asked ? nodes.find(({ name }) => name === member.name) : undefined;
+  const isSelected = engine.plan.options.nodes?.includes(member.name) ?? true;
+  return restores(context, 'configuration') && isSelected ? nodes.find(({ name }) => name === member.name) : undefined;
 }
 
-function gate(): Step<RestoreFacts> {
+function gateStep(): Step<RestoreFacts> {
   return { state: 'gate', isDone: () => false, perform: ({ engine }) => engine.lock.check() };
 }
 
-function importing(): Step<RestoreFacts> {
+function importStep(): Step<RestoreFacts> {
   return {
     state: 'import',
     isDone: ({ imported }) => imported,
@@ -72,28 +73,34 @@ function importing(): Step<RestoreFacts> {
         yield bytes;
       };
       const warn = (message: string) => engine.emit({ event: 'warning', message });
-      const given = { chunks, text: () => bytes.toString(), warn, deadline: timeout * 1000, signal: engine.signal };
-      await engine.stopwatch.waiting(() => importWithoutGrants(engine.cluster.api, given));
+      const importOptions = {
+        chunks,
+        text: () => bytes.toString(),
+        warn,
+        deadline: timeout * 1000,
+        signal: engine.signal,
+      };
+      await engine.stopwatch.waiting(() => importWithoutGrants(engine.cluster.api, importOptions));
     },
   };
 }
 
-function puttingFiles(): Step<RestoreFacts> {
+function restoreFilesStep(): Step<RestoreFacts> {
   return {
     state: 'put-files',
-    isDone: ({ others }) => others.length === 0,
+    isDone: ({ changedFiles: others }) => others.length === 0,
     perform: async (context) => {
       const { engine, member, state } = context;
       const { backupDir = '' } = engine.plan.options;
-      const node = filesOf(context, (await readManifest(backupDir)).nodes);
+      const node = backedUpNodeFor(context, (await readManifest(backupDir)).nodes);
       if (node === undefined) return;
-      await keepAsTheyWere(context);
+      await saveCurrentFiles(context);
       await engine.lock.check();
       const archive = join(backupDir, node.configuration.path);
-      await putFiles(member, await readingFile(archive, () => readFile(archive)));
-      const others = await otherFiles(member, node);
-      if (others.length === 0) return;
-      throw new Paused(state, `files were written but differ from the backup: ${others.join(', ')}`, {
+      await restoreFiles(member, await readingFile(archive, () => readFile(archive)));
+      const changedFiles = await findChangedFiles(member, node);
+      if (changedFiles.length === 0) return;
+      throw new Paused(state, `files were written but differ from the backup: ${changedFiles.join(', ')}`, {
         node: member.name,
       });
     },
@@ -101,18 +108,18 @@ function puttingFiles(): Step<RestoreFacts> {
 }
 
 /** Saves the node's current files, only once: after an interrupted attempt they are no longer the originals. */
-async function keepAsTheyWere({ engine, member, note }: NodeContext): Promise<void> {
+async function saveCurrentFiles({ engine, member, note }: NodeContext): Promise<void> {
   const file = engine.file(`configuration-${member.name}.tar.gz`);
   if (existsSync(file)) return;
-  const { files } = await configurationFiles(member, { withSecrets: true });
+  const { files } = await listConfigurationFiles(member, { withSecrets: true });
   if (files.length === 0) return;
-  const archive = await archiveOfFiles(
+  const archive = await archiveFiles(
     member,
     files.map(({ path }) => path),
   );
   await writingFile(file, async () => {
     await writeFile(`${file}.unfinished`, archive, { mode: 0o600, flush: true });
-    await proveConfiguration(`${file}.unfinished`, files).catch(notSound(member.name));
+    await verifyConfigurationArchive(`${file}.unfinished`, files).catch(rethrowAsDamagedCopy(member.name));
     await rename(`${file}.unfinished`, file);
   });
   note(`its previous files are saved in ${file}`);

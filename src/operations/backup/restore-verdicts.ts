@@ -1,4 +1,4 @@
-import { getOverview, identity } from '../../api/overview.js';
+import { getOverview, identityColumns } from '../../api/overview.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { CliError } from '../../errors.js';
 import type { Member } from '../member.js';
@@ -6,18 +6,18 @@ import type { Verdict } from '../preflight/verdict.js';
 import type { RunOptions } from '../run-options.js';
 import { seriesOf } from '../tables/upgrade-path.js';
 import type { Manifest } from './manifest.js';
-import { provenParts } from './proof.js';
+import { verifyBackupParts } from './proof.js';
 
 /** Checks that the backup is intact and matches the target nodes. */
 export async function backupVerdicts(
   manifest: Manifest,
   members: readonly Member[],
-  chosen: readonly Member[],
+  selected: readonly Member[],
   { backupDir = '', restores = [] }: RunOptions,
 ): Promise<readonly Verdict[]> {
   const { nodes, definitions } = manifest;
-  const used = nodes.filter(({ name }) => chosen.some((member) => member.name === name));
-  const proven = await provenParts(backupDir, {
+  const used = nodes.filter(({ name }) => selected.some((member) => member.name === name));
+  const fileVerdicts = await verifyBackupParts(backupDir, {
     ...(restores.includes('definitions') && { definitions }),
     ...(restores.includes('configuration') && { configuration: used }),
   });
@@ -26,40 +26,41 @@ export async function backupVerdicts(
     ...{ check: 'names', level: 'warning' },
     message: `the backup has nodes that are not members: ${missing.join(', ')}`,
   };
-  const fine = (check: string, message: string): Verdict => ({ check, level: 'ok', message });
+  const ok = (check: string, message: string): Verdict => ({ check, level: 'ok', message });
   return [
-    ...proven,
-    ...(missing.length > 0 ? [absent] : [fine('names', 'every node in the backup is a member')]),
-    ...(await versionVerdicts(manifest, members, chosen)),
+    ...fileVerdicts,
+    ...(missing.length > 0 ? [absent] : [ok('names', 'every node in the backup is a member')]),
+    ...(await versionVerdicts(manifest, members, selected)),
   ];
 }
 
 async function versionVerdicts(
   { nodes }: Manifest,
   members: readonly Member[],
-  chosen: readonly Member[],
+  selected: readonly Member[],
 ): Promise<readonly Verdict[]> {
   const check = 'versions';
   const found = await Promise.all(
     members.map(async ({ name, node }): Promise<readonly Verdict[]> => {
-      const then = (nodes.find((of) => of.name === name) ?? nodes[0])?.rabbitmq ?? '';
-      const now = await getOverview(node.api, identity).then(
+      const backupVersion = (nodes.find((entry) => entry.name === name) ?? nodes[0])?.rabbitmq ?? '';
+      const runningVersion = await getOverview(node.api, identityColumns).then(
         ({ rabbitmq_version: version }) => version ?? '',
         (error: unknown) => {
           if (error instanceof CliError) return error;
           throw error;
         },
       );
-      if (now instanceof CliError) return [{ check, level: 'blocker', node: name, message: now.message }];
-      if (then === '' || seriesOf(now) === seriesOf(then)) return [];
-      const runs = `runs ${now}, but the backup is from ${then}`;
-      if (chosen.some((member) => member.name === name)) {
-        const message = `${runs}: settings from another release series may prevent it from starting`;
+      if (runningVersion instanceof CliError)
+        return [{ check, level: 'blocker', node: name, message: runningVersion.message }];
+      if (backupVersion === '' || seriesOf(runningVersion) === seriesOf(backupVersion)) return [];
+      const mismatch = `runs ${runningVersion}, but the backup is from ${backupVersion}`;
+      if (selected.some((member) => member.name === name)) {
+        const message = `${mismatch}: settings from another release series may prevent it from starting`;
         return [{ check, level: 'blocker', node: name, message, override: 'version-skew' }];
       }
       // Definitions from an older series are fine: an upgrade by migration to a new cluster imports them too.
-      return compareVersions(now, then) < 0
-        ? [{ check, level: 'warning', node: name, message: `${runs}: it may not support all of the definitions` }]
+      return compareVersions(runningVersion, backupVersion) < 0
+        ? [{ check, level: 'warning', node: name, message: `${mismatch}: it may not support all of the definitions` }]
         : [];
     }),
   );

@@ -1,42 +1,49 @@
 import type { Result } from '../../format/result.js';
-import { type Asked, consoleOf, operation, withArguments } from '../operation.js';
-import { type BackupKind, type BackupWords, backupOptions, restoreOptions, wordsOf } from './asked-backup.js';
+import { consoleOf, type OperationInput, operation, withArguments } from '../operation.js';
+import {
+  type BackupCommandLine,
+  type BackupKind,
+  backupOptions,
+  parseBackupArguments,
+  restoreOptions,
+} from './asked-backup.js';
 
 /** The input of the `backup` and `restore` commands. */
-export type AskedBackup = Omit<Asked, 'args' | 'flags'> & BackupWords & { readonly flags: Asked['flags'] };
+export type BackupCommandInput = Omit<OperationInput, 'args' | 'flags'> &
+  BackupCommandLine & { readonly flags: OperationInput['flags'] };
 
 /** Runs a backup, or a subcommand of a cold backup. Throws UsageError for invalid arguments. */
-export function runBackup(asked: AskedBackup): Result {
-  const { action, run } = wordsOf('backup', asked.args.directory);
-  const cold = asked.flags.cold === true;
+export function runBackup(input: BackupCommandInput): Result {
+  const { action, run } = parseBackupArguments('backup', input.args.directory);
+  const cold = input.flags.cold === true;
   if (cold || (action !== 'run' && action !== 'plan'))
-    return operation('backup', withArguments(asked, { action, run }), () => backupOptions(asked));
-  return passed(asked, 'backup', async (console, json) => {
+    return operation('backup', withArguments(input, { action, run }), () => backupOptions(input));
+  return runWithConsole(input, 'backup', async (console, json) => {
     const { planBackup, takeBackup } = await import('./take-backup.js');
-    return (action === 'plan' ? planBackup : takeBackup)(console, backupOptions(asked), json);
+    return (action === 'plan' ? planBackup : takeBackup)(console, backupOptions(input), json);
   });
 }
 
 /** Restores a backup. Throws UsageError for invalid arguments. */
-export function runRestore(asked: AskedBackup): Result {
-  const { action, run } = wordsOf('restore', asked.args.directory);
-  if (asked.flags.data !== true || (action !== 'run' && action !== 'plan'))
-    return operation('restore', withArguments(asked, { action, run }), () => restoreOptions(asked));
-  return passed(asked, 'restore', async (console, json) => {
+export function runRestore(input: BackupCommandInput): Result {
+  const { action, run } = parseBackupArguments('restore', input.args.directory);
+  if (input.flags.data !== true || (action !== 'run' && action !== 'plan'))
+    return operation('restore', withArguments(input, { action, run }), () => restoreOptions(input));
+  return runWithConsole(input, 'restore', async (console, json) => {
     const { restoreData } = await import('./restore-data.js');
-    return restoreData(console, restoreOptions(asked), { only: action === 'plan', json });
+    return restoreData(console, restoreOptions(input), { planOnly: action === 'plan', json });
   });
 }
 
-function passed(
-  asked: AskedBackup,
+function runWithConsole(
+  input: BackupCommandInput,
   kind: BackupKind,
   start: (console: ReturnType<typeof consoleOf>, json: boolean) => Promise<number>,
 ): Result {
-  const whole = withArguments(asked, { action: 'run', run: undefined });
+  const operationInput = withArguments(input, { action: 'run', run: undefined });
   return {
     kind: 'passed',
     verbatim: true,
-    start: (sink) => start(consoleOf(kind, whole, sink), asked.face === 'json'),
+    start: (sink) => start(consoleOf(kind, operationInput, sink), input.outputFormat === 'json'),
   };
 }

@@ -1,26 +1,26 @@
 import { join } from 'node:path';
 import { writeDefinitions } from '../before-nodes.js';
-import type { Console } from '../console.js';
-import { seeLock } from '../lock-seen.js';
+import type { RunConsole } from '../console.js';
+import { readClusterLock } from '../lock-seen.js';
 import { openMembers } from '../open-members.js';
 import { lockedBy } from '../run-lock.js';
 import type { RunOptions } from '../run-options.js';
 import { backUpConfiguration } from './back-up-configuration.js';
-import { demandEmpty, makeBackupDirectory, takeAway } from './backup-directory.js';
+import { assertEmptyDirectory, makeBackupDirectory, removeFailedBackup } from './backup-directory.js';
 import { backupText } from './backup-text.js';
-import { configurationFiles } from './configuration-files.js';
+import { listConfigurationFiles } from './configuration-files.js';
 import { definitionsFile, writeManifest } from './manifest.js';
 
 /**
  * Backs up definitions and configuration without prompting or changing any node. Resolves to 0. Throws Locked if a run
  * holds the cluster lock. Removes its files on failure.
  */
-export async function takeBackup(console: Console, options: RunOptions, json: boolean): Promise<number> {
+export async function takeBackup(console: RunConsole, options: RunOptions, json: boolean): Promise<number> {
   const { cluster, signal } = console;
   const directory = options.backupDir ?? '';
   const withSecrets = options.withSecrets === true;
   // A backup during an upgrade would mix two versions.
-  const { held } = await seeLock(cluster, 'backup');
+  const { held } = await readClusterLock(cluster, 'backup');
   if (held !== undefined) throw lockedBy(held);
   const isNew = await makeBackupDirectory(directory);
   const take = async () => {
@@ -30,29 +30,29 @@ export async function takeBackup(console: Console, options: RunOptions, json: bo
     await writeManifest(directory, taken);
     return taken;
   };
-  const manifest = await take().catch((error: unknown) => takeAway(directory, isNew, error));
+  const manifest = await take().catch((error: unknown) => removeFailedBackup(directory, isNew, error));
   if (json) console.printJson({ version: 1, directory, manifest });
   else console.print(backupText(directory, manifest));
   return 0;
 }
 
 /** Prints the files that a backup would read from each node. Writes nothing. Resolves to 0. */
-export async function planBackup(console: Console, options: RunOptions, json: boolean): Promise<number> {
+export async function planBackup(console: RunConsole, options: RunOptions, json: boolean): Promise<number> {
   const { cluster } = console;
   const directory = options.backupDir ?? '';
-  await demandEmpty(directory);
+  await assertEmptyDirectory(directory);
   const members = await openMembers(cluster, options);
   const withSecrets = options.withSecrets === true;
   const nodes = await Promise.all(
-    members.map(async (member) => ({ name: member.name, ...(await configurationFiles(member, { withSecrets })) })),
+    members.map(async (member) => ({ name: member.name, ...(await listConfigurationFiles(member, { withSecrets })) })),
   );
   if (json) {
     console.printJson({ version: 1, directory, nodes });
     return 0;
   }
   const lines = nodes.map(({ name, files, leftOut }) => {
-    const left = leftOut.length === 0 ? '' : `; excluding ${leftOut.join(', ')} (needs --with-secrets)`;
-    return `  ${name}: ${files.map(({ path }) => path).join(', ') || 'no files'}${left}`;
+    const excluded = leftOut.length === 0 ? '' : `; excluding ${leftOut.join(', ')} (needs --with-secrets)`;
+    return `  ${name}: ${files.map(({ path }) => path).join(', ') || 'no files'}${excluded}`;
   });
   console.print(
     [`backup of ${cluster.name} to ${directory}: the cluster's definitions and these files`, ...lines, ''].join('\n'),

@@ -2,10 +2,10 @@ import { LoginRefused } from '../../api/errors.js';
 import { isFound } from '../../api/is-found.js';
 import { type ManagementApi, path } from '../../api/management-api.js';
 import { listUserPermissions, putPermission } from '../../api/permissions.js';
-import { getUser, keptPassword, putUser, tagsOf } from '../../api/users.js';
+import { existingPasswordFields, getUser, putUser, tagsOf } from '../../api/users.js';
 import { CheckFailed, NotFound } from '../../errors.js';
 
-const everything = { configure: '.*', write: '.*', read: '.*' } as const;
+const fullPermissions = { configure: '.*', write: '.*', read: '.*' } as const;
 
 /** True if the user exists, has the administrator tag and has permissions in the default virtual host. Throws API errors. */
 export async function isAdministrator(api: ManagementApi, name: string): Promise<boolean> {
@@ -22,7 +22,7 @@ export async function isAdministrator(api: ManagementApi, name: string): Promise
  * Creates an administrator and verifies its login. An existing user gets the tag and keeps its password and
  * permissions. Calls `password` only if needed. Throws CheckFailed if the new user cannot log in.
  */
-export async function makeAdministrator(
+export async function ensureAdministrator(
   api: ManagementApi,
   name: string,
   password: () => Promise<string>,
@@ -31,14 +31,14 @@ export async function makeAdministrator(
     const user = await getUser(api, name);
     const tags = tagsOf(user);
     if (!tags.includes('administrator')) {
-      await putUser(api, name, { ...keptPassword(user), tags: [...tags, 'administrator'].join(',') });
+      await putUser(api, name, { ...existingPasswordFields(user), tags: [...tags, 'administrator'].join(',') });
     }
-    await allow(api, name);
+    await grantDefaultVhost(api, name);
     return;
   }
   const secret = await password();
   await putUser(api, name, { password: secret, tags: 'administrator' });
-  await allow(api, name);
+  await grantDefaultVhost(api, name);
   try {
     await api.request('GET', path`whoami`, { login: { username: name, password: secret } });
   } catch (error) {
@@ -47,7 +47,7 @@ export async function makeAdministrator(
   }
 }
 
-async function allow(api: ManagementApi, name: string): Promise<void> {
-  const there = await listUserPermissions(api, name);
-  if (!there.some(({ vhost }) => vhost === '/')) await putPermission(api, '/', name, everything);
+async function grantDefaultVhost(api: ManagementApi, name: string): Promise<void> {
+  const permissions = await listUserPermissions(api, name);
+  if (!permissions.some(({ vhost }) => vhost === '/')) await putPermission(api, '/', name, fullPermissions);
 }

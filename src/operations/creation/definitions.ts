@@ -23,7 +23,7 @@ export async function readDefinitions(file: string): Promise<Definitions> {
 }
 
 /** The fields that identify an object of each kind. */
-const keys: Readonly<Record<string, readonly string[]>> = {
+const identityFields: Readonly<Record<string, readonly string[]>> = {
   vhosts: ['name'],
   users: ['name'],
   permissions: ['user', 'vhost'],
@@ -37,7 +37,7 @@ const keys: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** The fields to compare. The others vary only in how versions write them. */
-const facts: Readonly<Record<string, readonly string[]>> = {
+const comparedFields: Readonly<Record<string, readonly string[]>> = {
   users: ['password_hash'],
   permissions: ['configure', 'write', 'read'],
   parameters: ['value'],
@@ -47,58 +47,58 @@ const facts: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Parameters that belong to this cluster, regardless of an imported file. */
-const ownParameters: ReadonlySet<unknown> = new Set(['cluster_name', 'internal_cluster_id', 'cluster_tags']);
+const clusterLocalParameters: ReadonlySet<unknown> = new Set(['cluster_name', 'internal_cluster_id', 'cluster_tags']);
 
 /**
- * Returns a line for each object of `wanted` that is missing or different in `there`. On import, the server skips an
+ * Returns a line for each object of `wanted` that is missing or different in `actual`. On import, the server skips an
  * existing queue even if it differs.
  */
-export function lackingDefinitions(wanted: Definitions, there: Definitions): readonly string[] {
-  return Object.entries(keys).flatMap(([section, key]) => {
-    const identity = (thing: Definitions) => printJson(key.map((name) => sorted(thing[name])));
-    const known = new Map(rowsOf(there, section).map((thing) => [identity(thing), thing]));
-    return rowsOf(wanted, section).flatMap((thing) => {
-      if (section === 'global_parameters' && ownParameters.has(thing.name)) return [];
-      const own = known.get(identity(thing));
-      const words = key.map((name) => thing[name]).filter((word) => typeof word === 'string');
-      if (own === undefined) return [`${section}: ${words.join(' ')}`];
-      const differs = (facts[section] ?? []).filter(
-        (fact) => thing[fact] !== undefined && !isWithin(thing[fact], own[fact]),
+export function findMissingDefinitions(wanted: Definitions, actual: Definitions): readonly string[] {
+  return Object.entries(identityFields).flatMap(([section, key]) => {
+    const identity = (object: Definitions) => printJson(key.map((name) => withSortedKeys(object[name])));
+    const known = new Map(rowsOf(actual, section).map((object) => [identity(object), object]));
+    return rowsOf(wanted, section).flatMap((object) => {
+      if (section === 'global_parameters' && clusterLocalParameters.has(object.name)) return [];
+      const existing = known.get(identity(object));
+      const nameParts = key.map((name) => object[name]).filter((word) => typeof word === 'string');
+      if (existing === undefined) return [`${section}: ${nameParts.join(' ')}`];
+      const differs = (comparedFields[section] ?? []).filter(
+        (field) => object[field] !== undefined && !isSubset(object[field], existing[field]),
       );
-      return differs.length === 0 ? [] : [`${section}: ${words.join(' ')} (${differs.join(', ')})`];
+      return differs.length === 0 ? [] : [`${section}: ${nameParts.join(' ')} (${differs.join(', ')})`];
     });
   });
 }
 
 /** Compares as a subset because the server adds fields, such as the queue type since 4.0. */
-function isWithin(wanted: unknown, there: unknown): boolean {
-  if (isNumber(wanted) && isNumber(there)) return Number(wanted) === Number(there);
+function isSubset(wanted: unknown, actual: unknown): boolean {
+  if (isNumber(wanted) && isNumber(actual)) return Number(wanted) === Number(actual);
   if (Array.isArray(wanted)) {
     return (
-      Array.isArray(there) && wanted.length === there.length && wanted.every((item, at) => isWithin(item, there[at]))
+      Array.isArray(actual) && wanted.length === actual.length && wanted.every((item, at) => isSubset(item, actual[at]))
     );
   }
-  if (typeof wanted !== 'object' || wanted === null) return wanted === there;
-  const own = asRecord(there);
-  return Object.entries(wanted).every(([key, value]) => isWithin(value, own[key]));
+  if (typeof wanted !== 'object' || wanted === null) return wanted === actual;
+  const existing = asRecord(actual);
+  return Object.entries(wanted).every(([key, value]) => isSubset(value, existing[key]));
 }
 
 const isNumber = (value: unknown): value is number | JsonFloat =>
   typeof value === 'number' || value instanceof JsonFloat;
 
 /** Sorts keys so that their order does not affect comparison. */
-const sorted = (value: unknown): unknown =>
+const withSortedKeys = (value: unknown): unknown =>
   typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof JsonFloat)
     ? Object.fromEntries(Object.entries(value).toSorted())
     : value;
 
-const rowsOf = (of: Definitions, section: string): readonly Definitions[] => {
-  const rows = of[section];
+const rowsOf = (definitions: Definitions, section: string): readonly Definitions[] => {
+  const rows = definitions[section];
   return Array.isArray(rows) ? rows.map(asRecord) : [];
 };
 
 /** True if importing the definitions would change this user's password. */
 export function changesPassword(wanted: Definitions, user: string, hash: string | undefined): boolean {
-  const own = rowsOf(wanted, 'users').find(({ name }) => name === user);
-  return own !== undefined && own.password_hash !== hash;
+  const entry = rowsOf(wanted, 'users').find(({ name }) => name === user);
+  return entry !== undefined && entry.password_hash !== hash;
 }

@@ -15,14 +15,16 @@ export interface NewPasswords {
 export function newPasswords({ plan, readSecret }: Engine): NewPasswords {
   const { admin = '', adminPasswordFile, guestPasswordFile } = plan.options;
   return {
-    admin: once(() => passwordOf(adminPasswordFile, `Password for ${admin}: `, readSecret)),
-    guest: once(() => passwordOf(guestPasswordFile, 'New password for guest: ', readSecret)),
+    admin: once(() => readPassword(adminPasswordFile, `Password for ${admin}: `, readSecret)),
+    guest: once(() => readPassword(guestPasswordFile, 'New password for guest: ', readSecret)),
   };
 }
 
-async function passwordOf(file: string | undefined, prompt: string, ask: Engine['readSecret']): Promise<string> {
+async function readPassword(file: string | undefined, prompt: string, ask: Engine['readSecret']): Promise<string> {
   const text =
-    file === undefined ? await ask(prompt) : await readFile(file, 'utf8').catch((cause) => refuse(file, cause));
+    file === undefined
+      ? await ask(prompt)
+      : await readFile(file, 'utf8').catch((cause) => throwUnreadable(file, cause));
   const password = text.split(/\r?\n/, 1)[0] ?? '';
   if (password !== '') return password;
   // RabbitMQ accepts an empty password but then refuses logins with it.
@@ -30,14 +32,14 @@ async function passwordOf(file: string | undefined, prompt: string, ask: Engine[
   throw new ConfigError(`the password file ${file} is empty`);
 }
 
-function refuse(file: string, cause: NodeJS.ErrnoException): never {
+function throwUnreadable(file: string, cause: NodeJS.ErrnoException): never {
   throw new ConfigError(`the password file ${file} cannot be read: ${cause.code}`, { cause });
 }
 
 function once<T>(get: () => Promise<T>): () => Promise<T> {
-  let got: Promise<T> | undefined;
+  let cached: Promise<T> | undefined;
   return () => {
-    got ??= get();
-    return got;
+    cached ??= get();
+    return cached;
   };
 }

@@ -2,7 +2,7 @@ import type { ManagementApi } from '../../api/management-api.js';
 import { listQueues, type Queue } from '../../api/queues.js';
 
 /** A queue or stream that has replicas, and where they are. */
-export interface LedQueue {
+export interface QueueWithLeader {
   readonly vhost: string;
   readonly name: string;
   readonly type: string;
@@ -14,7 +14,7 @@ export interface LedQueue {
 }
 
 /** Selects the queues to rebalance. */
-export interface Chosen {
+export interface RebalanceFilter {
   readonly type: 'all' | 'quorum' | 'stream' | 'classic';
   readonly vhosts: RegExp;
   readonly queues: RegExp;
@@ -26,23 +26,23 @@ const columns = ['type', 'node', 'leader', 'members', 'messages', 'slave_nodes']
  * Lists the queues that the server's rebalancing covers; up to 3.x it ignores streams. The data is up to 5 s old.
  * Throws API errors.
  */
-export async function ledQueues(
+export async function listQueueLeaders(
   api: ManagementApi,
-  chosen: Chosen,
+  filter: RebalanceFilter,
   movesStreams: boolean,
-): Promise<readonly LedQueue[]> {
-  const queues = (await listQueues(api, undefined, columns)).map(ledQueue);
+): Promise<readonly QueueWithLeader[]> {
+  const queues = (await listQueues(api, undefined, columns)).map(toQueueWithLeader);
   return queues.filter(
     ({ type, vhost, name, replicas }) =>
       (type !== 'classic' || replicas.length > 1) &&
       (type !== 'stream' || movesStreams) &&
-      (chosen.type === 'all' || chosen.type === type) &&
-      chosen.vhosts.test(vhost) &&
-      chosen.queues.test(name),
+      (filter.type === 'all' || filter.type === type) &&
+      filter.vhosts.test(vhost) &&
+      filter.queues.test(name),
   );
 }
 
-function ledQueue({
+function toQueueWithLeader({
   vhost = '/',
   name = '',
   type = 'classic',
@@ -51,15 +51,18 @@ function ledQueue({
   members,
   slave_nodes: mirrors,
   messages,
-}: Queue): LedQueue {
-  const at = leader || node;
-  const others = Array.isArray(mirrors) ? mirrors.map(String) : [];
-  const replicas = type === 'classic' ? [...(at ? [at] : []), ...others] : (members ?? []);
-  return { vhost, name, type, leader: at || undefined, replicas, messages: messages ?? 0 };
+}: Queue): QueueWithLeader {
+  const leaderNode = leader || node;
+  const mirrorNodes = Array.isArray(mirrors) ? mirrors.map(String) : [];
+  const replicas = type === 'classic' ? [...(leaderNode ? [leaderNode] : []), ...mirrorNodes] : (members ?? []);
+  return { vhost, name, type, leader: leaderNode || undefined, replicas, messages: messages ?? 0 };
 }
 
 /** Counts the leaders on each node. */
-export function leadersByNode(queues: readonly LedQueue[], nodes: readonly string[]): ReadonlyMap<string, number> {
+export function leadersByNode(
+  queues: readonly QueueWithLeader[],
+  nodes: readonly string[],
+): ReadonlyMap<string, number> {
   const counts = new Map(nodes.map((node) => [node, 0]));
   for (const { leader } of queues) if (leader !== undefined) counts.set(leader, (counts.get(leader) ?? 0) + 1);
   return counts;

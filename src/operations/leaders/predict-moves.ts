@@ -1,17 +1,17 @@
-import type { LedQueue } from './leader-map.js';
+import type { QueueWithLeader } from './leader-map.js';
 
-export interface Move {
-  readonly queue: LedQueue;
+export interface LeaderMove {
+  readonly queue: QueueWithLeader;
   readonly from: string;
   readonly to: string;
 }
 
-export interface Prediction {
+export interface MovePrediction {
   /** Target maximum of leaders per node. */
   readonly most: number;
-  readonly moves: readonly Move[];
+  readonly moves: readonly LeaderMove[];
   /** Queues on a node with too many leaders that have no replica on another running node. */
-  readonly stuck: readonly LedQueue[];
+  readonly stuck: readonly QueueWithLeader[];
 }
 
 /**
@@ -20,28 +20,28 @@ export interface Prediction {
  * once. Ties are unpredictable and transfers may fail, so the actual moves are checked afterwards.
  * @param nodes the nodes that are running and not drained
  */
-export function predictMoves(queues: readonly LedQueue[], nodes: readonly string[]): Prediction {
+export function predictMoves(queues: readonly QueueWithLeader[], nodes: readonly string[]): MovePrediction {
   const most = Math.ceil(queues.length / Math.max(1, nodes.length));
-  const waiting = new Map<string, LedQueue[]>();
+  const queuesByLeader = new Map<string, QueueWithLeader[]>();
   const count = new Map<string, number>();
   for (const queue of queues.toSorted((one, other) => one.messages - other.messages)) {
     if (queue.leader === undefined) continue;
-    waiting.set(queue.leader, [...(waiting.get(queue.leader) ?? []), queue]);
+    queuesByLeader.set(queue.leader, [...(queuesByLeader.get(queue.leader) ?? []), queue]);
     count.set(queue.leader, (count.get(queue.leader) ?? 0) + 1);
   }
-  const led = (node: string): number => count.get(node) ?? 0;
-  const moves: Move[] = [];
-  const stuck: LedQueue[] = [];
-  for (const from of [...waiting.keys()].toSorted()) {
-    for (const queue of waiting.get(from) ?? []) {
-      if (led(from) <= most) break;
+  const leaderCount = (node: string): number => count.get(node) ?? 0;
+  const moves: LeaderMove[] = [];
+  const stuck: QueueWithLeader[] = [];
+  for (const from of [...queuesByLeader.keys()].toSorted()) {
+    for (const queue of queuesByLeader.get(from) ?? []) {
+      if (leaderCount(from) <= most) break;
       const others = queue.replicas.filter((node) => node !== from && nodes.includes(node)).toSorted();
-      const [to] = others.toSorted((one, other) => led(one) - led(other));
+      const [to] = others.toSorted((one, other) => leaderCount(one) - leaderCount(other));
       if (to === undefined) stuck.push(queue);
       else {
         moves.push({ queue, from, to });
-        count.set(from, led(from) - 1);
-        count.set(to, led(to) + 1);
+        count.set(from, leaderCount(from) - 1);
+        count.set(to, leaderCount(to) + 1);
       }
     }
   }
@@ -49,14 +49,17 @@ export function predictMoves(queues: readonly LedQueue[], nodes: readonly string
 }
 
 /** Returns a move for each queue whose leader changed. */
-export function movesBetween(before: readonly LedQueue[], after: readonly LedQueue[]): readonly Move[] {
-  const now = new Map(after.map((queue) => [keyOf(queue), queue]));
+export function movesBetween(
+  before: readonly QueueWithLeader[],
+  after: readonly QueueWithLeader[],
+): readonly LeaderMove[] {
+  const current = new Map(after.map((queue) => [keyOf(queue), queue]));
   return before.flatMap((queue) => {
-    const to = now.get(keyOf(queue))?.leader;
+    const to = current.get(keyOf(queue))?.leader;
     return queue.leader === undefined || to === undefined || to === queue.leader
       ? []
       : [{ queue, from: queue.leader, to }];
   });
 }
 
-const keyOf = ({ vhost, name }: LedQueue): string => `${vhost}\0${name}`;
+const keyOf = ({ vhost, name }: QueueWithLeader): string => `${vhost}\0${name}`;

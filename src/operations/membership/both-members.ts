@@ -13,35 +13,40 @@ import type { Verdict } from '../preflight/verdict.js';
  * run of the same replacement that added the new node, as shown by the local journals or by the plan left in the
  * cluster. Throws API errors.
  */
-export async function bothAreMembers(
+export async function checkReplacementIsNew(
   stateDirectory: string,
   cluster: Cluster,
   plan: Plan,
 ): Promise<readonly Verdict[]> {
-  const [fresh, old] = plan.nodes;
-  if (plan.options.kind !== 'replace-node' || fresh === undefined || old === undefined) return [];
-  if (fresh.standing === 'to-do' || old.standing === 'done') return [];
-  const runs = runsOf(stateDirectory, plan.cluster, plan.members).filter((run) => isSame(run.plan, plan));
-  const open = runs.slice(runs.findLastIndex(isDone) + 1);
-  if (open.some((run) => addsNew(run.plan) && hasJoined(run, fresh.name))) return [];
-  const left = asRecord(await getGlobalParameter(cluster.api, planParameter)) as unknown as Partial<Plan>;
-  if (left.options !== undefined && left.nodes !== undefined && isSame(left as Plan, plan) && addsNew(left as Plan)) {
+  const [newNode, oldNode] = plan.nodes;
+  if (plan.options.kind !== 'replace-node' || newNode === undefined || oldNode === undefined) return [];
+  if (newNode.standing === 'to-do' || oldNode.standing === 'done') return [];
+  const runs = runsOf(stateDirectory, plan.cluster, plan.members).filter((run) => isSameReplacement(run.plan, plan));
+  const unfinished = runs.slice(runs.findLastIndex(isDone) + 1);
+  if (unfinished.some((run) => addsNewNode(run.plan) && hasJoined(run, newNode.name))) return [];
+  const storedPlan = asRecord(await getGlobalParameter(cluster.api, planParameter)) as unknown as Partial<Plan>;
+  if (
+    storedPlan.options !== undefined &&
+    storedPlan.nodes !== undefined &&
+    isSameReplacement(storedPlan as Plan, plan) &&
+    addsNewNode(storedPlan as Plan)
+  ) {
     return [];
   }
   const size = plan.members.length + 1;
   const message = [
-    `${fresh.name} is already a member: it cannot replace ${old.name}, and the cluster would have ${size} node${size === 1 ? '' : 's'}`,
+    `${newNode.name} is already a member: it cannot replace ${oldNode.name}, and the cluster would have ${size} node${size === 1 ? '' : 's'}`,
     'Specify a new node that is not a member yet. Or, to shrink the cluster:',
-    `  ${commandToType('remove-node', [old.name])}`,
+    `  ${commandToType('remove-node', [oldNode.name])}`,
   ];
-  return [{ check: 'replacement', level: 'blocker', node: fresh.name, message: message.join('\n') }];
+  return [{ check: 'replacement', level: 'blocker', node: newNode.name, message: message.join('\n') }];
 }
 
-const isSame = ({ options }: Plan, plan: Plan): boolean =>
+const isSameReplacement = ({ options }: Plan, plan: Plan): boolean =>
   options.kind === 'replace-node' && options.nodes?.join() === plan.options.nodes?.join();
 
 /** True if the joining node was not a member when that run was planned. */
-const addsNew = ({ nodes }: Plan): boolean => nodes[0]?.standing === 'to-do';
+const addsNewNode = ({ nodes }: Plan): boolean => nodes[0]?.standing === 'to-do';
 
 const hasJoined = ({ events }: RecordedRun, node: string): boolean =>
   events.some((event) => event.event === 'state' && event.state === 'join' && event.node === node);

@@ -1,13 +1,13 @@
 import { CliError } from '../../errors.js';
 import type { Member } from '../member.js';
 import type { NodeContext } from '../node-context.js';
-import type { Copies } from './replicas.js';
-import { tell } from './tell.js';
+import type { QueueCopies } from './replicas.js';
+import { runStepTool } from './tell.js';
 
 /** A failed replica change, with the node tool's message. */
-export interface Refused {
-  readonly of: Copies;
-  readonly said: string;
+export interface ReplicaChangeFailure {
+  readonly queue: QueueCopies;
+  readonly message: string;
 }
 
 /**
@@ -18,10 +18,10 @@ export interface Refused {
 export async function changeReplicas(
   context: NodeContext,
   change: 'add' | 'delete',
-  copies: readonly Copies[],
-): Promise<readonly Refused[]> {
+  copies: readonly QueueCopies[],
+): Promise<readonly ReplicaChangeFailure[]> {
   const { engine, member } = context;
-  const ask = (work: (peer: Member) => Promise<void>): Promise<string> =>
+  const tryOnPeer = (work: (peer: Member) => Promise<void>): Promise<string> =>
     engine.fromPeers(member, async (peer) => {
       try {
         await work(peer);
@@ -33,15 +33,15 @@ export async function changeReplicas(
         throw error;
       }
     });
-  const refused: Refused[] = [];
-  for (const of of copies) {
+  const failures: ReplicaChangeFailure[] = [];
+  for (const queue of copies) {
     engine.signal.throwIfAborted();
-    const { name, vhost, type } = of;
+    const { name, vhost, type } = queue;
     const [tool, noun] = type === 'stream' ? ['rabbitmq-streams', 'replica'] : ['rabbitmq-queues', 'member'];
-    const said = await ask((peer) =>
-      tell(context, peer, tool, `${change}_${noun}`, name, member.name, '--vhost', vhost),
+    const message = await tryOnPeer((peer) =>
+      runStepTool(context, peer, tool, `${change}_${noun}`, name, member.name, '--vhost', vhost),
     );
-    if (said !== '') refused.push({ of, said });
+    if (message !== '') failures.push({ queue, message });
   }
-  return refused;
+  return failures;
 }

@@ -5,22 +5,22 @@ import { memberNamed } from '../member.js';
 import { type NodeContext, nodeContext } from '../node-context.js';
 import { Paused } from '../paused.js';
 import type { NodePlan } from '../plan.js';
-import type { NodeEnd, Retreat, StatusOf } from '../procedure.js';
+import type { NodeAfterAbort, NodeStatusInput, Rollback } from '../procedure.js';
 import type { NodeStatus } from '../progress/status-text.js';
 import type { NodeState } from '../state-name.js';
-import { lookAtNewcomer } from './join-steps.js';
-import { applicationRuns } from './own-view.js';
-import { tell } from './tell.js';
+import { readJoinFacts } from './join-steps.js';
+import { isApplicationRunning } from './own-view.js';
+import { runStepTool } from './tell.js';
 
 /** Rollback of a join: a member stays a member. A node that was stopped for joining is started standalone, possibly empty. */
-export async function joinRetreat(engine: Engine, node: NodePlan): Promise<Retreat> {
-  const context = newcomerContext(engine, node);
-  const { listed, runs } = await lookAtNewcomer(context);
-  if (listed ? runs : await applicationRuns(context.member)) return { words: undefined, go: async () => {} };
-  const words = listed
+export async function joinRollback(engine: Engine, node: NodePlan): Promise<Rollback> {
+  const context = joiningNodeContext(engine, node);
+  const { isMember: listed, runs } = await readJoinFacts(context);
+  if (listed ? runs : await isApplicationRunning(context.member)) return { words: undefined, go: async () => {} };
+  const description = listed
     ? `${node.name} is a member; RabbitMQ will be started on it`
     : `${node.name} is not a member; it will be started standalone, without its old data if it was reset`;
-  return { words, go: () => startAgain(context) };
+  return { words: description, go: () => startAgain(context) };
 }
 
 async function startAgain(context: NodeContext): Promise<void> {
@@ -28,25 +28,25 @@ async function startAgain(context: NodeContext): Promise<void> {
   await engine.lock.check();
   engine.emit({ event: 'state', node: member.name, state: 'start-app' });
   if ((await member.service.probe()).service !== 'active') await runJob(context, 'start', member.service.startArgv);
-  await tell(context, member, 'rabbitmqctl', 'start_app');
+  await runStepTool(context, member, 'rabbitmqctl', 'start_app');
 }
 
 /** A node that has become a member is done. */
-export async function joinEnd(engine: Engine, node: NodePlan): Promise<NodeEnd> {
-  const context = newcomerContext(engine, node);
-  const { listed, runs } = await lookAtNewcomer(context);
-  return { standing: listed ? 'done' : 'to-do', inService: listed ? runs : await applicationRuns(context.member) };
+export async function joinEnd(engine: Engine, node: NodePlan): Promise<NodeAfterAbort> {
+  const context = joiningNodeContext(engine, node);
+  const { isMember: listed, runs } = await readJoinFacts(context);
+  return { standing: listed ? 'done' : 'to-do', inService: listed ? runs : await isApplicationRunning(context.member) };
 }
 
 /** Returns a joining node's progress, according to a member and the node itself. */
-export async function joinStatus({ plan, node, member, done, seenBy }: StatusOf): Promise<NodeStatus> {
+export async function joinStatus({ plan, node, member, done, seenBy }: NodeStatusInput): Promise<NodeStatus> {
   const seen = seenBy?.find(({ name }) => name === node.name);
-  const listed = seen !== undefined;
-  if (listed && seen.running) return { name: node.name, standing: done ? 'done' : 'half-way', running: node.from };
+  const isMember = seen !== undefined;
+  if (isMember && seen.running) return { name: node.name, standing: done ? 'done' : 'half-way', running: node.from };
   try {
-    const runs = await applicationRuns(member);
-    const problem = listed ? 'a member, but not seen running' : runs ? 'not a member yet' : 'stopped, not a member';
-    return { name: node.name, standing: listed || !runs ? 'half-way' : 'to-do', problem };
+    const runs = await isApplicationRunning(member);
+    const problem = isMember ? 'a member, but not seen running' : runs ? 'not a member yet' : 'stopped, not a member';
+    return { name: node.name, standing: isMember || !runs ? 'half-way' : 'to-do', problem };
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     return { name: node.name, standing: 'half-way', problem: `${plan.options.kind}: ${error.message}` };
@@ -54,7 +54,7 @@ export async function joinStatus({ plan, node, member, done, seenBy }: StatusOf)
 }
 
 /** Returns the joining node's context for a state. */
-export function newcomerContext(engine: Engine, node: NodePlan, state: NodeState = 'start-app'): NodeContext {
+export function joiningNodeContext(engine: Engine, node: NodePlan, state: NodeState = 'start-app'): NodeContext {
   const member = memberNamed(engine, node.name);
   if (member === undefined) throw new Paused('gate', `unknown node ${node.name}`, { node: node.name });
   return nodeContext(engine, member, node, state);

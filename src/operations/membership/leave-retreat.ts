@@ -5,30 +5,33 @@ import { memberNamed } from '../member.js';
 import { type NodeContext, nodeContext } from '../node-context.js';
 import { Paused } from '../paused.js';
 import type { NodePlan } from '../plan.js';
-import type { NodeEnd, Retreat, StatusOf } from '../procedure.js';
+import type { NodeAfterAbort, NodeStatusInput, Rollback } from '../procedure.js';
 import type { NodeStatus } from '../progress/status-text.js';
 import type { NodeState } from '../state-name.js';
 import { revive } from '../steps/drain.js';
-import { lookAtLeaver, probeOf } from './leave-steps.js';
-import { tell } from './tell.js';
+import { probeIfReachable, readLeaveFacts } from './leave-steps.js';
+import { runStepTool } from './tell.js';
 
 /**
  * Rollback of a removal: a node that is still a member returns to service without its removed replicas. A node that has
  * left stays out.
  */
-export async function leaveRetreat(engine: Engine, node: NodePlan): Promise<Retreat> {
-  const context = leaverContext(engine, node, 'drain');
+export async function leaveRollback(engine: Engine, node: NodePlan): Promise<Rollback> {
+  const context = leavingNodeContext(engine, node, 'drain');
   const { name } = node;
-  const { listed, runs, drained } = await lookAtLeaver(context);
-  const replicas = `its removed replicas are not restored automatically. To add all replicas to it: ${allReplicasCommand(name)}`;
+  const { isMember: listed, runs, drained } = await readLeaveFacts(context);
+  const replicasHint = `its removed replicas are not restored automatically. To add all replicas to it: ${allReplicasCommand(name)}`;
   if (listed && drained) {
-    return { words: `${name} is drained and will be revived; ${replicas}`, go: () => act(context, 'drain', revive) };
+    return {
+      words: `${name} is drained and will be revived; ${replicasHint}`,
+      go: () => runInState(context, 'drain', revive),
+    };
   }
   // A running runtime means that this run stopped the node. If it was stopped earlier, the runtime is down too.
-  if (listed && !runs && (await probeOf(context.member))?.service === 'active') {
+  if (listed && !runs && (await probeIfReachable(context.member))?.service === 'active') {
     return {
-      words: `${name} is stopped and will be started; ${replicas}`,
-      go: () => act(context, 'start-app', startAgain),
+      words: `${name} is stopped and will be started; ${replicasHint}`,
+      go: () => runInState(context, 'start-app', startAgain),
     };
   }
   return { words: listed ? undefined : `${name} has left the cluster and stays as it is`, go: async () => {} };
@@ -37,11 +40,15 @@ export async function leaveRetreat(engine: Engine, node: NodePlan): Promise<Retr
 /** The maintenance status may survive the stop. */
 async function startAgain(context: NodeContext): Promise<void> {
   const { member, peers } = context;
-  await tell(context, member, 'rabbitmqctl', 'start_app');
+  await runStepTool(context, member, 'rabbitmqctl', 'start_app');
   if (await isDrained(member, peers)) await revive(context);
 }
 
-async function act(context: NodeContext, state: NodeState, work: (of: NodeContext) => Promise<void>): Promise<void> {
+async function runInState(
+  context: NodeContext,
+  state: NodeState,
+  work: (stepContext: NodeContext) => Promise<void>,
+): Promise<void> {
   const { engine, member } = context;
   await engine.lock.check();
   engine.emit({ event: 'state', node: member.name, state });
@@ -49,27 +56,27 @@ async function act(context: NodeContext, state: NodeState, work: (of: NodeContex
 }
 
 /** A node that has left is done. */
-export async function leaveEnd(engine: Engine, node: NodePlan): Promise<NodeEnd> {
-  const { listed, runs, drained } = await lookAtLeaver(leaverContext(engine, node, 'gate'));
+export async function leaveEnd(engine: Engine, node: NodePlan): Promise<NodeAfterAbort> {
+  const { isMember: listed, runs, drained } = await readLeaveFacts(leavingNodeContext(engine, node, 'gate'));
   return { standing: listed ? 'to-do' : 'done', inService: runs && !drained };
 }
 
 /** Returns a leaving node's progress, according to a peer. */
-export async function leaveStatus({ node, done, drained, seenBy }: StatusOf): Promise<NodeStatus> {
+export async function leaveStatus({ node, done, drained, seenBy }: NodeStatusInput): Promise<NodeStatus> {
   const seen = seenBy?.find(({ name }) => name === node.name);
   if (seenBy === undefined) return { name: node.name, standing: 'half-way', problem: 'no other node answers' };
   if (seen === undefined)
     return { name: node.name, standing: done ? 'done' : 'half-way', problem: 'no longer a member' };
-  const isOut = drained?.has(node.name);
+  const inMaintenance = drained?.has(node.name);
   return {
-    ...{ name: node.name, standing: isOut || !seen.running ? 'half-way' : 'to-do' },
-    ...(isOut !== undefined && { drained: isOut }),
+    ...{ name: node.name, standing: inMaintenance || !seen.running ? 'half-way' : 'to-do' },
+    ...(inMaintenance !== undefined && { drained: inMaintenance }),
     ...(!seen.running && { problem: 'a member, but down' }),
   };
 }
 
 /** Returns the leaving node's context for a state. */
-export function leaverContext(engine: Engine, node: NodePlan, state: NodeState): NodeContext {
+export function leavingNodeContext(engine: Engine, node: NodePlan, state: NodeState): NodeContext {
   const member = memberNamed(engine, node.name);
   if (member === undefined) throw new Paused('gate', `unknown node ${node.name}`, { node: node.name });
   return nodeContext(engine, member, node, state);

@@ -17,13 +17,13 @@ export interface MachineView {
 }
 
 /** Inspects a machine as root: its cookie (hash only) and its connectivity to these hosts. Throws the errors of `runAsRoot`. */
-export async function machineView(
+export async function inspectMachine(
   member: Member,
-  to: readonly { readonly name: string; readonly port: number }[],
+  targets: readonly { readonly name: string; readonly port: number }[],
 ): Promise<MachineView> {
-  const others = to.flatMap(({ name, port }) => [hostOf(name), String(port)]);
-  const head = member.name.split('@')[0] ?? 'rabbit';
-  const argv = ['sh', '-c', machineScript, 'rabbitctl', head, ...others];
+  const targetArgs = targets.flatMap(({ name, port }) => [hostOf(name), String(port)]);
+  const shortName = member.name.split('@')[0] ?? 'rabbit';
+  const argv = ['sh', '-c', machineScript, 'rabbitctl', shortName, ...targetArgs];
   const { stdout, stderr, code } = await runAsRoot(member.node.host, argv, { deadline: 60_000 });
   if (code !== 0) {
     throw new CheckFailed(`the machine of ${member.name} could not be checked`, {
@@ -32,14 +32,14 @@ export async function machineView(
     });
   }
   const facts = stdout.split('\n').map((line) => line.split(' '));
-  const all = (word: string) => facts.filter(([first]) => first === word).map(([, ...rest]) => rest.join(' '));
+  const valuesOf = (key: string) => facts.filter(([first]) => first === key).map(([, ...rest]) => rest.join(' '));
   return {
     member,
-    cookie: all('cookie')[0] || undefined,
-    plugins: all('plugins')[0]?.match(/\w+/g) ?? [],
-    port: Number(all('port')[0]) || 25672,
-    unknown: all('unknown'),
-    closed: all('closed'),
+    cookie: valuesOf('cookie')[0] || undefined,
+    plugins: valuesOf('plugins')[0]?.match(/\w+/g) ?? [],
+    port: Number(valuesOf('port')[0]) || 25672,
+    unknown: valuesOf('unknown'),
+    closed: valuesOf('closed'),
   };
 }
 

@@ -1,16 +1,16 @@
 import { listQueues } from '../../api/queues.js';
-import { isInFilling } from '../../checks/mirrors.js';
-import type { AskedMember } from '../member.js';
+import { isSyncing } from '../../checks/mirrors.js';
+import type { QueryableMember } from '../member.js';
 
 /** Names of the classic queues with an unsynchronised mirror on a node (before 4.0). */
-export interface Mirrors {
-  readonly filling: readonly string[];
+export interface UnsyncedMirrors {
+  readonly syncing: readonly string[];
   /** Queues whose policy requires manual synchronisation. */
-  readonly left: readonly string[];
+  readonly manual: readonly string[];
 }
 
 /** Returns the node's unsynchronised mirrors, according to `via`. Throws API errors. */
-export async function mirrorsThere(node: string, via: AskedMember): Promise<Mirrors> {
+export async function listUnsyncedMirrors(node: string, via: QueryableMember): Promise<UnsyncedMirrors> {
   const queues = await listQueues(via.node.api, undefined, [
     'type',
     'state',
@@ -18,8 +18,10 @@ export async function mirrorsThere(node: string, via: AskedMember): Promise<Mirr
     'synchronised_slave_nodes',
     'sync_messages',
   ]);
-  const has = (list: unknown) => Array.isArray(list) && list.includes(node);
-  const without = queues.filter((queue) => has(queue.slave_nodes) && !has(queue.synchronised_slave_nodes));
-  const names = (of: typeof queues) => of.map(({ name = '' }) => name);
-  return { filling: names(without.filter(isInFilling)), left: names(without.filter((queue) => !isInFilling(queue))) };
+  const includesNode = (list: unknown) => Array.isArray(list) && list.includes(node);
+  const unsynced = queues.filter(
+    (queue) => includesNode(queue.slave_nodes) && !includesNode(queue.synchronised_slave_nodes),
+  );
+  const names = (selected: typeof queues) => selected.map(({ name = '' }) => name);
+  return { syncing: names(unsynced.filter(isSyncing)), manual: names(unsynced.filter((queue) => !isSyncing(queue))) };
 }

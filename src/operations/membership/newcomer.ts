@@ -3,17 +3,17 @@ import { CheckFailed, CliError } from '../../errors.js';
 import type { BrokerProbe } from '../../ssh/broker-service.js';
 import { parseToolJson } from '../../ssh/tool-json.js';
 import type { Member } from '../member.js';
-import { type MachineView, machineView } from './machine.js';
-import { applicationRuns, type OwnView, ownView } from './own-view.js';
+import { inspectMachine, type MachineView } from './machine.js';
+import { isApplicationRunning, type LocalClusterView, readLocalView } from './own-view.js';
 
 /** The survey of a joining node. A field is undefined if it could not be fetched; `problem` says why. */
-export interface Newcomer {
+export interface JoiningNode {
   readonly member: Member;
   readonly runs: boolean | undefined;
   /** Its broker, and others on its machine. */
   readonly probe: BrokerProbe | undefined;
-  readonly view: OwnView | undefined;
-  readonly data: OwnData | undefined;
+  readonly view: LocalClusterView | undefined;
+  readonly data: JoiningNodeData | undefined;
   readonly machine: MachineView | undefined;
   /** The members' machines and their connectivity to this node. */
   readonly around: readonly MachineView[];
@@ -23,7 +23,7 @@ export interface Newcomer {
 }
 
 /** The data that a node would lose by joining. */
-export interface OwnData {
+export interface JoiningNodeData {
   /** `orders in /shop`. */
   readonly queues: readonly { readonly name: string; readonly vhost: string }[];
   /** Excludes the defaults that every node starts with. */
@@ -32,57 +32,57 @@ export interface OwnData {
 }
 
 /** Surveys the joining nodes. Changes nothing and throws no CliError. */
-export async function surveyNewcomers(
-  newcomers: readonly Member[],
+export async function surveyJoiningNodes(
+  joiningNodes: readonly Member[],
   members: readonly Member[],
-): Promise<readonly Newcomer[]> {
+): Promise<readonly JoiningNode[]> {
   return Promise.all(
-    newcomers.map((member) =>
-      surveyNewcomer(
+    joiningNodes.map((member) =>
+      surveyJoiningNode(
         member,
         members,
-        newcomers.filter((other) => other !== member),
+        joiningNodes.filter((other) => other !== member),
       ),
     ),
   );
 }
 
-async function surveyNewcomer(
+async function surveyJoiningNode(
   member: Member,
   members: readonly Member[],
   others: readonly Member[],
-): Promise<Newcomer> {
-  const nothing = {
+): Promise<JoiningNode> {
+  const emptySurvey = {
     ...{ runs: undefined, probe: undefined, view: undefined, data: undefined, machine: undefined },
     ...{ around: [], beside: [] },
   };
   try {
     // Inspect this machine first, to learn its node's port.
-    const [alone, runs, probe] = await Promise.all([
-      machineView(member, []),
-      applicationRuns(member),
+    const [initialView, runs, probe] = await Promise.all([
+      inspectMachine(member, []),
+      isApplicationRunning(member),
       member.service.probe(),
     ]);
-    const to = [placeOf(alone)];
+    const targets = [addressOf(initialView)];
     const [around, beside] = await Promise.all([
-      Promise.all(members.map((of) => machineView(of, to))),
-      Promise.all(others.map((of) => machineView(of, to))),
+      Promise.all(members.map((peer) => inspectMachine(peer, targets))),
+      Promise.all(others.map((peer) => inspectMachine(peer, targets))),
     ]);
     const [machine, view, data] = await Promise.all([
-      machineView(member, around.map(placeOf)),
-      runs ? ownView(member) : undefined,
-      runs ? ownData(member) : undefined,
+      inspectMachine(member, around.map(addressOf)),
+      runs ? readLocalView(member) : undefined,
+      runs ? readNodeData(member) : undefined,
     ]);
     return { member, runs, probe, view, data, machine, around, beside, problem: undefined };
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
-    return { member, ...nothing, problem: error };
+    return { member, ...emptySurvey, problem: error };
   }
 }
 
-const placeOf = ({ member, port }: MachineView) => ({ name: member.name, port });
+const addressOf = ({ member, port }: MachineView) => ({ name: member.name, port });
 
-async function ownData(member: Member): Promise<OwnData> {
+async function readNodeData(member: Member): Promise<JoiningNodeData> {
   // Without a formatter: that would put the document into a string.
   const { stdout } = await member.node.tool('rabbitmqctl', ['export_definitions', '-'], {
     quiet: true,

@@ -2,10 +2,10 @@ import { viewFrom } from '../../checks/views.js';
 import { TimedOut } from '../../errors.js';
 import type { NodeContext } from '../node-context.js';
 import { Paused } from '../paused.js';
-import { copiesOn, titleOf } from './replicas.js';
+import { listCopiesOn, queueTitle } from './replicas.js';
 
 /** The peers' remaining references to a removed node. */
-interface Left {
+interface StaleReferences {
   readonly text: string;
   /** Streams that still list the node as a replica, if these are the only references. */
   readonly streams: readonly string[];
@@ -16,19 +16,19 @@ interface Left {
  * node, and RabbitMQ reconciles streams every 30 s. Warns about streams that keep the node; throws Paused for any other
  * reference.
  */
-export async function nothingLeft(context: NodeContext): Promise<void> {
+export async function awaitForgotten(context: NodeContext): Promise<void> {
   const { engine, member } = context;
   const report = (reason: string) => engine.emit({ event: 'waiting', state: 'verify', node: member.name, reason });
-  let left: Left | undefined;
-  const ask = async (): Promise<true | string> => {
-    left = await leftOf(context);
-    return left?.text ?? true;
+  let references: StaleReferences | undefined;
+  const poll = async (): Promise<true | string> => {
+    references = await findReferences(context);
+    return references?.text ?? true;
   };
   try {
-    await context.wait(ask, { timeout: 60, every: 1000, report });
+    await context.wait(poll, { timeout: 60, every: 1000, report });
   } catch (error) {
     if (!(error instanceof TimedOut)) throw error;
-    const streams = left?.streams ?? [];
+    const streams = references?.streams ?? [];
     if (streams.length === 0) throw new Paused('verify', error.message, { node: member.name, cause: error });
     // Observed on 3.10.8: the stream coordinator asks the removed node to stop the replica every 10 s, forever.
     context.warn(
@@ -37,16 +37,16 @@ export async function nothingLeft(context: NodeContext): Promise<void> {
   }
 }
 
-async function leftOf({ member, peers }: NodeContext): Promise<Left | undefined> {
+async function findReferences({ member, peers }: NodeContext): Promise<StaleReferences | undefined> {
   const streams = new Set<string>();
   let text: string | undefined;
   for (const peer of peers) {
-    const [views, copies] = await Promise.all([viewFrom(peer), copiesOn(member.name, peer)]);
+    const [views, copies] = await Promise.all([viewFrom(peer), listCopiesOn(member.name, peer)]);
     if (views.some(({ name }) => name === member.name))
       return { text: `${peer.name} still lists it as a member`, streams: [] };
-    const other = copies.find(({ type }) => type !== 'stream');
-    if (other !== undefined) return { text: `${peer.name} still lists it as a replica of ${other.name}`, streams: [] };
-    for (const of of copies) streams.add(titleOf(of));
+    const queue = copies.find(({ type }) => type !== 'stream');
+    if (queue !== undefined) return { text: `${peer.name} still lists it as a replica of ${queue.name}`, streams: [] };
+    for (const stream of copies) streams.add(queueTitle(stream));
     const [first] = copies;
     if (first !== undefined) text ??= `${peer.name} still lists it as a replica of ${first.name}`;
   }

@@ -1,9 +1,9 @@
 import { asRecord } from '../../api/shapes.js';
-import { askOwnTool, demandOfOwnTool } from '../../checks/node-queries.js';
+import { askNodeTool, askNodeToolOrThrow } from '../../checks/node-queries.js';
 import type { Member } from '../member.js';
 
 /** A node's own view of its cluster. */
-export interface OwnView {
+export interface LocalClusterView {
   readonly members: readonly string[];
   /** The version of each running member. */
   readonly running: Readonly<Record<string, string>>;
@@ -15,8 +15,8 @@ export interface OwnView {
  * Uses the node tool, because a fresh installation may have no HTTP API yet. Throws CheckFailed if the application is
  * not running.
  */
-export async function ownView(member: Member): Promise<OwnView> {
-  const { json } = await demandOfOwnTool(member, 'rabbitmqctl', 'cluster_status');
+export async function readLocalView(member: Member): Promise<LocalClusterView> {
+  const { json } = await askNodeToolOrThrow(member, 'rabbitmqctl', 'cluster_status');
   const versions = Object.entries(asRecord(json.versions));
   return {
     members: [...new Set([...namesIn(json.disk_nodes), ...namesIn(json.ram_nodes)])].toSorted(),
@@ -26,8 +26,8 @@ export async function ownView(member: Member): Promise<OwnView> {
 }
 
 /** True if the RabbitMQ application is running, not just the Erlang runtime. Throws the node tool's errors. */
-export const applicationRuns = async (member: Member): Promise<boolean> =>
-  (await askOwnTool(member, 'rabbitmq-diagnostics', 'check_running')).code === 0;
+export const isApplicationRunning = async (member: Member): Promise<boolean> =>
+  (await askNodeTool(member, 'rabbitmq-diagnostics', 'check_running')).code === 0;
 
 const namesIn = (list: unknown): readonly string[] => (Array.isArray(list) ? list.map(String) : []);
 

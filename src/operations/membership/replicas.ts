@@ -1,8 +1,8 @@
 import { listQueues, type Queue } from '../../api/queues.js';
-import type { AskedMember } from '../member.js';
+import type { QueryableMember } from '../member.js';
 
 /** A queue or stream and the nodes that have a copy of it. */
-export interface Copies {
+export interface QueueCopies {
   readonly name: string;
   readonly vhost: string;
   readonly type: string;
@@ -13,20 +13,20 @@ export interface Copies {
 }
 
 /** Returns a queue's display name. */
-export const titleOf = ({ name, vhost }: Pick<Copies, 'name' | 'vhost'>): string =>
+export const queueTitle = ({ name, vhost }: Pick<QueueCopies, 'name' | 'vhost'>): string =>
   vhost === '/' ? name : `${name} in ${vhost}`;
 
 /** Returns the queues and streams with a copy on the node, according to `via`. Throws API errors. */
-export const copiesOn = async (node: string, via: AskedMember): Promise<readonly Copies[]> =>
-  (await allCopies(via)).filter(({ members }) => members.includes(node));
+export const listCopiesOn = async (node: string, via: QueryableMember): Promise<readonly QueueCopies[]> =>
+  (await listAllCopies(via)).filter(({ members }) => members.includes(node));
 
 /** Returns all queues and streams, according to `via`. Throws API errors. */
-export const allCopies = async (via: AskedMember): Promise<readonly Copies[]> =>
+export const listAllCopies = async (via: QueryableMember): Promise<readonly QueueCopies[]> =>
   copiesIn(await listQueues(via.node.api, undefined, columns));
 
 /** Converts queues listed with `columns`. Skips exclusive queues, which disappear with their clients. */
-export const copiesIn = (queues: readonly Queue[]): readonly Copies[] =>
-  queues.filter(({ exclusive }) => exclusive !== true).map(copiesOf);
+export const copiesIn = (queues: readonly Queue[]): readonly QueueCopies[] =>
+  queues.filter(({ exclusive }) => exclusive !== true).map(toQueueCopies);
 
 const columns = [
   ...['type', 'node', 'leader', 'members', 'online', 'state', 'exclusive', 'messages'],
@@ -34,16 +34,16 @@ const columns = [
 ];
 
 /** Quorum queues and streams: they have replicas that a node can be given. */
-export const isReplicated = ({ type }: Copies): boolean => type !== 'classic';
+export const isReplicated = ({ type }: QueueCopies): boolean => type !== 'classic';
 
 /** An unsynchronised mirror of a classic queue does not count as a copy. */
-function copiesOf(queue: Queue): Copies {
+function toQueueCopies(queue: Queue): QueueCopies {
   const { name = '', vhost = '', type = 'classic', node, members, online, messages = 0 } = queue;
-  const told = { name, vhost, type, messages };
-  if (type !== 'classic') return { ...told, members: members ?? [], online: online ?? [] };
+  const base = { name, vhost, type, messages };
+  if (type !== 'classic') return { ...base, members: members ?? [], online: online ?? [] };
   const mirrors = Array.isArray(queue.synchronised_slave_nodes) ? queue.synchronised_slave_nodes.map(String) : [];
   const copies = node === undefined ? [] : [node, ...mirrors.filter((other) => other !== node)];
-  return { ...told, members: copies, online: copies };
+  return { ...base, members: copies, online: copies };
 }
 
 /** Returns the smallest majority of `count`. */

@@ -1,7 +1,7 @@
 import { commandToType } from '../../advice.js';
 import type { ClusterNode } from '../../api/nodes.js';
 import { compareVersions } from '../../cluster/capabilities.js';
-import { type Check, findings, type RunFinding } from './verdict.js';
+import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 
 /** P16: checks that the other nodes have enough memory and file descriptors to take over one node's load. */
 export const capacity: Check = ({ members }) => {
@@ -19,7 +19,7 @@ export const capacity: Check = ({ members }) => {
       'file descriptors',
     ),
   ];
-  return findings('capacity', found, 'the cluster can carry its load with one node down');
+  return toVerdicts('capacity', found, 'the cluster can carry its load with one node down');
 };
 
 interface Usage {
@@ -41,14 +41,14 @@ function overloadFindings(nodes: readonly Usage[], resource: string): readonly R
 /** P15: warns about small or even-sized clusters, where losing a node costs more. */
 export const shape: Check = ({ members }) => {
   const size = members.length;
-  if (size >= 3 && size % 2 === 1) return findings('shape', [], `${size} nodes`);
+  if (size >= 3 && size % 2 === 1) return toVerdicts('shape', [], `${size} nodes`);
   const message =
     size === 1
       ? 'a single node: it cannot be upgraded or restarted without an interruption'
       : size === 2
         ? 'two nodes: parts of RabbitMQ that need a majority (Khepri, streams) stop while one is down'
         : `${size} nodes: an even number tolerates no more failures than ${size - 1}`;
-  return findings('shape', [{ level: 'warning', message, lasting: 'structural' }], '');
+  return toVerdicts('shape', [{ level: 'warning', message, lasting: 'structural' }], '');
 };
 
 /** Checks that the node can be drained. This needs another node, 3.8.8 or later, and a feature flag before 3.11. */
@@ -71,5 +71,5 @@ export const maintenance: Check = ({ members, flags = [] }, { nodes = [] }) => {
       const turnOn = commandToType('enable_feature_flag', ['maintenance_mode_status']);
       return [blocker(`the feature flag maintenance_mode_status is off, but draining needs it: ${turnOn}`)];
     });
-  return findings('maintenance', found, 'the node can be drained');
+  return toVerdicts('maintenance', found, 'the node can be drained');
 };

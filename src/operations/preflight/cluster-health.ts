@@ -13,11 +13,11 @@ import {
   asBlocker,
   type Check,
   eachMember,
-  findings,
   type MemberFindings,
   membersSince,
-  notHad,
+  missingDataBlockers,
   type RunFinding,
+  toVerdicts,
 } from './verdict.js';
 
 /** P2: checks that every node reports the same members, all running, none partitioned or drained. */
@@ -27,7 +27,12 @@ export const membership: Check = async ({ members }) => {
   const disagreements = compareViews(members, names).map((found) => asBlocker(disagreementFinding(found)));
   const found = [...disagreements, ...drained.found];
   const seenAll = drained.all && members.every(({ view }) => view !== undefined);
-  return findings('membership', found, `${names.length} members, all running, none partitioned, none drained`, seenAll);
+  return toVerdicts(
+    'membership',
+    found,
+    `${names.length} members, all running, none partitioned, none drained`,
+    seenAll,
+  );
 };
 
 /** Asks only one node: all nodes share the maintenance status. */
@@ -48,7 +53,7 @@ export const alarms: Check = async ({ members }) => {
   const found = raised
     .map(alarmFinding)
     .map(({ node, ...alarm }) => transientBlocker({ ...alarm, message: `${node} ${alarm.message}` }));
-  return findings('alarms', found, 'no alarm');
+  return toVerdicts('alarms', found, 'no alarm');
 };
 
 /** P7: every virtual host is up on every node. */
@@ -56,7 +61,7 @@ export const vhosts: Check = async ({ members }) => {
   const { found, all } = await eachMember(members, async ({ member }) =>
     (await checkVhosts(member)).map(transientBlocker),
   );
-  return findings('vhosts', found, 'every virtual host is up', all);
+  return toVerdicts('vhosts', found, 'every virtual host is up', all);
 };
 
 /** P8: every queue and stream has a leader. */
@@ -65,8 +70,9 @@ export const leaders: Check = async (survey) => {
   const unelected = (via && (await withoutElectedLeader(via.member))) ?? [];
   const leaderless = (survey.queues ?? []).filter(isLeaderless);
   const without = new Set(queueNames([...leaderless, ...unelected]));
-  const found = without.size === 0 ? notHad(survey, 'queues') : [transientBlocker(leaderlessFinding([...without]))];
-  return findings('leaders', found, 'every queue has a leader');
+  const found =
+    without.size === 0 ? missingDataBlockers(survey, 'queues') : [transientBlocker(leaderlessFinding([...without]))];
+  return toVerdicts('leaders', found, 'every queue has a leader');
 };
 
 /** P11 (3.13+): new replicas have finished their initial sync. */
@@ -85,7 +91,7 @@ export const initialSync: Check = async (survey) => {
         ]
       : [],
   );
-  return findings('initial-sync', found, 'no replica is in its initial sync', all);
+  return toVerdicts('initial-sync', found, 'no replica is in its initial sync', all);
 };
 
 /**
@@ -100,7 +106,7 @@ export const metadataStore: Check = async (survey) => {
     (await checkMetadataStore(member)).map(transientBlocker),
   );
   const allFound = [...found, ...(group?.found ?? [])];
-  return findings('metadata-store', allFound, 'every metadata store has its data', all && group?.all !== false);
+  return toVerdicts('metadata-store', allFound, 'every metadata store has its data', all && group?.all !== false);
 };
 
 /** Checks Khepri's Raft group through one node. Returns undefined without Khepri. */

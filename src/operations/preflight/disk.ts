@@ -1,15 +1,15 @@
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { turnsOf } from '../node-standing.js';
+import { pendingMembers } from '../node-standing.js';
 import type { RunOptions } from '../run-options.js';
 import type { MemberSurvey } from '../survey.js';
 import { seriesOf } from '../tables/upgrade-path.js';
-import { type Check, findings, type RunFinding } from './verdict.js';
+import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 import { targetVersion } from './versions.js';
 
 /** P16: checks disk space for packages and the data copy on each node, and for backups locally. */
 export const disk: Check = async (survey, options) => {
-  const turns = turnsOf(survey, options);
+  const turns = pendingMembers(survey, options);
   const to = targetVersion(survey, options);
   const small = turns.flatMap((member) => [
     ...roomForPackages(member),
@@ -17,7 +17,7 @@ export const disk: Check = async (survey, options) => {
     ...dataElsewhere(member, to, options),
   ]);
   const found = [...small, ...(await backupRoom(turns, options))];
-  return findings(
+  return toVerdicts(
     'disk',
     found,
     'every disk has enough free space',

@@ -1,8 +1,8 @@
 import { compareVersions } from '../../cluster/capabilities.js';
-import { turnsOf } from '../node-standing.js';
+import { pendingMembers } from '../node-standing.js';
 import type { MemberSurvey } from '../survey.js';
 import { erlangRange, isErlangSupported } from '../tables/erlang-ranges.js';
-import { type Check, findings, type RunFinding } from './verdict.js';
+import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 import { sourceVersion, targetVersion } from './versions.js';
 
 /**
@@ -11,11 +11,11 @@ import { sourceVersion, targetVersion } from './versions.js';
  */
 export const erlang: Check = (survey, options) => {
   const to = options.kind === 'upgrade' ? targetVersion(survey, options) : sourceVersion(survey);
-  const all = turnsOf(survey, options);
+  const all = pendingMembers(survey, options);
   const turns = options.kind === 'upgrade' ? all : all.filter(isChanged);
   if (to === undefined || turns.length === 0) return [];
   if (erlangRange(to) === undefined) {
-    return findings(
+    return toVerdicts(
       'erlang',
       [{ level: 'warning', message: `rabbitctl does not know which Erlang versions RabbitMQ ${to} supports` }],
       '',
@@ -24,7 +24,7 @@ export const erlang: Check = (survey, options) => {
   const versions = [...new Set(turns.flatMap((member) => nextErlang(member) ?? runningErlang(member) ?? []))].toSorted(
     compareVersions,
   );
-  return findings(
+  return toVerdicts(
     'erlang',
     turns.flatMap((member) => erlangFinding(member, to)),
     `Erlang ${versions.join(' and ')} is supported by ${to}`,

@@ -8,7 +8,14 @@ import type { Survey } from '../survey.js';
 import { deniedSince } from '../tables/denied-features.js';
 import { flagsRequiredBefore } from '../tables/required-flags.js';
 import { settingsOf } from '../tables/settings-of-files.js';
-import { answeringMembers, asBlocker, type Check, findings, notHad, type RunFinding } from './verdict.js';
+import {
+  answeringMembers,
+  asBlocker,
+  type Check,
+  missingDataBlockers,
+  type RunFinding,
+  toVerdicts,
+} from './verdict.js';
 import { runningVersions, sourceVersion, targetVersion } from './versions.js';
 
 /** P5: checks that all stable feature flags, and those that the target version requires, are enabled. */
@@ -23,14 +30,14 @@ export const flags: Check = (survey, options) => {
   const optional = off.filter((flag) => !missing.includes(flag));
   const stable = checkStableFlags(optional, runningVersions(survey)).map(asBlocker);
   const found: RunFinding[] = [
-    ...notHad(survey, 'flags'),
+    ...missingDataBlockers(survey, 'flags'),
     ...(khepri.length === 0 ? [] : [khepriOff(to ?? '', enableFlagsText(khepri))]),
     ...(needed.length === 0 ? [] : [blocker(`${to} requires feature flags that are off: ${turnOn(needed)}`)]),
     ...stable.map(
       ({ message }): RunFinding => (options.kind === 'upgrade' ? blocker(message) : { level: 'warning', message }),
     ),
   ];
-  return findings('flags', found, 'every stable feature flag is on');
+  return toVerdicts('flags', found, 'every stable feature flag is on');
 };
 
 /**
@@ -58,7 +65,7 @@ export const deprecatedFeatures: Check = async (survey, options) => {
   const used = await checkDeprecatedFeatures(via.member);
   if (used === undefined) return [];
   const found = used.map((feature) => deprecationFinding(feature, to, survey));
-  return findings('deprecated-features', found, 'no deprecated feature is in use');
+  return toVerdicts('deprecated-features', found, 'no deprecated feature is in use');
 };
 
 function deprecationFinding({ names = [], message }: HealthFinding, to: string, survey: Survey): RunFinding {

@@ -1,53 +1,53 @@
 import { commandToType } from '../../advice.js';
-import { errorWithHint, listed, queueName } from '../../checks/message-parts.js';
-import type { Newcomer } from '../membership/newcomer.js';
+import { errorWithHint, joinNames, queueName } from '../../checks/message-parts.js';
+import type { JoiningNode } from '../membership/newcomer.js';
 import type { RunOptions } from '../run-options.js';
 import { isDown } from '../stopping/is-down.js';
 import { seriesOf } from '../tables/upgrade-path.js';
 import { brokerFindings } from './reach.js';
-import { type Check, findings, type RunFinding } from './verdict.js';
+import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 import { runningVersions } from './versions.js';
 
 type Checks = Readonly<Record<string, Check>>;
 
 /** Checks for joining nodes, based on what each node and its machine report. */
-export const newcomerChecks = (newcomers: readonly Newcomer[]): Checks => ({
+export const newcomerChecks = (newcomers: readonly JoiningNode[]): Checks => ({
   newcomer: (_, options) =>
-    findings(
+    toVerdicts(
       'newcomer',
       newcomers.flatMap((newcomer) => readinessFindings(newcomer, options)),
       'the node is running and belongs to no other cluster',
     ),
   'newcomer-data': () =>
-    findings('newcomer-data', newcomers.flatMap(data), 'the node has no data to lose', allSeen(newcomers)),
+    toVerdicts('newcomer-data', newcomers.flatMap(data), 'the node has no data to lose', allSeen(newcomers)),
   'newcomer-version': (survey) => {
     const versions = runningVersions(survey);
     const fine = `it runs ${versions.join(' and ')}, too`;
     const found = newcomers.flatMap((newcomer) => version(newcomer, versions));
-    return findings('newcomer-version', found, fine, allSeen(newcomers));
+    return toVerdicts('newcomer-version', found, fine, allSeen(newcomers));
   },
   cookie: (_, { syncCookie }) => {
     const found = newcomers.flatMap((newcomer) => cookie(newcomer, syncCookie === true));
-    return findings('cookie', found, 'the same Erlang cookie everywhere', allSeen(newcomers));
+    return toVerdicts('cookie', found, 'the same Erlang cookie everywhere', allSeen(newcomers));
   },
   network: () => {
     const allTried = allSeen(newcomers) && !newcomers.some(isStopped);
-    return findings('network', newcomers.flatMap(network), 'every host resolves and reaches the others', allTried);
+    return toVerdicts('network', newcomers.flatMap(network), 'every host resolves and reaches the others', allTried);
   },
-  plugins: () => findings('plugins', newcomers.flatMap(plugins), 'the same plugins everywhere', allSeen(newcomers)),
+  plugins: () => toVerdicts('plugins', newcomers.flatMap(plugins), 'the same plugins everywhere', allSeen(newcomers)),
 });
 
-const allSeen = (newcomers: readonly Newcomer[]): boolean => newcomers.every(({ machine }) => machine !== undefined);
+const allSeen = (newcomers: readonly JoiningNode[]): boolean => newcomers.every(({ machine }) => machine !== undefined);
 
-const findingFor = ({ member }: Newcomer, level: RunFinding['level'], message: string): RunFinding => ({
+const findingFor = ({ member }: JoiningNode, level: RunFinding['level'], message: string): RunFinding => ({
   ...{ level, message },
   node: member.name,
 });
 
 /** True if the whole broker is stopped, including the Erlang runtime. */
-const isStopped = ({ probe }: Newcomer): boolean => probe !== undefined && isDown(probe);
+const isStopped = ({ probe }: JoiningNode): boolean => probe !== undefined && isDown(probe);
 
-function readinessFindings(newcomer: Newcomer, options: RunOptions): readonly RunFinding[] {
+function readinessFindings(newcomer: JoiningNode, options: RunOptions): readonly RunFinding[] {
   const { member, problem, runs, view } = newcomer;
   if (problem !== undefined) return [findingFor(newcomer, 'blocker', errorWithHint(problem))];
   if (runs === false) return notRunning(newcomer, options);
@@ -59,13 +59,13 @@ function readinessFindings(newcomer: Newcomer, options: RunOptions): readonly Ru
     findingFor(
       newcomer,
       'blocker',
-      `is in a cluster already, with ${listed(others)}. First remove it there: ${remove}`,
+      `is in a cluster already, with ${joinNames(others)}. First remove it there: ${remove}`,
     ),
   ];
 }
 
 /** Only a running node can list its queues and users. */
-function notRunning(newcomer: Newcomer, options: RunOptions): readonly RunFinding[] {
+function notRunning(newcomer: JoiningNode, options: RunOptions): readonly RunFinding[] {
   const { name, node } = newcomer.member;
   const { probe } = newcomer;
   if (probe?.service === 'unknown') return brokerFindings({ name, machine: node.host.name, probe }, options, '');
@@ -85,9 +85,9 @@ function notRunning(newcomer: Newcomer, options: RunOptions): readonly RunFindin
 }
 
 /** Joining permanently deletes the node's queues and replaces its users and virtual hosts with the cluster's. */
-function data(newcomer: Newcomer): readonly RunFinding[] {
+function data(newcomer: JoiningNode): readonly RunFinding[] {
   const { queues = [], users = [], vhosts = [] } = newcomer.data ?? {};
-  const names = listed(queues.map(({ vhost, name }) => queueName(vhost, name)));
+  const names = joinNames(queues.map(({ vhost, name }) => queueName(vhost, name)));
   const lost: RunFinding[] =
     queues.length === 0
       ? []
@@ -98,8 +98,8 @@ function data(newcomer: Newcomer): readonly RunFinding[] {
           },
         ];
   const replaced = [
-    ...(users.length === 0 ? [] : [`users ${listed(users)}`]),
-    ...(vhosts.length === 0 ? [] : [`virtual hosts ${listed(vhosts)}`]),
+    ...(users.length === 0 ? [] : [`users ${joinNames(users)}`]),
+    ...(vhosts.length === 0 ? [] : [`virtual hosts ${joinNames(vhosts)}`]),
   ];
   if (replaced.length === 0) return lost;
   return [
@@ -108,7 +108,7 @@ function data(newcomer: Newcomer): readonly RunFinding[] {
   ];
 }
 
-function version(newcomer: Newcomer, versions: readonly string[]): readonly RunFinding[] {
+function version(newcomer: JoiningNode, versions: readonly string[]): readonly RunFinding[] {
   const own = newcomer.view?.running[newcomer.member.name];
   if (own === undefined || own === '' || versions.includes(own)) return [];
   const message = `runs RabbitMQ ${own}, the cluster ${versions.join(' and ')}`;
@@ -119,13 +119,13 @@ function version(newcomer: Newcomer, versions: readonly string[]): readonly RunF
 }
 
 /** Compares cookie hashes; the cookies themselves are not read. */
-function cookie(newcomer: Newcomer, copied: boolean): readonly RunFinding[] {
+function cookie(newcomer: JoiningNode, copied: boolean): readonly RunFinding[] {
   const { machine, around } = newcomer;
   if (machine === undefined) return [];
   const cookies = new Set(around.map((peer) => peer.cookie));
   const [theirs] = cookies;
   if (cookies.size > 1 || theirs === undefined) {
-    const names = listed(
+    const names = joinNames(
       around.filter((peer) => peer.cookie !== theirs || theirs === undefined).map(({ member }) => member.name),
     );
     return [
@@ -167,7 +167,7 @@ function sharedCookie(others: readonly string[]): string {
   ].join('\n');
 }
 
-function network(newcomer: Newcomer): readonly RunFinding[] {
+function network(newcomer: JoiningNode): readonly RunFinding[] {
   const { machine, around, beside } = newcomer;
   // A stopped broker's ports are closed. So may be epmd's, because the broker starts epmd.
   const inbound = [...around, ...beside].map((view) => (isStopped(newcomer) ? { ...view, closed: [] } : view));
@@ -185,7 +185,7 @@ function network(newcomer: Newcomer): readonly RunFinding[] {
   });
 }
 
-function plugins(newcomer: Newcomer): readonly RunFinding[] {
+function plugins(newcomer: JoiningNode): readonly RunFinding[] {
   const { machine, around } = newcomer;
   if (machine === undefined) return [];
   const theirs = [...new Set(around.flatMap((peer) => peer.plugins))];

@@ -1,24 +1,24 @@
 import { commandToType } from '../../advice.js';
-import { errorWithHint, listed, queueName } from '../../checks/message-parts.js';
-import { eachUpTo, replicaCommand } from '../../checks/replica-commands.js';
-import type { Leaver } from '../membership/leaver.js';
-import { type Copies, isReplicated, majorityOf } from '../membership/replicas.js';
+import { errorWithHint, joinNames, queueName } from '../../checks/message-parts.js';
+import { maxAdvisedCommands, replicaCommand } from '../../checks/replica-commands.js';
+import type { LeavingNode } from '../membership/leaver.js';
+import { isReplicated, majorityOf, type QueueCopies } from '../membership/replicas.js';
 import type { MemberSurvey } from '../survey.js';
-import { type Check, findings, membersBefore, type RunFinding } from './verdict.js';
+import { type Check, membersBefore, type RunFinding, toVerdicts } from './verdict.js';
 
 /** Checks for a leaving node and its queues. */
-export const leaverChecks = (leaver: Leaver): Readonly<Record<string, Check>> => ({
+export const leaverChecks = (leaver: LeavingNode): Readonly<Record<string, Check>> => ({
   leaver: () =>
-    findings('leaver', readinessFindings(leaver), leaver.runs ? 'the node is running and can leave' : 'it is down'),
+    toVerdicts('leaver', readinessFindings(leaver), leaver.runs ? 'the node is running and can leave' : 'it is down'),
   'only-copy': ({ members }) =>
-    findings(
+    toVerdicts(
       'only-copy',
       onlyCopies(leaver, members),
       'no queue exists only on this node',
       leaver.copies !== undefined,
     ),
   majority: () =>
-    findings(
+    toVerdicts(
       'majority',
       majorities(leaver),
       'every queue keeps its majority without this node',
@@ -30,8 +30,8 @@ export const leaverChecks = (leaver: Leaver): Readonly<Record<string, Check>> =>
     const naming = members
       .filter(({ files }) => mentions(files?.['rabbitmq.conf'] ?? '', host))
       .map((member) => member.name);
-    const message = `the settings of ${listed(naming)} name it for peer discovery: remove it there, or it rejoins when it starts without data`;
-    return findings(
+    const message = `the settings of ${joinNames(naming)} name it for peer discovery: remove it there, or it rejoins when it starts without data`;
+    return toVerdicts(
       'discovery',
       naming.length === 0 ? [] : [{ level: 'warning', message }],
       'no peer discovery setting names this node',
@@ -42,7 +42,7 @@ export const leaverChecks = (leaver: Leaver): Readonly<Record<string, Check>> =>
 const mentions = (conf: string, host: string): boolean =>
   conf.split('\n').some((line) => /^\s*cluster_formation\./.test(line) && line.includes(host));
 
-function readinessFindings({ member, runs, probe, problem, ownApplication }: Leaver): readonly RunFinding[] {
+function readinessFindings({ member, runs, probe, problem, ownApplication }: LeavingNode): readonly RunFinding[] {
   const blocker = (message: string): RunFinding => ({ level: 'blocker', node: member.name, message });
   if (runs && problem !== undefined) {
     return [
@@ -67,7 +67,7 @@ function readinessFindings({ member, runs, probe, problem, ownApplication }: Lea
 }
 
 /** Names every queue that exists only on this node: the operator needs to know which would be lost. */
-function onlyCopies({ member, copies = [] }: Leaver, others: readonly MemberSurvey[]): readonly RunFinding[] {
+function onlyCopies({ member, copies = [] }: LeavingNode, others: readonly MemberSurvey[]): readonly RunFinding[] {
   const only = copies.filter(({ members }) => members.every((name) => name === member.name));
   if (only.length === 0) return [];
   const text = only.map((queue) => `${displayName(queue)} (${queue.type}, ${queue.messages} messages)`);
@@ -79,14 +79,14 @@ function onlyCopies({ member, copies = [] }: Leaver, others: readonly MemberSurv
 }
 
 /** Advises how to save replicated queues, and what to do about classic queues, which cannot be moved. */
-function rescueAdvice(only: readonly Copies[], others: readonly MemberSurvey[]): readonly string[] {
+function rescueAdvice(only: readonly QueueCopies[], others: readonly MemberSurvey[]): readonly string[] {
   const [to] = others;
   const [classic, replicated] = [only.filter((queue) => !isReplicated(queue)), only.filter(isReplicated)];
   if (to === undefined) return [];
   const [first] = classic;
   return [
     ...(replicated.length === 0 ? [] : ['Give a quorum queue or a stream a replica elsewhere:']),
-    ...replicated.slice(0, eachUpTo).map((queue) => `  ${replicaCommand(queue, to.name)}`),
+    ...replicated.slice(0, maxAdvisedCommands).map((queue) => `  ${replicaCommand(queue, to.name)}`),
     ...(first === undefined
       ? []
       : [
@@ -101,7 +101,7 @@ function rescueAdvice(only: readonly Copies[], others: readonly MemberSurvey[]):
 }
 
 /** Removing a replica needs the queue's majority, and the remaining replicas must have a majority too. */
-function majorities({ member, copies = [] }: Leaver): readonly RunFinding[] {
+function majorities({ member, copies = [] }: LeavingNode): readonly RunFinding[] {
   const others = (names: readonly string[]) => names.filter((name) => name !== member.name);
   const replicated = copies.filter(({ type, members }) => type !== 'classic' && others(members).length > 0);
   const without = replicated.filter(
@@ -109,17 +109,17 @@ function majorities({ member, copies = [] }: Leaver): readonly RunFinding[] {
       online.length < majorityOf(members.length) || others(online).length < majorityOf(others(members).length),
   );
   if (without.length === 0) return [];
-  const message = `queues would lose their majority: ${listed(without.map(displayName))}. Their other replicas are down: wait until they are back`;
+  const message = `queues would lose their majority: ${joinNames(without.map(displayName))}. Their other replicas are down: wait until they are back`;
   return [{ level: 'blocker', node: member.name, message, lasting: 'transient' }];
 }
 
-const displayName = ({ vhost, name }: Copies): string => queueName(vhost, name);
+const displayName = ({ vhost, name }: QueueCopies): string => queueName(vhost, name);
 
 /**
  * Checks for a node being replaced: the same as for a leaving node. However, replicated queues first get a replica on
  * the joining node, so they are not lost if the leaving node is running.
  */
-export function replacedChecks(leaver: Leaver): Readonly<Record<string, Check>> {
+export function replacedChecks(leaver: LeavingNode): Readonly<Record<string, Check>> {
   const { runs, copies } = leaver;
   const kept = copies?.filter(({ type }) => type === 'classic' || !runs);
   const checks = leaverChecks(leaver);

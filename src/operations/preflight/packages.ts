@@ -1,10 +1,10 @@
-import { errorWithHint, listed } from '../../checks/message-parts.js';
-import { turnsOf } from '../node-standing.js';
-import { type Check, findings, type RunFinding } from './verdict.js';
+import { errorWithHint, joinNames } from '../../checks/message-parts.js';
+import { pendingMembers } from '../node-standing.js';
+import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 
 /** P18: checks that every host can install the same package from its repository. */
 export const packages: Check = (survey, options) => {
-  const turns = turnsOf(survey, options);
+  const turns = pendingMembers(survey, options);
   if (options.kind !== 'upgrade' || turns.length === 0) return [];
   const found = turns.flatMap(({ name, problems, changes = [] }): readonly RunFinding[] => [
     ...problems
@@ -21,17 +21,17 @@ export const packages: Check = (survey, options) => {
   }
   const held = turns.filter(({ installed }) => installed?.held === true).map(({ name }) => name);
   const note = held.length === 0 ? '' : `; it is held on ${held.join(', ')}, and the hold will be restored`;
-  return findings('packages', found, `every host can install ${candidates.join('') || 'it'}${note}`);
+  return toVerdicts('packages', found, `every host can install ${candidates.join('') || 'it'}${note}`);
 };
 
 /** All brokers on a machine share its packages. Upgrading one replaces the files of the others and may stop them. */
 export const sharedPackages: Check = (survey, options) => {
   if (options.kind !== 'upgrade' || options.packages === 'command') return [];
-  const found = turnsOf(survey, options).flatMap(({ name, probe }): readonly RunFinding[] => {
+  const found = pendingMembers(survey, options).flatMap(({ name, probe }): readonly RunFinding[] => {
     const { others = [] } = probe ?? {};
     if (others.length === 0) return [];
-    const message = `${listed(others)} ${others.length === 1 ? 'runs' : 'run'} on the same machine, with the same packages: an upgrade of this node would break or stop ${others.length === 1 ? 'that broker' : 'those brokers'}. Specify your own commands: --packages command with --install-command, --stop-command, --start-command and --version-command`;
+    const message = `${joinNames(others)} ${others.length === 1 ? 'runs' : 'run'} on the same machine, with the same packages: an upgrade of this node would break or stop ${others.length === 1 ? 'that broker' : 'those brokers'}. Specify your own commands: --packages command with --install-command, --stop-command, --start-command and --version-command`;
     return [{ level: 'blocker', node: name, message }];
   });
-  return findings('packages', found, '', false);
+  return toVerdicts('packages', found, '', false);
 };

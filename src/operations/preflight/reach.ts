@@ -4,12 +4,12 @@ import { errorWithHint } from '../../checks/message-parts.js';
 import type { BrokerProbe } from '../../ssh/broker-service.js';
 import { changesMembers } from '../run-kind.js';
 import type { RunOptions } from '../run-options.js';
-import type { MemberMatter, MemberSurvey, Problem, Survey } from '../survey.js';
-import { type Check, findings, type RunFinding } from './verdict.js';
+import type { MemberSurvey, MemberTopic, Survey, SurveyProblem } from '../survey.js';
+import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 
 /** P1: checks HTTP and SSH access to every node, root on the correct machine, and the permissions that a run needs. */
 export const reach: Check = (survey, options) =>
-  findings(
+  toVerdicts(
     'reach',
     [
       ...survey.members.flatMap((member) => [
@@ -23,7 +23,7 @@ export const reach: Check = (survey, options) =>
     'every node answers over HTTP and SSH, with root access',
   );
 
-const accessProblems: ReadonlySet<MemberMatter> = new Set(['http', 'ssh', 'sudo', 'files']);
+const accessProblems: ReadonlySet<MemberTopic> = new Set(['http', 'ssh', 'sudo', 'files']);
 
 /** A node that is down or drained does not listen; the `membership` check reports that. */
 const isKnownToBeOut = ({ name }: MemberSurvey, { members }: Survey): boolean =>
@@ -32,7 +32,11 @@ const isKnownToBeOut = ({ name }: MemberSurvey, { members }: Survey): boolean =>
     return seen?.running === false || seen?.being_drained === true;
   });
 
-function problemFinding({ name }: MemberSurvey, problem: Problem<MemberMatter>, { packages }: RunOptions): RunFinding {
+function problemFinding(
+  { name }: MemberSurvey,
+  problem: SurveyProblem<MemberTopic>,
+  { packages }: RunOptions,
+): RunFinding {
   const message = errorWithHint(problem.error);
   // Custom commands obtain root themselves. Without root, rabbitctl only skips checking the settings.
   const onlySettings = packages === 'command' && (problem.what === 'files' || problem.what === 'sudo');

@@ -1,21 +1,21 @@
 import { commandToType } from '../../advice.js';
 import type { Queue } from '../../api/queues.js';
-import { listed, queueName, queueNames } from '../../checks/message-parts.js';
-import { isFilledByItself, mirrorCritical } from '../../checks/mirrors.js';
+import { joinNames, queueName, queueNames } from '../../checks/message-parts.js';
+import { mirrorCritical, syncsAutomatically } from '../../checks/mirrors.js';
 import { type CriticalQueue, checkQuorum } from '../../checks/quorum.js';
-import { eachUpTo, replicaAdvice } from '../../checks/replica-commands.js';
-import { type Change, withoutSpare } from '../membership/afterwards.js';
-import { copiesIn, titleOf } from '../membership/replicas.js';
-import { turnsOf } from '../node-standing.js';
+import { maxAdvisedCommands, replicaAdvice } from '../../checks/replica-commands.js';
+import { type MembershipChange, queuesWithoutSpare } from '../membership/afterwards.js';
+import { copiesIn, queueTitle } from '../membership/replicas.js';
+import { pendingMembers } from '../node-standing.js';
 import { defaultTimeouts } from '../state-name.js';
 import type { Survey } from '../survey.js';
-import { asBlocker, type Check, eachMember, findings, membersBefore, type RunFinding } from './verdict.js';
+import { asBlocker, type Check, eachMember, membersBefore, type RunFinding, toVerdicts } from './verdict.js';
 
 /** P9: checks that no node's turn breaks a majority. Separates structural problems from those that waiting resolves. */
 export const quorum: Check = async (survey, options) => {
   const { queues = [] } = survey;
   const nodes = survey.members.map(({ name }) => name);
-  const { found, all } = await eachMember(turnsOf(survey, options), async ({ member }) =>
+  const { found, all } = await eachMember(pendingMembers(survey, options), async ({ member }) =>
     (await checkQuorum(member, nodes, queues)).map(
       (finding): RunFinding => ({
         ...asBlocker(finding),
@@ -23,17 +23,17 @@ export const quorum: Check = async (survey, options) => {
       }),
     ),
   );
-  return findings('quorum', found, 'no queue, stream or Raft component depends on a single node', all);
+  return toVerdicts('quorum', found, 'no queue, stream or Raft component depends on a single node', all);
 };
 
 /** P10: every mirrored queue has a synchronised mirror (up to 3.13). */
 export const mirrors: Check = async (survey, options) => {
-  const members = membersBefore('4.0.0', turnsOf(survey, options));
+  const members = membersBefore('4.0.0', pendingMembers(survey, options));
   if (members.length === 0) return [];
   const { found, all } = await eachMember(members, async ({ member, name }) => {
     const queues = await mirrorCritical(member);
     if (queues.length === 0) return [];
-    const found = `mirrored queues have no synchronised mirror elsewhere: ${listed(queueNames(queues))}`;
+    const found = `mirrored queues have no synchronised mirror elsewhere: ${joinNames(queueNames(queues))}`;
     if (options.syncMirrors === true && queues.every((queue) => hasMirrors(queue, survey))) {
       return [
         { level: 'warning', node: name, message: `${found}. The run synchronises them before it stops the node` },
@@ -42,7 +42,7 @@ export const mirrors: Check = async (survey, options) => {
     const message = [found, ...mirrorAdvice(queues, survey)].join('\n');
     return [{ level: 'blocker', node: name, message, lasting: 'transient' }];
   });
-  return findings('mirrors', found, 'every mirrored queue has a synchronised mirror', all);
+  return toVerdicts('mirrors', found, 'every mirrored queue has a synchronised mirror', all);
 };
 
 /** Only a queue that has a mirror can be synchronised. */
@@ -50,8 +50,10 @@ function mirrorAdvice(queues: readonly CriticalQueue[], survey: Survey): readonl
   const mirrored = queues.filter((queue) => survey.queues === undefined || hasMirrors(queue, survey));
   return [
     ...(mirrored.length === 0 ? [] : ['To synchronise their mirrors:']),
-    ...mirrored.slice(0, eachUpTo).map(({ name, vhost }) => `  ${commandToType('sync_queue', [name], { vhost })}`),
-    ...(mirrored.length > eachUpTo ? ['  and likewise for the others'] : []),
+    ...mirrored
+      .slice(0, maxAdvisedCommands)
+      .map(({ name, vhost }) => `  ${commandToType('sync_queue', [name], { vhost })}`),
+    ...(mirrored.length > maxAdvisedCommands ? ['  and likewise for the others'] : []),
     ...(mirrored.length === queues.length ? [] : ['To give a queue a mirror, set a policy with ha-mode.']),
   ];
 }
@@ -67,20 +69,22 @@ const hasMirrors = ({ name, vhost }: CriticalQueue, { queues = [] }: Survey): bo
  * either the run waits or synchronisation blocks the queues.
  */
 export const mirrorSync: Check = (survey, options) => {
-  const turns = new Set(membersBefore('4.0.0', turnsOf(survey, options)).map(({ name }) => name));
+  const turns = new Set(membersBefore('4.0.0', pendingMembers(survey, options)).map(({ name }) => name));
   if (turns.size === 0) return [];
   const { queues = [] } = survey;
   const emptied = queues
-    .filter((queue) => losesMirrors(queue, turns) && !isFilledByItself(queue) && (queue.messages ?? 0) > 0)
+    .filter((queue) => losesMirrors(queue, turns) && !syncsAutomatically(queue) && (queue.messages ?? 0) > 0)
     .toSorted((one, other) => (other.messages ?? 0) - (one.messages ?? 0));
-  const names = listed(emptied.map(({ vhost, name, messages }) => `${queueName(vhost, name)} (${messages} messages)`));
+  const names = joinNames(
+    emptied.map(({ vhost, name, messages }) => `${queueName(vhost, name)} (${messages} messages)`),
+  );
   const limit = options.timeouts['await-catchup'] ?? defaultTimeouts['await-catchup'];
   const message =
     options.syncMirrors === true
       ? `the run synchronises the mirrors of these queues, and each queue is blocked meanwhile, a large one for minutes or hours: ${names}`
       : `mirrors are empty after a restart, and these queues do not synchronise them automatically (ha-sync-mode is manual): ${names}. The run waits until consumers have taken these messages, and pauses after ${limit} s. With --sync-mirrors the run synchronises them; each queue is blocked meanwhile, a large one for minutes or hours`;
   const found: readonly RunFinding[] = emptied.length === 0 ? [] : [{ level: 'warning', message }];
-  return findings('mirror-sync', found, 'no mirrors have to be synchronised by hand', survey.queues !== undefined);
+  return toVerdicts('mirror-sync', found, 'no mirrors have to be synchronised by hand', survey.queues !== undefined);
 };
 
 /** True if the run restarts all replicas, or all except one: at some point only the leader has the messages. */
@@ -94,16 +98,16 @@ function losesMirrors({ node, slave_nodes: mirrors }: Queue, turns: ReadonlySet<
  * Never a blocker.
  */
 export const redundancy =
-  (node: string, change: Change): Check =>
+  (node: string, change: MembershipChange): Check =>
   ({ queues }) => {
-    const without = withoutSpare(copiesIn(queues ?? []), change);
+    const without = queuesWithoutSpare(copiesIn(queues ?? []), change);
     const fine = 'every quorum queue and stream can lose a replica afterwards';
-    if (without.length === 0) return findings('redundancy', [], fine, queues !== undefined);
-    const message = `queues cannot lose another replica afterwards: ${listed(without.map(titleOf))}`;
+    if (without.length === 0) return toVerdicts('redundancy', [], fine, queues !== undefined);
+    const message = `queues cannot lose another replica afterwards: ${joinNames(without.map(queueTitle))}`;
     const found: RunFinding = {
       level: 'warning',
       node,
       message: [message, ...replicaAdvice(without, change.after)].join('\n'),
     };
-    return findings('redundancy', [found], fine);
+    return toVerdicts('redundancy', [found], fine);
   };

@@ -1,18 +1,18 @@
 import { commandToType } from '../../advice.js';
 import { compareVersions } from '../../cluster/capabilities.js';
-import { turnsOf } from '../node-standing.js';
+import { pendingMembers } from '../node-standing.js';
 import type { MemberSurvey, Survey } from '../survey.js';
 import { configFindings } from '../tables/config-blockers.js';
 import { pluginFindings, pluginsOf } from '../tables/plugins.js';
 import { type Setting, settingsOf } from '../tables/settings-of-files.js';
-import { type Check, findings, type RunFinding, type Verdict } from './verdict.js';
+import { type Check, type RunFinding, toVerdicts, type Verdict } from './verdict.js';
 import { sourceVersion, targetVersion } from './versions.js';
 
 /** P17: finds settings and plugins that prevent the target version from starting or change its behaviour. */
 export const config: Check = (survey, options) => {
   const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
   if (from === undefined || to === undefined) return [];
-  const turns = turnsOf(survey, options);
+  const turns = pendingMembers(survey, options);
   const found = turns.flatMap(({ name, files }): readonly RunFinding[] => {
     if (files === undefined) return [];
     const all = [...configFindings(files, from, to), ...pluginFindings(pluginsOf(files.enabled_plugins), from, to)];
@@ -21,7 +21,7 @@ export const config: Check = (survey, options) => {
       ...(level === 'blocker' && { override: 'config-blockers' as const }),
     }));
   });
-  return findings('config', found, `no setting or plugin has a known problem with ${to}`, areKnown(turns));
+  return toVerdicts('config', found, `no setting or plugin has a known problem with ${to}`, areKnown(turns));
 };
 
 /** P19: checks that peer discovery will not remove nodes that are down during the run. */
@@ -32,7 +32,7 @@ export const nodeCleanup: Check = ({ members }) => {
       'peer discovery removes nodes that are down: it may remove a node that the run has stopped. For this run, set cluster_formation.node_cleanup.only_log_warning = true';
     return [{ level: 'blocker', node: name, message, override: 'node-cleanup' }];
   });
-  return findings('node-cleanup', found, 'peer discovery does not remove nodes', areKnown(members));
+  return toVerdicts('node-cleanup', found, 'peer discovery does not remove nodes', areKnown(members));
 };
 
 /** True if the settings of all members are known. */
@@ -59,7 +59,7 @@ export const ramNodes: Check = (survey, options) => {
       ...(gone && { override: 'ram-nodes' as const }),
     }),
   );
-  return findings('ram-nodes', found, 'no RAM nodes');
+  return toVerdicts('ram-nodes', found, 'no RAM nodes');
 };
 
 /**
@@ -69,7 +69,7 @@ export const ramNodes: Check = (survey, options) => {
 export const partitionHandling: Check = (survey, options) => {
   if (hasKhepri(survey)) return [];
   const { members } = survey;
-  return turnsOf(survey, options).flatMap(({ name }): readonly Verdict[] => {
+  return pendingMembers(survey, options).flatMap(({ name }): readonly Verdict[] => {
     const others = members.filter((other) => other.name !== name);
     const stopping = others.filter((other) => stopsWithout(name, other, members));
     if (stopping.length === 0) return [];

@@ -1,26 +1,26 @@
 import { errorWithHint } from '../../checks/message-parts.js';
 import type { RunOptions } from '../run-options.js';
 import type { StartOrder } from '../stopping/start-order.js';
-import { noForce } from '../stopping/start-steps.js';
-import type { Starting } from '../stopping/start-survey.js';
+import { forceBootWarning } from '../stopping/start-steps.js';
+import type { StartingNode } from '../stopping/start-survey.js';
 import { brokerFindings } from './reach.js';
-import { type Check, findings, type RunFinding } from './verdict.js';
+import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 
 /** Checks for nodes about to be started, based only on their machines. */
-export const startChecks = (nodes: readonly Starting[], order: StartOrder): Readonly<Record<string, Check>> => ({
+export const startChecks = (nodes: readonly StartingNode[], order: StartOrder): Readonly<Record<string, Check>> => ({
   reach: (_, options) =>
-    findings(
+    toVerdicts(
       'reach',
       nodes.flatMap((node) => reach(node, options)),
       'every machine is reachable over SSH, with root access',
     ),
-  'last-down': () => findings('last-down', lastDown(nodes, order), orderText(order)),
-  members: () => findings('members', unknownMembers(nodes), 'the members are known'),
-  'stop-cluster': () => findings('stop-cluster', unfinished(order), 'no stop-cluster run is unfinished'),
+  'last-down': () => toVerdicts('last-down', lastDown(nodes, order), orderText(order)),
+  members: () => toVerdicts('members', unknownMembers(nodes), 'the members are known'),
+  'stop-cluster': () => toVerdicts('stop-cluster', unfinished(order), 'no stop-cluster run is unfinished'),
 });
 
 /** With the operator's override, unreachable nodes are skipped and the others are started. */
-function reach({ name, member, problem, probe }: Starting, options: RunOptions): readonly RunFinding[] {
+function reach({ name, member, problem, probe }: StartingNode, options: RunOptions): readonly RunFinding[] {
   if (problem !== undefined) {
     return [{ level: 'blocker', node: name, message: errorWithHint(problem), override: 'unreached-node' }];
   }
@@ -28,7 +28,7 @@ function reach({ name, member, problem, probe }: Starting, options: RunOptions):
 }
 
 /** No node can boot until one of the nodes that stopped last has booted. */
-function lastDown(nodes: readonly Starting[], { khepri, last }: StartOrder): readonly RunFinding[] {
+function lastDown(nodes: readonly StartingNode[], { khepri, last }: StartOrder): readonly RunFinding[] {
   const silent = nodes.filter(({ machine }) => machine === undefined).map(({ name }) => name);
   const others = nodes.map(({ name }) => name);
   if (khepri) {
@@ -38,12 +38,12 @@ function lastDown(nodes: readonly Starting[], { khepri, last }: StartOrder): rea
   }
   if (nodes.some(({ runs }) => runs)) return [];
   if (silent.length > 0 && !last.some((name) => !silent.includes(name))) {
-    const message = `the node that stopped last may be ${silent.join(' or ')}, which is unreachable: the other nodes cannot boot without it. Bring its machine back. ${noForce(silent)}`;
+    const message = `the node that stopped last may be ${silent.join(' or ')}, which is unreachable: the other nodes cannot boot without it. Bring its machine back. ${forceBootWarning(silent)}`;
     return [{ level: 'blocker', message }];
   }
   if (last.length < 2) return [];
   const message = `${last.join(' and ')} each stopped last: the cluster was partitioned. Data written on only one side is lost when both start again`;
-  return [{ level: 'warning', message: `${message}. ${noForce(others)}` }];
+  return [{ level: 'warning', message: `${message}. ${forceBootWarning(others)}` }];
 }
 
 function orderText({ khepri, together, last, by }: StartOrder): string {
@@ -61,7 +61,7 @@ function orderText({ khepri, together, last, by }: StartOrder): string {
 }
 
 /** With Khepri only, no file lists the members, so the nodes would wait in vain for a member that was not named. */
-function unknownMembers(nodes: readonly Starting[]): readonly RunFinding[] {
+function unknownMembers(nodes: readonly StartingNode[]): readonly RunFinding[] {
   const areKnown = nodes.some(
     ({ runs, machine }) => runs || (machine?.members.length ?? 0) > 0 || machine?.record !== undefined,
   );

@@ -1,11 +1,11 @@
 import { tagHint } from '../../api/errors.js';
 import { compareViews } from '../../checks/membership.js';
-import { errorWithHint, listed, queueName } from '../../checks/message-parts.js';
+import { errorWithHint, joinNames, queueName } from '../../checks/message-parts.js';
 import type { RunOptions } from '../run-options.js';
 import { isDown } from '../stopping/is-down.js';
 import type { MemberSurvey, Survey } from '../survey.js';
 import { brokerFindings } from './reach.js';
-import { type Check, findings, notHad, type RunFinding } from './verdict.js';
+import { type Check, missingDataBlockers, type RunFinding, toVerdicts } from './verdict.js';
 
 const downBefore = ({ probe }: MemberSurvey): boolean => probe !== undefined && isDown(probe);
 
@@ -18,7 +18,7 @@ const reach: Check = (survey, options) => {
   const found = survey.members.flatMap((member) => [...machine(member, options), ...http(member)]);
   const running = survey.members.some((member) => !isDownOrStopping(member));
   const rights = running ? survey.problems.filter(({ what }) => what === 'user') : [];
-  return findings(
+  return toVerdicts(
     'reach',
     [
       ...found,
@@ -68,7 +68,7 @@ const together: Check = ({ members }) => {
       message: 'is down already, and is started last',
     }),
   );
-  return findings('together', [...found, ...down], `${members.length} nodes run, none partitioned`);
+  return toVerdicts('together', [...found, ...down], `${members.length} nodes run, none partitioned`);
 };
 
 /** Warns about queues that do not survive a cluster stop. */
@@ -76,11 +76,14 @@ const lasting: Check = (survey) => {
   const queues = survey.queues ?? [];
   const lost = queues.filter(({ durable, exclusive }) => durable !== true && exclusive !== true);
   const names = lost.map(({ vhost, name }) => queueName(vhost, name));
-  const message = `non-durable queues and their messages are lost when the cluster stops: ${listed(names)}`;
+  const message = `non-durable queues and their messages are lost when the cluster stops: ${joinNames(names)}`;
   const found: readonly RunFinding[] = lost.length === 0 ? [] : [{ level: 'warning', message }];
-  return findings(
+  return toVerdicts(
     'lasting',
-    [...found, ...notHad(survey, 'queues').map((finding): RunFinding => ({ ...finding, level: 'warning' }))],
+    [
+      ...found,
+      ...missingDataBlockers(survey, 'queues').map((finding): RunFinding => ({ ...finding, level: 'warning' })),
+    ],
     'every queue survives a stop',
   );
 };

@@ -21,7 +21,7 @@ export interface Verdict extends RunFinding {
 export type Check = (survey: Survey, options: RunOptions) => readonly Verdict[] | Promise<readonly Verdict[]>;
 
 /** Converts a check's findings to verdicts. Without findings, reports ok only if `seenAll` is true. */
-export function findings(
+export function toVerdicts(
   check: string,
   found: readonly RunFinding[],
   okMessage: string,
@@ -32,7 +32,7 @@ export function findings(
 }
 
 /** Returns blockers for cluster-wide data that the survey could not fetch, which prevents its check. */
-export const notHad = ({ problems }: Survey, what: 'flags' | 'queues'): readonly RunFinding[] =>
+export const missingDataBlockers = ({ problems }: Survey, what: 'flags' | 'queues'): readonly RunFinding[] =>
   problems
     .filter((problem) => problem.what === what)
     .map(({ error }) => ({ level: 'blocker', message: `could not be checked: ${errorWithHint(error)}` }));

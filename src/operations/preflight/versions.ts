@@ -2,11 +2,11 @@ import { commandToType } from '../../advice.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { comparePackageVersions } from '../../ssh/packages/compare-versions.js';
 import { rabbitVersion } from '../../ssh/packages/package-version.js';
-import { turnsOf } from '../node-standing.js';
+import { pendingMembers } from '../node-standing.js';
 import type { RunOptions } from '../run-options.js';
 import type { MemberSurvey, Survey } from '../survey.js';
-import { judgePath, type PathFacts, pathWarnings } from '../tables/upgrade-path.js';
-import { type Check, findings, type RunFinding } from './verdict.js';
+import { checkUpgradePath, type PathFacts, pathWarnings } from '../tables/upgrade-path.js';
+import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 
 /** P3: all members run one version or, in a half-done upgrade, the source and target versions. */
 export const versions: Check = (survey, options) => {
@@ -17,10 +17,10 @@ export const versions: Check = (survey, options) => {
     const message = `members run ${text}: an upgrade is unfinished. Finish it soon: ${upgradeTo(running.at(-1))}`;
     const mixed: RunFinding[] = others.length > 1 ? [{ level: 'warning', message }] : [];
     const hidden = survey.members.flatMap((member) => hiddenUpgrade(member, factsOf(survey)));
-    return findings('versions', [...mixed, ...hidden], `all run ${text}`);
+    return toVerdicts('versions', [...mixed, ...hidden], `all run ${text}`);
   }
   const message = `members run ${text}: finish that upgrade first: ${upgradeTo(running.at(-1))}`;
-  return findings('versions', others.length > 1 ? [{ level: 'blocker', message }] : [], `all run ${text}`);
+  return toVerdicts('versions', others.length > 1 ? [{ level: 'blocker', message }] : [], `all run ${text}`);
 };
 
 const upgradeTo = (version: string | undefined): string => commandToType('rolling-upgrade', [], { to: version });
@@ -30,7 +30,7 @@ function hiddenUpgrade({ name, overview, installed }: MemberSurvey, facts: PathF
   const [from, to] = [overview?.rabbitmq_version, installed?.rabbitmq];
   if (from === undefined || to === undefined || compareVersions(from, to) === 0) return [];
   const message = `runs ${from}, but the package on disk is ${installed?.version}: a restart starts that version`;
-  if (judgePath(from, to, facts).kind === 'legal') {
+  if (checkUpgradePath(from, to, facts).kind === 'legal') {
     return [
       {
         level: 'warning',
@@ -48,20 +48,20 @@ export const path: Check = (survey, options) => {
   const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
   const highest = runningVersions(survey).at(-1);
   if (from === undefined || highest === undefined || to === undefined) return [];
-  if (judgePath(highest, to, factsOf(survey)).kind === 'downgrade') {
+  if (checkUpgradePath(highest, to, factsOf(survey)).kind === 'downgrade') {
     const message = `${highest} → ${to} is a downgrade, which RabbitMQ does not support. To roll back, create a new cluster or restore earlier backups of all nodes`;
-    return findings('path', [{ level: 'blocker', message }], '');
+    return toVerdicts('path', [{ level: 'blocker', message }], '');
   }
-  const lower = turnsOf(survey, options).flatMap(lowerRevision);
-  if (lower.length > 0) return findings('path', lower, '');
+  const lower = pendingMembers(survey, options).flatMap(lowerRevision);
+  if (lower.length > 0) return toVerdicts('path', lower, '');
   const warnings = pathWarnings(from, to).map((message): RunFinding => ({ level: 'warning', message }));
-  const judged = judgePath(from, to, factsOf(survey));
+  const judged = checkUpgradePath(from, to, factsOf(survey));
   if (judged.kind === 'illegal') {
     const way = judged.chain.length > 0 ? `; the supported path: ${judged.chain.join(' → ')}` : '';
     const message = `${from} → ${to} is not supported: ${judged.reason}${way}`;
-    return findings('path', [{ level: 'blocker', message, override: 'unsupported-path' }, ...warnings], '');
+    return toVerdicts('path', [{ level: 'blocker', message, override: 'unsupported-path' }, ...warnings], '');
   }
-  return findings('path', warnings, `${from} → ${to} is supported`);
+  return toVerdicts('path', warnings, `${from} → ${to} is supported`);
 };
 
 /** Detects an older package revision of the same RabbitMQ version. */

@@ -3,56 +3,58 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { CheckFailed, DataError, FileError } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
-import { makeFolder } from '../../make-folder.js';
-import { afterNodes } from '../after-nodes.js';
+import { makePrivateDirectory } from '../../make-folder.js';
+import { runFinalSteps } from '../after-nodes.js';
 import { backUpConfiguration } from '../backup/back-up-configuration.js';
-import { demandEmpty } from '../backup/backup-directory.js';
+import { assertEmptyDirectory } from '../backup/backup-directory.js';
 import {
   dataFile,
   definitionsFile,
-  fileNow,
+  hashBackupFile,
   type Manifest,
   manifestFile,
   readManifest,
   unfinishedManifest,
   writeManifest,
 } from '../backup/manifest.js';
-import { proveData } from '../backup/proof.js';
-import { otherPlace } from '../backup/put-data.js';
+import { verifyDataArchive } from '../backup/proof.js';
+import { findCustomDataLocation } from '../backup/put-data.js';
 import { writeDefinitions } from '../before-nodes.js';
-import { clusterState } from '../cluster-state.js';
+import { runClusterState } from '../cluster-state.js';
 import type { Engine } from '../engine.js';
 import { halfWayFirst } from '../half-way-first.js';
 import { makePlan } from '../make-plan.js';
-import { lookAt, type NodeFacts } from '../node-facts.js';
-import { type Turn, turnOf } from '../node-turn.js';
+import { inspectNode, type NodeFacts } from '../node-facts.js';
+import { type Turn, turnRunner } from '../node-turn.js';
 import { Paused } from '../paused.js';
 import { rollingChecks } from '../preflight/preflight.js';
-import { type Check, findings, type RunFinding } from '../preflight/verdict.js';
+import { type Check, type RunFinding, toVerdicts } from '../preflight/verdict.js';
 import type { Procedure } from '../procedure.js';
-import { rollingEnd, rollingRetreat } from '../rolling-retreat.js';
+import { planRollingRollback, rollingStateAfterAbort } from '../rolling-retreat.js';
 import { rollingStatus } from '../rolling-status.js';
 import { rollingTurn } from '../rolling-turn.js';
 
 /** A cold backup: each node is stopped in its turn as for a restart, and its data is copied while it is down. */
 export const backup: Procedure = {
   plan: (cluster, { members }, options) =>
-    makePlan(cluster, members, options, { checks: { ...rollingChecks, directory, place } }),
+    makePlan(cluster, members, options, {
+      checks: { ...rollingChecks, directory: checkDirectory, place: checkDataLocation },
+    }),
   inOrder: halfWayFirst,
-  before: (engine) => clusterState(engine, 'export', (timeout) => backUpSettings(engine, timeout)),
-  takeTurn: turnOf(coldTurn()),
+  before: (engine) => runClusterState(engine, 'export', (timeout) => backUpSettings(engine, timeout)),
+  takeTurn: turnRunner(coldTurn()),
   after: async (engine) => {
-    await clusterState(engine, 'manifest', () => finish(engine));
-    await afterNodes(engine);
+    await runClusterState(engine, 'manifest', () => finishManifest(engine));
+    await runFinalSteps(engine);
   },
   nodeStatus: rollingStatus,
-  retreat: rollingRetreat,
-  endOf: rollingEnd,
+  planRollback: planRollingRollback,
+  stateAfterAbort: rollingStateAfterAbort,
 };
 
-const directory: Check = async (_, { backupDir = '' }) => {
+const checkDirectory: Check = async (_, { backupDir = '' }) => {
   try {
-    await demandEmpty(backupDir);
+    await assertEmptyDirectory(backupDir);
     return [{ check: 'directory', level: 'ok', message: `${backupDir} is new or empty` }];
   } catch (error) {
     if (!(error instanceof DataError || error instanceof FileError)) throw error;
@@ -62,18 +64,20 @@ const directory: Check = async (_, { backupDir = '' }) => {
 };
 
 /** Only /var/lib/rabbitmq is copied. Without this check, data elsewhere would be noticed only after the node is stopped. */
-const place: Check = async ({ members }) => {
+const checkDataLocation: Check = async ({ members }) => {
   const found = await Promise.all(
     members.map(async ({ member, probe }): Promise<readonly RunFinding[]> => {
       // Another check reports an unreachable machine.
-      const others = probe === undefined ? '' : await otherPlace(member);
+      const customLocation = probe === undefined ? '' : await findCustomDataLocation(member);
       // tar reads a mount point like any directory.
-      const missed = others.split(', ').filter((line) => line !== '' && !line.endsWith('is a file system of its own'));
+      const missed = customLocation
+        .split(', ')
+        .filter((line) => line !== '' && !line.endsWith('is a file system of its own'));
       const message = `its data is not in /var/lib/rabbitmq/mnesia and would not be copied: ${missed.join(', ')}. Take the backup without --cold`;
       return missed.length === 0 ? [] : [{ level: 'blocker', node: member.name, message }];
     }),
   );
-  return findings('place', found.flat(), 'all data is in the default location');
+  return toVerdicts('place', found.flat(), 'all data is in the default location');
 };
 
 /** Like a restart, except that a node restarted outside the run still needs its copy. */
@@ -82,7 +86,7 @@ function coldTurn(): Turn<NodeFacts> {
     ...rollingTurn,
     steps: rollingTurn.steps.filter(({ state }) => state !== 'install'),
     look: async (context) => {
-      const facts = await lookAt(context);
+      const facts = await inspectNode(context);
       const { backupDir = '' } = context.engine.plan.options;
       const isCopied = existsSync(dataFile(backupDir, context.member.name));
       // A machine that rebooted during the copy starts the broker automatically. Pause; the run can resume once it is
@@ -105,14 +109,14 @@ async function backUpSettings(engine: Engine, timeout: number): Promise<void> {
   const { cluster, members, plan } = engine;
   const { backupDir = '', withSecrets = false } = plan.options;
   if ([manifestFile, unfinishedManifest].some((file) => existsSync(join(backupDir, file)))) return;
-  await writingFile(backupDir, async () => makeFolder(backupDir));
+  await writingFile(backupDir, async () => makePrivateDirectory(backupDir));
   await writeDefinitions(engine, join(backupDir, definitionsFile), timeout);
   const source = { cluster: cluster.name, members, directory: backupDir, withSecrets };
   await writeManifest(backupDir, await backUpConfiguration(source), unfinishedManifest);
 }
 
 /** Verifies the data archives and writes the final manifest. Throws Paused if an archive is damaged or on another machine. */
-async function finish({ plan }: Engine): Promise<void> {
+async function finishManifest({ plan }: Engine): Promise<void> {
   const { backupDir = '' } = plan.options;
   if (existsSync(join(backupDir, manifestFile))) return;
   const manifest = await readManifest(backupDir, unfinishedManifest);
@@ -124,9 +128,9 @@ async function finish({ plan }: Engine): Promise<void> {
         hint: 'It is on the machine that started this run. Copy it here and resume, or abort and start again.',
       });
     }
-    const data = await fileNow(backupDir, join('nodes', node.name, 'data.tar.gz'));
+    const data = await hashBackupFile(backupDir, join('nodes', node.name, 'data.tar.gz'));
     // Verify after hashing: a checksum of damaged data would mark it as valid forever.
-    await proveData(dataFile(backupDir, node.name)).catch((error: unknown) => {
+    await verifyDataArchive(dataFile(backupDir, node.name)).catch((error: unknown) => {
       if (!(error instanceof DataError)) throw error;
       throw new Paused('manifest', error.message, {
         node: node.name,

@@ -2,23 +2,23 @@ import { putClusterName } from '../../api/cluster-name.js';
 import { isFound } from '../../api/is-found.js';
 import { printJson } from '../../api/json.js';
 import { getUser } from '../../api/users.js';
-import { getOwnUser } from '../../api/who-am-i.js';
-import { listed } from '../../checks/message-parts.js';
+import { getCurrentUser } from '../../api/who-am-i.js';
+import { joinNames } from '../../checks/message-parts.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { importWithoutGrants } from '../../cluster/definitions/import-without-grants.js';
 import { CheckFailed, NotFound, Unavailable } from '../../errors.js';
 import { release } from '../after-nodes.js';
-import { clusterState } from '../cluster-state.js';
-import { makeAdministrator } from '../creation/administrator.js';
-import { changesPassword, lackingDefinitions, readDefinitions } from '../creation/definitions.js';
-import { dealWithGuest } from '../creation/guest.js';
-import { definitionsOf, leftToDo } from '../creation/left-to-do.js';
+import { runClusterState } from '../cluster-state.js';
+import { ensureAdministrator } from '../creation/administrator.js';
+import { changesPassword, findMissingDefinitions, readDefinitions } from '../creation/definitions.js';
+import { applyGuestAction } from '../creation/guest.js';
+import { fetchCurrentDefinitions, pendingSetupSteps } from '../creation/left-to-do.js';
 import { type NewPasswords, newPasswords } from '../creation/passwords.js';
 import type { Engine } from '../engine.js';
-import { inTime } from '../in-time.js';
-import { lookAfterwards } from '../membership/afterwards.js';
-import { newcomerContext } from '../membership/join-retreat.js';
-import { seenByAll } from '../membership/seen-by-all.js';
+import { withTimeLimit } from '../in-time.js';
+import { recordMembershipSummary } from '../membership/afterwards.js';
+import { joiningNodeContext } from '../membership/join-retreat.js';
+import { awaitSeenByAll } from '../membership/seen-by-all.js';
 import type { Verdict } from '../preflight/verdict.js';
 import type { Procedure } from '../procedure.js';
 import type { RunOptions } from '../run-options.js';
@@ -31,9 +31,9 @@ export const createCluster: Procedure = {
   plan: async (cluster, parties, options) => {
     const { plan, verdicts } = await addNode.plan(cluster, parties, options);
     const [first] = parties.members;
-    const toDo = first === undefined ? [] : await leftToDo(cluster, first, plan.options);
-    const locksOut = toDo.includes('import') ? await locksUsOut(cluster, plan.options) : [];
-    return { plan: { ...plan, toDo }, verdicts: [...verdicts, ...locksOut] };
+    const toDo = first === undefined ? [] : await pendingSetupSteps(cluster, first, plan.options);
+    const lockout = toDo.includes('import') ? await checkLockout(cluster, plan.options) : [];
+    return { plan: { ...plan, toDo }, verdicts: [...verdicts, ...lockout] };
   },
   before: async (engine) => {
     // Prompt for passwords now, not in the middle of the run.
@@ -46,29 +46,29 @@ export const createCluster: Procedure = {
   after: async (engine) => {
     const { clusterName, definitions, admin, guest = 'keep' } = engine.plan.options;
     const { api } = engine.cluster;
-    if (clusterName !== undefined) await clusterState(engine, 'name', () => putClusterName(api, clusterName));
-    if (definitions !== undefined) await clusterState(engine, 'import', () => bringDefinitions(engine, definitions));
+    if (clusterName !== undefined) await runClusterState(engine, 'name', () => putClusterName(api, clusterName));
+    if (definitions !== undefined) await runClusterState(engine, 'import', () => importAndVerify(engine, definitions));
     if (admin !== undefined) {
-      await clusterState(engine, 'admin', () => makeAdministrator(api, admin, passwordsOf(engine).admin));
+      await runClusterState(engine, 'admin', () => ensureAdministrator(api, admin, passwordsOf(engine).admin));
     }
-    await clusterState(engine, 'verify', async (timeout) => {
-      for (const node of engine.plan.nodes) await seenByAll(newcomerContext(engine, node), true);
+    await runClusterState(engine, 'verify', async (timeout) => {
+      for (const node of engine.plan.nodes) await awaitSeenByAll(joiningNodeContext(engine, node), true);
       await verify(engine, timeout);
-      await lookAfterwards(engine);
+      await recordMembershipSummary(engine);
     });
-    await clusterState(engine, 'release', (timeout) => inTime(engine.clock, timeout, release(engine)));
+    await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine)));
     const [first] = engine.members;
     // Runs last and through the node tool, because rabbitctl may be logged in as guest.
     if (guest !== 'keep' && first !== undefined) {
-      await clusterState(engine, 'guest', () => dealWithGuest(first, guest, passwordsOf(engine).guest), false);
+      await runClusterState(engine, 'guest', () => applyGuestAction(first, guest, passwordsOf(engine).guest), false);
     }
   },
 };
 
 /** Blocks definitions that change the current user's password: the run could not release its lock. */
-async function locksUsOut({ api }: Cluster, { definitions = '' }: RunOptions): Promise<readonly Verdict[]> {
+async function checkLockout({ api }: Cluster, { definitions = '' }: RunOptions): Promise<readonly Verdict[]> {
   try {
-    const { name = '' } = await getOwnUser(api);
+    const { name = '' } = await getCurrentUser(api);
     const { password_hash: hash } = await getUser(api, name);
     if (!changesPassword(await readDefinitions(definitions), name, hash)) return [];
     const message = `${definitions} changes the password of the logged-in user ${name}: remove the user from the file, or log in as another administrator`;
@@ -92,18 +92,18 @@ function passwordsOf(engine: Engine): NewPasswords {
  * Imports the definitions and verifies them, because the server stops at an object that it rejects and skips existing
  * ones. Throws CheckFailed with the objects that differ from the file.
  */
-async function bringDefinitions({ cluster, emit }: Engine, file: string): Promise<void> {
+async function importAndVerify({ cluster, emit }: Engine, file: string): Promise<void> {
   const wanted = await readDefinitions(file);
-  if (lackingDefinitions(wanted, await definitionsOf(cluster)).length === 0) return;
+  if (findMissingDefinitions(wanted, await fetchCurrentDefinitions(cluster)).length === 0) return;
   const text = printJson(wanted);
   const chunks = async function* () {
     yield Buffer.from(text);
   };
   const warn = (message: string) => emit({ event: 'warning', message });
   await importWithoutGrants(cluster.api, { chunks, text: () => text, warn });
-  const lacking = lackingDefinitions(wanted, await definitionsOf(cluster));
-  if (lacking.length === 0) return;
-  throw new CheckFailed(`definitions from ${file} are missing or different in the cluster: ${listed(lacking)}`, {
+  const missing = findMissingDefinitions(wanted, await fetchCurrentDefinitions(cluster));
+  if (missing.length === 0) return;
+  throw new CheckFailed(`definitions from ${file} are missing or different in the cluster: ${joinNames(missing)}`, {
     hint: 'The server does not change an existing object with different properties: delete it, or remove it from the file.',
   });
 }

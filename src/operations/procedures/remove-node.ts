@@ -1,15 +1,15 @@
 import { release } from '../after-nodes.js';
 import type { Baseline } from '../baseline.js';
-import { exportBefore } from '../before-nodes.js';
-import { clusterState } from '../cluster-state.js';
-import { inTime } from '../in-time.js';
-import { afterwardsOf, type Change, lookAfterwards } from '../membership/afterwards.js';
-import { leaveEnd, leaveRetreat, leaverContext, leaveStatus } from '../membership/leave-retreat.js';
-import { type LeaveFacts, leaveSteps, lookAtLeaver } from '../membership/leave-steps.js';
-import { type Leaver, surveyLeaver } from '../membership/leaver.js';
-import { nothingLeft } from '../membership/nothing-left.js';
+import { saveInitialDefinitions } from '../before-nodes.js';
+import { runClusterState } from '../cluster-state.js';
+import { withTimeLimit } from '../in-time.js';
+import { type MembershipChange, predictFaultTolerance, recordMembershipSummary } from '../membership/afterwards.js';
+import { leaveEnd, leaveRollback, leaveStatus, leavingNodeContext } from '../membership/leave-retreat.js';
+import { type LeaveFacts, leaveSteps, readLeaveFacts } from '../membership/leave-steps.js';
+import { type LeavingNode, surveyLeavingNode } from '../membership/leaver.js';
+import { awaitForgotten } from '../membership/nothing-left.js';
 import { withoutNodes } from '../membership/without-nodes.js';
-import { type Turn, turnOf } from '../node-turn.js';
+import { type Turn, turnRunner } from '../node-turn.js';
 import type { NodePlan } from '../plan.js';
 import { membership, vhosts } from '../preflight/cluster-health.js';
 import { leaverChecks } from '../preflight/leaving-node.js';
@@ -19,72 +19,72 @@ import { redundancy } from '../preflight/replicas.js';
 import type { Check } from '../preflight/verdict.js';
 import type { Procedure } from '../procedure.js';
 import type { RunOptions } from '../run-options.js';
-import { stateTruths } from '../tables/state-truths.js';
+import { nodeConditions } from '../tables/state-truths.js';
 import { takeBaseline } from '../take-baseline.js';
 import { takeSurvey } from '../take-survey.js';
 import { verify } from '../verify.js';
 
 /** Makes a member leave, or makes its peers forget it if it is down. */
 export const removeNode: Procedure = {
-  plan: async (cluster, { members, outsiders }, asked) => {
-    const options: RunOptions = { ...asked, nodes: outsiders.map(({ name }) => name) };
+  plan: async (cluster, { members, outsiders }, requested) => {
+    const options: RunOptions = { ...requested, nodes: outsiders.map(({ name }) => name) };
     const survey = await takeSurvey(cluster, members, options);
-    const [leavers, baseline] = await Promise.all([
-      Promise.all(outsiders.map((of) => surveyLeaver(of, survey.members))),
+    const [leavingNodes, baseline] = await Promise.all([
+      Promise.all(outsiders.map((member) => surveyLeavingNode(member, survey.members))),
       // If the baseline is unavailable, the checks report the cause.
       takeBaseline(cluster, members).catch(() => undefined),
     ]);
-    const leaving = leavers.filter(({ listed }) => listed);
-    const [leaver] = leaving;
+    const stillMembers = leavingNodes.filter(({ listed }) => listed);
+    const [leavingNode] = stillMembers;
     const names = members.map(({ name }) => name);
-    const change = { before: [...names, ...leaving.map(({ member }) => member.name)], after: names };
-    const verdicts = leaver === undefined ? [] : await preflight(survey, options, checksOf(leaver, change));
+    const change = { before: [...names, ...stillMembers.map(({ member }) => member.name)], after: names };
+    const verdicts = leavingNode === undefined ? [] : await preflight(survey, options, checksOf(leavingNode, change));
     const plan = {
-      ...{ cluster: cluster.name, options, nodes: leavers.map(leaverPlan), members: names },
-      afterwards: afterwardsOf(survey, change),
-      ...(baseline !== undefined && { baseline: withoutLost(baseline, leaving) }),
+      ...{ cluster: cluster.name, options, nodes: leavingNodes.map(leavingNodePlan), members: names },
+      afterwards: predictFaultTolerance(survey, change),
+      ...(baseline !== undefined && { baseline: withoutLostQueues(baseline, stillMembers) }),
     };
     return { plan, verdicts };
   },
-  before: exportBefore,
-  takeTurn: turnOf(leaveTurn()),
+  before: saveInitialDefinitions,
+  takeTurn: turnRunner(leaveTurn()),
   after: async (engine) => {
-    await clusterState(engine, 'verify', async (timeout) => {
-      for (const node of engine.plan.nodes) await nothingLeft(leaverContext(engine, node, 'forget'));
+    await runClusterState(engine, 'verify', async (timeout) => {
+      for (const node of engine.plan.nodes) await awaitForgotten(leavingNodeContext(engine, node, 'forget'));
       await verify(engine, timeout);
-      await lookAfterwards(engine);
+      await recordMembershipSummary(engine);
     });
-    await clusterState(engine, 'release', (timeout) => inTime(engine.clock, timeout, release(engine)));
+    await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine)));
   },
   nodeStatus: leaveStatus,
-  retreat: leaveRetreat,
-  endOf: leaveEnd,
+  planRollback: leaveRollback,
+  stateAfterAbort: leaveEnd,
 };
 
-function checksOf(leaver: Leaver, change: Change): Readonly<Record<string, Check>> {
+function checksOf(leavingNode: LeavingNode, change: MembershipChange): Readonly<Record<string, Check>> {
   return {
     reach,
     // The peers still list the leaving node, which is not a disagreement.
     membership: async (survey, options) => {
-      const found = await membership(withoutNodes(survey, [leaver.member.name]), options);
-      return found.filter(({ node }) => node !== leaver.member.name);
+      const found = await membership(withoutNodes(survey, [leavingNode.member.name]), options);
+      return found.filter(({ node }) => node !== leavingNode.member.name);
     },
     vhosts,
-    ...leaverChecks(leaver),
-    redundancy: redundancy(leaver.member.name, change),
+    ...leaverChecks(leavingNode),
+    redundancy: redundancy(leavingNode.member.name, change),
   };
 }
 
 /** Returns the plan for a leaving node. */
-export const leaverPlan = ({ member, listed, copies = [] }: Leaver): NodePlan => ({
+export const leavingNodePlan = ({ member, listed, copies = [] }: LeavingNode): NodePlan => ({
   ...{ name: member.name, standing: listed ? 'to-do' : 'done', from: '', installed: '', changes: [] },
   ...{ leaders: copies.length, packages: [], held: false },
 });
 
 /** Drops the queues whose loss the operator accepts, so that verification does not report them as missing. */
-export function withoutLost(baseline: Baseline, leavers: readonly Leaver[]): Baseline {
+export function withoutLostQueues(baseline: Baseline, leavingNodes: readonly LeavingNode[]): Baseline {
   const lost = new Set(
-    leavers.flatMap(({ member, copies = [] }) =>
+    leavingNodes.flatMap(({ member, copies = [] }) =>
       copies
         .filter(({ members }) => members.every((name) => name === member.name))
         .map(({ vhost, name }) => `${vhost}\0${name}`),
@@ -96,9 +96,9 @@ export function withoutLost(baseline: Baseline, leavers: readonly Leaver[]): Bas
 function leaveTurn(): Turn<LeaveFacts> {
   return {
     steps: leaveSteps,
-    look: lookAtLeaver,
-    isBegun: ({ listed, drained }) => !listed || drained,
+    look: readLeaveFacts,
+    isBegun: ({ isMember: listed, drained }) => !listed || drained,
     touchesIn: 'shrink',
-    stopped: async ({ context }) => stateTruths[context.state],
+    stopped: async ({ context }) => nodeConditions[context.state],
   };
 }

@@ -1,10 +1,10 @@
-import { afterNodes } from '../after-nodes.js';
-import { exportBefore, holdPackages, stagePackages } from '../before-nodes.js';
+import { runFinalSteps } from '../after-nodes.js';
+import { holdPackages, saveInitialDefinitions, stagePackages } from '../before-nodes.js';
 import { halfWayFirst } from '../half-way-first.js';
 import { makePlan } from '../make-plan.js';
-import { turnOf } from '../node-turn.js';
+import { turnRunner } from '../node-turn.js';
 import type { Procedure } from '../procedure.js';
-import { rollingEnd, rollingRetreat } from '../rolling-retreat.js';
+import { planRollingRollback, rollingStateAfterAbort } from '../rolling-retreat.js';
 import { rollingStatus } from '../rolling-status.js';
 import { rollingTurn } from '../rolling-turn.js';
 
@@ -14,12 +14,12 @@ export const rolling: Procedure = {
   inOrder: halfWayFirst,
   before: async (engine) => {
     await stagePackages(engine);
-    await exportBefore(engine);
+    await saveInitialDefinitions(engine);
     await holdPackages(engine);
   },
-  takeTurn: turnOf(rollingTurn),
-  after: afterNodes,
+  takeTurn: turnRunner(rollingTurn),
+  after: runFinalSteps,
   nodeStatus: rollingStatus,
-  retreat: rollingRetreat,
-  endOf: rollingEnd,
+  planRollback: planRollingRollback,
+  stateAfterAbort: rollingStateAfterAbort,
 };

@@ -1,16 +1,16 @@
-import { listed } from '../../checks/message-parts.js';
+import { joinNames } from '../../checks/message-parts.js';
 import { counted } from '../../format/prose.js';
-import type { Afterwards } from '../membership/afterwards.js';
+import type { FaultTolerance } from '../membership/afterwards.js';
 import { majorityOf } from '../membership/replicas.js';
 
 /** Describes the members and fault tolerance: `then` in a plan, `now` after the run. */
-export function afterwardsText(of: Afterwards, when: 'then' | 'now'): string {
-  const { membersBefore, membersAfter } = of;
-  const members = `Members: ${membersBefore.length} → ${membersAfter.length} (${listed(membersAfter)}).`;
-  return [members, ...lossText(of, when === 'then' ? 'Then' : 'Now')].join(' ');
+export function afterwardsText(afterwards: FaultTolerance, when: 'then' | 'now'): string {
+  const { membersBefore, membersAfter } = afterwards;
+  const members = `Members: ${membersBefore.length} → ${membersAfter.length} (${joinNames(membersAfter)}).`;
+  return [members, ...faultToleranceText(afterwards, when === 'then' ? 'Then' : 'Now')].join(' ');
 }
 
-function lossText({ membersAfter, needsMajority, mayFail, noMajorityToSpare }: Afterwards, when: string) {
+function faultToleranceText({ membersAfter, needsMajority, mayFail, noMajorityToSpare }: FaultTolerance, when: string) {
   if (mayFail === undefined || noMajorityToSpare === undefined) {
     return [`It is not known how many nodes may fail ${when.toLowerCase()}: the queues could not be listed.`];
   }

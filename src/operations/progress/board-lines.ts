@@ -1,10 +1,10 @@
 import type { Paint } from '../../format/colours.js';
-import type { Outcome } from '../event.js';
+import type { RunOutcome } from '../event.js';
 import type { Activity, Board, NodeRow } from './board.js';
 import type { Tone } from './event-text.js';
-import type { Look } from './renderer.js';
+import type { DisplayStyle } from './renderer.js';
 import { stopwatch } from './time-text.js';
-import { runTitle, stateWords } from './words.js';
+import { runTitle, stateDescriptions } from './words.js';
 
 export interface Frame {
   /** ms since 1970. */
@@ -15,15 +15,16 @@ export interface Frame {
 }
 
 /** Renders a title, the cluster-wide activity and one line per node. No line is wider than the frame. */
-export function boardLines(board: Board, frame: Frame, look: Look, paint: Paint): readonly string[] {
+export function boardLines(board: Board, frame: Frame, look: DisplayStyle, paint: Paint): readonly string[] {
   // A name may take half the window.
-  const name = Math.min(board.nameWidth, Math.max(7, Math.floor(frame.columns / 2)));
+  const nameWidth = Math.min(board.nameWidth, Math.max(7, Math.floor(frame.columns / 2)));
   const ended = board.ended?.outcome;
-  const whole = board.whole === undefined ? [] : [activeLine('cluster', board.whole, ended !== undefined, frame.now)];
-  const room = Math.max(1, frame.rows - 1 - whole.length);
-  const lines = [...whole, ...windowOf(board.rows, room, ended, frame.now)];
+  const clusterLines =
+    board.whole === undefined ? [] : [activeLine('cluster', board.whole, ended !== undefined, frame.now)];
+  const room = Math.max(1, frame.rows - 1 - clusterLines.length);
+  const lines = [...clusterLines, ...windowOf(board.rows, room, ended, frame.now)];
   const title = look.shorten(look.visible(titleOf(board, frame.now)), frame.columns);
-  const all = [title, ...lines.map((line) => drawn(line, name, frame.columns, look, paint))];
+  const all = [title, ...lines.map((line) => renderLine(line, nameWidth, frame.columns, look, paint))];
   return all.slice(-Math.max(1, frame.rows));
 }
 
@@ -44,7 +45,7 @@ function titleOf({ started, rows, run }: Board, now: number): string {
   return [runTitle(started), `${done} of ${rows.length} done`, time, `run ${run}`].join(' · ');
 }
 
-function rowLine(row: NodeRow, ended: Outcome | undefined, now: number): Line {
+function rowLine(row: NodeRow, ended: RunOutcome | undefined, now: number): Line {
   const { name, standing, activity } = row;
   if (standing === 'done') {
     const time = row.seconds === undefined || row.already ? '' : stopwatch(row.seconds * 1000);
@@ -61,15 +62,15 @@ const activeLine = (name: string, { state, since, reason }: Activity, ended: boo
   name,
   state,
   time: stopwatch(now - since),
-  words: reason ?? stateWords[state],
+  words: reason ?? stateDescriptions[state],
   tone: ended ? 'bad' : 'active',
 });
 
 /** Returns the rows that fit around the active one, with counts of those omitted above and below. */
-function windowOf(rows: readonly NodeRow[], room: number, ended: Outcome | undefined, now: number): readonly Line[] {
+function windowOf(rows: readonly NodeRow[], room: number, ended: RunOutcome | undefined, now: number): readonly Line[] {
   const line = (row: NodeRow) => rowLine(row, ended, now);
   if (rows.length <= room) return rows.map(line);
-  const at = centre(rows);
+  const at = focusIndex(rows);
   if (room < 3) return rows.slice(at, at + 1).map(line);
   // Past rows get only a third of the window: upcoming rows matter more.
   const wanted = Math.max(0, at - Math.floor((room - 2) / 3));
@@ -85,7 +86,7 @@ function windowOf(rows: readonly NodeRow[], room: number, ended: Outcome | undef
 }
 
 /** Returns the index of the active row; between turns the next row, and at the end the last one. */
-function centre(rows: readonly NodeRow[]): number {
+function focusIndex(rows: readonly NodeRow[]): number {
   const busy = rows.findIndex(({ standing }) => standing === 'active' || standing === 'stopped');
   if (busy !== -1) return busy;
   const next = rows.findIndex(({ standing }) => standing === 'to-do');
@@ -109,15 +110,15 @@ function countLine(rows: readonly NodeRow[]): Line {
 const stateWidth = 13;
 const timeWidth = 7;
 
-function drawn(line: Line, name: number, columns: number, look: Look, paint: Paint): string {
-  const label = look.shorten(look.visible(line.name), line.state === '' ? columns : name);
+function renderLine(line: Line, nameWidth: number, columns: number, look: DisplayStyle, paint: Paint): string {
+  const label = look.shorten(look.visible(line.name), line.state === '' ? columns : nameWidth);
   const cells = [
-    label.padEnd(name),
+    label.padEnd(nameWidth),
     line.state.padEnd(stateWidth),
     line.time.padStart(timeWidth),
     look.visible(line.words),
   ];
   const text = look.shorten(cells.join('  ').trimEnd(), columns - 4);
-  const whole = line.tone === 'faint' || line.tone === 'bad';
-  return `  ${paint(line.mark, line.tone)} ${whole ? paint(text, line.tone) : text}`;
+  const paintsWholeLine = line.tone === 'faint' || line.tone === 'bad';
+  return `  ${paint(line.mark, line.tone)} ${paintsWholeLine ? paint(text, line.tone) : text}`;
 }

@@ -20,15 +20,15 @@ export interface NodeRow {
   readonly already?: boolean;
 }
 
-type Started = Extract<RunEvent, { event: 'started' }>;
-type Ended = Extract<RunEvent, { event: 'ended' }>;
+type StartedEvent = Extract<RunEvent, { event: 'started' }>;
+type EndedEvent = Extract<RunEvent, { event: 'ended' }>;
 
 /** The view model of a run, built from its events. */
 export class Board {
   #run = '';
   readonly #rows = new Map<string, NodeRow>();
-  #started: Started | undefined;
-  #ended: Ended | undefined;
+  #started: StartedEvent | undefined;
+  #ended: EndedEvent | undefined;
   #whole: Activity | undefined;
   #begun = false;
   readonly #packages = new Map<string, readonly Package[]>();
@@ -39,7 +39,7 @@ export class Board {
     return this.#run;
   }
 
-  get started(): Started | undefined {
+  get started(): StartedEvent | undefined {
     return this.#started;
   }
 
@@ -48,7 +48,7 @@ export class Board {
     return this.#begun;
   }
 
-  get ended(): Ended | undefined {
+  get ended(): EndedEvent | undefined {
     return this.#ended;
   }
 
@@ -93,7 +93,7 @@ export class Board {
         this.#waiting(event);
         break;
       case 'state-done':
-        if (ofCluster(event)) this.#whole = undefined;
+        if (isClusterWide(event)) this.#whole = undefined;
         break;
       case 'packages':
         if (event.when === 'before') this.#packages.set(event.node, event.packages);
@@ -106,22 +106,22 @@ export class Board {
     }
   }
 
-  #start(event: Started): void {
+  #start(event: StartedEvent): void {
     this.#started = event;
     this.#ended = undefined;
     for (const name of event.nodes) this.#rows.set(name, this.#rows.get(name) ?? { name, standing: 'to-do' });
   }
 
-  #at(place: Place, activity: Activity): void {
-    if (place.node === undefined || ofCluster(place)) this.#whole = activity;
+  #at(place: StatePosition, activity: Activity): void {
+    if (place.node === undefined || isClusterWide(place)) this.#whole = activity;
     else this.#rows.set(place.node, { name: place.node, standing: 'active', activity });
   }
 
   #waiting(event: Extract<RunEvent, { event: 'waiting' }>): void {
     const { node, state, time } = event;
-    const before = node === undefined || ofCluster(event) ? this.#whole : this.#rows.get(node)?.activity;
+    const before = node === undefined || isClusterWide(event) ? this.#whole : this.#rows.get(node)?.activity;
     const since = before?.state === state ? before.since : Date.parse(time);
-    const reason = ofCluster(event) && node !== undefined ? `${node}: ${event.reason}` : event.reason;
+    const reason = isClusterWide(event) && node !== undefined ? `${node}: ${event.reason}` : event.reason;
     this.#at(event, { state, since, reason });
   }
 
@@ -129,7 +129,7 @@ export class Board {
     this.#rows.set(node, { name: node, standing: 'done', seconds, ...(already && { already }) });
   }
 
-  #end(event: Ended): void {
+  #end(event: EndedEvent): void {
     this.#ended = event;
     for (const [name, standing] of Object.entries(event.nodes)) {
       const row = this.#rows.get(name) ?? { name, standing: 'to-do' };
@@ -139,8 +139,8 @@ export class Board {
   }
 }
 
-type Place = { readonly node?: string; readonly state: StateName };
+type StatePosition = { readonly node?: string; readonly state: StateName };
 
 /** True for a cluster-wide state, even if it waits for one node. */
-const ofCluster = ({ node, state }: Place): boolean =>
+const isClusterWide = ({ node, state }: StatePosition): boolean =>
   node === undefined || clusterStates.some((name) => name === state);

@@ -1,36 +1,36 @@
 import { commandToType } from '../../advice.js';
 import { counted } from '../../format/prose.js';
-import type { Closing } from '../membership/afterwards.js';
+import type { MembershipSummary } from '../membership/afterwards.js';
 import type { Plan } from '../plan.js';
 import type { RunKind } from '../run-kind.js';
 import type { RunOptions } from '../run-options.js';
-import { missingText } from './replica-text.js';
+import { missingReplicasText } from './replica-text.js';
 
 /** The description, prompt and result messages of a kind of run. */
-interface Course {
+interface RunTexts {
   /** Describes the run before the confirmation prompt. */
   readonly course: (options: RunOptions, plan: Plan) => string;
   readonly question: (plan: Plan) => string;
   readonly nothing: (plan: Plan) => string;
-  readonly done: (plan: Plan, closing?: Closing) => { readonly message: string; readonly hint?: string };
+  readonly done: (plan: Plan, closing?: MembershipSummary) => { readonly message: string; readonly hint?: string };
 }
 
 /** Returns the texts for a kind of run. */
-export const wordsOf = (kind: RunKind): Course => courses[kind];
+export const runTextsOf = (kind: RunKind): RunTexts => textsByKind[kind];
 
 const nameOf = ({ nodes }: Plan): string => nodes.map(({ name }) => name).join(' and ');
 
-const rolling = (act: 'Upgrade' | 'Restart'): Course => ({
+const rolling = (verb: 'Upgrade' | 'Restart'): RunTexts => ({
   course: (options) => `Each node in turn: ${turnText(options)} ${endText(options)}`,
   question: ({ nodes, cluster }) => {
     const count = nodes.filter(({ standing }) => standing !== 'done').length;
-    return `${act} ${counted(count, 'node')} of ${cluster}, one by one?`;
+    return `${verb} ${counted(count, 'node')} of ${cluster}, one by one?`;
   },
   nothing: () => 'every node has the target version and was started after its installation',
   done: () => ({ message: 'every node is done' }),
 });
 
-const courses: Readonly<Record<RunKind, Course>> = {
+const textsByKind: Readonly<Record<RunKind, RunTexts>> = {
   upgrade: rolling('Upgrade'),
   restart: rolling('Restart'),
   backup: {
@@ -71,24 +71,27 @@ const courses: Readonly<Record<RunKind, Course>> = {
     course: () =>
       'The node is checked and drained: its clients are disconnected and leaders move to the other nodes. It keeps running and stays drained until you revive it.',
     question: (plan) => `Drain ${nameOf(plan)} of ${plan.cluster}?`,
-    nothing: (plan) => `${nameOf(plan)} is already drained. ${backText(plan)}`,
-    done: (plan) => ({ message: `${nameOf(plan)} is drained, as confirmed by every other node`, hint: backText(plan) }),
+    nothing: (plan) => `${nameOf(plan)} is already drained. ${reviveHint(plan)}`,
+    done: (plan) => ({
+      message: `${nameOf(plan)} is drained, as confirmed by every other node`,
+      hint: reviveHint(plan),
+    }),
   },
   'create-cluster': {
     course: (options) =>
-      `These nodes join the first node one by one. Each is ${options.syncCookie === true ? 'given the Erlang cookie of the first, ' : ''}stopped, reset, joined and started; then it and all earlier members must see each other.${giftsText(options)}`,
+      `These nodes join the first node one by one. Each is ${options.syncCookie === true ? 'given the Erlang cookie of the first, ' : ''}stopped, reset, joined and started; then it and all earlier members must see each other.${setupText(options)}`,
     question: (plan) => {
-      const coming = plan.nodes.filter(({ standing }) => standing !== 'done').map(({ name }) => name);
+      const joining = plan.nodes.filter(({ standing }) => standing !== 'done').map(({ name }) => name);
       const all = [...plan.members, ...plan.nodes.map(({ name }) => name)];
-      if (coming.length === 0)
+      if (joining.length === 0)
         return `${all.join(', ')} already form a cluster. Run the remaining steps: ${plan.toDo?.join(', ')}?`;
-      return `Create a cluster of ${all.join(' and ')}, and delete all data on ${coming.join(' and ')}?`;
+      return `Create a cluster of ${all.join(' and ')}, and delete all data on ${joining.join(' and ')}?`;
     },
     nothing: (plan) =>
       `${plan.members.join(' and ')} and ${nameOf(plan)} already form a cluster, according to its members`,
     done: (plan, closing) => ({
       message: `${[...plan.members, ...plan.nodes.map(({ name }) => name)].join(', ')} form a cluster, as confirmed by each node`,
-      ...(missingOf(closing).length > 0 && { hint: missingOf(closing).join('\n') }),
+      ...(missingReplicaHints(closing).length > 0 && { hint: missingReplicaHints(closing).join('\n') }),
     }),
   },
   'stop-cluster': {
@@ -151,7 +154,10 @@ const courses: Readonly<Record<RunKind, Course>> = {
     nothing: (plan) => `${nameOf(plan)} is already a member, and every other member sees it running`,
     done: (plan, closing) => ({
       message: `${nameOf(plan)} is a member: all members see the same cluster`,
-      hint: [...missingOf(closing), `Clients do not know ${nameOf(plan)} yet: add it to their settings.`].join('\n'),
+      hint: [
+        ...missingReplicaHints(closing),
+        `Clients do not know ${nameOf(plan)} yet: add it to their settings.`,
+      ].join('\n'),
     }),
   },
 };
@@ -160,7 +166,8 @@ const courses: Readonly<Record<RunKind, Course>> = {
 const joinsFirst = ({ nodes, afterwards }: Plan): boolean =>
   afterwards?.membersBefore.includes(nodes[0]?.name ?? '') !== true;
 
-const missingOf = (closing: Closing | undefined): readonly string[] => (closing?.missing ?? []).map(missingText);
+const missingReplicaHints = (closing: MembershipSummary | undefined): readonly string[] =>
+  (closing?.missing ?? []).map(missingReplicasText);
 
 const startText = (): string => `To start it again, from any machine: ${commandToType('start-cluster')}`;
 
@@ -168,17 +175,17 @@ const noForceText =
   'Do not use force_boot: start-cluster begins with the node that stopped last and never forces a boot.';
 
 /** Describes the setup of a new cluster after its nodes have joined. */
-function giftsText({ clusterName, definitions, admin, guest = 'keep' }: RunOptions): string {
-  const gifts = [
+function setupText({ clusterName, definitions, admin, guest = 'keep' }: RunOptions): string {
+  const steps = [
     ...(clusterName === undefined ? [] : [`is named ${clusterName}`]),
     ...(definitions === undefined ? [] : [`gets the definitions from ${definitions}`]),
     ...(admin === undefined ? [] : [`gets the administrator ${admin}`]),
     ...(guest === 'keep' ? [] : [guest === 'delete' ? 'has its guest user deleted' : 'gets a new password for guest']),
   ];
-  return gifts.length === 0 ? '' : ` Then the cluster ${gifts.join(', ')}.`;
+  return steps.length === 0 ? '' : ` Then the cluster ${steps.join(', ')}.`;
 }
 
-const backText = (plan: Plan): string =>
+const reviveHint = (plan: Plan): string =>
   `To return it to service: ${commandToType('revive', [], { node: nameOf(plan) })}`;
 
 /** Describes a node's turn in one sentence. */

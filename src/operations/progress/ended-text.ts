@@ -1,11 +1,11 @@
 import { paragraph, wrapped } from '../../format/prose.js';
-import type { NodeStanding, RunEvent } from '../event.js';
+import type { NodeProgress, RunEvent } from '../event.js';
 import type { StateName } from '../state-name.js';
 import { afterwardsText } from './afterwards-text.js';
 import type { RunCommands } from './renderer.js';
 import { duration } from './time-text.js';
 
-export type Ended = Extract<RunEvent, { event: 'ended' }>;
+export type RunEndedEvent = Extract<RunEvent, { event: 'ended' }>;
 
 export interface EndedFacts {
   readonly commands: RunCommands;
@@ -14,16 +14,16 @@ export interface EndedFacts {
 }
 
 /** Returns a run's final summary: outcome, state of each node, next steps and duration. */
-export function endedText(ended: Ended, facts: EndedFacts): string {
-  return paragraphs([headline(ended), standings(ended, facts.states)], ending(ended, facts.commands));
+export function endedText(ended: RunEndedEvent, facts: EndedFacts): string {
+  return paragraphs([headline(ended), progressLines(ended, facts.states)], closingParagraphs(ended, facts.commands));
 }
 
 /** Like `endedText` without the nodes, which are already shown above it. */
-export function endedTextBelowNodes(ended: Ended, { commands }: EndedFacts): string {
-  return paragraphs([headline(ended)], ending(ended, commands));
+export function endedTextBelowNodes(ended: RunEndedEvent, { commands }: EndedFacts): string {
+  return paragraphs([headline(ended)], closingParagraphs(ended, commands));
 }
 
-function headline({ outcome, reason, node, message }: Ended): string {
+function headline({ outcome, reason, node, message }: RunEndedEvent): string {
   if (outcome !== 'paused') return `${outcomes[outcome]}: ${message}`;
   if (reason === 'interrupted') return message.charAt(0).toUpperCase() + message.slice(1);
   if (reason === 'canary') return `Paused: ${message}`;
@@ -38,46 +38,46 @@ const outcomes = {
   aborted: 'Aborted',
 } as const;
 
-function standings({ nodes, outcome }: Ended, states: ReadonlyMap<string, StateName>): string {
+function progressLines({ nodes, outcome }: RunEndedEvent, states: ReadonlyMap<string, StateName>): string {
   const words =
     outcome === 'aborted'
-      ? { ...standingWords, 'to-do': 'as before' }
+      ? { ...progressLabels, 'to-do': 'as before' }
       : outcome === 'blocked'
-        ? { ...standingWords, 'half-way': 'as before' }
-        : standingWords;
+        ? { ...progressLabels, 'half-way': 'as before' }
+        : progressLabels;
   const lines = (['done', 'half-way', 'to-do'] as const).flatMap((standing) => {
     const names = Object.keys(nodes).filter((name) => nodes[name] === standing);
-    const where = (name: string) => (standing === 'half-way' ? states.get(name) : undefined);
-    return names.length === 0 ? [] : [group(words[standing], names, where)];
+    const stateOf = (name: string) => (standing === 'half-way' ? states.get(name) : undefined);
+    return names.length === 0 ? [] : [group(words[standing], names, stateOf)];
   });
   return lines.join('\n');
 }
 
-function group(title: string, names: readonly string[], where: (name: string) => StateName | undefined): string {
+function group(title: string, names: readonly string[], stateOf: (name: string) => StateName | undefined): string {
   const shown = names.map((name, at) => {
-    const state = where(name);
+    const state = stateOf(name);
     return `${name}${state === undefined ? '' : ` (${state})`}${at < names.length - 1 ? ',' : ''}`;
   });
   return `  ${title.padEnd(11)}${wrapped(shown, 90, ' '.repeat(13))}`;
 }
 
-const standingWords: Readonly<Record<NodeStanding, string>> = {
+const progressLabels: Readonly<Record<NodeProgress, string>> = {
   done: 'done',
   'half-way': 'half-way',
   'to-do': 'untouched',
 };
 
-const ending = (ended: Ended, commands: RunCommands): readonly string[] => [
+const closingParagraphs = (ended: RunEndedEvent, commands: RunCommands): readonly string[] => [
   ...(ended.afterwards === undefined ? [] : [paragraph(afterwardsText(ended.afterwards, 'now'))]),
   ...(ended.hint === undefined ? [] : [ended.hint]),
-  ...(ended.outcome === 'paused' ? [next(commands)] : []),
-  ...(ended.seconds > 0 ? [times(ended)] : []),
+  ...(ended.outcome === 'paused' ? [nextStepsText(commands)] : []),
+  ...(ended.seconds > 0 ? [durationText(ended)] : []),
 ];
 
-const next = ({ resume, status, abort }: RunCommands): string =>
+const nextStepsText = ({ resume, status, abort }: RunCommands): string =>
   [`To resume:   ${resume}`, `To inspect:  ${status}`, `To abort:    ${abort}`].join('\n');
 
-function times({ seconds, waited, asleep = 0 }: Ended): string {
+function durationText({ seconds, waited, asleep = 0 }: RunEndedEvent): string {
   const slept = asleep === 0 ? '' : ` ${duration(asleep)} in which this machine was asleep or the process was stopped,`;
   return `It took ${duration(seconds)}: ${duration(waited)} waiting for the cluster,${slept} ${duration(Math.max(0, seconds - waited - asleep))} in rabbitctl.`;
 }

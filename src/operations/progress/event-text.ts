@@ -3,7 +3,7 @@ import type { Package } from '../../ssh/packages/package-manager.js';
 import type { RunEvent } from '../event.js';
 import { changesText, packageChanges, packagesText } from './package-text.js';
 import { duration } from './time-text.js';
-import { runTitle, stateWords } from './words.js';
+import { runTitle, stateDescriptions } from './words.js';
 
 export type Tone = 'plain' | 'faint' | 'good' | 'active' | 'bad';
 
@@ -21,25 +21,25 @@ export function eventText(event: RunEvent, before?: readonly Package[]): EventTe
   switch (event.event) {
     case 'started': {
       const nodes = `${counted(event.nodes.length, 'node')}, in this order: ${event.nodes.join(', ')}`;
-      return say(`${event.resumed ? 'resumed: ' : ''}${runTitle(event)}, run ${event.run}; ${nodes}`);
+      return plainText(`${event.resumed ? 'resumed: ' : ''}${runTitle(event)}, run ${event.run}; ${nodes}`);
     }
     case 'verdict':
       return { text: `${event.level}: ${event.check}: ${event.message}`, tone: tones[event.level] };
     case 'state':
-      return say(`${event.state}: ${stateWords[event.state]}`);
+      return plainText(`${event.state}: ${stateDescriptions[event.state]}`);
     case 'state-done':
       return {
         text: `${event.state}: ${event.already ? 'already done' : `done in ${duration(event.seconds)}`}`,
         tone: 'faint',
       };
     case 'waiting':
-      return say(`${event.state}: waiting: ${event.reason}`);
+      return plainText(`${event.state}: waiting: ${event.reason}`);
     case 'warning':
       return { text: `warning: ${event.message}`, tone: 'active' };
     case 'note':
-      return say(event.message);
+      return plainText(event.message);
     case 'packages':
-      return say(
+      return plainText(
         event.when === 'before'
           ? `packages before: ${packagesText(event.packages)}`
           : before === undefined
@@ -55,6 +55,6 @@ export function eventText(event: RunEvent, before?: readonly Package[]): EventTe
   }
 }
 
-const say = (text: string): EventText => ({ text, tone: 'plain' });
+const plainText = (text: string): EventText => ({ text, tone: 'plain' });
 
 const tones = { ok: 'faint', warning: 'active', blocker: 'bad' } as const;

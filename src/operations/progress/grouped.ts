@@ -5,7 +5,7 @@ export interface Grouped<Said> {
 }
 
 /** Merges identical messages about different nodes. `key` defines equality. */
-export function grouped<Said extends { readonly node?: string }>(
+export function groupByMessage<Said extends { readonly node?: string }>(
   all: readonly Said[],
   key: (said: Said) => unknown,
 ): readonly Grouped<Said>[] {

@@ -1,6 +1,6 @@
 import type { RunEvent } from '../event.js';
 import type { RecordedRun } from '../journal.js';
-import type { Ended } from './ended-text.js';
+import type { RunEndedEvent } from './ended-text.js';
 import type { Json } from './plain-json.js';
 
 /** `reason` is why a run is paused. `done` of `nodes` are at the target. `seconds` is the total of all sittings. */
@@ -22,9 +22,9 @@ export const historyRows = (runs: readonly RecordedRun[]): readonly (readonly Js
 
 function row({ run, plan, events }: RecordedRun): readonly Json[] {
   const { kind, target } = plan.options;
-  const last = sittings(events).at(-1)?.ended;
+  const last = splitSessions(events).at(-1)?.ended;
   const done = new Set(events.flatMap((event) => (event.event === 'node-done' ? [event.node] : [])));
-  const seconds = sittings(events).reduce((sum, sitting) => sum + sitting.seconds, 0);
+  const seconds = splitSessions(events).reduce((sum, session) => sum + session.seconds, 0);
   return [
     ...[run, events[0]?.time ?? '', kind, plan.cluster, target ?? ''],
     ...[last?.outcome ?? 'unfinished', last?.reason ?? ''],
@@ -33,19 +33,19 @@ function row({ run, plan, events }: RecordedRun): readonly Json[] {
 }
 
 /** One continuous part of a run, from a start or resume until it stopped. */
-export interface Sitting {
+export interface RunSession {
   readonly started: string;
   /** Undefined if the process was killed or is still running. */
-  readonly ended?: Ended;
+  readonly ended?: RunEndedEvent;
   readonly seconds: number;
 }
 
 /** Splits a run's events into sittings. A new one begins after an `ended` event or a killed process. */
-export function sittings(events: readonly RunEvent[]): readonly Sitting[] {
-  const found: Sitting[] = [];
+export function splitSessions(events: readonly RunEvent[]): readonly RunSession[] {
+  const found: RunSession[] = [];
   let begun = false;
   for (const event of events) {
-    const last: Sitting | undefined = found.at(-1);
+    const last: RunSession | undefined = found.at(-1);
     const fresh: boolean = last === undefined || last.ended !== undefined || (event.event === 'started' && begun);
     const now = fresh || last === undefined ? { started: event.time } : last;
     if (fresh) found.push({ ...now, seconds: 0 });

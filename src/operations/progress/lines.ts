@@ -3,18 +3,18 @@ import { counted } from '../../format/prose.js';
 import type { RunEvent } from '../event.js';
 import { Board } from './board.js';
 import { endedText } from './ended-text.js';
-import { eventLines, harmless } from './event-lines.js';
-import type { Look, Renderer, Screen } from './renderer.js';
+import { eventLines, safeLines } from './event-lines.js';
+import type { DisplayStyle, Renderer, Screen } from './renderer.js';
 import { clockTime } from './time-text.js';
 
 /** Time in ms after which an unchanged reason is printed again. */
-const sameAgain = 30_000;
+const repeatAfterMs = 30_000;
 
 /** Prints one line per event, for a pipe or a log. */
-export function linesRenderer(screen: Screen, look: Look): Renderer {
+export function linesRenderer(screen: Screen, look: DisplayStyle): Renderer {
   const board = new Board();
   const paint = painter(look.colour);
-  const fine = new Set<string>();
+  const passedChecks = new Set<string>();
   const waits = new Map<string, { readonly reason: string; readonly at: number }>();
   const print = (lines: readonly string[]) => screen.write(lines.map((line) => `${line}\n`).join(''));
 
@@ -24,18 +24,18 @@ export function linesRenderer(screen: Screen, look: Look): Renderer {
     const reason = event.reason.replace(/\b\d+(\.\d+)?\b/g, '0');
     const at = Date.parse(event.time);
     const before = waits.get(place);
-    if (before?.reason === reason && at - before.at < sameAgain) return true;
+    if (before?.reason === reason && at - before.at < repeatAfterMs) return true;
     waits.set(place, { reason, at });
     return false;
   };
 
   /** Prints all passed checks on one line. */
-  const tellFine = (time: string) => {
-    if (fine.size === 0) return;
+  const printPassedChecks = (time: string) => {
+    if (passedChecks.size === 0) return;
     print([
-      `${clockTime(time)} ${'cluster'.padEnd(board.nameWidth)}  ${counted(fine.size, 'check')} passed: ${[...fine].join(', ')}`,
+      `${clockTime(time)} ${'cluster'.padEnd(board.nameWidth)}  ${counted(passedChecks.size, 'check')} passed: ${[...passedChecks].join(', ')}`,
     ]);
-    fine.clear();
+    passedChecks.clear();
   };
 
   return {
@@ -43,13 +43,13 @@ export function linesRenderer(screen: Screen, look: Look): Renderer {
       board.follow(event);
       // Verdicts of the final verification get their own lines.
       const early = board.started === undefined;
-      if (event.event === 'verdict' && event.level === 'ok' && early) return void fine.add(event.check);
-      if (event.event !== 'verdict') tellFine(event.time);
+      if (event.event === 'verdict' && event.level === 'ok' && early) return void passedChecks.add(event.check);
+      if (event.event !== 'verdict') printPassedChecks(event.time);
       if (event.event === 'waiting' && repeats(event)) return;
       print(eventLines(event, board, look, paint));
       if (event.event === 'state-done') waits.delete(`${event.node ?? ''} ${event.state}`);
       if (event.event === 'ended')
-        print(['', ...harmless(endedText(event, { commands: look.commands, states: board.states }), look)]);
+        print(['', ...safeLines(endedText(event, { commands: look.commands, states: board.states }), look)]);
     },
     suspend: () => {},
     resume: () => {},

@@ -4,15 +4,16 @@ import type { RunEvent } from '../event.js';
 import { Board } from './board.js';
 import { boardLines } from './board-lines.js';
 import { endedTextBelowNodes } from './ended-text.js';
-import { eventLines, harmless } from './event-lines.js';
-import type { Look, Renderer, Screen } from './renderer.js';
+import { eventLines, safeLines } from './event-lines.js';
+import type { DisplayStyle, Renderer, Screen } from './renderer.js';
 
 /** Minimum time in ms between frames, and the maximum while a running timer is shown. */
-const shortest = 100;
-const longest = 1000;
+const minFrameMs = 100;
+const maxFrameMs = 1000;
 
 /** A view of all nodes, redrawn in place. Messages worth keeping scroll above it. */
-export const liveRenderer = (screen: Screen, clock: Clock, look: Look): Renderer => new LiveView(screen, clock, look);
+export const liveRenderer = (screen: Screen, clock: Clock, look: DisplayStyle): Renderer =>
+  new LiveView(screen, clock, look);
 
 /**
  * Between frames the cursor rests at the start of the empty line above the view. Erasing from there removes exactly the
@@ -29,16 +30,17 @@ class LiveView implements Renderer {
   constructor(
     readonly screen: Screen,
     readonly clock: Clock,
-    readonly look: Look,
+    readonly look: DisplayStyle,
   ) {
     this.#paint = painter(look.colour);
   }
 
   event(event: RunEvent): void {
     this.#board.follow(event);
-    if (scrollsBy(event, this.#board)) this.#above.push(...eventLines(event, this.#board, this.look, this.#paint));
+    if (printsAboveView(event, this.#board))
+      this.#above.push(...eventLines(event, this.#board, this.look, this.#paint));
     if (event.event === 'ended') this.close();
-    else this.#soon(Math.max(0, this.#drawnAt + shortest - this.clock.now()));
+    else this.#soon(Math.max(0, this.#drawnAt + minFrameMs - this.clock.now()));
   }
 
   suspend(): void {
@@ -61,7 +63,7 @@ class LiveView implements Renderer {
     this.#state = 'closed';
     if (ended === undefined) return;
     const facts = { commands: this.look.commands, states: this.#board.states };
-    this.screen.write(['', ...harmless(endedTextBelowNodes(ended, facts), this.look), ''].join('\r\n'));
+    this.screen.write(['', ...safeLines(endedTextBelowNodes(ended, facts), this.look), ''].join('\r\n'));
   }
 
   #soon(wait: number): void {
@@ -76,9 +78,9 @@ class LiveView implements Renderer {
   }
 
   #draw(): void {
-    this.#write(this.#height, up);
+    this.#write(this.#height, cursorUp);
     this.#drawnAt = this.clock.now();
-    this.#soon(longest);
+    this.#soon(maxFrameMs);
   }
 
   /** Draws once more, and leaves the cursor below. */
@@ -116,7 +118,7 @@ class LiveView implements Renderer {
 }
 
 /** True if the event is printed above the view. Transient information appears only in the view. */
-function scrollsBy(event: RunEvent, { started }: Board): boolean {
+function printsAboveView(event: RunEvent, { started }: Board): boolean {
   // Preflight verdicts were just shown in the plan.
   if (event.event === 'verdict' || event.event === 'override') return started !== undefined;
   if (event.event === 'packages') return event.when === 'after';
@@ -133,4 +135,4 @@ const eraseView = '\x1b[K\r\n\x1b[J\x1b[1A';
 /** Disables wrapping, in case the window shrinks during a write. */
 const noWrap = '\x1b[?7l';
 const wrap = '\x1b[?7h';
-const up = (lines: number): string => (lines === 0 ? '' : `\x1b[${lines}A`);
+const cursorUp = (lines: number): string => (lines === 0 ? '' : `\x1b[${lines}A`);

@@ -14,9 +14,10 @@ export function packagesText(packages: readonly Package[]): string {
   const erlang = packages.filter(({ name }) => isErlang(name));
   const rest = packages.filter(({ name }) => !isErlang(name)).map(({ name, version }) => `${name} ${version}`);
   const versions = [...new Set(erlang.map(({ version }) => version))];
-  return [...rest, ...(erlang.length > 0 ? [`Erlang ${versions.join(' and ')}${howMany(erlang.length)}`] : [])].join(
-    ', ',
-  );
+  return [
+    ...rest,
+    ...(erlang.length > 0 ? [`Erlang ${versions.join(' and ')}${countSuffix(erlang.length)}`] : []),
+  ].join(', ');
 }
 
 /** Returns the packages that changed version, were added or were removed. */
@@ -35,10 +36,10 @@ function changeText({ name, from, to }: PackageChange): string {
 
 function erlangText(changes: readonly PackageChange[]): readonly string[] {
   const steps = [...new Set(changes.map(({ from, to }) => `${from} → ${to}`))];
-  return steps.length === 0 ? [] : [`Erlang ${steps.join(' and ')}${howMany(changes.length)}`];
+  return steps.length === 0 ? [] : [`Erlang ${steps.join(' and ')}${countSuffix(changes.length)}`];
 }
 
-const howMany = (count: number): string => (count === 1 ? '' : ` (${counted(count, 'package')})`);
+const countSuffix = (count: number): string => (count === 1 ? '' : ` (${counted(count, 'package')})`);
 
 /** Debian's erlang-base, erlang-mnesia …, erlang of Fedora and of RabbitMQ's own repositories, esl-erlang. */
 const isErlang = (name: string): boolean => /^(esl-)?erlang\b/.test(name);

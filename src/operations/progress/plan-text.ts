@@ -2,10 +2,10 @@ import { counted, paragraph } from '../../format/prose.js';
 import { nothingToDo } from '../nothing-to-do.js';
 import type { NodePlan, Plan } from '../plan.js';
 import type { Verdict } from '../preflight/verdict.js';
-import { changesMembers, isAboutOne, mayBeStopped } from '../run-kind.js';
+import { changesMembers, mayBeStopped, targetsOneNode } from '../run-kind.js';
 import { type RunOptions, replacedNode } from '../run-options.js';
 import { afterwardsText } from './afterwards-text.js';
-import { wordsOf } from './course-text.js';
+import { runTextsOf } from './course-text.js';
 import { changesText } from './package-text.js';
 import { type Json, plainJson } from './plain-json.js';
 import { verdictsText } from './verdict-text.js';
@@ -19,9 +19,10 @@ export function planText(plan: Plan, verdicts: readonly Verdict[]): string {
   const { kind, target } = plan.options;
   const [only] = plan.nodes;
   const pace = plan.together === true ? 'in parallel' : 'one at a time';
-  const what = isAboutOne(kind) && only !== undefined ? only.name : `${counted(plan.nodes.length, 'node')}, ${pace}`;
+  const subject =
+    targetsOneNode(kind) && only !== undefined ? only.name : `${counted(plan.nodes.length, 'node')}, ${pace}`;
   const named = runTitle({ kind, cluster: plan.cluster, target });
-  const title = kind === 'restore' ? named : `${named}: ${what}`;
+  const title = kind === 'restore' ? named : `${named}: ${subject}`;
   // Membership changes and definitions affect all nodes.
   const others = changesMembers(kind) || kind === 'restore' ? 0 : plan.members.length - plan.nodes.length;
   const paragraphs = [
@@ -30,7 +31,7 @@ export function planText(plan: Plan, verdicts: readonly Verdict[]): string {
     changesOf(plan),
     plan.details?.join('\n') ?? '',
     plan.afterwards === undefined || nothingToDo(plan) ? '' : paragraph(afterwardsText(plan.afterwards, 'then')),
-    nothingToDo(plan) ? '' : paragraph(wordsOf(kind).course(plan.options, plan)),
+    nothingToDo(plan) ? '' : paragraph(runTextsOf(kind).course(plan.options, plan)),
     verdictsText(verdicts),
   ];
   return `${paragraphs.filter((text) => text !== '').join('\n\n')}\n`;
@@ -38,14 +39,19 @@ export function planText(plan: Plan, verdicts: readonly Verdict[]): string {
 
 /** Returns the plan as JSON (docs/rolling-upgrade.md), versioned by `version`. Omits the baseline, which may be large. */
 export function planJson(plan: Plan, verdicts: readonly Verdict[]): Json {
-  const { baseline: _, ...told } = plan;
+  const { baseline: _, ...fields } = plan;
   const blocked = verdicts.some(({ level }) => level === 'blocker');
-  return plainJson({ version: 1, blocked, ...told, verdicts });
+  return plainJson({ version: 1, blocked, ...fields, verdicts });
 }
 
 function nodesText(plan: Plan): string {
   const { nodes, options } = plan;
-  const rows = nodes.map((node, at) => [`${at + 1}.`, node.name, versions(node, options), standing(node, plan)]);
+  const rows = nodes.map((node, at) => [
+    `${at + 1}.`,
+    node.name,
+    versionsText(node, options),
+    progressText(node, plan),
+  ]);
   const widths = [0, 1, 2].map((column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
   return rows
     .map((row) => `  ${row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  ')}`.trimEnd())
@@ -53,13 +59,15 @@ function nodesText(plan: Plan): string {
 }
 
 /** `4.0.5  4.0.5-5 → 4.0.9-1`: the running version and the package change. */
-function versions({ from, installed, candidate, standing }: NodePlan, { kind }: RunOptions): string {
-  const runs = from === '' && !changesMembers(kind) && !mayBeStopped(kind) ? 'version unknown' : from;
-  if (kind !== 'upgrade') return runs;
-  return standing === 'to-do' ? `${runs}  ${installed || '?'} → ${candidate ?? '?'}` : `${runs}  ${installed}`;
+function versionsText({ from, installed, candidate, standing }: NodePlan, { kind }: RunOptions): string {
+  const runningVersion = from === '' && !changesMembers(kind) && !mayBeStopped(kind) ? 'version unknown' : from;
+  if (kind !== 'upgrade') return runningVersion;
+  return standing === 'to-do'
+    ? `${runningVersion}  ${installed || '?'} → ${candidate ?? '?'}`
+    : `${runningVersion}  ${installed}`;
 }
 
-function standing({ name, standing, leaders, held }: NodePlan, { options, afterwards }: Plan): string {
+function progressText({ name, standing, leaders, held }: NodePlan, { options, afterwards }: Plan): string {
   const { kind } = options;
   if (standing === 'done')
     return kind === 'stop-cluster' ? 'already down' : kind === 'start-cluster' ? 'already running' : 'already done';

@@ -21,7 +21,7 @@ export interface Screen {
 }
 
 /** Text formatting for the screen. */
-export interface Look {
+export interface DisplayStyle {
   readonly colour: boolean;
   /** Returns one line without terminal control characters: names and messages are untrusted. */
   visible(text: string): string;
@@ -43,7 +43,7 @@ export type RendererKind = 'live' | 'lines' | 'ndjson';
  * `live` is for a terminal, `lines` for a pipe, `ndjson` for a program. `ndjson` writes one JSON line per event and
  * nothing else.
  */
-export function openRenderer(kind: RendererKind, screen: Screen, clock: Clock, look: Look): Renderer {
+export function openRenderer(kind: RendererKind, screen: Screen, clock: Clock, look: DisplayStyle): Renderer {
   if (kind === 'live') return liveRenderer(screen, clock, look);
   if (kind === 'lines') return linesRenderer(screen, look);
   return {

@@ -1,7 +1,7 @@
 import type { Package } from '../../ssh/packages/package-manager.js';
 import type { RecordedRun } from '../journal.js';
 import type { StateName } from '../state-name.js';
-import { type Sitting, sittings } from './history-text.js';
+import { type RunSession, splitSessions } from './history-text.js';
 import { changesText, packageChanges, packagesText } from './package-text.js';
 import { type Json, plainJson } from './plain-json.js';
 import { duration, localTime } from './time-text.js';
@@ -12,7 +12,7 @@ export interface RunReport {
   readonly version: 1;
   readonly run: string;
   readonly title: string;
-  readonly sittings: readonly Sitting[];
+  readonly sittings: readonly RunSession[];
   /** The cluster-wide steps. */
   readonly cluster: readonly StateReport[];
   readonly nodes: readonly NodeReport[];
@@ -53,7 +53,7 @@ export function runReport({ run, plan, events }: RecordedRun): RunReport {
   });
   return {
     ...{ version: 1, run, title: runTitle({ ...plan.options, cluster: plan.cluster }) },
-    ...{ sittings: sittings(events), cluster: states.get('') ?? [], nodes, warnings: warningsOf(events) },
+    ...{ sittings: splitSessions(events), cluster: states.get('') ?? [], nodes, warnings: warningsOf(events) },
   };
 }
 
@@ -63,7 +63,7 @@ export const runReportJson = (report: RunReport): Json => plainJson(report);
 /** Returns the report as text. */
 export function runReportText(report: RunReport): string {
   const paragraphs = [
-    [`${report.title}, run ${report.run}`, ...report.sittings.map(sittingText)],
+    [`${report.title}, run ${report.run}`, ...report.sittings.map(sessionText)],
     ...report.nodes.map(nodeText),
     ...(report.cluster.length > 0 ? [['cluster-wide steps', ...report.cluster.map(stateText)]] : []),
     ...(report.warnings.length > 0 ? [['warnings', ...report.warnings.map((text) => `  ${text}`)]] : []),
@@ -96,9 +96,10 @@ const warningsOf = (events: RecordedRun['events']): readonly string[] =>
     return [`${localTime(event.time)}${event.node === undefined ? '' : ` ${event.node}`}: ${event.message}`];
   });
 
-function sittingText({ started, ended, seconds }: Sitting): string {
-  const how = ended === undefined ? 'no end was recorded' : [ended.outcome, ended.reason].filter(Boolean).join(', ');
-  return `  ${localTime(started)}  ${how}, ${duration(seconds)}${ended === undefined ? '' : `: ${ended.message}`}`;
+function sessionText({ started, ended, seconds }: RunSession): string {
+  const outcome =
+    ended === undefined ? 'no end was recorded' : [ended.outcome, ended.reason].filter(Boolean).join(', ');
+  return `  ${localTime(started)}  ${outcome}, ${duration(seconds)}${ended === undefined ? '' : `: ${ended.message}`}`;
 }
 
 function nodeText({ name, done, states, before, after }: NodeReport): readonly string[] {

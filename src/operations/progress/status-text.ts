@@ -1,7 +1,7 @@
 import type { BrokerProbe } from '../../ssh/broker-service.js';
 import { quoteWords } from '../../ssh/quote.js';
 import type { Claim } from '../claim.js';
-import type { NodeStanding } from '../event.js';
+import type { NodeProgress } from '../event.js';
 import type { LockRecord } from '../lock-record.js';
 import type { RunKind } from '../run-kind.js';
 import type { StateName } from '../state-name.js';
@@ -39,7 +39,7 @@ export interface RunStatus {
 /** A field is undefined if it could not be fetched; `problem` says why. */
 export interface NodeStatus {
   readonly name: string;
-  readonly standing: NodeStanding;
+  readonly standing: NodeProgress;
   /** The running RabbitMQ version. */
   readonly running?: string;
   /** The installed package version. */
@@ -57,9 +57,9 @@ export const statusJson = (status: RunStatus): Json => plainJson({ version: 1, .
 /** Returns the status as text, with the possible next steps. */
 export function statusText(status: RunStatus, commands: RunCommands): string {
   const paragraphs = [
-    [headline(status), ...owner(status), ...whatHappened(status)],
+    [headline(status), ...owner(status), ...stateLines(status)],
     table(status),
-    ...status.nodes.flatMap(wayBackText),
+    ...status.nodes.flatMap(rollbackText),
     nextText(status, commands),
   ];
   return paragraphs
@@ -72,17 +72,17 @@ const headline = (status: RunStatus): string => `${runTitle(status)}, run ${stat
 
 function owner({ started, owner, heartbeatAge }: RunStatus): readonly string[] {
   const by = owner === undefined ? '' : ` by ${owner.user} on ${owner.host} (process ${owner.pid})`;
-  const sign = heartbeatAge === undefined ? '' : `, last heartbeat ${duration(heartbeatAge)} ago`;
-  return [`  started ${localTime(started)}${by}${sign}`];
+  const heartbeat = heartbeatAge === undefined ? '' : `, last heartbeat ${duration(heartbeatAge)} ago`;
+  return [`  started ${localTime(started)}${by}${heartbeat}`];
 }
 
-function whatHappened({ standing, node, state, message, hint }: RunStatus): readonly string[] {
-  if (standing === 'over') return [`  ${standingWords.over}`];
+function stateLines({ standing, node, state, message, hint }: RunStatus): readonly string[] {
+  if (standing === 'over') return [`  ${runStateLabels.over}`];
   const place = [state, node].filter((word) => word !== undefined).join(' of ');
   const where = place === '' ? '' : `, in ${place}`;
-  const said = message === undefined || standing === 'at-work' ? '' : `: ${message}`;
+  const detail = message === undefined || standing === 'at-work' ? '' : `: ${message}`;
   return [
-    `  ${standingWords[standing]}${where}${said}`,
+    `  ${runStateLabels[standing]}${where}${detail}`,
     ...(hint ?? '')
       .split('\n')
       .filter(Boolean)
@@ -90,7 +90,7 @@ function whatHappened({ standing, node, state, message, hint }: RunStatus): read
   ];
 }
 
-const standingWords: Readonly<Record<RunStatus['standing'], string>> = {
+const runStateLabels: Readonly<Record<RunStatus['standing'], string>> = {
   'at-work': 'running',
   silent: 'its process has died or stopped responding',
   paused: 'paused',
@@ -99,22 +99,26 @@ const standingWords: Readonly<Record<RunStatus['standing'], string>> = {
 
 function table({ nodes, node, state }: RunStatus): readonly string[] {
   if (nodes.length === 0) return ['  No node has been changed yet.'];
-  const rows = nodes.map((of) => [
-    of.name,
-    of.standing === 'half-way' && of.name === node && state !== undefined
+  const rows = nodes.map((entry) => [
+    entry.name,
+    entry.standing === 'half-way' && entry.name === node && state !== undefined
       ? `half-way: ${state}`
-      : nodeWords[of.standing],
-    ...[of.running ?? '-', of.installed ?? '-', of.service ?? '-'],
-    ...[of.drained === undefined ? '-' : of.drained ? 'yes' : 'no', of.problem ?? ''],
+      : progressLabels[entry.standing],
+    ...[entry.running ?? '-', entry.installed ?? '-', entry.service ?? '-'],
+    ...[entry.drained === undefined ? '-' : entry.drained ? 'yes' : 'no', entry.problem ?? ''],
   ]);
   const all = [['node', 'progress', 'version', 'package', 'service', 'drained', ''], ...rows];
   const widths = all[0]?.map((_, column) => Math.max(...all.map((row) => row[column]?.length ?? 0))) ?? [];
   return all.map((row) => `  ${row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  ')}`.trimEnd());
 }
 
-const nodeWords: Readonly<Record<NodeStanding, string>> = { 'to-do': 'to do', 'half-way': 'half-way', done: 'done' };
+const progressLabels: Readonly<Record<NodeProgress, string>> = {
+  'to-do': 'to do',
+  'half-way': 'half-way',
+  done: 'done',
+};
 
-function wayBackText({ name, wayBack }: NodeStatus): readonly (readonly string[])[] {
+function rollbackText({ name, wayBack }: NodeStatus): readonly (readonly string[])[] {
   if (wayBack === undefined || wayBack.length === 0) return [];
   const title = `To roll ${name} back to its previous packages, run as root on its machine:`;
   return [[title, ...wayBack.map((argv) => `  ${quoteWords(argv)}`)]];
@@ -124,14 +128,17 @@ function nextText(status: RunStatus, { resume, abort }: RunCommands): readonly s
   const { standing, claim, nodes } = status;
   if (standing === 'at-work') return [];
   if (standing === 'over') {
-    const out = putsBack.has(status.kind) ? nodes.filter((node) => node.standing === 'half-way') : [];
-    if (out.length === 0) return [];
-    return [`To bring back ${out.map(({ name }) => name).join(', ')}:  ${abort} --take-over`];
+    const halfWay = rollingKinds.has(status.kind) ? nodes.filter((node) => node.standing === 'half-way') : [];
+    if (halfWay.length === 0) return [];
+    return [`To bring back ${halfWay.map(({ name }) => name).join(', ')}:  ${abort} --take-over`];
   }
-  const more = claim === 'take-over' ? ' --take-over' : '';
+  const takeOverFlag = claim === 'take-over' ? ' --take-over' : '';
   // A plan without nodes cannot be resumed.
-  return [...(nodes.length === 0 ? [] : [`To resume:  ${resume}${more}`]), `To abort:   ${abort}${more}`];
+  return [
+    ...(nodes.length === 0 ? [] : [`To resume:  ${resume}${takeOverFlag}`]),
+    `To abort:   ${abort}${takeOverFlag}`,
+  ];
 }
 
 /** Runs that take nodes out of service and back: a node that one of them left half-way is down or drained. */
-const putsBack: ReadonlySet<RunKind> = new Set(['upgrade', 'restart', 'restart-node', 'backup']);
+const rollingKinds: ReadonlySet<RunKind> = new Set(['upgrade', 'restart', 'restart-node', 'backup']);

@@ -2,7 +2,7 @@ import { commandOf, type RunKind } from '../run-kind.js';
 import type { StateName } from '../state-name.js';
 
 /** Describes each state for users who have not read the documentation. */
-export const stateWords: Readonly<Record<StateName, string>> = {
+export const stateDescriptions: Readonly<Record<StateName, string>> = {
   gate: 'checking that the rest of the cluster is healthy',
   'hook-before': 'running your hook',
   'await-quorum': 'waiting until every quorum queue can do without this node',

@@ -1,19 +1,19 @@
 import { commandToType } from '../../advice.js';
 import { raisedAlarms } from '../../checks/alarms.js';
-import { leaderless } from '../../checks/leaders.js';
+import { listLeaderlessQueues } from '../../checks/leaders.js';
 import { mirrorCritical } from '../../checks/mirrors.js';
-import { type CriticalQueue, initialSyncPending, quorumCritical, structuralOf } from '../../checks/quorum.js';
+import { type CriticalQueue, findUnderReplicated, initialSyncPending, quorumCritical } from '../../checks/quorum.js';
 import { viewFrom } from '../../checks/views.js';
 import { CheckFailed } from '../../errors.js';
 import type { Engine } from '../engine.js';
 import type { Member } from '../member.js';
 import type { NodeContext } from '../node-context.js';
 import type { Step } from '../step.js';
-import { waitingHelpsNewcomer } from '../wait-until.js';
-import { mirrorFiller } from './await-mirrors.js';
-import { unlessEmpty } from './came-back-empty.js';
+import { isRetryableAfterStart } from '../wait-until.js';
+import { mirrorSynchroniser } from './await-mirrors.js';
+import { withEmptyNodeCheck } from './came-back-empty.js';
 import { revive } from './drain.js';
-import { silent } from './others-are-well.js';
+import { explainNoAnswer } from './others-are-well.js';
 
 /** Waits until all nodes see the same members, all running, none drained or partitioned. */
 export const awaitRejoin: Step = {
@@ -25,11 +25,12 @@ export const awaitRejoin: Step = {
     const ask = async (): Promise<true | string> => {
       const problem = await problemOf(engine);
       drainedSince = problem?.drained === member.name ? (drainedSince ?? engine.clock.now()) : undefined;
-      if (drainedSince === undefined || engine.clock.now() - drainedSince < stale) return problem?.message ?? true;
+      if (drainedSince === undefined || engine.clock.now() - drainedSince < peerViewLagMs)
+        return problem?.message ?? true;
       await revive(context);
       return 'it was still drained after starting and has been revived';
     };
-    await context.wait(unlessEmpty(context, ask), { every: 1000, helps: waitingHelpsNewcomer });
+    await context.wait(withEmptyNodeCheck(context, ask), { every: 1000, helps: isRetryableAfterStart });
   },
 };
 
@@ -38,30 +39,35 @@ export const awaitRejoin: Step = {
  * to 4.0: the failed start had moved the metadata to Khepri, so the boot reset the drain status in a store that was no
  * longer read.
  */
-const stale = 15_000;
+const peerViewLagMs = 15_000;
 
-interface Problem {
+interface RejoinProblem {
   readonly message: string;
   /** The drained node, if that is the problem. */
   readonly drained?: string;
 }
 
 /** Returns the first problem that any member reports. */
-async function problemOf({ members }: Engine): Promise<Problem | undefined> {
+async function problemOf({ members }: Engine): Promise<RejoinProblem | undefined> {
   const all = namesOf(members);
-  const asked = await Promise.allSettled(members.map(async (of) => ({ of: of.name, views: await viewFrom(of) })));
-  const answers = asked.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
-  for (const [index, answer] of asked.entries()) {
-    if (answer.status === 'rejected') throw silent(members[index]?.name ?? '', answer.reason, answers[0]?.views);
+  const results = await Promise.allSettled(
+    members.map(async (reporter) => ({ of: reporter.name, views: await viewFrom(reporter) })),
+  );
+  const answers = results.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
+  for (const [index, answer] of results.entries()) {
+    if (answer.status === 'rejected')
+      throw explainNoAnswer(members[index]?.name ?? '', answer.reason, answers[0]?.views);
   }
   for (const { of, views } of answers) {
     const names = namesOf(views);
     if (names !== all) return { message: `${of} counts ${names} as members` };
-    const out = views.find(({ running, drained, partitions }) => !running || drained === true || partitions.length > 0);
-    if (out === undefined) continue;
-    const isDrained = out.running && out.drained === true;
-    const how = !out.running ? 'down' : isDrained ? 'drained' : 'partitioned';
-    return { message: `${of} sees ${out.name} ${how}`, ...(isDrained && { drained: out.name }) };
+    const unhealthy = views.find(
+      ({ running, drained, partitions }) => !running || drained === true || partitions.length > 0,
+    );
+    if (unhealthy === undefined) continue;
+    const isDrained = unhealthy.running && unhealthy.drained === true;
+    const condition = !unhealthy.running ? 'down' : isDrained ? 'drained' : 'partitioned';
+    return { message: `${of} sees ${unhealthy.name} ${condition}`, ...(isDrained && { drained: unhealthy.name }) };
   }
   return undefined;
 }
@@ -77,26 +83,30 @@ export const awaitCatchup: Step = {
   state: 'await-catchup',
   isDone: () => false,
   perform: (context) => {
-    const whyBehind = mirrorFiller(context);
+    const whyBehind = mirrorSynchroniser(context);
     return context.wait(() => hasCaughtUp(context, whyBehind), { every: 2000, times: 3 });
   },
 };
 
-async function hasCaughtUp(context: NodeContext, whyBehind: ReturnType<typeof mirrorFiller>): Promise<true | string> {
+async function hasCaughtUp(
+  context: NodeContext,
+  whyBehind: ReturnType<typeof mirrorSynchroniser>,
+): Promise<true | string> {
   const { member, engine } = context;
-  const [critical, mirrors, alarms, without, syncing] = await Promise.all([
-    Promise.all(engine.members.map((of) => behindOn(of, engine))),
-    Promise.all(engine.members.map((of) => mirrorCritical(of))),
+  const [critical, mirrors, alarms, withoutLeader, syncing] = await Promise.all([
+    Promise.all(engine.members.map((reporter) => laggingQueues(reporter, engine))),
+    Promise.all(engine.members.map((reporter) => mirrorCritical(reporter))),
     raisedAlarms(member),
-    leaderless(member),
+    listLeaderlessQueues(member),
     initialSyncPending(member),
   ]);
   const names = [...new Set(critical.flat().map(({ name }) => name))];
-  if (names.length > 0) throw notBack(engine, critical, names);
+  if (names.length > 0) throw replicasBehindError(engine, critical, names);
   const behind = await whyBehind(mirrors.flat());
   if (behind !== true) return behind;
   if (alarms.length > 0) return alarms.join(', ');
-  if (without.length > 0) return `${listed(without)} ${without.length === 1 ? 'has' : 'have'} no leader`;
+  if (withoutLeader.length > 0)
+    return `${abbreviateNames(withoutLeader)} ${withoutLeader.length === 1 ? 'has' : 'have'} no leader`;
   return syncing ? 'new replicas are still synchronising' : true;
 }
 
@@ -104,25 +114,32 @@ async function hasCaughtUp(context: NodeContext, whyBehind: ReturnType<typeof mi
  * Returns an error that names the reporting node and a command to check with. A node may keep reporting a stream whose
  * replicas all run.
  */
-function notBack({ members }: Engine, critical: readonly (readonly CriticalQueue[])[], names: readonly string[]) {
+function replicasBehindError(
+  { members }: Engine,
+  critical: readonly (readonly CriticalQueue[])[],
+  names: readonly string[],
+) {
   const at = critical.findIndex((queues) => queues.length > 0);
-  const by = members[at]?.name ?? '';
+  const reporter = members[at]?.name ?? '';
   const stream = critical.flat().find(({ type }) => type === 'stream');
   const hint =
     stream === undefined
-      ? `Check again: ${commandToType('check_if_node_is_quorum_critical', [], { node: by })}`
-      : `Check its replicas: ${commandToType('stream_status', [stream.name], { vhost: stream.vhost })}\nIf they are all running and ${by} still reports this: ${commandToType('restart_stream', [stream.name], { vhost: stream.vhost })}`;
-  return new CheckFailed(`replicas of ${listed(names)} are not back yet, according to ${by}`, { node: by, hint });
+      ? `Check again: ${commandToType('check_if_node_is_quorum_critical', [], { node: reporter })}`
+      : `Check its replicas: ${commandToType('stream_status', [stream.name], { vhost: stream.vhost })}\nIf they are all running and ${reporter} still reports this: ${commandToType('restart_stream', [stream.name], { vhost: stream.vhost })}`;
+  return new CheckFailed(`replicas of ${abbreviateNames(names)} are not back yet, according to ${reporter}`, {
+    node: reporter,
+    hint,
+  });
 }
 
 /** Returns the member's critical queues, except those with too few replicas, which waiting cannot help. */
-async function behindOn(of: Member, { members }: Engine): Promise<readonly CriticalQueue[]> {
-  const critical = await quorumCritical(of);
+async function laggingQueues(reporter: Member, { members }: Engine): Promise<readonly CriticalQueue[]> {
+  const critical = await quorumCritical(reporter);
   const names = members.map(({ name }) => name);
-  const structural = new Set(await structuralOf(critical, of, names));
+  const structural = new Set(await findUnderReplicated(critical, reporter, names));
   return critical.filter((queue) => !structural.has(queue));
 }
 
 /** Lists the first three names and counts the rest. */
-const listed = (names: readonly string[]): string =>
+const abbreviateNames = (names: readonly string[]): string =>
   names.slice(0, 3).join(', ') + (names.length > 3 ? ` and ${names.length - 3} more` : '');

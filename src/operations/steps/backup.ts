@@ -2,18 +2,18 @@ import { open, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { CheckFailed, DataError } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
-import { makeFolder } from '../../make-folder.js';
+import { makePrivateDirectory } from '../../make-folder.js';
 import { asRootArgv } from '../../ssh/as-root.js';
 import { runPastSudo } from '../../ssh/sudo-output.js';
 import { dataFile } from '../backup/manifest.js';
 import { belongsToNode } from '../backup/node-files.js';
-import { notSound, readData } from '../backup/proof.js';
-import { dropDataCopy, hasDataCopy, keepData, prepareDataCopy, wantsDataCopy } from '../data-copy.js';
+import { readData, rethrowAsDamagedCopy } from '../backup/proof.js';
+import { createDataCopy, dropDataCopy, hasDataCopy, prepareDataCopy, wantsDataCopy } from '../data-copy.js';
 import type { NodeContext } from '../node-context.js';
-import { reached } from '../node-facts.js';
+import { hasReachedPhase } from '../node-facts.js';
 import type { RunOptions } from '../run-options.js';
 import type { Step } from '../step.js';
-import { isGone } from './stop.js';
+import { checkBrokerDown } from './stop.js';
 
 /**
  * Backs up a stopped node: copies its data on its own machine if a new series may convert it and, on request, downloads
@@ -22,24 +22,24 @@ import { isGone } from './stop.js';
 export const backup: Step = {
   state: 'backup',
   applies: (context) => wantsDataCopy(context) || wantsArchive(context),
-  isDone: (facts) => reached(facts, 'starting'),
+  isDone: (facts) => hasReachedPhase(facts, 'starting'),
   perform: async (context) => {
-    await demandStillDown(context);
+    await assertStillDown(context);
     if (wantsDataCopy(context)) {
       const kept = await hasDataCopy(context);
       if (!kept) await prepareDataCopy(context);
-      await keepData(context);
-      await demandStillDown(context, async () => {
+      await createDataCopy(context);
+      await assertStillDown(context, async () => {
         if (!kept) await dropDataCopy(context);
       });
     }
-    if (wantsArchive(context)) await archive(context);
+    if (wantsArchive(context)) await createArchive(context);
   },
 };
 
 /** Throws if the broker runs again. A reboot may start it during the copy, which makes the copy useless. */
-async function demandStillDown(context: NodeContext, undo = async () => {}): Promise<void> {
-  const gone = await isGone(context);
+async function assertStillDown(context: NodeContext, undo = async () => {}): Promise<void> {
+  const gone = await checkBrokerDown(context);
   if (gone === true) return;
   await undo();
   const node = context.member.name;
@@ -50,17 +50,17 @@ const wantsArchive = ({ engine }: NodeContext): boolean =>
   engine.plan.options.backupDir !== undefined && engine.plan.options.coldBackup;
 
 /** Returns the archive's path. A backup names its files by node, an upgrade by run. */
-const archiveOf = ({ member, engine }: NodeContext): string =>
+const archivePath = ({ member, engine }: NodeContext): string =>
   engine.plan.options.kind === 'backup'
     ? dataFile(engine.plan.options.backupDir ?? '', member.name)
     : join(engine.plan.options.backupDir ?? '', `${engine.run}-${member.name}.tar.gz`);
 
 /** Returns the arguments for tar. Excludes the redundant copy kept beside the data. A backup stores the settings separately. */
-function tarOf({ kind, withSecrets = false }: RunOptions): readonly string[] {
-  const own = '--exclude=var/lib/rabbitmq/rabbitctl-*';
-  if (kind !== 'backup') return ['-C', '/', own, '-czf', '-', 'var/lib/rabbitmq', 'etc/rabbitmq'];
+function tarArguments({ kind, withSecrets = false }: RunOptions): readonly string[] {
+  const excludeCopies = '--exclude=var/lib/rabbitmq/rabbitctl-*';
+  if (kind !== 'backup') return ['-C', '/', excludeCopies, '-czf', '-', 'var/lib/rabbitmq', 'etc/rabbitmq'];
   const cookie = withSecrets ? [] : ['--exclude=.erlang.cookie'];
-  return ['-C', '/', own, ...cookie, '-czf', '-', 'var/lib/rabbitmq'];
+  return ['-C', '/', excludeCopies, ...cookie, '-czf', '-', 'var/lib/rabbitmq'];
 }
 
 // $1 is the node. Excludes the data of other nodes on the machine, which may be running.
@@ -73,25 +73,25 @@ exec tar "$@"
 `;
 
 /** Downloads the data and verifies the whole archive before giving it its final name. Retries once if it is damaged. */
-async function archive(context: NodeContext): Promise<void> {
+async function createArchive(context: NodeContext): Promise<void> {
   const { member, engine } = context;
-  const file = archiveOf(context);
-  const prove = () => engine.stopwatch.waiting(() => proveCopy(context, `${file}.unfinished`));
+  const file = archivePath(context);
+  const verify = () => engine.stopwatch.waiting(() => verifyArchive(context, `${file}.unfinished`));
   await copyTo(file, context);
   try {
-    await prove();
+    await verify();
   } catch (error) {
     if (!(error instanceof DataError)) throw error;
     context.warn(`${error.message}; copying again`);
     await copyTo(file, context);
-    await prove().catch(notSound(member.name));
+    await verify().catch(rethrowAsDamagedCopy(member.name));
   }
   await writingFile(file, () => rename(`${file}.unfinished`, file));
   context.note(`its data and settings are in ${file}`);
 }
 
 /** Verifies the archive. If the node keeps its data elsewhere, a backup fails, but a rolling operation only warns. */
-async function proveCopy({ engine, member, warn }: NodeContext, file: string): Promise<void> {
+async function verifyArchive({ engine, member, warn }: NodeContext, file: string): Promise<void> {
   const hasData = await readData(file, engine.signal);
   if (hasData) return;
   const message = `${file} contains no RabbitMQ data: ${member.name} keeps its data outside /var/lib/rabbitmq`;
@@ -103,21 +103,21 @@ async function copyTo(file: string, context: NodeContext): Promise<void> {
   const { member, engine, timeout } = context;
   // The file is private because it holds the Erlang cookie. After a takeover, the directory may not exist yet.
   const target = await writingFile(file, async () => {
-    makeFolder(dirname(file));
+    makePrivateDirectory(dirname(file));
     return open(`${file}.unfinished`, 'w', 0o600);
   });
-  let said = '';
+  let stderr = '';
   try {
     const { code } = await engine.stopwatch.waiting(() =>
       runPastSudo(
         member.node.host,
-        asRootArgv(['sh', '-c', tarScript, 'rabbitctl', member.name, ...tarOf(engine.plan.options)]),
+        asRootArgv(['sh', '-c', tarScript, 'rabbitctl', member.name, ...tarArguments(engine.plan.options)]),
         {
           deadline: timeout * 1000,
           signal: engine.signal,
           onOutput: async (stream, chunk) => {
             if (stream === 'stdout') await writingFile(file, () => target.appendFile(chunk));
-            else said += Buffer.from(chunk).toString();
+            else stderr += Buffer.from(chunk).toString();
           },
         },
       ),
@@ -125,9 +125,9 @@ async function copyTo(file: string, context: NodeContext): Promise<void> {
     if (code !== 0)
       throw new CheckFailed(`the backup of ${member.name} failed with code ${code}`, {
         node: member.name,
-        hint: said.trim(),
+        hint: stderr.trim(),
       });
-    await demandStillDown(context);
+    await assertStillDown(context);
     await writingFile(file, () => target.sync());
   } finally {
     await target.close();

@@ -1,7 +1,7 @@
 import { commandToType } from '../../advice.js';
 import { CliError, NotPermitted } from '../../errors.js';
 import { runAsRoot } from '../../ssh/as-root.js';
-import { applicationRuns, ownView } from '../membership/own-view.js';
+import { isApplicationRunning, readLocalView } from '../membership/own-view.js';
 import type { NodeContext } from '../node-context.js';
 import { Paused } from '../paused.js';
 
@@ -9,26 +9,29 @@ import { Paused } from '../paused.js';
 export class CameBackEmpty extends Paused {}
 
 /** Polling interval in ms. Each poll starts two node tools on a node that may be booting. */
-const every = 10_000;
+const pollIntervalMs = 10_000;
 
 /** Time in ms that is enough for a slow node to join. */
-const patience = 60_000;
+const joinGraceMs = 60_000;
 
 /**
  * Wraps `ask` for a newly started node: until it returns true, also checks the node's member list. A node with its data
  * lists the other members, running or not. Throws CameBackEmpty if it keeps listing only itself: waiting does not help,
  * and clients would use an empty broker meanwhile.
  */
-export function unlessEmpty(context: NodeContext, ask: () => Promise<true | string>): () => Promise<true | string> {
+export function withEmptyNodeCheck(
+  context: NodeContext,
+  ask: () => Promise<true | string>,
+): () => Promise<true | string> {
   const { clock } = context.engine;
   let lookedAt = clock.now();
   let aloneSince: number | undefined;
   const look = async () => {
     const now = clock.now();
-    if (now - lookedAt < every) return;
+    if (now - lookedAt < pollIntervalMs) return;
     lookedAt = now;
     aloneSince = (await isAlone(context)) ? (aloneSince ?? now) : undefined;
-    if (aloneSince !== undefined && now - aloneSince >= patience) throw await stopped(context);
+    if (aloneSince !== undefined && now - aloneSince >= joinGraceMs) throw await stopEmptyNode(context);
   };
   return async () => {
     try {
@@ -47,14 +50,14 @@ export function unlessEmpty(context: NodeContext, ask: () => Promise<true | stri
 async function isAlone({ engine, member }: NodeContext): Promise<boolean> {
   if (engine.members.length === 1) return false;
   try {
-    return (await applicationRuns(member)) && (await ownView(member)).members.join() === member.name;
+    return (await isApplicationRunning(member)) && (await readLocalView(member)).members.join() === member.name;
   } catch (error) {
     if (error instanceof CliError) return false;
     throw error;
   }
 }
 
-async function stopped({ engine, member }: NodeContext): Promise<CameBackEmpty> {
+async function stopEmptyNode({ engine, member }: NodeContext): Promise<CameBackEmpty> {
   const { name: node, service } = member;
   await engine.lock.check();
   await runAsRoot(member.node.host, [...service.stopArgv], { deadline: 120_000 });

@@ -4,11 +4,11 @@ import { isDrained } from '../../checks/views.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { TimedOut, Unavailable } from '../../errors.js';
 import type { NodeContext } from '../node-context.js';
-import { reached } from '../node-facts.js';
+import { hasReachedPhase } from '../node-facts.js';
 import { Paused } from '../paused.js';
 import type { Step } from '../step.js';
-import { wouldLoseMajority } from './await-quorum.js';
-import { othersAreWell } from './others-are-well.js';
+import { checkQuorumSafe } from './await-quorum.js';
+import { checkPeersHealthy } from './others-are-well.js';
 
 /**
  * Puts the node into maintenance mode: clients and leaders move to other nodes. The state that its peers see decides
@@ -17,17 +17,19 @@ import { othersAreWell } from './others-are-well.js';
 export const drain: Step = {
   state: 'drain',
   applies: canDrain,
-  isDone: (facts) => reached(facts, 'drained'),
+  isDone: (facts) => hasReachedPhase(facts, 'drained'),
   perform: async (context) => {
     for (const attempt of [1, 2]) {
       // Check again, because moving leaders takes time. Not on the retry: a half-drained node no longer answers.
-      if (attempt === 1) await context.wait(() => wouldLoseMajority(context));
+      if (attempt === 1) await context.wait(() => checkQuorumSafe(context));
       await context.engine.lock.check();
-      const others = await othersAreWell(context);
+      const others = await checkPeersHealthy(context);
       if (others !== true) throw new Paused('drain', `not drained, because ${others}`, { node: context.member.name });
-      const said = await maintain(context, 'drain');
+      const toolError = await runMaintenanceCommand(context, 'drain');
       if (await becomesDrained(context, attempt === 1 ? 5 : 30)) return;
-      context.warn(`rabbitmq-upgrade drain ended, but the node is not drained${said === '' ? '' : `: ${said}`}`);
+      context.warn(
+        `rabbitmq-upgrade drain ended, but the node is not drained${toolError === '' ? '' : `: ${toolError}`}`,
+      );
     }
     throw new Paused('drain', `${context.member.name} could not be drained`, { node: context.member.name });
   },
@@ -35,11 +37,11 @@ export const drain: Step = {
 
 /** Takes a drained node back into service. */
 export async function revive(context: NodeContext): Promise<void> {
-  const said = await maintain(context, 'revive');
+  const toolError = await runMaintenanceCommand(context, 'revive');
   await context.wait(
     async () => {
       const drained = await isDrained(context.member, context.peers);
-      return drained ? `not revived yet${said === '' ? '' : `: ${said}`}` : true;
+      return drained ? `not revived yet${toolError === '' ? '' : `: ${toolError}`}` : true;
     },
     { timeout: 60 },
   );
@@ -62,7 +64,7 @@ export async function canDrain({ member, peers }: NodeContext): Promise<boolean>
  * Runs the node tool and returns its error message, or '' on success. A lost connection or a timeout does not prove
  * failure either, so neither throws.
  */
-export async function maintain(context: NodeContext, command: 'drain' | 'revive'): Promise<string> {
+export async function runMaintenanceCommand(context: NodeContext, command: 'drain' | 'revive'): Promise<string> {
   const { member, timeout, engine } = context;
   const options = { deadline: timeout * 1000, signal: engine.signal };
   try {

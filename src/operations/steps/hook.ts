@@ -1,7 +1,7 @@
 import { CheckFailed } from '../../errors.js';
 import { localHost } from '../../ssh/local.js';
 import type { NodeContext } from '../node-context.js';
-import { reached } from '../node-facts.js';
+import { hasReachedPhase } from '../node-facts.js';
 import type { Hook } from '../run-options.js';
 import type { Step } from '../step.js';
 
@@ -9,7 +9,7 @@ import type { Step } from '../step.js';
 export const hookBefore: Step = {
   state: 'hook-before',
   applies: ({ engine }) => engine.plan.options.hookBefore !== undefined,
-  isDone: (facts) => reached(facts, 'drained'),
+  isDone: (facts) => hasReachedPhase(facts, 'drained'),
   perform: (context) => runHook(context, context.engine.plan.options.hookBefore),
 };
 

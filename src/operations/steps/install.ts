@@ -1,8 +1,8 @@
 import { CheckFailed } from '../../errors.js';
 import { runJob } from '../job.js';
-import { lookAt } from '../node-facts.js';
+import { inspectNode } from '../node-facts.js';
 import type { Step } from '../step.js';
-import { isGone } from './stop.js';
+import { checkBrokerDown } from './stop.js';
 
 /** Installs exactly the staged packages while the broker is down. Journals the previous packages for a rollback. */
 export const install: Step = {
@@ -13,10 +13,10 @@ export const install: Step = {
   perform: async (context) => {
     const { member, plan, engine } = context;
     const candidate = plan.candidate ?? '';
-    const { jobs } = await lookAt(context);
+    const { jobs } = await inspectNode(context);
     const before = await member.packages.installed();
     // An earlier attempt may have finished since the turn began, or between the two queries.
-    if (before.version === candidate && (await lookAt(context)).onTarget) return;
+    if (before.version === candidate && (await inspectNode(context)).onTarget) return;
     engine.emit({
       event: 'packages',
       node: member.name,
@@ -25,7 +25,13 @@ export const install: Step = {
       changes: plan.changes,
     });
     // A machine that was rebooted meanwhile has started the broker again.
-    await runJob(context, 'install', member.packages.installArgv(candidate), isGone, jobs.install.state === 'running');
+    await runJob(
+      context,
+      'install',
+      member.packages.installArgv(candidate),
+      checkBrokerDown,
+      jobs.install.state === 'running',
+    );
     const after = await member.packages.installed();
     engine.emit({ event: 'packages', node: member.name, when: 'after', packages: after.packages });
     if (after.version === candidate) return;

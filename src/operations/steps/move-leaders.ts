@@ -1,7 +1,7 @@
 import { listQueues, type Queue } from '../../api/queues.js';
-import { askOwnTool, runs } from '../../checks/node-queries.js';
+import { askNodeTool, runsAtLeast } from '../../checks/node-queries.js';
 import type { NodeContext } from '../node-context.js';
-import { reached } from '../node-facts.js';
+import { hasReachedPhase } from '../node-facts.js';
 import type { Step } from '../step.js';
 
 /**
@@ -10,7 +10,7 @@ import type { Step } from '../step.js';
  */
 export const moveLeaders: Step = {
   state: 'move-leaders',
-  isDone: (facts) => reached(facts, 'drained'),
+  isDone: (facts) => hasReachedPhase(facts, 'drained'),
   perform: async (context) => {
     const { member, engine } = context;
     const queues = await engine.fromPeers(member, (peer) =>
@@ -18,7 +18,7 @@ export const moveLeaders: Step = {
     );
     const streams = queues.filter(({ type, leader }) => type === 'stream' && leader === member.name);
     // restart_stream came with 3.12.
-    if (streams.length === 0 || !(await runs(member, '3.12.0'))) return;
+    if (streams.length === 0 || !(await runsAtLeast(member, '3.12.0'))) return;
     const end = engine.clock.now() + context.timeout * 1000;
     for (const stream of streams) {
       engine.signal.throwIfAborted();
@@ -28,17 +28,17 @@ export const moveLeaders: Step = {
         );
         return;
       }
-      await move(context, stream);
+      await moveStreamLeader(context, stream);
     }
   },
 };
 
-async function move(context: NodeContext, { name = '', vhost = '/', members = [] }: Queue): Promise<void> {
+async function moveStreamLeader(context: NodeContext, { name = '', vhost = '/', members = [] }: Queue): Promise<void> {
   const target = members.find((other) => other !== context.member.name);
   if (target === undefined) return;
   const words = [name, '--vhost', vhost, '--preferred-leader-node', target];
   const { code, stderr } = await context.engine.stopwatch.waiting(() =>
-    askOwnTool(context.member, 'rabbitmq-streams', 'restart_stream', ...words),
+    askNodeTool(context.member, 'rabbitmq-streams', 'restart_stream', ...words),
   );
   if (code !== 0) context.warn(`the leader of stream ${name} could not be moved: ${stderr.split('\n').at(-1)}`);
 }

@@ -1,34 +1,34 @@
 import { commandToType } from '../../advice.js';
-import { getOverview, identity } from '../../api/overview.js';
-import { lastWords } from '../../checks/machine-inspection.js';
+import { getOverview, identityColumns } from '../../api/overview.js';
+import { readLogTail } from '../../checks/machine-inspection.js';
 import { viewFrom } from '../../checks/views.js';
 import { CheckFailed, CliError, Unavailable } from '../../errors.js';
 import { runAsRoot } from '../../ssh/as-root.js';
 import { dropDataCopy, wantsDataCopy } from '../data-copy.js';
 import { jobName, runJob } from '../job.js';
-import { proofOfBoot } from '../known-progress.js';
+import { stateProvingBoot } from '../known-progress.js';
 import type { Member } from '../member.js';
 import type { NodeContext } from '../node-context.js';
-import { reached } from '../node-facts.js';
+import { hasReachedPhase } from '../node-facts.js';
 import type { Step } from '../step.js';
-import { inSilence } from '../stopping/is-silence.js';
+import { ifUnreachable } from '../stopping/is-silence.js';
 import { reasonInLog } from '../tables/boot-failures.js';
-import { waitingHelpsNewcomer } from '../wait-until.js';
-import { unlessEmpty } from './came-back-empty.js';
+import { isRetryableAfterStart } from '../wait-until.js';
+import { withEmptyNodeCheck } from './came-back-empty.js';
 
 /** Starts the broker. On failure, stops the service to end systemd's restart loop and reports the reason from the log. */
 export const start: Step = {
   state: 'start',
-  isDone: (facts) => reached(facts, 'replaced'),
+  isDone: (facts) => hasReachedPhase(facts, 'replaced'),
   perform: async (context) => {
     try {
       await runJob(context, 'start', context.member.service.startArgv);
     } catch (error) {
       if (!(error instanceof CheckFailed)) throw error;
-      const failure = await startFailed(context, error);
+      const failure = await handleFailedStart(context, error);
       if (failure !== undefined) throw failure;
     }
-    if (proofOfBoot(context.engine.plan.options) === 'start') await noteUp(context);
+    if (stateProvingBoot(context.engine.plan.options) === 'start') await noteUp(context);
   },
 };
 
@@ -41,15 +41,15 @@ export const awaitBoot: Step = {
   isDone: () => false,
   perform: async (context) => {
     await context.wait(
-      unlessEmpty(context, () => hasBooted(context)),
-      { every: 1000, helps: waitingHelpsNewcomer },
+      withEmptyNodeCheck(context, () => hasBooted(context)),
+      { every: 1000, helps: isRetryableAfterStart },
     );
     if ((await noteUp(context)) && wantsDataCopy(context)) await dropDataCopy(context);
   },
 };
 
 async function hasBooted({ member, engine, peers }: NodeContext): Promise<true | string> {
-  const answer = await getOverview(member.node.api, identity).catch(async (error: unknown) => {
+  const answer = await getOverview(member.node.api, identityColumns).catch(async (error: unknown) => {
     if (error instanceof Unavailable && (await isSeenDrained(member, peers))) return undefined;
     throw error;
   });
@@ -91,11 +91,11 @@ async function noteUp({ member, plan, engine }: NodeContext): Promise<boolean> {
  * Stops the service and returns the error to report. Returns undefined if the broker is up after all, started by a
  * systemd retry or by a process that took over the run while this one was disconnected.
  */
-async function startFailed(context: NodeContext, error: CheckFailed): Promise<CheckFailed | undefined> {
+async function handleFailedStart(context: NodeContext, error: CheckFailed): Promise<CheckFailed | undefined> {
   const { member, engine } = context;
-  if (await comesUpByItself(context)) return undefined;
-  const log = await lastWords(member.node);
-  await engine.lock.check().catch(inSilence(undefined));
+  if (await startsAfterReboot(context)) return undefined;
+  const log = await readLogTail(member.node);
+  await engine.lock.check().catch(ifUnreachable(undefined));
   if ((await member.service.probe()).service === 'active') return undefined;
   await runAsRoot(member.node.host, [...member.service.stopArgv], { deadline: 120_000 });
   const reason = reasonInLog(log);
@@ -107,7 +107,7 @@ async function startFailed(context: NodeContext, error: CheckFailed): Promise<Ch
 }
 
 /** After a reboot, the job's unit is gone and the machine starts the broker automatically. */
-async function comesUpByItself(context: NodeContext): Promise<boolean> {
+async function startsAfterReboot(context: NodeContext): Promise<boolean> {
   const { member, engine } = context;
   if ((await member.launcher.state(jobName(engine, 'start', member.name))).state !== 'absent') return false;
   let service = '';

@@ -1,10 +1,10 @@
 import { path } from '../../api/management-api.js';
 import { listQueues } from '../../api/queues.js';
-import { listOf } from '../../api/shapes.js';
+import { expectList } from '../../api/shapes.js';
 import { drainedNodes } from '../../checks/views.js';
 import type { Member } from '../member.js';
 import type { NodeContext } from '../node-context.js';
-import { reached } from '../node-facts.js';
+import { hasReachedPhase } from '../node-facts.js';
 import type { Step } from '../step.js';
 import { canDrain } from './drain.js';
 
@@ -12,9 +12,9 @@ import { canDrain } from './drain.js';
 export const verifyDrain: Step = {
   state: 'verify-drain',
   applies: canDrain,
-  isDone: (facts) => reached(facts, 'stopping'),
+  isDone: (facts) => hasReachedPhase(facts, 'stopping'),
   perform: (context) =>
-    context.wait(() => context.engine.fromPeers(context.member, (peer) => asSeenFrom(peer, context))),
+    context.wait(() => context.engine.fromPeers(context.member, (peer) => checkDrainFromPeer(peer, context))),
 };
 
 interface Connection {
@@ -30,14 +30,14 @@ interface Connection {
 const isClosedByDrain = ({ type, client_properties }: Connection): boolean =>
   type !== 'direct' && client_properties?.['ignore-maintenance'] !== true;
 
-async function asSeenFrom(peer: Member, { member }: NodeContext): Promise<true | string> {
+async function checkDrainFromPeer(peer: Member, { member }: NodeContext): Promise<true | string> {
   const [drained, connections, queues] = await Promise.all([
     drainedNodes(peer),
     peer.node.api.request('GET', path`connections`, { query: { columns: 'node,type,client_properties' } }),
     listQueues(peer.node.api, undefined, ['type', 'node', 'members']),
   ]);
   if (!drained.has(member.name)) return `${peer.name} does not see it drained`;
-  const left = listOf<Connection>(peer.node.api, connections).filter(
+  const left = expectList<Connection>(peer.node.api, connections).filter(
     (connection) => connection.node === member.name && isClosedByDrain(connection),
   );
   if (left.length > 0) return `${left.length} connection${left.length === 1 ? '' : 's'} to close`;

@@ -4,7 +4,7 @@ import { CliError, ConfigError, Locked, NotPermitted, UsageError } from '../../e
  * Whether an error may mean that the cluster is down. A refused login does not: a node answered, and the lock's holder
  * is unknown.
  */
-export const isSilence = (error: unknown): error is CliError =>
+export const mayBeUnreachable = (error: unknown): error is CliError =>
   error instanceof CliError &&
   !(
     error instanceof NotPermitted ||
@@ -13,10 +13,10 @@ export const isSilence = (error: unknown): error is CliError =>
     error instanceof Locked
   );
 
-/** Returns a `catch` handler that yields `answer` if the cluster is unreachable and rethrows other errors. */
-export const inSilence =
-  <T>(answer: T) =>
+/** Returns a `catch` handler that yields `fallback` if the cluster is unreachable and rethrows other errors. */
+export const ifUnreachable =
+  <T>(fallback: T) =>
   (error: unknown): T => {
-    if (!isSilence(error)) throw error;
-    return answer;
+    if (!mayBeUnreachable(error)) throw error;
+    return fallback;
   };

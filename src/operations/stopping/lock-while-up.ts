@@ -1,30 +1,30 @@
 import { Locked } from '../../errors.js';
 import type { LockRecord } from '../lock-record.js';
 import type { ClusterLock, RunLock } from '../run-lock.js';
-import { isSilence } from './is-silence.js';
+import { mayBeUnreachable } from './is-silence.js';
 
 /**
  * The lock of a run whose cluster may be stopped. It is held only while the cluster can store it, and released before
  * the stop, or it would reappear at the next start. The actions without the lock, stopping and starting a service, are
  * safe to repeat.
  */
-export function lockWhileUp(lock: RunLock, isOfNobody: (held: LockRecord) => Promise<boolean>): ClusterLock {
+export function lockWhileUp(lock: RunLock, isStale: (held: LockRecord) => Promise<boolean>): ClusterLock {
   let held = false;
   return {
     read: () => lock.read(),
     // Continue without the lock if no node answers, or if the existing lock came with restored data and will be removed
     // at the end.
     take: async (plan, from) => {
-      held = await unlessSilent(lock.take(plan, from)).catch(async (error: unknown) => {
-        const other = error instanceof Locked ? await lock.read() : undefined;
-        if (other !== undefined && (await isOfNobody(other))) return false;
+      held = await tryIfReachable(lock.take(plan, from)).catch(async (error: unknown) => {
+        const existing = error instanceof Locked ? await lock.read() : undefined;
+        if (existing !== undefined && (await isStale(existing))) return false;
         throw error;
       });
     },
     announce: async (node, state) => (held ? lock.announce(node, state) : undefined),
     noteUp: (node) => lock.noteUp(node),
     check: async () => {
-      if (held) await unlessSilent(lock.check());
+      if (held) await tryIfReachable(lock.check());
     },
     pause: async () => {
       if (held) await lock.pause();
@@ -39,12 +39,12 @@ export function lockWhileUp(lock: RunLock, isOfNobody: (held: LockRecord) => Pro
 }
 
 /** Returns whether the request succeeded. A cluster that is unreachable or can no longer write cannot hold a lock. */
-async function unlessSilent(asked: Promise<void>): Promise<boolean> {
+async function tryIfReachable(request: Promise<void>): Promise<boolean> {
   try {
-    await asked;
+    await request;
     return true;
   } catch (error) {
-    if (!isSilence(error)) throw error;
+    if (!mayBeUnreachable(error)) throw error;
     return false;
   }
 }

@@ -2,7 +2,7 @@ import type { StopRecord } from './stop-record.js';
 import type { StoppedMachine } from './stopped-machine.js';
 
 /** A node and the facts from its machine. `machine` is undefined if it is unreachable. */
-export interface Stopped {
+export interface StoppedNode {
   readonly name: string;
   readonly runs: boolean;
   /** The Erlang runtime is up but RabbitMQ is stopped, possibly waiting for the other nodes (pause_minority). */
@@ -28,44 +28,44 @@ export interface StartOrder {
  * newer tables. Each node's data lists the nodes that ran when it stopped; failing that, the stop-cluster record gives
  * the order. With Khepri each node waits for a majority. Mnesia nodes also wait for each other if all stopped at once.
  */
-export function startOrder(nodes: readonly Stopped[]): StartOrder {
-  const record = latest(nodes);
-  const recorded = ({ name }: Stopped) => record?.order.indexOf(name) ?? -1;
+export function startOrder(nodes: readonly StoppedNode[]): StartOrder {
+  const record = latestStopRecord(nodes);
+  const stopIndex = ({ name }: StoppedNode) => record?.order.indexOf(name) ?? -1;
   const running = nodes.filter(({ runs }) => runs).map(({ name }) => name);
-  const down = nodes.filter(({ runs }) => !runs).toSorted((one, other) => recorded(other) - recorded(one));
+  const down = nodes.filter(({ runs }) => !runs).toSorted((one, other) => stopIndex(other) - stopIndex(one));
   const khepri = nodes.some(({ machine }) => machine?.khepri === true);
-  const told = !khepri && down.some((of) => outlivedBy(of) !== undefined);
-  const rank = (of: Stopped) => outlivedBy(of) ?? Number.POSITIVE_INFINITY;
-  const ordered = told ? down.toSorted((one, other) => compare(rank(one), rank(other))) : down;
+  const hasShutdownData = !khepri && down.some((node) => outlivedBy(node) !== undefined);
+  const rank = (node: StoppedNode) => outlivedBy(node) ?? Number.POSITIVE_INFINITY;
+  const ordered = hasShutdownData ? down.toSorted((one, other) => compareRanks(rank(one), rank(other))) : down;
   const names = ordered.map(({ name }) => name);
-  const last = told
-    ? ordered.filter((of) => outlivedBy(of) === 0).map(({ name }) => name)
+  const last = hasShutdownData
+    ? ordered.filter((node) => outlivedBy(node) === 0).map(({ name }) => name)
     : record
       ? names.slice(0, 1)
       : [];
-  const waits = running.length === 0 && last.length === 0;
-  const isPaused = (name: string) => nodes.some((of) => of.name === name && of.paused === true);
+  const waitForEachOther = running.length === 0 && last.length === 0;
+  const isPaused = (name: string) => nodes.some((node) => node.name === name && node.paused === true);
   const paused = names.filter(isPaused);
   return {
     ...{
       order: [...running, ...names.filter((name) => !isPaused(name)), ...paused],
       khepri,
-      together: down.length > 1 && (khepri || waits),
+      together: down.length > 1 && (khepri || waitForEachOther),
     },
-    ...{ last: khepri ? [] : last, by: told ? 'data' : record ? 'record' : 'nobody', record },
+    ...{ last: khepri ? [] : last, by: hasShutdownData ? 'data' : record ? 'record' : 'nobody', record },
   };
 }
 
 /** Returns how many other nodes still ran when this one stopped, or undefined if unknown. */
-function outlivedBy({ name, machine }: Stopped): number | undefined {
+function outlivedBy({ name, machine }: StoppedNode): number | undefined {
   if (machine === undefined || machine.ranWith.length === 0) return undefined;
   return machine.ranWith.filter((other) => other !== name).length;
 }
 
-function latest(nodes: readonly Stopped[]): StopRecord | undefined {
+function latestStopRecord(nodes: readonly StoppedNode[]): StopRecord | undefined {
   const records = nodes.flatMap(({ machine }) => machine?.record ?? []);
   return records.toSorted((one, other) => (one.begun < other.begun ? 1 : -1))[0];
 }
 
 /** Treats two unknown ranks as equal (Infinity - Infinity is NaN). */
-const compare = (one: number, other: number): number => (one === other ? 0 : one - other);
+const compareRanks = (one: number, other: number): number => (one === other ? 0 : one - other);

@@ -1,15 +1,15 @@
 import { commandToType } from '../../advice.js';
-import { lastWords } from '../../checks/machine-inspection.js';
+import { readLogTail } from '../../checks/machine-inspection.js';
 import { CheckFailed, CliError, TimedOut } from '../../errors.js';
 import { runAsRoot } from '../../ssh/as-root.js';
 import { runJob } from '../job.js';
-import { applicationRuns, ownView } from '../membership/own-view.js';
+import { isApplicationRunning, readLocalView } from '../membership/own-view.js';
 import type { NodeContext } from '../node-context.js';
 import type { Turn } from '../node-turn.js';
 import { reasonInLog } from '../tables/boot-failures.js';
-import { stateTruths } from '../tables/state-truths.js';
-import { waitingHelpsNewcomer } from '../wait-until.js';
-import { inSilence } from './is-silence.js';
+import { nodeConditions } from '../tables/state-truths.js';
+import { isRetryableAfterStart } from '../wait-until.js';
+import { ifUnreachable } from './is-silence.js';
 
 /** A node's progress in start-cluster. It comes from the node tools, because the other nodes may be down. */
 export interface StartFacts {
@@ -23,19 +23,19 @@ export const startTurn: Turn<StartFacts> = {
     {
       state: 'await-boot',
       isDone: () => false,
-      perform: (context) => context.wait(() => hasBooted(context), { every: 1000, helps: waitingHelpsNewcomer }),
+      perform: (context) => context.wait(() => hasBooted(context), { every: 1000, helps: isRetryableAfterStart }),
     },
   ],
   look: async ({ member }) => ({
-    runs: (await member.service.probe()).service === 'active' && (await applicationRuns(member)),
+    runs: (await member.service.probe()).service === 'active' && (await isApplicationRunning(member)),
   }),
   isBegun: ({ runs }) => runs,
   touchesIn: 'start',
-  stopped: async ({ context }) => stateTruths[context.state],
+  stopped: async ({ context }) => nodeConditions[context.state],
 };
 
 const hasBooted = async ({ member }: NodeContext): Promise<true | string> =>
-  (await applicationRuns(member)) || 'RabbitMQ is starting';
+  (await isApplicationRunning(member)) || 'RabbitMQ is starting';
 
 /** Starts the service, which returns when the broker is up. If the nodes start in parallel, the job is already running. */
 async function start(context: NodeContext): Promise<void> {
@@ -44,7 +44,7 @@ async function start(context: NodeContext): Promise<void> {
   if (service === 'active') {
     // Starting an active service would do nothing. RabbitMQ may be about to boot.
     await context
-      .wait(async () => (await applicationRuns(member)) || 'RabbitMQ is not running', { timeout: 60 })
+      .wait(async () => (await isApplicationRunning(member)) || 'RabbitMQ is not running', { timeout: 60 })
       .catch((error: unknown) => {
         if (!(error instanceof TimedOut)) throw error;
         throw new CheckFailed(
@@ -62,54 +62,54 @@ async function start(context: NodeContext): Promise<void> {
   } catch (error) {
     if (!(error instanceof CheckFailed)) throw error;
     if ((await member.service.probe()).service === 'active') return;
-    throw await whyNot(context, error);
+    throw await handleBootFailure(context, error);
   }
 }
 
 /** Stops a broker that fails to boot and returns the error. Otherwise systemd would retry forever and hide the cause. */
-async function whyNot({ member, plan, engine }: NodeContext, error: CheckFailed): Promise<CheckFailed> {
-  const log = await lastWords(member.node);
+async function handleBootFailure({ member, plan, engine }: NodeContext, error: CheckFailed): Promise<CheckFailed> {
+  const log = await readLogTail(member.node);
   await runAsRoot(member.node.host, [...member.service.stopArgv], { deadline: 120_000 });
   const reason = reasonInLog(log);
   const others = engine.plan.nodes.filter(({ name }) => name !== plan.name).map(({ name }) => name);
-  const paused = await pausedAmong(engine.members.filter((other) => other !== member));
+  const paused = await findPausedNodes(engine.members.filter((other) => other !== member));
   return new CheckFailed(`the broker of ${member.name} does not start${reason === undefined ? '' : `: ${reason}`}`, {
     ...{ node: member.name, cause: error },
-    hint: `${log.trim().split('\n').slice(-12).join('\n')}\nThe broker is now stopped. ${paused.map(wayWithoutIt).join('')}${noForce(others)}`,
+    hint: `${log.trim().split('\n').slice(-12).join('\n')}\nThe broker is now stopped. ${paused.map(pausedNodeHint).join('')}${forceBootWarning(others)}`,
   });
 }
 
 /** Returns the members whose runtime is up while RabbitMQ is stopped, waiting for other nodes. */
-async function pausedAmong(members: readonly NodeContext['member'][]): Promise<readonly string[]> {
+async function findPausedNodes(members: readonly NodeContext['member'][]): Promise<readonly string[]> {
   const isPaused = async (member: NodeContext['member']) =>
-    (await member.service.probe()).service === 'active' && !(await applicationRuns(member));
-  const answers = await Promise.all(members.map((member) => isPaused(member).catch(inSilence(false))));
+    (await member.service.probe()).service === 'active' && !(await isApplicationRunning(member));
+  const answers = await Promise.all(members.map((member) => isPaused(member).catch(ifUnreachable(false))));
   return members.filter((_, index) => answers[index]).map(({ name }) => name);
 }
 
-const wayWithoutIt = (name: string): string =>
+const pausedNodeHint = (name: string): string =>
   `${name} may be waiting for it (cluster_partition_handling). To start ${name} without it: ${commandToType('start_app', [], { node: name })}\n`;
 
 /** The warning against force_boot, shown wherever a user might consider it. */
-export const noForce = (others: readonly string[]): string =>
+export const forceBootWarning = (others: readonly string[]): string =>
   `Do not use force_boot: a forced node does not wait for ${others.join(' and ') || 'the other nodes'}, so any newer data there is lost. It is only for nodes whose peers are permanently gone`;
 
 /**
  * Returns true if each started node reports the full member list, all started nodes running and no partition; otherwise
  * the problem.
  */
-export async function allSeeAll(
+export async function checkViewsAgree(
   members: readonly NodeContext['member'][],
   started: readonly string[],
 ): Promise<true | string> {
-  const all = members.map(({ name }) => name).toSorted();
+  const expected = members.map(({ name }) => name).toSorted();
   for (const member of members.filter(({ name }) => started.includes(name))) {
-    const view = await ownView(member).catch((error: unknown) => {
+    const view = await readLocalView(member).catch((error: unknown) => {
       if (error instanceof CliError) return error.message;
       throw error;
     });
     if (typeof view === 'string') return `${member.name} does not report its cluster status: ${view}`;
-    if (view.members.join() !== all.join()) return `${member.name} lists ${view.members.join(', ')} as members`;
+    if (view.members.join() !== expected.join()) return `${member.name} lists ${view.members.join(', ')} as members`;
     const down = started.filter((name) => view.running[name] === undefined);
     if (down.length > 0) return `${member.name} sees ${down.join(', ')} down`;
     if (view.partitioned.length > 0) return `${member.name} sees a partition`;

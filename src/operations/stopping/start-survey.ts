@@ -1,12 +1,12 @@
 import { CliError } from '../../errors.js';
 import type { BrokerProbe } from '../../ssh/broker-service.js';
 import type { Member } from '../member.js';
-import { applicationRuns } from '../membership/own-view.js';
-import type { Stopped } from './start-order.js';
-import { stoppedMachine } from './stopped-machine.js';
+import { isApplicationRunning } from '../membership/own-view.js';
+import type { StoppedNode } from './start-order.js';
+import { readStoppedMachine } from './stopped-machine.js';
 
 /** A node of a cluster to start, surveyed over SSH only. */
-export interface Starting extends Stopped {
+export interface StartingNode extends StoppedNode {
   readonly member: Member;
   readonly probe: BrokerProbe | undefined;
   /** The installed RabbitMQ version; empty if unknown. */
@@ -16,16 +16,16 @@ export interface Starting extends Stopped {
 }
 
 /** Surveys a node without changing it. Returns a CliError in `problem` instead of throwing it. */
-export async function surveyStarting(member: Member): Promise<Starting> {
+export async function surveyStartingNode(member: Member): Promise<StartingNode> {
   const { name } = member;
   try {
     const [probe, machine, installed] = await Promise.all([
       member.service.probe(),
-      stoppedMachine(member),
-      member.packages.installed().catch(unlessOurs),
+      readStoppedMachine(member),
+      member.packages.installed().catch(ignoreCliError),
     ]);
     const isUp = probe.service === 'active';
-    const runs = isUp && (await applicationRuns(member));
+    const runs = isUp && (await isApplicationRunning(member));
     return {
       name,
       member,
@@ -43,6 +43,6 @@ export async function surveyStarting(member: Member): Promise<Starting> {
 }
 
 /** Ignores a CliError: with other kinds of packages the version is not needed. */
-function unlessOurs(error: unknown): undefined {
+function ignoreCliError(error: unknown): undefined {
   if (!(error instanceof CliError)) throw error;
 }

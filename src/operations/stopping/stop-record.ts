@@ -26,7 +26,7 @@ export interface StopRecord {
 export const stopRecordFile = '/var/lib/rabbitmq/rabbitctl-stop.json';
 
 /** Parses a record. Returns undefined if it is missing or invalid. */
-export function readStopRecord(text: string | undefined): StopRecord | undefined {
+export function parseStopRecord(text: string | undefined): StopRecord | undefined {
   try {
     const record = JSON.parse(text ?? '') as Partial<StopRecord> | null;
     return record?.version === 1 && Array.isArray(record.order) ? (record as StopRecord) : undefined;
@@ -36,13 +36,13 @@ export function readStopRecord(text: string | undefined): StopRecord | undefined
 }
 
 /** Writes the record atomically. Throws CheckFailed and the errors of `runAsRabbitmq`. */
-export const putStopRecord = (member: Member, record: StopRecord): Promise<void> =>
-  write(member, putScript, JSON.stringify(record));
+export const writeStopRecord = (member: Member, record: StopRecord): Promise<void> =>
+  runRecordScript(member, writeRecordScript, JSON.stringify(record));
 
-/** Deletes the record once the cluster runs again. Throws like `putStopRecord`. */
-export const forgetStopRecord = (member: Member): Promise<void> => write(member, 'rm -f -- "$1"');
+/** Deletes the record once the cluster runs again. Throws like `writeStopRecord`. */
+export const deleteStopRecord = (member: Member): Promise<void> => runRecordScript(member, 'rm -f -- "$1"');
 
-async function write({ name, node }: Member, script: string, input = ''): Promise<void> {
+async function runRecordScript({ name, node }: Member, script: string, input = ''): Promise<void> {
   const argv = ['sh', '-c', script, 'rabbitctl', stopRecordFile];
   const { code, stderr } = await runAsRabbitmq(node.host, argv, { deadline: 60_000, input });
   if (code === 0) return;
@@ -53,7 +53,7 @@ async function write({ name, node }: Member, script: string, input = ''): Promis
 }
 
 // Two nodes on one machine write the same record concurrently.
-const putScript = `
+const writeRecordScript = `
 umask 077; new=$1.$$
 cat > "$new" && sync "$new" && mv -f "$new" "$1"
 `;

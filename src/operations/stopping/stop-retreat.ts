@@ -2,42 +2,42 @@ import { CliError } from '../../errors.js';
 import type { Engine } from '../engine.js';
 import { jobName, runJob } from '../job.js';
 import { memberNamed } from '../member.js';
-import { applicationRuns } from '../membership/own-view.js';
+import { isApplicationRunning } from '../membership/own-view.js';
 import { nodeContext } from '../node-context.js';
 import { Paused } from '../paused.js';
 import type { NodePlan } from '../plan.js';
-import type { NodeEnd, Retreat, StatusOf } from '../procedure.js';
+import type { NodeAfterAbort, NodeStatusInput, Rollback } from '../procedure.js';
 import type { NodeStatus } from '../progress/status-text.js';
-import { beginAll } from './begin-all.js';
+import { launchStartJobs } from './begin-all.js';
 import { isDown } from './is-down.js';
-import { forgetStopRecord } from './stop-record.js';
-import { stoppedMachine } from './stopped-machine.js';
+import { deleteStopRecord } from './stop-record.js';
+import { readStoppedMachine } from './stopped-machine.js';
 
 /** Restarts a node that this run stopped or found half stopped. A node that was down before the run stays down. */
-export async function stopRetreat(engine: Engine, node: NodePlan): Promise<Retreat> {
-  const context = contextOf(engine, node);
+export async function stopRollback(engine: Engine, node: NodePlan): Promise<Rollback> {
+  const context = startContext(engine, node);
   const { member } = context;
-  const forget = () => forgetStopRecord(member);
+  const deleteRecord = () => deleteStopRecord(member);
   const [probe, job] = await Promise.all([
     member.service.probe(),
     member.launcher.state(jobName(engine, 'stop', member.name)),
   ]);
   const isStopping = job.state === 'running' || probe.service === 'deactivating';
-  if (wasDown(node) || !(isDown(probe) || isStopping)) return { words: undefined, go: forget };
+  if (wasDown(node) || !(isDown(probe) || isStopping)) return { words: undefined, go: deleteRecord };
   const go = async () => {
     // Let the stop finish first, or the start would be lost.
-    const ended = async () => isDown(await member.service.probe()) || 'it is still stopping';
-    if (isStopping) await context.wait(ended, { every: 1000 });
+    const hasStopped = async () => isDown(await member.service.probe()) || 'it is still stopping';
+    if (isStopping) await context.wait(hasStopped, { every: 1000 });
     engine.emit({ event: 'state', node: node.name, state: 'start' });
     // With Khepri, no node boots until a majority is up.
-    if ((await stoppedMachine(member)).khepri === true) {
-      await beginAll(
+    if ((await readStoppedMachine(member)).khepri === true) {
+      await launchStartJobs(
         engine,
-        engine.plan.nodes.filter((one) => !wasDown(one)),
+        engine.plan.nodes.filter((planned) => !wasDown(planned)),
       );
     }
     await runJob(context, 'start', member.service.startArgv);
-    await forget();
+    await deleteRecord();
   };
   return { words: `${node.name} is ${isStopping ? 'being ' : ''}stopped and will be started`, go };
 }
@@ -46,18 +46,18 @@ export async function stopRetreat(engine: Engine, node: NodePlan): Promise<Retre
 const wasDown = ({ standing, from }: NodePlan): boolean => standing === 'done' && from === '';
 
 /** Aborting start-cluster stops no node. */
-export const startRetreat = async (): Promise<Retreat> => ({ words: undefined, go: async () => {} });
+export const startRollback = async (): Promise<Rollback> => ({ words: undefined, go: async () => {} });
 
 /** A node is done if it is down (stop-cluster) or running (start-cluster). */
-export async function stopEnd(engine: Engine, node: NodePlan): Promise<NodeEnd> {
-  const { member } = contextOf(engine, node);
+export async function stopEnd(engine: Engine, node: NodePlan): Promise<NodeAfterAbort> {
+  const { member } = startContext(engine, node);
   const down = isDown(await member.service.probe());
   const done = engine.plan.options.kind === 'stop-cluster' ? down : !down;
-  return { standing: done ? 'done' : 'to-do', inService: !down && (await applicationRuns(member)) };
+  return { standing: done ? 'done' : 'to-do', inService: !down && (await isApplicationRunning(member)) };
 }
 
 /** Returns a node's status, asking only its machine. */
-export async function stopStatus({ plan, node, member, done }: StatusOf): Promise<NodeStatus> {
+export async function stopStatus({ plan, node, member, done }: NodeStatusInput): Promise<NodeStatus> {
   const { name } = node;
   try {
     const probe = await member.service.probe();
@@ -66,7 +66,7 @@ export async function stopStatus({ plan, node, member, done }: StatusOf): Promis
     if (plan.options.kind === 'stop-cluster') {
       return { name, standing: down ? 'done' : service === 'deactivating' ? 'half-way' : 'to-do', service };
     }
-    const runs = service === 'active' && (await applicationRuns(member));
+    const runs = service === 'active' && (await isApplicationRunning(member));
     return { name, standing: runs ? 'done' : down ? 'to-do' : 'half-way', service };
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
@@ -74,7 +74,7 @@ export async function stopStatus({ plan, node, member, done }: StatusOf): Promis
   }
 }
 
-export function contextOf(engine: Engine, node: NodePlan) {
+export function startContext(engine: Engine, node: NodePlan) {
   const member = memberNamed(engine, node.name);
   if (member === undefined) throw new Paused('gate', `unknown node ${node.name}`, { node: node.name });
   return nodeContext(engine, member, node, 'start');

@@ -4,8 +4,8 @@ import { runJob } from '../job.js';
 import { majorityOf } from '../membership/replicas.js';
 import type { NodeContext } from '../node-context.js';
 import type { Turn } from '../node-turn.js';
-import { stateTruths } from '../tables/state-truths.js';
-import { isDown, leftOfBroker } from './is-down.js';
+import { nodeConditions } from '../tables/state-truths.js';
+import { checkBrokerDown, isDown } from './is-down.js';
 
 /** A node's progress in stop-cluster. It comes from its machine, because the other nodes may be down. */
 export interface StopFacts {
@@ -20,27 +20,27 @@ export const stopTurn: Turn<StopFacts> = {
     {
       state: 'prove-down',
       isDone: () => false,
-      perform: (context) => context.wait(() => isGone(context), { every: 1000 }),
+      perform: (context) => context.wait(() => checkNodeDown(context), { every: 1000 }),
     },
   ],
   look: async ({ member }) => ({ down: isDown(await member.service.probe()) }),
   isBegun: ({ down }) => down,
   touchesIn: 'stop',
-  stopped: async ({ context }) => stateTruths[context.state],
+  stopped: async ({ context }) => nodeConditions[context.state],
 };
 
 /** Checks the lock, if still held, and waits until there is no partition: each side would have its own last node to stop. */
 async function gate(context: NodeContext): Promise<void> {
   await context.engine.lock.check();
-  await context.wait(() => noneIsApart(context));
+  await context.wait(() => checkNoPartition(context));
 }
 
-async function noneIsApart({ engine }: NodeContext): Promise<true | string> {
+async function checkNoPartition({ engine }: NodeContext): Promise<true | string> {
   for (const member of engine.members) {
-    const views = await viewFrom(member).catch(unlessOurs);
-    const apart = views?.find(({ partitions }) => partitions.length > 0);
-    if (apart !== undefined)
-      return `${member.name} sees a partition between ${apart.name} and ${apart.partitions.join(', ')}`;
+    const views = await viewFrom(member).catch(ignoreCliError);
+    const partitioned = views?.find(({ partitions }) => partitions.length > 0);
+    if (partitioned !== undefined)
+      return `${member.name} sees a partition between ${partitioned.name} and ${partitioned.partitions.join(', ')}`;
   }
   return true;
 }
@@ -51,18 +51,18 @@ async function noneIsApart({ engine }: NodeContext): Promise<true | string> {
  */
 async function stop(context: NodeContext): Promise<void> {
   const { member, engine } = context;
-  const probes = await Promise.all(engine.members.map((of) => of.service.probe()));
+  const probes = await Promise.all(engine.members.map((peer) => peer.service.probe()));
   const running = probes.filter((probe) => !isDown(probe)).length;
   if (running - 1 < majorityOf(engine.members.length)) await engine.lock.release();
   await runJob(context, 'stop', member.service.stopArgv);
 }
 
 /** Returns true if the machine and all running peers see the node as down, otherwise the reason. */
-async function isGone({ member, engine }: NodeContext): Promise<true | string> {
-  const left = leftOfBroker(await member.service.probe());
-  if (left !== true) return left;
+async function checkNodeDown({ member, engine }: NodeContext): Promise<true | string> {
+  const status = checkBrokerDown(await member.service.probe());
+  if (status !== true) return status;
   for (const peer of engine.members.filter((other) => other !== member)) {
-    const views = await viewFrom(peer).catch(unlessOurs);
+    const views = await viewFrom(peer).catch(ignoreCliError);
     if (views?.some(({ name, running }) => name === member.name && running))
       return `${peer.name} still sees it running`;
   }
@@ -70,6 +70,6 @@ async function isGone({ member, engine }: NodeContext): Promise<true | string> {
 }
 
 /** Ignores a CliError: a stopped node does not answer. */
-function unlessOurs(error: unknown): undefined {
+function ignoreCliError(error: unknown): undefined {
   if (!(error instanceof CliError)) throw error;
 }

@@ -2,8 +2,8 @@ import { CheckFailed } from '../../errors.js';
 import { runAsRabbitmq } from '../../ssh/as-rabbitmq.js';
 import { runAsRoot } from '../../ssh/as-root.js';
 import { findBroker } from '../../ssh/broker-scripts.js';
-import type { AskedMember } from '../member.js';
-import { readStopRecord, type StopRecord, stopRecordFile } from './stop-record.js';
+import type { QueryableMember } from '../member.js';
+import { parseStopRecord, type StopRecord, stopRecordFile } from './stop-record.js';
 
 /** Cluster facts read from a node's machine, whether or not the cluster runs. */
 export interface StoppedMachine {
@@ -20,20 +20,20 @@ export interface StoppedMachine {
 }
 
 /** Inspects a node's data over SSH; the broker need not run. Throws the errors of `runAsRoot`. */
-export async function stoppedMachine({ name, node }: AskedMember): Promise<StoppedMachine> {
+export async function readStoppedMachine({ name, node }: QueryableMember): Promise<StoppedMachine> {
   const argv = ['sh', '-c', stoppedScript, 'rabbitctl', name, stopRecordFile];
   const { stdout, stderr, code } = await runAsRoot(node.host, argv, { deadline: 60_000 });
   if (code !== 0)
     throw new CheckFailed(`the data of ${name} could not be checked`, { node: name, hint: stderr.trim() });
-  const line = (word: string) =>
+  const line = (key: string) =>
     stdout
       .split('\n')
-      .find((text) => text.startsWith(`${word} `))
-      ?.slice(word.length + 1);
+      .find((text) => text.startsWith(`${key} `))
+      ?.slice(key.length + 1);
   const flags = line('flags') ?? '';
-  const left = readStopRecord(line('record'));
+  const storedRecord = parseStopRecord(line('record'));
   // The record may belong to another cluster that has a node on this machine and was stopped later.
-  const record = left?.order.includes(name) ? left : undefined;
+  const record = storedRecord?.order.includes(name) ? storedRecord : undefined;
   return {
     members: namesIn(line('members')),
     ranWith: namesIn(line('ran')),
@@ -75,7 +75,7 @@ exit 0
 `;
 
 /** Deletes the restore marker files. Throws CheckFailed and the errors of `runAsRabbitmq`. */
-export async function forgetRestored({ name, node }: AskedMember): Promise<void> {
+export async function deleteRestoreMarkers({ name, node }: QueryableMember): Promise<void> {
   const argv = ['sh', '-c', 'rm -f -- /var/lib/rabbitmq/mnesia/rabbitctl-restored-*', 'rabbitctl'];
   const { stderr, code } = await runAsRabbitmq(node.host, argv, { deadline: 60_000 });
   if (code !== 0) throw new CheckFailed(`the data of ${name} cannot be written`, { node: name, hint: stderr.trim() });

@@ -32,4 +32,5 @@ const bootFailures: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Returns the cause of a boot failure, if the log shows it. */
-export const reasonInLog = (log: string): string | undefined => bootFailures.find(([words]) => words.test(log))?.[1];
+export const reasonInLog = (log: string): string | undefined =>
+  bootFailures.find(([pattern]) => pattern.test(log))?.[1];

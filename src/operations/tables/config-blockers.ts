@@ -18,20 +18,20 @@ export function configFindings(
   to: string,
 ): readonly ConfigFinding[] {
   const settings = settingsOf(files);
-  const begins = ({ since }: { readonly since: string }): boolean =>
+  const isNewInTarget = ({ since }: { readonly since: string }): boolean =>
     compareVersions(from, since) < 0 && compareVersions(to, since) >= 0;
   const set = configRules
-    .filter(begins)
+    .filter(isNewInTarget)
     .flatMap(({ key, when, level, says, source }) =>
       settings
         .filter(({ name, value }) => key.test(name) && (when === undefined || when(value)))
-        .map((setting) => ({ level, message: `${called(setting)} ${says} (${source})`, source })),
+        .map((setting) => ({ level, message: `${settingLabel(setting)} ${says} (${source})`, source })),
     );
   const unset = configDefaults
-    .filter(begins)
+    .filter(isNewInTarget)
     .filter(({ key }) => !settings.some(({ name }) => key.test(name)))
     .map(({ says, source }) => ({ level: 'warning' as const, message: `${says} (${source})`, source }));
   return [...set, ...unset];
 }
 
-const called = ({ name, file }: Setting): string => (file === 'rabbitmq.conf' ? name : `${name} in ${file}`);
+const settingLabel = ({ name, file }: Setting): string => (file === 'rabbitmq.conf' ? name : `${name} in ${file}`);

@@ -8,26 +8,26 @@ export const pluginsOf = (enabledPlugins: string): readonly string[] =>
 
 /** Finds enabled plugins that the target treats differently or that must be installed for it manually. */
 export function pluginFindings(plugins: readonly string[], from: string, to: string): readonly ConfigFinding[] {
-  const passes = (since: string): boolean => compareVersions(from, since) < 0 && compareVersions(to, since) >= 0;
-  const begun = changes.filter(({ plugin, since }) => plugins.includes(plugin) && passes(since));
-  const changed = begun.map(({ plugin, level, says, source }) => found(level, plugin, says, source));
+  const crosses = (since: string): boolean => compareVersions(from, since) < 0 && compareVersions(to, since) >= 0;
+  const applicable = changes.filter(({ plugin, since }) => plugins.includes(plugin) && crosses(since));
+  const changed = applicable.map(({ plugin, level, says, source }) => pluginFinding(level, plugin, says, source));
   if (seriesOf(from) === seriesOf(to)) return changed;
-  const foreign = plugins
-    .filter((plugin) => !shipped.has(plugin) && !begun.some((change) => change.plugin === plugin))
+  const thirdParty = plugins
+    .filter((plugin) => !shipped.has(plugin) && !applicable.some((change) => change.plugin === plugin))
     .map((plugin) => {
       const says = `does not ship with RabbitMQ: without a build for ${seriesOf(to)} the broker does not boot`;
-      if (!passes('4.3.0')) return found('warning', plugin, says, 'docs/upgrade, docs/plugins');
+      if (!crosses('4.3.0')) return pluginFinding('warning', plugin, says, 'docs/upgrade, docs/plugins');
       const source = 'docs/upgrade, docs/plugins, release notes 4.3.0';
-      return found('warning', plugin, `${says}, and a plugin that uses Mnesia does not work`, source);
+      return pluginFinding('warning', plugin, `${says}, and a plugin that uses Mnesia does not work`, source);
     });
-  return [...changed, ...foreign];
+  return [...changed, ...thirdParty];
 }
 
-const found = (level: ConfigFinding['level'], plugin: string, says: string, source: string): ConfigFinding => ({
+const pluginFinding = (level: ConfigFinding['level'], plugin: string, says: string, source: string): ConfigFinding => ({
   ...{ level, message: `plugin ${plugin} ${says} (${source})`, source },
 });
 
-interface Change {
+interface PluginChange {
   readonly plugin: string;
   readonly since: string;
   readonly level: ConfigFinding['level'];
@@ -35,7 +35,7 @@ interface Change {
   readonly source: string;
 }
 
-const changes: readonly Change[] = [
+const changes: readonly PluginChange[] = [
   {
     ...{ plugin: 'rabbitmq_amqp1_0', since: '4.0.0', level: 'warning', source: 'release notes 4.0.1, 4.3.0' },
     says: 'has no effect any more: AMQP 1.0 is part of the broker. Once rabbitmq_4.0.0 is enabled, restart every node before 4.3',

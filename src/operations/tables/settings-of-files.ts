@@ -28,15 +28,15 @@ export function settingsOfConf(text: string): readonly Setting[] {
 export function settingsOfTerms(text: string): readonly Setting[] {
   const tokens = tokensOf(text);
   const found: Setting[] = [];
-  const around: (string | undefined)[] = [];
+  const enclosingKeys: (string | undefined)[] = [];
   for (const [index, token] of tokens.entries()) {
-    if (closes.has(token)) around.pop();
+    if (closes.has(token)) enclosingKeys.pop();
     if (!opens.has(token)) continue;
     const first = tokens[index + 1] ?? '';
     const isPair = token === '{' && isPlain(first) && tokens[index + 2] === ',';
-    around.push(isPair ? unquoted(first) : undefined);
+    enclosingKeys.push(isPair ? unquoted(first) : undefined);
     if (!isPair) continue;
-    const name = around.filter((part) => part !== undefined).join('.');
+    const name = enclosingKeys.filter((part) => part !== undefined).join('.');
     found.push({ name, value: termAt(tokens, index + 3), file: 'advanced.config' });
   }
   return found;

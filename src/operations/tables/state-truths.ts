@@ -1,7 +1,7 @@
 import type { NodeState } from '../state-name.js';
 
 /** The condition of a node whose turn stopped in each state. Helps the operator decide the next step. */
-export const stateTruths: Readonly<Record<NodeState, string>> = {
+export const nodeConditions: Readonly<Record<NodeState, string>> = {
   gate: 'the node was not changed',
   'hook-before': 'the node was not changed, except by the hook',
   'await-quorum': 'the node was not changed',

@@ -43,10 +43,10 @@ const newestPatch: Readonly<Record<string, string>> = {
  * Minimum patch for a rolling upgrade to the next series. Sources: release notes 3.8.0 (from 3.7.18), 3.12.0 (from
  * 3.11.18).
  */
-const leastPatch: Readonly<Record<string, string>> = { '3.7': '3.7.18', '3.11': '3.11.18' };
+const minimumPatch: Readonly<Record<string, string>> = { '3.7': '3.7.18', '3.11': '3.11.18' };
 
 /** Whether RabbitMQ supports a rolling upgrade from one version to another. */
-export function judgePath(from: string, to: string, { khepri }: PathFacts): PathVerdict {
+export function checkUpgradePath(from: string, to: string, { khepri }: PathFacts): PathVerdict {
   const [source, target] = [seriesOf(from), seriesOf(to)];
   if (isBefore(to, from)) return { kind: 'downgrade' };
   if (source === target) return { kind: 'legal' };
@@ -63,8 +63,8 @@ export function judgePath(from: string, to: string, { khepri }: PathFacts): Path
       reason: 'khepri_db is enabled, and moving from 3.13 with Khepri to 4.x requires a new cluster',
     };
   }
-  const least = leastPatch[source];
-  if (least !== undefined && before(from, least)) {
+  const least = minimumPatch[source];
+  if (least !== undefined && isOlderThan(from, least)) {
     return {
       kind: 'illegal',
       chain: [`${least} or a later ${source}`, ...chain.slice(1)],
@@ -78,36 +78,36 @@ export function judgePath(from: string, to: string, { khepri }: PathFacts): Path
 /** Returns the shortest upgrade path between two series, including both; empty if there is none. */
 export function legalChain(from: string, to: string): readonly string[] {
   const target = seriesOf(to);
-  let ways: readonly (readonly string[])[] = [[seriesOf(from)]];
-  while (ways.length > 0) {
-    const found = ways.find((way) => way.at(-1) === target);
+  let paths: readonly (readonly string[])[] = [[seriesOf(from)]];
+  while (paths.length > 0) {
+    const found = paths.find((path) => path.at(-1) === target);
     if (found !== undefined) return found;
-    ways = ways.flatMap((way) => (hops[way.at(-1) ?? ''] ?? []).map((next) => [...way, next]));
+    paths = paths.flatMap((path) => (hops[path.at(-1) ?? ''] ?? []).map((next) => [...path, next]));
   }
   return [];
 }
 
-interface Advice {
+interface UpgradeCaveat {
   readonly from: string;
   readonly to: string;
   readonly applies: (from: string, to: string) => boolean;
   readonly message: string;
 }
 
-const before = (version: string, limit: string): boolean => compareVersions(version, limit) < 0;
+const isOlderThan = (version: string, limit: string): boolean => compareVersions(version, limit) < 0;
 
 /** Supported upgrades with a known caveat. Sources: release notes 3.13.4, 4.0.1, 4.1.8, 4.2.3, 4.3.5; server#11380, #15271. */
-const advices: readonly Advice[] = [
+const caveats: readonly UpgradeCaveat[] = [
   {
-    ...{ from: '3.12', to: '3.13', applies: (from, to) => !before(from, '3.12.14') && before(to, '3.13.4') },
+    ...{ from: '3.12', to: '3.13', applies: (from, to) => !isOlderThan(from, '3.12.14') && isOlderThan(to, '3.13.4') },
     message: 'from 3.12.14, upgrade to 3.13.4 or later (server#11380)',
   },
   {
-    ...{ from: '4.1', to: '4.2', applies: (from, to) => before(from, '4.1.8') && before(to, '4.2.3') },
+    ...{ from: '4.1', to: '4.2', applies: (from, to) => isOlderThan(from, '4.1.8') && isOlderThan(to, '4.2.3') },
     message: 'federation between 4.1 and 4.2 needs 4.1.8 or 4.2.3 (server#15271)',
   },
   {
-    ...{ from: '4.2', to: '4.3', applies: (_, to) => before(to, '4.3.5') },
+    ...{ from: '4.2', to: '4.3', applies: (_, to) => isOlderThan(to, '4.3.5') },
     message: 'use 4.3.5 or later: it fixes queries of quorum queues between 4.2 and 4.3',
   },
   {
@@ -120,17 +120,17 @@ const advices: readonly Advice[] = [
 /** Returns the caveats of a supported upgrade. */
 export function pathWarnings(from: string, to: string): readonly string[] {
   const starts = (version: string, series: string) => seriesOf(version) === series || version.startsWith(`${series}.`);
-  const edges = advices
-    .filter((advice) => starts(from, advice.from) && starts(to, advice.to) && advice.applies(from, to))
+  const messages = caveats
+    .filter((caveat) => starts(from, caveat.from) && starts(to, caveat.to) && caveat.applies(from, to))
     .map(({ message }) => message);
-  return seriesOf(from) === seriesOf(to) ? edges : [...edges, ...newestFirst(from, to)];
+  return seriesOf(from) === seriesOf(to) ? messages : [...messages, ...olderPatchWarnings(from, to)];
 }
 
 /** Source: docs/upgrade.md, release notes 4.3.0: the newest patch of the old series first, then that of the new one. */
-function newestFirst(from: string, to: string): readonly string[] {
+function olderPatchWarnings(from: string, to: string): readonly string[] {
   const older = [from, to].flatMap((version) => {
     const newest = newestPatch[seriesOf(version)];
-    return newest !== undefined && before(version, newest) ? [`${version} (${newest} is available)`] : [];
+    return newest !== undefined && isOlderThan(version, newest) ? [`${version} (${newest} is available)`] : [];
   });
   return older.length === 0
     ? []
@@ -141,14 +141,14 @@ function newestFirst(from: string, to: string): readonly string[] {
 function isBefore(one: string, other: string): boolean {
   const difference = compareVersions(one, other);
   if (difference !== 0) return difference < 0;
-  return compareVersions(candidateOf(one), candidateOf(other)) < 0;
+  return compareVersions(prereleaseKey(one), prereleaseKey(other)) < 0;
 }
 
 /**
  * Returns a sort key for the pre-release stage: 1.x for an alpha, 2.x for a beta, 3.1 for `4.3.0-rc.1`. A release sorts
  * last.
  */
-function candidateOf(version: string): string {
+function prereleaseKey(version: string): string {
   const [, stage = '', number = '0'] = /[-~](alpha|beta|rc)\.?(\d*)/.exec(version) ?? [];
   return `${{ alpha: 1, beta: 2, rc: 3 }[stage] ?? 4}.${number || '0'}`;
 }

@@ -1,10 +1,10 @@
-import { nothingStarts } from './nothing-starts.js';
+import { preventStart } from './nothing-starts.js';
 
 /**
  * Retries a command for five minutes while another process holds a lock: apt waits only for dpkg's lock, apt-mark and
  * dpkg for none. stderr goes through a file, because a started service would keep a pipe open.
  */
-const patiently = `
+const retryFunction = `
 retry_locked() {
   end=$(($(date +%s) + 300)); errors=$(mktemp) || return
   while :; do
@@ -31,7 +31,7 @@ exec apt-get --simulate --no-install-recommends --allow-change-held-packages ins
 `;
 
 /** Prints the path of PACKAGE=VERSION in apt's archives, if it is there. */
-const archived = `
+const archivedFunction = `
 archived() {
   eval "$(apt-config shell archives Dir::Cache::archives/d)"
   for file in "\${archives%/}/\${1%%=*}_$(echo "\${1#*=}" | sed 's/:/%3a/g')"_*.deb; do [ ! -e "$file" ] || echo "$file"; done
@@ -44,7 +44,7 @@ archived() {
  * looks for. Also fetches the installed versions for a rollback, if a repository still has them. A package already
  * staged with its dependencies is accepted even if refreshed lists no longer have it.
  */
-export const stageScript = `${archived}
+export const stageScript = `${archivedFunction}
 staged() {
   [ -z "$(apt-cache show "$1" 2>/dev/null)" ] && file=$(archived "$1") && [ -n "$file" ] || return
   apt-get --yes --quiet --download-only --no-download --no-install-recommends --allow-change-held-packages \\
@@ -74,7 +74,7 @@ exit 0
  * First completes an interrupted earlier attempt. Keeps changed configuration files, and restores the hold and auto
  * marks that `apt-get install` removes.
  */
-const install = `${patiently}${nothingStarts}${archived}
+const installFunction = `${retryFunction}${preventStart}${archivedFunction}
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
 install() {
   held=$(apt-mark showhold) && automatic=$(apt-mark showauto $names) || return
@@ -91,7 +91,7 @@ install() {
  * $1 is the unit, $2 PACKAGE=VERSION. Installs the staged packages without downloading, even if refreshed lists no
  * longer have them.
  */
-export const installScript = `${install}
+export const installScript = `${installFunction}
 nothing_starts "$1" || exit
 names=\${2%%=*} file=
 [ -n "$(apt-cache show "$2" 2>/dev/null)" ] || file=$(archived "$2")
@@ -99,7 +99,7 @@ install --no-download "\${file:-$2}"
 `;
 
 /** $1 is the unit, the rest PACKAGE=VERSION. A file in the archives works even if no repository has that version any more. */
-export const restoreScript = `${install}
+export const restoreScript = `${installFunction}
 nothing_starts "$1" || exit
 shift
 names=
@@ -115,6 +115,6 @@ install --allow-downgrades "$@"
 `;
 
 /** $1 is `hold` or `unhold`, $2 the package. */
-export const holdScript = `${patiently}
+export const holdScript = `${retryFunction}
 retry_locked apt-mark "$1" "$2"
 `;

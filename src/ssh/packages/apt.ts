@@ -10,7 +10,7 @@ import {
   simulateScript,
   stageScript,
 } from './apt-scripts.js';
-import { aptWords, changesIn, installedIn, notReached, versionsIn } from './apt-text.js';
+import { aptErrorText, isFetchFailure, parseChanges, parseInstalled, parseVersions } from './apt-text.js';
 import type { Package, PackageManager } from './package-manager.js';
 import { findVersion } from './package-version.js';
 
@@ -23,56 +23,61 @@ export function aptPackages(host: Host): PackageManager {
   return {
     name: 'apt',
     installed: async () => {
-      const { stdout } = await host.run(['sh', '-c', installedScript, 'rabbitctl', broker], limit);
-      return installedIn(stdout, broker, host.name);
+      const { stdout } = await host.run(['sh', '-c', installedScript, 'rabbitctl', serverPackage], queryOptions);
+      return parseInstalled(stdout, serverPackage, host.name);
     },
     candidate: async (target) => {
-      const output = await host.run(['env', 'LC_ALL=C.UTF-8', 'apt-cache', 'policy', broker], limit);
-      if (output.code !== 0) throw failed(host, `cannot list the versions of ${broker}`, output);
-      const versions = versionsIn(output.stdout);
+      const output = await host.run(['env', 'LC_ALL=C.UTF-8', 'apt-cache', 'policy', serverPackage], queryOptions);
+      if (output.code !== 0) throw aptError(host, `cannot list the versions of ${serverPackage}`, output);
+      const versions = parseVersions(output.stdout);
       const found = findVersion(versions, target);
       if (found !== undefined) return found;
-      throw new DataError(`${broker} ${target} is not available on ${host.name}`, {
+      throw new DataError(`${serverPackage} ${target} is not available on ${host.name}`, {
         hint: `Its package lists have ${versions.join(', ') || 'none'}. To refresh them, run apt-get update on ${host.name}.`,
       });
     },
     changes: async (version) => {
-      const output = await host.run(['sh', '-c', simulateScript, 'rabbitctl', `${broker}=${version}`], limit);
-      if (output.code !== 0) throw failed(host, `cannot install ${broker} ${version}`, output);
+      const output = await host.run(
+        ['sh', '-c', simulateScript, 'rabbitctl', `${serverPackage}=${version}`],
+        queryOptions,
+      );
+      if (output.code !== 0) throw aptError(host, `cannot install ${serverPackage} ${version}`, output);
       if (/^The following packages will be DOWNGRADED:$/m.test(output.stdout)) {
-        throw new DataError(`${broker} ${version} is older than the version on ${host.name}`, {
+        throw new DataError(`${serverPackage} ${version} is older than the version on ${host.name}`, {
           hint: 'A rolling upgrade cannot downgrade. To abort an unfinished one, use its abort subcommand.',
         });
       }
-      return changesIn(output.stdout);
+      return parseChanges(output.stdout);
     },
     stage: async (version, deadline = 1_800_000) => {
-      const argv = ['sh', '-c', stageScript, 'rabbitctl', `${broker}=${version}`];
+      const argv = ['sh', '-c', stageScript, 'rabbitctl', `${serverPackage}=${version}`];
       const output = await runAsRoot(host, argv, { deadline });
       if (output.code === 0) return;
-      if (!notReached(output)) throw failed(host, `cannot download ${broker} ${version}`, output);
-      throw new Unavailable(`${host.name} cannot download ${broker} ${version} from its repository`, {
-        hint: aptWords(output),
+      if (!isFetchFailure(output)) throw aptError(host, `cannot download ${serverPackage} ${version}`, output);
+      throw new Unavailable(`${host.name} cannot download ${serverPackage} ${version} from its repository`, {
+        hint: aptErrorText(output),
       });
     },
-    installArgv: (version) => ['sh', '-c', installScript, 'rabbitctl', brokerUnit, `${broker}=${version}`],
-    restoreArgv: (packages) => ['sh', '-c', restoreScript, 'rabbitctl', brokerUnit, ...packages.map(exact)],
+    installArgv: (version) => ['sh', '-c', installScript, 'rabbitctl', brokerUnit, `${serverPackage}=${version}`],
+    restoreArgv: (packages) => ['sh', '-c', restoreScript, 'rabbitctl', brokerUnit, ...packages.map(packageSpec)],
     wayBack: (packages) => [
-      ['apt-get', 'install', '--allow-downgrades', '--allow-change-held-packages', ...packages.map(exact)],
+      ['apt-get', 'install', '--allow-downgrades', '--allow-change-held-packages', ...packages.map(packageSpec)],
       ['systemctl', 'unmask', '--runtime', brokerUnit],
       ['systemctl', 'start', brokerUnit],
     ],
     hold: async (held) => {
-      const word = held ? 'hold' : 'unhold';
-      const output = await runAsRoot(host, ['sh', '-c', holdScript, 'rabbitctl', word, broker], { deadline: 400_000 });
-      if (output.code !== 0) throw failed(host, `cannot ${word} ${broker}`, output);
+      const action = held ? 'hold' : 'unhold';
+      const output = await runAsRoot(host, ['sh', '-c', holdScript, 'rabbitctl', action, serverPackage], {
+        deadline: 400_000,
+      });
+      if (output.code !== 0) throw aptError(host, `cannot ${action} ${serverPackage}`, output);
     },
   };
 }
 
-const broker = 'rabbitmq-server';
-const limit = { deadline: 120_000 };
-const exact = ({ name, version }: Package): string => `${name}=${version}`;
+const serverPackage = 'rabbitmq-server';
+const queryOptions = { deadline: 120_000 };
+const packageSpec = ({ name, version }: Package): string => `${name}=${version}`;
 
-const failed = ({ name }: Host, what: string, output: Output): CheckFailed =>
-  new CheckFailed(`apt on ${name} ${what}`, { hint: aptWords(output) });
+const aptError = ({ name }: Host, problem: string, output: Output): CheckFailed =>
+  new CheckFailed(`apt on ${name} ${problem}`, { hint: aptErrorText(output) });

@@ -1,6 +1,6 @@
 import type { BrokerProbe, BrokerService } from '../broker-service.js';
 import type { Host } from '../host.js';
-import { type CommandPlace, filled } from './command-templates.js';
+import { fillTemplate, type TemplateTarget } from './command-templates.js';
 
 /** A running broker as the HTTP API reports it. */
 export interface RunningBroker {
@@ -17,30 +17,30 @@ export interface RunningBroker {
  * differ by pid and approximate start time.
  */
 export function commandBroker(
-  { node, templates, machine }: CommandPlace,
+  { node, templates, machine }: TemplateTarget,
   lookUp: () => Promise<RunningBroker | undefined>,
 ): BrokerService {
   return {
     probe: async (): Promise<BrokerProbe> => {
-      const [running, left] = await Promise.all([lookUp(), leftOn(machine, node)]);
+      const [running, leftovers] = await Promise.all([lookUp(), findLeftovers(machine, node)]);
       return {
         service: running === undefined ? 'inactive' : 'active',
         instance: running && `${node} ${running.version} ${running.pid} ~${running.startedAt}`,
         startedAt: running?.startedAt,
         ...(running !== undefined && { version: running.version }),
-        ...left,
+        ...leftovers,
       };
     },
-    stopArgv: filled(templates.stop, node),
-    startArgv: filled(templates.start, node),
+    stopArgv: fillTemplate(templates.stop, node),
+    startArgv: fillTemplate(templates.start, node),
   };
 }
 
-type Left = Pick<BrokerProbe, 'processes' | 'registered'>;
+type LeftoverProcesses = Pick<BrokerProbe, 'processes' | 'registered'>;
 
-async function leftOn(machine: Host | undefined, node: string): Promise<Left> {
+async function findLeftovers(machine: Host | undefined, node: string): Promise<LeftoverProcesses> {
   if (machine === undefined) return { processes: 0, registered: false };
-  const { stdout } = await machine.run(['sh', '-c', leftScript], { deadline: 60_000 });
+  const { stdout } = await machine.run(['sh', '-c', leftoversScript], { deadline: 60_000 });
   const [count = '', ...names] = stdout.trim().split('\n');
   const registered = names.includes(node.split('@')[0] ?? '');
   // A process does not show its node, so subtract the other nodes registered with epmd.
@@ -49,7 +49,7 @@ async function leftOn(machine: Host | undefined, node: string): Promise<Left> {
 }
 
 /** Prints the number of running brokers and the registered names, if pgrep and epmd are available. */
-const leftScript = `
+const leftoversScript = `
 PATH=$PATH:/usr/lib/erlang/bin:/usr/local/lib/erlang/bin:/usr/lib64/erlang/bin
 pgrep -c -f -- 'beam.* -s (rabbit|rabbit_prelaunch) (boot|start)' || [ $? = 1 ] || echo 0
 epmd -names 2>/dev/null | sed -n 's/^name \\([^ ]*\\) at port .*/\\1/p'

@@ -15,14 +15,14 @@ export interface CommandTemplates {
 }
 
 /** Substitutes the placeholders in each argument of a template. */
-export function filled(argv: readonly string[], node: string, version = ''): string[] {
+export function fillTemplate(argv: readonly string[], node: string, version = ''): string[] {
   const host = node.replace(/^[^@]*@/, '');
   return argv.map((word) =>
     word.replaceAll('{node}', node).replaceAll('{host}', host).replaceAll('{version}', version),
   );
 }
 
-export interface CommandPlace {
+export interface TemplateTarget {
   /** Where the templates run. */
   readonly runner: Host;
   /** The broker's machine; undefined if the templates run locally and the node is remote. */

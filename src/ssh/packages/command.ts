@@ -1,6 +1,6 @@
 import { CheckFailed } from '../../errors.js';
 import type { Output } from '../host.js';
-import { type CommandPlace, filled } from './command-templates.js';
+import { fillTemplate, type TemplateTarget } from './command-templates.js';
 import type { PackageManager } from './package-manager.js';
 import { rabbitVersion } from './package-version.js';
 
@@ -9,42 +9,46 @@ import { rabbitVersion } from './package-version.js';
  * done when both the version command and the broker report the target. Any target is accepted; an unavailable version
  * fails in `stage` or `install`.
  */
-export function commandPackages({ runner, node, templates }: CommandPlace): PackageManager {
-  const run = async (what: keyof typeof templates, argv: readonly string[], deadline: number): Promise<Output> => {
+export function commandPackages({ runner, node, templates }: TemplateTarget): PackageManager {
+  const run = async (
+    templateName: keyof typeof templates,
+    argv: readonly string[],
+    deadline: number,
+  ): Promise<Output> => {
     const output = await runner.run(argv, { deadline });
     if (output.code === 0) return output;
-    throw new CheckFailed(`the ${what} command of ${node} failed with code ${output.code}`, {
+    throw new CheckFailed(`the ${templateName} command of ${node} failed with code ${output.code}`, {
       node,
       hint: (output.stderr || output.stdout).trim(),
     });
   };
   const version = async (): Promise<string> => {
-    const said = (await run('version', filled(templates.version, node), 120_000)).stdout.trim();
-    if (/^\S+$/.test(said)) return said;
+    const printed = (await run('version', fillTemplate(templates.version, node), 120_000)).stdout.trim();
+    if (/^\S+$/.test(printed)) return printed;
     throw new CheckFailed(`the version command of ${node} does not print a version`, {
       node,
-      hint: said === '' ? 'It prints nothing.' : `It prints:\n${said}\nIt must print only the version.`,
+      hint: printed === '' ? 'It prints nothing.' : `It prints:\n${printed}\nIt must print only the version.`,
     });
   };
-  const install = (wanted: string) => filled(templates.install ?? [], node, wanted);
+  const install = (wanted: string) => fillTemplate(templates.install ?? [], node, wanted);
   return {
     name: 'command',
     installed: async () => {
-      const now = await version();
-      const packages = [{ name: 'rabbitmq', version: now }];
-      return { version: now, rabbitmq: rabbitVersion(now), installedAt: 0, held: false, packages };
+      const current = await version();
+      const packages = [{ name: 'rabbitmq', version: current }];
+      return { version: current, rabbitmq: rabbitVersion(current), installedAt: 0, held: false, packages };
     },
     candidate: async (target) => target,
     changes: async (wanted) => {
-      const now = await version();
-      return now === wanted ? [] : [{ name: 'rabbitmq', from: now, to: wanted }];
+      const current = await version();
+      return current === wanted ? [] : [{ name: 'rabbitmq', from: current, to: wanted }];
     },
     stage: async (wanted, deadline = 1_800_000) => {
-      if (templates.stage !== undefined) await run('stage', filled(templates.stage, node, wanted), deadline);
+      if (templates.stage !== undefined) await run('stage', fillTemplate(templates.stage, node, wanted), deadline);
     },
     installArgv: install,
     restoreArgv: ([old]) => install(old?.version ?? ''),
-    wayBack: ([old]) => [install(old?.version ?? ''), filled(templates.start, node)],
+    wayBack: ([old]) => [install(old?.version ?? ''), fillTemplate(templates.start, node)],
     hold: async () => {},
   };
 }

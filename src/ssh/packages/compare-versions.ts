@@ -4,13 +4,13 @@
  * digits. `~` sorts before everything, even the end of the string.
  */
 export function comparePackageVersions(one: string, other: string): number {
-  const [left, right] = [parts(one), parts(other)];
+  const [left, right] = [splitVersion(one), splitVersion(other)];
   return (
     left.epoch - right.epoch || compareRuns(left.upstream, right.upstream) || compareRuns(left.revision, right.revision)
   );
 }
 
-function parts(version: string) {
+function splitVersion(version: string) {
   const [, epoch = '0', rest = ''] = /^(?:(\d+):)?(.*)$/.exec(version) ?? [];
   const dash = rest.lastIndexOf('-');
   const upstream = dash < 0 ? rest : rest.slice(0, dash);
@@ -20,8 +20,8 @@ function parts(version: string) {
 function compareRuns(one: string, other: string): number {
   const [left, right] = [one, other].map((text) => text.match(/\D+|\d+/g) ?? []);
   // Always start with a non-digit run, possibly empty.
-  const inTurn = (runs: readonly string[] = []) => (/^\d/.test(runs[0] ?? '') ? ['', ...runs] : runs);
-  const [a, b] = [inTurn(left), inTurn(right)];
+  const startWithText = (runs: readonly string[] = []) => (/^\d/.test(runs[0] ?? '') ? ['', ...runs] : runs);
+  const [a, b] = [startWithText(left), startWithText(right)];
   for (let index = 0; index < Math.max(a.length, b.length); index++) {
     const [x = '', y = ''] = [a[index], b[index]];
     const difference = index % 2 === 1 ? Number(x) - Number(y) : compareText(x, y);
@@ -32,14 +32,14 @@ function compareRuns(one: string, other: string): number {
 
 function compareText(one: string, other: string): number {
   for (let index = 0; index < Math.max(one.length, other.length); index++) {
-    const difference = weight(one[index]) - weight(other[index]);
+    const difference = sortWeight(one[index]) - sortWeight(other[index]);
     if (difference !== 0) return difference;
   }
   return 0;
 }
 
 /** Sort order: `~`, end of string, letters, other characters. */
-function weight(character: string | undefined): number {
+function sortWeight(character: string | undefined): number {
   if (character === '~') return -1;
   if (character === undefined) return 0;
   const code = character.charCodeAt(0);

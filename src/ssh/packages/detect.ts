@@ -2,8 +2,8 @@ import { CheckFailed } from '../../errors.js';
 import type { Host } from '../host.js';
 
 /** Detects the package manager that installed RabbitMQ. Throws CheckFailed if none did, and the errors of Host.run. */
-export async function detectPackages(host: Host): Promise<'apt' | 'dnf'> {
-  const { stdout } = await host.run(['sh', '-c', script], { deadline: 60_000 });
+export async function detectPackageManager(host: Host): Promise<'apt' | 'dnf'> {
+  const { stdout } = await host.run(['sh', '-c', detectScript], { deadline: 60_000 });
   const found = stdout.trim();
   if (found === 'apt' || found === 'dnf') return found;
   throw new CheckFailed(
@@ -15,7 +15,7 @@ export async function detectPackages(host: Host): Promise<'apt' | 'dnf'> {
 }
 
 // A removed package may have left its configuration files.
-const script = `
+const detectScript = `
 case $(dpkg-query -W -f '\${db:Status-Status}' rabbitmq-server 2>/dev/null) in
 '' | not-installed | config-files) ;;
 *) echo apt; exit ;;

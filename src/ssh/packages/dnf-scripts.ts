@@ -1,7 +1,7 @@
-import { nothingStarts } from './nothing-starts.js';
+import { preventStart } from './nothing-starts.js';
 
 /** Prints the version locks. dnf 4's plugin stores one per line, dnf 5 uses TOML; both files are world-readable. */
-const locks = `
+const locksFunction = `
 locks() {
   list=$(sed -n 's/^ *locklist *= *//p' /etc/dnf/plugins/versionlock.conf 2>/dev/null)
   cat "\${list:-/etc/dnf/plugins/versionlock.list}" /etc/dnf/versionlock.toml 2>/dev/null
@@ -9,7 +9,7 @@ locks() {
 `;
 
 /** $1 is the package. Prints rpm's RabbitMQ and Erlang packages with their install times, then the version locks. */
-export const installedScript = `${locks}
+export const installedScript = `${locksFunction}
 rpm -qa --queryformat 'package %{NAME} %{VERSION}-%{RELEASE} %{INSTALLTIME}\\n' "$1" 'erlang*' 'esl-erlang*' || exit
 locks
 exit 0
@@ -26,7 +26,7 @@ exec dnf "$@" repoquery --available --queryformat '%{version}-%{release}\\n' "$p
  * Ignores version locks, which are meant for system-wide upgrades. They are a plugin in dnf 4 and ordinary excludes in
  * dnf 5.
  */
-const unlocked = `${locks}
+const ignoreLocks = `${locksFunction}
 LC_ALL=C.UTF-8; export LC_ALL
 unlocked=--disableplugin=versionlock
 case $(dnf --version 2>/dev/null | head -n 1) in
@@ -38,7 +38,7 @@ esac
  * $1 is PACKAGE-VERSION. Prints the transaction table, then the installed packages. `--assumeno` exits with 1, like a
  * failure.
  */
-export const simulateScript = `${unlocked}
+export const simulateScript = `${ignoreLocks}
 rpm -q "$1" >/dev/null 2>&1 && exit
 dnf --assumeno $unlocked install "$1" && code=0 || code=$?
 rpm -qa --queryformat 'was %{NAME} %{VERSION}-%{RELEASE}\\n'
@@ -46,7 +46,7 @@ exit $code
 `;
 
 /** $1 is PACKAGE-VERSION. Also fetches the installed versions for a rollback, if a repository still has them. */
-export const stageScript = `${unlocked}
+export const stageScript = `${ignoreLocks}
 set -- "$1" --assumeyes $unlocked --setopt=keepcache=1
 package=$1; shift
 if rpm -q "$package" >/dev/null 2>&1; then
@@ -64,7 +64,7 @@ exit 0
  * Runs dnf. Searches the output for failed scriptlets, which dnf 4's exit code ignores. For dnf 5, first deletes the
  * old version's lock, which would block it. A locked package is locked again at the resulting version.
  */
-const install = `${nothingStarts}${unlocked}
+const installFunction = `${preventStart}${ignoreLocks}
 install() {
   locks | grep -q '^rabbitmq-server-\\|"rabbitmq-server"' && locked=1 || locked=
   case $unlocked in --setopt*) unlocked=; dnf --quiet --cacheonly versionlock delete rabbitmq-server >/dev/null ;; esac
@@ -85,7 +85,7 @@ install() {
  * $1 is the unit, $2 PACKAGE-VERSION. Downloads nothing. Reinstalls a version that is already present, as after a
  * failed scriptlet.
  */
-export const installScript = `${install}
+export const installScript = `${installFunction}
 nothing_starts "$1" || exit
 rpm -q "$2" >/dev/null 2>&1 && verb=reinstall || verb=install
 install --cacheonly $verb "$2"
@@ -95,7 +95,7 @@ install --cacheonly $verb "$2"
  * $1 is the unit, the rest PACKAGE-VERSION. Removes conflicting packages. Uses the cache if it is complete, otherwise a
  * repository.
  */
-export const restoreScript = `${install}
+export const restoreScript = `${installFunction}
 nothing_starts "$1" || exit
 shift
 install --cacheonly install --allowerasing "$@" && exit
@@ -104,7 +104,7 @@ install install --allowerasing "$@"
 `;
 
 /** $1 is `hold` or `unhold`, $2 the package. `hold` locks the installed version. */
-export const holdScript = `${locks}
+export const holdScript = `${locksFunction}
 LC_ALL=C.UTF-8; export LC_ALL
 if locks | grep -q "$2"; then
   dnf --quiet --cacheonly versionlock delete "$2" || exit

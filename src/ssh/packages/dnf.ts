@@ -11,7 +11,7 @@ import {
   stageScript,
   versionsScript,
 } from './dnf-scripts.js';
-import { changesIn, dnfWords, installedIn, notReached, versionsIn } from './dnf-text.js';
+import { dnfErrorText, isFetchFailure, parseChanges, parseInstalled, parseVersions } from './dnf-text.js';
 import type { Package, PackageManager } from './package-manager.js';
 import { findVersion } from './package-version.js';
 
@@ -25,64 +25,68 @@ export function dnfPackages(host: Host): PackageManager {
   return {
     name: 'dnf',
     installed: async () => {
-      const output = await host.run(['sh', '-c', installedScript, 'rabbitctl', broker], { deadline: 120_000 });
-      if (output.code !== 0) throw failed(host, 'cannot list installed packages with rpm', output);
-      return installedIn(output.stdout, broker, host.name);
+      const output = await host.run(['sh', '-c', installedScript, 'rabbitctl', serverPackage], { deadline: 120_000 });
+      if (output.code !== 0) throw dnfError(host, 'cannot list installed packages with rpm', output);
+      return parseInstalled(output.stdout, serverPackage, host.name);
     },
     candidate: async (target) => {
-      const ask = (...options: string[]) => asRoot(versionsScript, [broker, ...options]);
-      const cached = versionsIn((await ask('--cacheonly')).stdout);
+      const queryVersions = (...options: string[]) => asRoot(versionsScript, [serverPackage, ...options]);
+      const cached = parseVersions((await queryVersions('--cacheonly')).stdout);
       const inCache = cached.known ? findVersion(cached.versions, target) : undefined;
       if (inCache !== undefined) return inCache;
-      const output = await ask();
-      const { versions } = versionsIn(output.stdout);
+      const output = await queryVersions();
+      const { versions } = parseVersions(output.stdout);
       const found = findVersion(versions, target);
       if (found !== undefined) return found;
-      if (output.code !== 0 || notReached(output)) throw notHad(host, `the versions of ${broker}`, output);
-      throw new DataError(`${broker} ${target} is not available on ${host.name}`, {
+      if (output.code !== 0 || isFetchFailure(output))
+        throw downloadError(host, `the versions of ${serverPackage}`, output);
+      throw new DataError(`${serverPackage} ${target} is not available on ${host.name}`, {
         hint: `Its repositories have ${versions.join(', ') || 'none'}. To check for newer versions, run dnf makecache --refresh on ${host.name}.`,
       });
     },
     changes: async (version) => {
-      const output = await asRoot(simulateScript, [`${broker}-${version}`]);
-      const changes = changesIn(output.stdout);
+      const output = await asRoot(simulateScript, [`${serverPackage}-${version}`]);
+      const changes = parseChanges(output.stdout);
       if (changes !== undefined) return changes;
-      if (notReached(output)) throw notHad(host, `${broker} ${version}`, output);
-      throw failed(host, `cannot install ${broker} ${version}`, output);
+      if (isFetchFailure(output)) throw downloadError(host, `${serverPackage} ${version}`, output);
+      throw dnfError(host, `cannot install ${serverPackage} ${version}`, output);
     },
     stage: async (version, deadline = 1_800_000) => {
-      const output = await asRoot(stageScript, [`${broker}-${version}`], deadline);
-      if (output.code !== 0) throw notHad(host, `${broker} ${version}`, output);
+      const output = await asRoot(stageScript, [`${serverPackage}-${version}`], deadline);
+      if (output.code !== 0) throw downloadError(host, `${serverPackage} ${version}`, output);
     },
-    installArgv: (version) => ['sh', '-c', installScript, 'rabbitctl', brokerUnit, `${broker}-${version}`],
-    restoreArgv: (packages) => ['sh', '-c', restoreScript, 'rabbitctl', brokerUnit, ...packages.map(exact)],
+    installArgv: (version) => ['sh', '-c', installScript, 'rabbitctl', brokerUnit, `${serverPackage}-${version}`],
+    restoreArgv: (packages) => ['sh', '-c', restoreScript, 'rabbitctl', brokerUnit, ...packages.map(packageSpec)],
     wayBack: (packages) => [
-      ['dnf', 'versionlock', 'delete', broker],
-      ['dnf', 'install', '--allowerasing', ...packages.map(exact)],
+      ['dnf', 'versionlock', 'delete', serverPackage],
+      ['dnf', 'install', '--allowerasing', ...packages.map(packageSpec)],
       ['systemctl', 'unmask', '--runtime', brokerUnit],
       ['systemctl', 'start', brokerUnit],
     ],
     hold: async (held) => {
-      const word = held ? 'hold' : 'unhold';
-      const output = await asRoot(holdScript, [word, broker]);
+      const action = held ? 'hold' : 'unhold';
+      const output = await asRoot(holdScript, [action, serverPackage]);
       if (output.code === 0) return;
-      if (!/No such command/.test(output.stderr)) throw failed(host, `cannot ${word} ${broker}`, output);
-      throw new CheckFailed(`dnf on ${host.name} cannot ${word} ${broker}: the versionlock plugin is missing`, {
-        hint: `Install it on ${host.name}: dnf install 'dnf-command(versionlock)'`,
-      });
+      if (!/No such command/.test(output.stderr)) throw dnfError(host, `cannot ${action} ${serverPackage}`, output);
+      throw new CheckFailed(
+        `dnf on ${host.name} cannot ${action} ${serverPackage}: the versionlock plugin is missing`,
+        {
+          hint: `Install it on ${host.name}: dnf install 'dnf-command(versionlock)'`,
+        },
+      );
     },
   };
 }
 
-const broker = 'rabbitmq-server';
-const exact = ({ name, version }: Package): string => `${name}-${version}`;
+const serverPackage = 'rabbitmq-server';
+const packageSpec = ({ name, version }: Package): string => `${name}-${version}`;
 
-const failed = ({ name }: Host, what: string, output: Output): CheckFailed =>
-  new CheckFailed(`dnf on ${name} ${what}`, { hint: dnfWords(output) });
+const dnfError = ({ name }: Host, what: string, output: Output): CheckFailed =>
+  new CheckFailed(`dnf on ${name} ${what}`, { hint: dnfErrorText(output) });
 
-function notHad(host: Host, what: string, output: Output): CheckFailed | Unavailable {
-  if (!notReached(output)) return failed(host, `cannot download ${what}`, output);
+function downloadError(host: Host, what: string, output: Output): CheckFailed | Unavailable {
+  if (!isFetchFailure(output)) return dnfError(host, `cannot download ${what}`, output);
   return new Unavailable(`${host.name} cannot download ${what}: its repository does not answer`, {
-    hint: dnfWords(output),
+    hint: dnfErrorText(output),
   });
 }

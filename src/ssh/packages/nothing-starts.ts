@@ -3,7 +3,7 @@
  * reboot. A custom unit in /etc cannot be masked at run time, so while the script runs it gets an always-false
  * condition, which makes a start a successful no-op. Fails if the unit already runs, as it does after a reboot.
  */
-export const nothingStarts = `
+export const preventStart = `
 nothing_starts() {
   keep_down "$1" || return
   case $(systemctl show -p ActiveState --value "$1") in

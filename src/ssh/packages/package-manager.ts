@@ -11,7 +11,7 @@ export interface PackageChange {
   readonly to: string | undefined;
 }
 
-export interface Installed {
+export interface InstalledPackages {
   /** The package's version: `4.0.5-5`. */
   readonly version: string;
   /** The RabbitMQ version: `4.0.5`. */
@@ -31,7 +31,7 @@ export interface Installed {
 export interface PackageManager {
   readonly name: 'apt' | 'dnf' | 'command';
   /** Changes nothing. */
-  installed(): Promise<Installed>;
+  installed(): Promise<InstalledPackages>;
   /**
    * Resolves `target` to a package version: an exact match, or the newest package of that RabbitMQ version. DataError
    * lists the available versions. Changes nothing, not even the package lists.

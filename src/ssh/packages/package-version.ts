@@ -1,7 +1,7 @@
 /** Extracts the RabbitMQ version from a package version: `1:4.1.0~rc.1-1` gives 4.1.0-rc.1, `4.0.5-6+deb13u2` gives 4.0.5. */
 export function rabbitVersion(version: string): string {
-  const own = /^(?:\d+:)?(\d+\.\d+\.\d+(?:[-~](?:alpha|beta|rc)\.?\d+)?)/.exec(version)?.[1];
-  return own?.replace('~', '-') ?? version;
+  const upstream = /^(?:\d+:)?(\d+\.\d+\.\d+(?:[-~](?:alpha|beta|rc)\.?\d+)?)/.exec(version)?.[1];
+  return upstream?.replace('~', '-') ?? version;
 }
 
 /** Resolves `target` to a package version: an exact match, or the first package of that RabbitMQ version. */

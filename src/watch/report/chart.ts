@@ -1,4 +1,4 @@
-import { escaped, utc } from './markup.js';
+import { escapeHtml, formatUtc } from './markup.js';
 
 export interface ChartLine {
   readonly label: string;
@@ -15,7 +15,7 @@ export interface Chart {
 }
 
 /** The time axis: `start` is the epoch time of the first point, `width` the distance between points, both in ms. */
-export interface Span {
+export interface TimeAxis {
   readonly start: number;
   readonly width: number;
   readonly count: number;
@@ -28,56 +28,56 @@ const plot = { width: size.width - size.left - size.right, height: size.height -
  * Renders a chart as a figure with inline SVG. Lines differ in colour and dash; the legend shows their last and largest
  * values.
  */
-export function chartFigure({ title, lines, unit, top }: Chart, span: Span): string {
+export function chartFigure({ title, lines, unit, top }: Chart, span: TimeAxis): string {
   const largest = lines.reduce((most, { values }) => Math.max(most, peakOf(values)), 0);
-  const end = niceTop(Math.max(largest, top ?? 0));
-  const drawn = lines.map(
+  const scaleTop = niceTop(Math.max(largest, top ?? 0));
+  const paths = lines.map(
     ({ values }, at) =>
-      `<path class="line c${at % 8}${at >= 8 ? ' dashed' : ''}" d="${pathOf(values, end, span.count)}"/>`,
+      `<path class="line c${at % 8}${at >= 8 ? ' dashed' : ''}" d="${pathOf(values, scaleTop, span.count)}"/>`,
   );
   const legend = lines.map(({ label, values }, at) => {
     const last = values.findLast((value) => value !== null);
-    const said = last === undefined || last === null ? 'unknown' : `${unit(last)}, peak ${unit(peakOf(values))}`;
-    return `<li><i class="c${at % 8}${at >= 8 ? ' dashed' : ''}"></i>${escaped(label)} <small>${escaped(said)}</small></li>`;
+    const summary = last === undefined || last === null ? 'unknown' : `${unit(last)}, peak ${unit(peakOf(values))}`;
+    return `<li><i class="c${at % 8}${at >= 8 ? ' dashed' : ''}"></i>${escapeHtml(label)} <small>${escapeHtml(summary)}</small></li>`;
   });
-  return `<figure><figcaption>${escaped(title)}</figcaption>
-<svg viewBox="0 0 ${size.width} ${size.height}" role="img" aria-label="${escaped(title)}">
-${[0, 0.5, 1].map((share) => valueLine(end, share, unit)).join('\n')}
+  return `<figure><figcaption>${escapeHtml(title)}</figcaption>
+<svg viewBox="0 0 ${size.width} ${size.height}" role="img" aria-label="${escapeHtml(title)}">
+${[0, 0.5, 1].map((share) => valueLine(scaleTop, share, unit)).join('\n')}
 ${[0, 0.25, 0.5, 0.75, 1].map((share) => timeMark(span, share)).join('\n')}
-${drawn.join('\n')}
+${paths.join('\n')}
 </svg>
 <ul>${legend.join('')}</ul></figure>`;
 }
 
 /** Builds the SVG path. Unknown values leave a gap, and an isolated point becomes a dot. */
-function pathOf(values: readonly (number | null)[], end: number, count: number): string {
-  let pen = false;
+function pathOf(values: readonly (number | null)[], scaleTop: number, count: number): string {
+  let penDown = false;
   return values
     .map((value, at) => {
       if (value === null) {
-        pen = false;
+        penDown = false;
         return '';
       }
       // A horizontal run needs only its end points.
-      if (pen && value === values[at - 1] && value === values[at + 1]) return '';
-      const place = `${x(count <= 1 ? 0 : at / (count - 1))} ${y(value / end)}`;
-      const alone = !pen && (values[at + 1] ?? null) === null;
-      const step = pen ? `L${place}` : `M${place}${alone ? 'h0.1' : ''}`;
-      pen = true;
+      if (penDown && value === values[at - 1] && value === values[at + 1]) return '';
+      const place = `${x(count <= 1 ? 0 : at / (count - 1))} ${y(value / scaleTop)}`;
+      const alone = !penDown && (values[at + 1] ?? null) === null;
+      const step = penDown ? `L${place}` : `M${place}${alone ? 'h0.1' : ''}`;
+      penDown = true;
       return step;
     })
     .join('');
 }
 
-function valueLine(end: number, share: number, unit: (value: number) => string): string {
+function valueLine(scaleTop: number, share: number, unit: (value: number) => string): string {
   const at = y(share);
   // Omit the middle label if it repeats the top one, as for a count from 0 to 1.
-  const label = share === 0.5 && unit(end / 2) === unit(end) ? '' : unit(end * share);
-  return `<path class="grid" d="M${size.left} ${at}H${size.width - size.right}"/><text x="${size.left - 6}" y="${at + 4}" text-anchor="end">${escaped(label)}</text>`;
+  const label = share === 0.5 && unit(scaleTop / 2) === unit(scaleTop) ? '' : unit(scaleTop * share);
+  return `<path class="grid" d="M${size.left} ${at}H${size.width - size.right}"/><text x="${size.left - 6}" y="${at + 4}" text-anchor="end">${escapeHtml(label)}</text>`;
 }
 
-function timeMark({ start, width, count }: Span, share: number): string {
-  const time = utc(start + share * width * Math.max(0, count - 1));
+function timeMark({ start, width, count }: TimeAxis, share: number): string {
+  const time = formatUtc(start + share * width * Math.max(0, count - 1));
   const anchor = share === 0 ? 'start' : share === 1 ? 'end' : 'middle';
   const long = width * count > 24 * 3_600_000;
   return `<text x="${x(share)}" y="${size.height - 6}" text-anchor="${anchor}">${long ? time.slice(5, 16) : time.slice(11)}</text>`;

@@ -6,7 +6,7 @@ import { fileError } from '../../file-error.js';
  * Checks up front that the --report path is writable, and returns it. The report overwrites its file, so the path must
  * not lead to a recording, even through links or `./`. Throws UsageError, FileError.
  */
-export async function reportFile(
+export async function checkReportPath(
   path: string,
   { record, replay }: { readonly record: string | undefined; readonly replay: string | undefined },
 ): Promise<string> {

@@ -1,13 +1,13 @@
 import { writeFile } from 'node:fs/promises';
 import { ConfigError } from '../../errors.js';
-import { shareOf } from '../amounts.js';
+import { percentUsed } from '../amounts.js';
 import { queueKey } from '../history.js';
 import { type EventRecord, rateNames, type WatchRecord } from '../record.js';
 import { reportPage } from './report-page.js';
 import { Slots } from './slots.js';
 
 /** The data of a report. */
-export interface Watched {
+export interface WatchReportData {
   readonly first: WatchRecord;
   readonly last: WatchRecord;
   readonly records: number;
@@ -18,8 +18,8 @@ export interface Watched {
 }
 
 /** Number of queues to keep; the shorter ones are dropped. */
-const mostQueues = 200;
-const mostEvents = 1000;
+const maxQueues = 200;
+const maxEvents = 1000;
 
 /** Collects records and writes the report page. */
 export class ReportWriter {
@@ -39,14 +39,14 @@ export class ReportWriter {
     const { slots } = this.#watched;
     this.#watched.last = record;
     this.#records++;
-    this.#events.push(...record.events.slice(0, Math.max(0, mostEvents - this.#events.length)));
+    this.#events.push(...record.events.slice(0, Math.max(0, maxEvents - this.#events.length)));
     for (const name of rateNames) slots.add(`rate ${name}`, time, record.rates[name]);
     for (const [name, value] of Object.entries(record.totals)) slots.add(`total ${name}`, time, value);
     for (const node of record.nodes) {
       this.#nodes.add(node.name);
-      slots.add(`memory ${node.name}`, time, shareOf(node.memory));
+      slots.add(`memory ${node.name}`, time, percentUsed(node.memory));
       slots.add(`disk ${node.name}`, time, node.disk.free, 'smallest');
-      slots.add(`fds ${node.name}`, time, shareOf(node.file_descriptors));
+      slots.add(`fds ${node.name}`, time, percentUsed(node.file_descriptors));
       slots.add(`http ${node.name}`, time, node.http?.answers === true ? node.http.milliseconds : null);
       slots.add(`runs ${node.name}`, time, node.running === null ? null : node.running ? 1 : 0, 'smallest');
     }
@@ -73,9 +73,9 @@ export class ReportWriter {
 
   #forgetShort(slots: Slots): void {
     const queues = slots.names.filter((name) => name.startsWith('queue '));
-    if (queues.length <= mostQueues * 2) return;
+    if (queues.length <= maxQueues * 2) return;
     const peaks = new Map(queues.map((name) => [name, slots.peak(name)]));
-    const shortest = queues.toSorted((a, b) => (peaks.get(b) ?? 0) - (peaks.get(a) ?? 0)).slice(mostQueues);
+    const shortest = queues.toSorted((a, b) => (peaks.get(b) ?? 0) - (peaks.get(a) ?? 0)).slice(maxQueues);
     for (const name of shortest) slots.forget(name);
   }
 }

@@ -1,13 +1,13 @@
 import { Defect } from '../../errors.js';
 
 /** Maximum number of points that fit in a chart. */
-const most = 600;
+const maxSlots = 600;
 
 /** Which value of a slot counts as the worst and is kept. */
-export type Keep = 'largest' | 'smallest';
+export type SlotAggregate = 'largest' | 'smallest';
 
 interface Series {
-  readonly keep: Keep;
+  readonly keep: SlotAggregate;
   values: (number | null)[];
 }
 
@@ -34,7 +34,7 @@ export class Slots {
   }
 
   /** `time`: ms since 1970, never before `start`. */
-  add(name: string, time: number, value: number | null, keep: Keep = 'largest'): void {
+  add(name: string, time: number, value: number | null, keep: SlotAggregate = 'largest'): void {
     const at = this.#slotOf(time);
     const series = this.#series.get(name) ?? { keep, values: [] };
     this.#series.set(name, series);
@@ -42,13 +42,13 @@ export class Slots {
   }
 
   /** Returns one value per slot; null for a slot without samples. */
-  of(name: string): readonly (number | null)[] {
+  series(name: string): readonly (number | null)[] {
     const values = this.#series.get(name)?.values ?? [];
     return Array.from({ length: this.#count }, (_, at) => values[at] ?? null);
   }
 
   peak(name: string): number {
-    return this.of(name).reduce<number>((highest, value) => Math.max(highest, value ?? 0), 0);
+    return this.series(name).reduce<number>((highest, value) => Math.max(highest, value ?? 0), 0);
   }
 
   forget(name: string): void {
@@ -59,7 +59,7 @@ export class Slots {
     if (!Number.isFinite(time)) throw new Defect(`no slot for the time ${time}`);
     for (;;) {
       const at = Math.max(0, Math.floor((time - this.start) / this.width));
-      if (at < most) {
+      if (at < maxSlots) {
         this.#count = Math.max(this.#count, at + 1);
         return at;
       }
@@ -79,7 +79,7 @@ export class Slots {
   }
 }
 
-function worse(one: number | null, other: number | null, keep: Keep): number | null {
+function worse(one: number | null, other: number | null, keep: SlotAggregate): number | null {
   if (one === null || other === null) return one ?? other;
   return keep === 'largest' ? Math.max(one, other) : Math.min(one, other);
 }

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import {
-  importOutlook,
-  notImported,
-  outlookJson,
-  outlookText,
+  findImportMismatches,
+  importPreviewJson,
+  importPreviewText,
+  previewImport,
 } from '../../../src/cluster/definitions/import-outlook.js';
 import { readDefinitions } from '../../../src/cluster/definitions/read-definitions.js';
 
@@ -25,9 +25,9 @@ const file = read({
 });
 
 it('tells what would be added, changed, kept by the server, and left alone', () => {
-  const outlook = importOutlook(now, file);
+  const outlook = previewImport(now, file);
   // What the file does not write of a virtual host or a user is not touched.
-  expect(outlookJson(outlook)).toMatchObject({
+  expect(importPreviewJson(outlook)).toMatchObject({
     added: [{ kind: 'queues', name: 'new' }],
     changed: [
       { kind: 'users', name: 'u' },
@@ -36,7 +36,7 @@ it('tells what would be added, changed, kept by the server, and left alone', () 
     kept: [{ kind: 'queues', name: 'there' }],
     ...{ same: 1, left: 1 },
   });
-  const text = outlookText(outlook);
+  const text = importPreviewText(outlook);
   expect(text).toContain('! queue there in / would stay as it is: arguments.x-max-length 1 → 2');
   expect(text).toContain('1 to add, 2 to change, 1 the same already; 1 that the server would leave otherwise');
   expect(text).not.toContain('secret');
@@ -49,10 +49,10 @@ it('after an import that the server took as it does: the conflict alone, for a p
     policies: [policy(5)],
     queues: [queue('there', { 'x-max-length': 1 }), queue('ours'), queue('new')],
   });
-  expect(notImported(after, file)).toEqual([
+  expect(findImportMismatches(after, file)).toEqual([
     'queue there in / was there already and is left as it was (as it is → as in the file): arguments.x-max-length 1 → 2',
   ]);
-  expect(notImported(read({}), read({ policies: [policy(1)] }))).toEqual([
+  expect(findImportMismatches(read({}), read({ policies: [policy(1)] }))).toEqual([
     'policy p in / is not there after the import',
   ]);
 });

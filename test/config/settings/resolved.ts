@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { configFrom } from '../../../src/config/config-text.js';
+import { parseConfig } from '../../../src/config/config-text.js';
 import type { PasswordSource } from '../../../src/config/layer.js';
 import { type Environment, resolveSettings, type Settings, type SettingsFlags } from '../../../src/config/settings.js';
 
@@ -38,7 +38,7 @@ export async function resolved({
   fqdn,
   commandTimeout,
 }: Omit<Row, 'is'>): Promise<Settings> {
-  const { config } = await configFrom(text ?? '', 'c.toml');
+  const { config } = await parseConfig(text ?? '', 'c.toml');
   return resolveSettings({ flags, env, config, machine: { hostname, user: 'me', fqdn }, commandTimeout });
 }
 

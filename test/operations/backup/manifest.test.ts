@@ -2,10 +2,14 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writ
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { demandEmpty, makeBackupDirectory, takeAway } from '../../../src/operations/backup/backup-directory.js';
 import {
-  damagedFiles,
-  fileNow,
+  assertEmptyDirectory,
+  makeBackupDirectory,
+  removeFailedBackup,
+} from '../../../src/operations/backup/backup-directory.js';
+import {
+  findDamagedFiles,
+  hashBackupFile,
   type Manifest,
   readManifest,
   writeManifest,
@@ -21,7 +25,7 @@ it('is written for its owner alone, read again, and a file that changed since is
   const directory = join(place, 'backup');
   await makeBackupDirectory(directory);
   writeFileSync(join(directory, 'definitions.json'), '{}');
-  const definitions = await fileNow(directory, 'definitions.json');
+  const definitions = await hashBackupFile(directory, 'definitions.json');
   const manifest: Manifest = {
     ...{
       format: 'rabbitctl-backup',
@@ -36,13 +40,13 @@ it('is written for its owner alone, read again, and a file that changed since is
   expect(statSync(directory).mode & 0o777).toBe(0o700);
   expect(statSync(join(directory, 'manifest.json')).mode & 0o777).toBe(0o600);
   expect(await readManifest(directory)).toEqual(manifest);
-  expect(await damagedFiles(directory, [definitions])).toEqual([]);
+  expect(await findDamagedFiles(directory, [definitions])).toEqual([]);
   writeFileSync(join(directory, 'definitions.json'), '{ }');
-  expect(await damagedFiles(directory, [definitions, { ...definitions, path: 'gone' }])).toEqual([
+  expect(await findDamagedFiles(directory, [definitions, { ...definitions, path: 'gone' }])).toEqual([
     'definitions.json is not as it was when it was backed up',
     expect.stringContaining('gone cannot be read'),
   ]);
-  await expect(demandEmpty(directory)).rejects.toThrow('is not empty');
+  await expect(assertEmptyDirectory(directory)).rejects.toThrow('is not empty');
 });
 
 it.each([
@@ -65,14 +69,14 @@ it('a backup that failed leaves nothing in the way of the next one, and nothing 
   const made = join(place, 'made', 'below');
   expect(await makeBackupDirectory(made)).toBe(true);
   writeFileSync(join(made, 'definitions.json.unfinished'), '');
-  await expect(takeAway(made, true, failure)).rejects.toBe(failure);
+  await expect(removeFailedBackup(made, true, failure)).rejects.toBe(failure);
   expect(existsSync(made)).toBe(false);
   const there = join(place, 'there');
   mkdirSync(there);
   expect(await makeBackupDirectory(there)).toBe(false);
   mkdirSync(join(there, 'nodes/rabbit@mq1'), { recursive: true });
   for (const name of ['definitions.json', 'manifest.json.part', 'other.json']) writeFileSync(join(there, name), '');
-  await expect(takeAway(there, false, failure)).rejects.toBe(failure);
+  await expect(removeFailedBackup(there, false, failure)).rejects.toBe(failure);
   expect(readdirSync(there)).toEqual(['other.json']);
 });
 
@@ -84,7 +88,10 @@ it.each([
 ])('a directory with %j is not empty, and what to do is said', async (names, hint) => {
   const directory = mkdtempSync(join(place, 'full-'));
   for (const name of names) writeFileSync(join(directory, name), '');
-  await expect(demandEmpty(directory)).rejects.toMatchObject({ exitCode: 65, hint: expect.stringContaining(hint) });
+  await expect(assertEmptyDirectory(directory)).rejects.toMatchObject({
+    exitCode: 65,
+    hint: expect.stringContaining(hint),
+  });
 });
 
 it('a file is no directory for a backup', async () => {

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { otherPlace } from '../../../src/operations/backup/put-data.js';
+import { findCustomDataLocation } from '../../../src/operations/backup/put-data.js';
 import { member } from '../preflight/surveys.js';
 
 const placeBy = (stdout: string) =>
-  otherPlace(member('rabbit@mq1', { tools: { rabbitctl: { code: 0, stdout } } }).member);
+  findCustomDataLocation(member('rabbit@mq1', { tools: { rabbitctl: { code: 0, stdout } } }).member);
 
 it.each([
   'MNESIA_BASE=/var/lib/rabbitmq/mnesia',

@@ -6,13 +6,13 @@ import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { BackedUpNode } from '../../../src/operations/backup/manifest.js';
-import { fileNow } from '../../../src/operations/backup/manifest.js';
+import { hashBackupFile } from '../../../src/operations/backup/manifest.js';
 import {
-  proveConfiguration,
-  proveData,
-  proveDefinitions,
-  provenParts,
   readData,
+  verifyBackupParts,
+  verifyConfigurationArchive,
+  verifyDataArchive,
+  verifyDefinitionsText,
 } from '../../../src/operations/backup/proof.js';
 
 const seed = Number(process.env.RABBITCTL_SEED ?? 1);
@@ -48,14 +48,14 @@ beforeAll(() => {
 afterAll(() => rmSync(place, { recursive: true, force: true }));
 
 it('a sound archive of data is accepted, one without data is not', async () => {
-  await proveData(archive());
+  await verifyDataArchive(archive());
   pack(damaged(), { 'var/lib/rabbitmq/.erlang.cookie': 'x' });
-  await expect(proveData(damaged())).rejects.toThrow('has no data of RabbitMQ');
+  await expect(verifyDataArchive(damaged())).rejects.toThrow('has no data of RabbitMQ');
 });
 
 it('a RAM node has no metadata on its disk but the list of members', async () => {
   pack(damaged(), { [`${node}/cluster_nodes.config`]: '{[rabbit@mq1,rabbit@mq2],[rabbit@mq2]}.' });
-  await proveData(damaged());
+  await verifyDataArchive(damaged());
 });
 
 it('Ctrl-C ends it, and says nothing of the archive', async () => {
@@ -72,7 +72,7 @@ it(`an archive that is cut short or has a wrong byte anywhere is found out (seed
     const bytes = round % 2 === 0 ? whole.subarray(0, at) : Buffer.from(whole);
     if (round % 2 === 1) bytes[at] = (bytes[at] ?? 0) ^ (1 << Math.floor(random() * 8));
     writeFileSync(damaged(), bytes);
-    await expect(proveData(damaged()), `round ${round}, at ${at}`).rejects.toMatchObject({ exitCode: 65 });
+    await expect(verifyDataArchive(damaged()), `round ${round}, at ${at}`).rejects.toMatchObject({ exitCode: 65 });
   }
 });
 
@@ -87,7 +87,7 @@ it.each<readonly [string, (whole: Buffer) => Uint8Array]>([
   ],
 ])('%s: refused as tar would refuse it', async (_, make) => {
   writeFileSync(damaged(), make(readFileSync(archive())));
-  await expect(proveData(damaged())).rejects.toThrow(`${damaged()} cannot be unpacked: `);
+  await expect(verifyDataArchive(damaged())).rejects.toThrow(`${damaged()} cannot be unpacked: `);
 });
 
 it.each(['gnu', 'pax', 'ustar'])(
@@ -99,25 +99,27 @@ it.each(['gnu', 'pax', 'ustar'])(
       { path: `/${path}`, sha256: sumOf('one') },
       { path: '/etc/rabbitmq/rabbitmq.conf', sha256: sumOf('two') },
     ];
-    await proveConfiguration(damaged(), files);
+    await verifyConfigurationArchive(damaged(), files);
     const other = [...files, { path: '/etc/gone', sha256: sumOf('') }, { path: `/${path}`, sha256: sumOf('other') }];
-    await expect(proveConfiguration(damaged(), other)).rejects.toThrow(`as they were on the node: /etc/gone, /${path}`);
+    await expect(verifyConfigurationArchive(damaged(), other)).rejects.toThrow(
+      `as they were on the node: /etc/gone, /${path}`,
+    );
   },
 );
 
 it('definitions are of a cluster', () => {
-  proveDefinitions('{"vhosts":[],"users":[]}', 'a');
-  expect(() => proveDefinitions('{"error":"not_authorised"}', 'a')).toThrow('a has no definitions');
-  expect(() => proveDefinitions('{"vhosts":[', 'a')).toThrow('a is not JSON');
+  verifyDefinitionsText('{"vhosts":[],"users":[]}', 'a');
+  expect(() => verifyDefinitionsText('{"error":"not_authorised"}', 'a')).toThrow('a has no definitions');
+  expect(() => verifyDefinitionsText('{"vhosts":[', 'a')).toThrow('a is not JSON');
 });
 
 it('names the bad file of a node: one that changed since, and one that was bad from the beginning', async () => {
   writeFileSync(damaged(), `noise${readFileSync(archive(), 'latin1')}`, 'latin1');
-  const bad = { name: 'rabbit@mq1', data: await fileNow(place, 'damaged.tar.gz') } as BackedUpNode;
-  const good = { name: 'rabbit@mq2', data: await fileNow(place, 'data.tar.gz') } as BackedUpNode;
+  const bad = { name: 'rabbit@mq1', data: await hashBackupFile(place, 'damaged.tar.gz') } as BackedUpNode;
+  const good = { name: 'rabbit@mq2', data: await hashBackupFile(place, 'data.tar.gz') } as BackedUpNode;
   const changed = { name: 'rabbit@mq3', data: { ...good.data, sha256: 'other' } } as BackedUpNode;
-  expect(await provenParts(place, { data: [good] })).toMatchObject([{ level: 'ok' }, { level: 'ok' }]);
-  expect(await provenParts(place, { data: [bad, good, changed] })).toMatchObject([
+  expect(await verifyBackupParts(place, { data: [good] })).toMatchObject([{ level: 'ok' }, { level: 'ok' }]);
+  expect(await verifyBackupParts(place, { data: [bad, good, changed] })).toMatchObject([
     {
       check: 'archives',
       level: 'blocker',

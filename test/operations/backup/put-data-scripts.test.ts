@@ -14,7 +14,12 @@ import {
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { appendScript, hasScript, placeScript, putScript } from '../../../src/operations/backup/put-data-scripts.js';
+import {
+  appendScript,
+  dataLocationScript,
+  isRestoredScript,
+  replaceDataScript,
+} from '../../../src/operations/backup/put-data-scripts.js';
 
 /** The scripts themselves, with a systemd and a list of processes that say what the test wants, and nobody else to become. */
 let [place, home, archive, sum] = ['', '', Buffer.alloc(0), ''];
@@ -39,7 +44,7 @@ const run = (script: string, words: readonly string[], input?: Buffer) =>
     },
   );
 const node = `rabbit@${hostname()}`;
-const put = () => run(putScript, [short(), sum, node]);
+const put = () => run(replaceDataScript, [short(), sum, node]);
 const send = () => expect(run(appendScript, [short(), '0'], archive).status).toBe(0);
 const inside = (directory: string) => readFileSync(join(home, directory, 'data'), 'utf8');
 
@@ -78,7 +83,7 @@ it('puts it in the place of what is there, which is kept; nothing else is left, 
   expect(put().status).toBe(0);
   expect([inside('mnesia'), inside(`rabbitctl-${short()}.before-1`)]).toEqual(['then', 'today']);
   expect(readdirSync(home).toSorted()).toEqual(['mnesia', `rabbitctl-${short()}.before-1`]);
-  expect(run(hasScript, [sum, node]).status).toBe(0);
+  expect(run(isRestoredScript, [sum, node]).status).toBe(0);
   expect(readFileSync(join(place, 'asked'), 'utf8').trim().split('\n').at(-1)).toContain('unmask --runtime');
 });
 
@@ -135,7 +140,7 @@ it('leaves the data of another node of the machine where they are, while that ru
   expect(put().status).toBe(0);
   expect([inside(`mnesia/${node}`), inside('mnesia/rabbit_2@here')]).toEqual(['then', 'today']);
   expect(inside(`rabbitctl-${short()}.before-1/${node}`)).toBe('today');
-  expect(run(hasScript, [sum, node]).status).toBe(0);
+  expect(run(isRestoredScript, [sum, node]).status).toBe(0);
 });
 
 it.each(['-b', '.example'])(
@@ -155,9 +160,9 @@ it.each(['-b', '.example'])(
     expect(names.map((name) => inside(`mnesia/${name}`))).toEqual(['old', 'old', 'today', 'today']);
     const writeLater = (name: string) => execFileSync('touch', ['-d', '1 hour', join(home, 'mnesia', name, 'data')]);
     writeLater(`${node}${suffix}`);
-    expect(run(hasScript, [sum, node]).status).toBe(0);
+    expect(run(isRestoredScript, [sum, node]).status).toBe(0);
     writeLater(node);
-    expect(run(hasScript, [sum, node]).status).toBe(1);
+    expect(run(isRestoredScript, [sum, node]).status).toBe(1);
   },
 );
 
@@ -172,7 +177,7 @@ it('reads the place of the data from the service of that node', () => {
   'EnvironmentFiles two.service') echo '${place}/two.env (ignore_errors=no)' ;;
 esac`,
   );
-  expect(['one@mq1', 'two@mq1'].map((name) => run(placeScript, [name]).stdout.toString())).toEqual([
+  expect(['one@mq1', 'two@mq1'].map((name) => run(dataLocationScript, [name]).stdout.toString())).toEqual([
     'RABBITMQ_MNESIA_BASE=/srv/one\n',
     'RABBITMQ_MNESIA_DIR=/srv/two\n',
   ]);

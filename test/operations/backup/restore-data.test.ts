@@ -2,14 +2,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { membersSince } from '../../../src/operations/backup/data-survey.js';
-import { whatIsThere } from '../../../src/operations/backup/restore-data.js';
+import { newMemberVerdicts } from '../../../src/operations/backup/data-survey.js';
+import { restoreProgressText } from '../../../src/operations/backup/restore-data.js';
 import { unfinishedRun } from '../../../src/operations/find-run.js';
 import { Journal } from '../../../src/operations/journal.js';
 import type { Plan } from '../../../src/operations/plan.js';
 
 it('says which nodes have which data, and that none may be started', () => {
-  const said = whatIsThere(
+  const said = restoreProgressText(
     new Map([
       ['rabbit@mq1', 'done'],
       ['rabbit@mq2', 'half-way'],
@@ -22,10 +22,10 @@ it('says which nodes have which data, and that none may be started', () => {
 });
 
 it('tells members that the backup does not know', () => {
-  expect(membersSince(['a', 'b', 'b'], [{ name: 'a' }])).toMatchObject([
+  expect(newMemberVerdicts(['a', 'b', 'b'], [{ name: 'a' }])).toMatchObject([
     { message: expect.stringContaining('now: b.') },
   ]);
-  expect(membersSince(['a'], [{ name: 'a' }])).toEqual([]);
+  expect(newMemberVerdicts(['a'], [{ name: 'a' }])).toEqual([]);
 });
 
 it.each([

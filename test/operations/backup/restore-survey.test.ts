@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { Cluster } from '../../../src/cluster/cluster.js';
-import { importOutlook } from '../../../src/cluster/definitions/import-outlook.js';
+import { previewImport } from '../../../src/cluster/definitions/import-outlook.js';
 import { readDefinitions } from '../../../src/cluster/definitions/read-definitions.js';
-import { outlookLines, ownUserVerdicts } from '../../../src/operations/backup/restore-survey.js';
+import { importPreviewLines, lockoutVerdicts } from '../../../src/operations/backup/restore-survey.js';
 
 const boss = { name: 'boss', password_hash: 'one', tags: ['administrator'] };
 const other = { name: 'other', password_hash: 'one', tags: ['administrator'] };
@@ -11,8 +11,8 @@ const other = { name: 'other', password_hash: 'one', tags: ['administrator'] };
 async function saidOf(users: readonly object[]): Promise<readonly string[]> {
   const api = { request: async () => ({ name: 'boss', tags: ['administrator'] }) };
   const objects = (of: readonly object[]) => readDefinitions(JSON.stringify({ users: of }), 'definitions');
-  const outlook = importOutlook(objects([boss, other]), objects(users));
-  const verdicts = await ownUserVerdicts({ api } as unknown as Cluster, outlook);
+  const outlook = previewImport(objects([boss, other]), objects(users));
+  const verdicts = await lockoutVerdicts({ api } as unknown as Cluster, outlook);
   return verdicts.map(({ level, message }) => `${level}: ${message}`);
 }
 
@@ -32,10 +32,10 @@ it('other users, and what leaves one as it is, are not', async () => {
 
 it('names what a restore leaves in the cluster', () => {
   const objects = (users: readonly object[]) => readDefinitions(JSON.stringify({ users }), 'definitions');
-  expect(outlookLines(importOutlook(objects([boss, other]), objects([boss])))).toEqual([
+  expect(importPreviewLines(previewImport(objects([boss, other]), objects([boss])))).toEqual([
     'Definitions: 0 to add, 0 to change, 1 there already.',
     'Not in the backup, and stays in the cluster: user other.',
   ]);
   const many = Array.from({ length: 25 }, (_, at) => ({ ...other, name: `u${at}` }));
-  expect(outlookLines(importOutlook(objects(many), objects([]))).at(-1)).toMatch(/user u19 and 5 more/);
+  expect(importPreviewLines(previewImport(objects(many), objects([]))).at(-1)).toMatch(/user u19 and 5 more/);
 });

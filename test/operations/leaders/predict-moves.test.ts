@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import type { LedQueue } from '../../../src/operations/leaders/leader-map.js';
+import type { QueueWithLeader } from '../../../src/operations/leaders/leader-map.js';
 import { outcomeText, previewText } from '../../../src/operations/leaders/leaders-text.js';
 import { movesBetween, predictMoves } from '../../../src/operations/leaders/predict-moves.js';
-import { demandWell } from '../../../src/operations/leaders/rebalance-leaders.js';
+import { assertBalanced } from '../../../src/operations/leaders/rebalance-leaders.js';
 
 const nodes = ['a', 'b', 'c'];
-const queue = (name: string, leader: string | undefined, replicas = nodes, messages = 0): LedQueue => ({
+const queue = (name: string, leader: string | undefined, replicas = nodes, messages = 0): QueueWithLeader => ({
   ...{ vhost: '/', name, type: 'quorum', leader, replicas, messages },
 });
-const told = (queues: readonly LedQueue[], running = nodes) =>
+const told = (queues: readonly QueueWithLeader[], running = nodes) =>
   predictMoves(queues, running).moves.map(({ queue: { name }, from, to }) => `${name} ${from}→${to}`);
 
 describe('by the rule of the server', () => {
@@ -32,7 +32,7 @@ describe('by the rule of the server', () => {
 
 describe('afterwards', () => {
   const before = [queue('q1', 'a'), queue('q2', 'a'), queue('q3', 'a')];
-  const outcome = (after: readonly LedQueue[]) => ({ before, after, nodes, moved: movesBetween(before, after) });
+  const outcome = (after: readonly QueueWithLeader[]) => ({ before, after, nodes, moved: movesBetween(before, after) });
   const preview = { cluster: 'lab', queues: before, nodes, ...predictMoves(before, nodes) };
 
   it('what really moved is told, whatever was expected', () => {
@@ -40,14 +40,14 @@ describe('afterwards', () => {
     const text = outcomeText(outcome(after));
     expect(text).toContain('2 leaders moved:');
     expect(text).toContain('quorum queue q3 in /: a → b');
-    demandWell(outcome(after), preview);
+    assertBalanced(outcome(after), preview);
     expect(previewText(preview)).toContain('The server itself chooses');
   });
 
   it('a queue without a leader, and leaders that the server did not move, are failures', () => {
-    expect(() => demandWell(outcome([queue('q1', undefined), queue('q2', 'b'), queue('q3', 'a')]), preview)).toThrow(
-      'without a leader now: quorum queue q1 in /',
-    );
-    expect(() => demandWell(outcome(before), preview)).toThrow('the server left 2 leaders where they are');
+    expect(() =>
+      assertBalanced(outcome([queue('q1', undefined), queue('q2', 'b'), queue('q3', 'a')]), preview),
+    ).toThrow('without a leader now: quorum queue q1 in /');
+    expect(() => assertBalanced(outcome(before), preview)).toThrow('the server left 2 leaders where they are');
   });
 });

@@ -1,23 +1,23 @@
 import { expect, test } from 'vitest';
-import { type Change, whatMayFail } from '../../../src/operations/membership/afterwards.js';
-import type { Copies } from '../../../src/operations/membership/replicas.js';
+import { computeFaultTolerance, type MembershipChange } from '../../../src/operations/membership/afterwards.js';
+import type { QueueCopies } from '../../../src/operations/membership/replicas.js';
 import { redundancy } from '../../../src/operations/preflight/replicas.js';
 import { afterwardsText } from '../../../src/operations/progress/afterwards-text.js';
 import type { Survey } from '../../../src/operations/survey.js';
 import { restart } from '../preflight/surveys.js';
 
 const three = ['a', 'b', 'c'];
-const queue = (type: string, members: string, online = members): Copies => ({
+const queue = (type: string, members: string, online = members): QueueCopies => ({
   ...{ name: `${type}-${members}`, vhost: '/', type, messages: 0 },
   ...{ members: [...members], online: [...online] },
 });
-const removesC: Change = { before: three, after: ['a', 'b'] };
-const cReplacedByD: Change = {
+const removesC: MembershipChange = { before: three, after: ['a', 'b'] };
+const cReplacedByD: MembershipChange = {
   ...{ before: three, after: ['a', 'b', 'd'] },
-  given: ({ members }) => (members.includes('c') ? ['d'] : []),
+  addedReplicas: ({ members }) => (members.includes('c') ? ['d'] : []),
 };
 
-test.each<[string, Copies[], Change, boolean, number, string[]]>([
+test.each<[string, QueueCopies[], MembershipChange, boolean, number, string[]]>([
   ['no replicated queue', [queue('classic', 'a')], removesC, false, 1, []],
   ['no replicated queue, and Khepri', [queue('classic', 'a')], removesC, true, 0, []],
   ['three replicas, one of which goes', [queue('quorum', 'abc')], removesC, false, 0, ['quorum-abc']],
@@ -27,15 +27,15 @@ test.each<[string, Copies[], Change, boolean, number, string[]]>([
   ['a mirrored queue', [queue('classic', 'abc')], removesC, false, 1, []],
   ['two replicas', [queue('quorum', 'ab')], { before: three, after: [...three, 'd'] }, false, 0, ['quorum-ab']],
 ])('what may fail: %s', (_, queues, change, majority, mayFail, names) => {
-  expect(whatMayFail(queues, { ...change, needsMajority: majority })).toMatchObject({
+  expect(computeFaultTolerance(queues, { ...change, needsMajority: majority })).toMatchObject({
     ...{ membersBefore: three, membersAfter: change.after, mayFail },
     noMajorityToSpare: { count: names.length, names },
   });
 });
 
 test('in words: how many nodes, else why none, and names with a count', () => {
-  const text = (queues: Copies[] | undefined, change: Change, needsMajority = false) =>
-    afterwardsText(whatMayFail(queues, { ...change, needsMajority }), 'then');
+  const text = (queues: QueueCopies[] | undefined, change: MembershipChange, needsMajority = false) =>
+    afterwardsText(computeFaultTolerance(queues, { ...change, needsMajority }), 'then');
   expect(text([], removesC)).toBe(
     'Members: 3 → 2 (a, b). Then 1 node may fail, and the cluster and every replicated queue still serve.',
   );

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { createServer, type Server } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Member } from '../../../src/operations/member.js';
-import { machineView } from '../../../src/operations/membership/machine.js';
+import { inspectMachine } from '../../../src/operations/membership/machine.js';
 
 let server: Server;
 let port = 0;
@@ -34,7 +34,7 @@ const member = {
 } as unknown as Member;
 
 test('which hosts it does not know, and which ports of the others it does not reach', async () => {
-  const view = await machineView(member, [
+  const view = await inspectMachine(member, [
     { name: 'rabbit@localhost', port },
     { name: 'rabbit@no-such-host.invalid', port },
     { name: 'rabbit@127.0.0.1', port: 1 },
@@ -45,7 +45,7 @@ test('which hosts it does not know, and which ports of the others it does not re
 });
 
 test('without a broker there is no cookie, no plugin, and the port is the usual one', async () => {
-  const view = await machineView(member, []);
+  const view = await inspectMachine(member, []);
   expect(view).toMatchObject({ port: 25672, unknown: [], closed: [] });
   expect(view.cookie === undefined || /^[0-9a-f]{64}$/.test(view.cookie)).toBe(true);
 });

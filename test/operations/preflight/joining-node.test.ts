@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { Unavailable } from '../../../src/errors.js';
 import type { Member } from '../../../src/operations/member.js';
 import type { MachineView } from '../../../src/operations/membership/machine.js';
-import type { Newcomer } from '../../../src/operations/membership/newcomer.js';
+import type { JoiningNode } from '../../../src/operations/membership/newcomer.js';
 import { newcomerChecks } from '../../../src/operations/preflight/joining-node.js';
 import type { RunOptions } from '../../../src/operations/run-options.js';
 import type { Survey } from '../../../src/operations/survey.js';
@@ -15,7 +15,7 @@ const machine = (name: string, more: Partial<MachineView> = {}): MachineView => 
   ...{ member: member(name), cookie: 'c1', plugins: ['rabbitmq_management'], port: 25672, unknown: [], closed: [] },
   ...more,
 });
-const newcomer = (more: Partial<Newcomer> = {}): Newcomer => ({
+const newcomer = (more: Partial<JoiningNode> = {}): JoiningNode => ({
   ...{ member: member('rabbit@mq4'), runs: true, problem: undefined, data: { queues: [], users: [], vhosts: [] } },
   view: { members: ['rabbit@mq4'], running: { 'rabbit@mq4': '4.0.5' }, partitioned: [] },
   probe,
@@ -26,7 +26,7 @@ const newcomer = (more: Partial<Newcomer> = {}): Newcomer => ({
 });
 const survey = { members: [{ overview: { rabbitmq_version: '4.0.5' } }] } as unknown as Survey;
 
-const check = async (name: string, of: Newcomer, options: RunOptions = restart()) =>
+const check = async (name: string, of: JoiningNode, options: RunOptions = restart()) =>
   (await newcomerChecks([of])[name]?.(survey, options)) ?? [];
 const levels = async (...of: Parameters<typeof check>) => (await check(...of)).map(({ level }) => level);
 
@@ -110,7 +110,7 @@ test.each([
 
 test('closed ports of a node say something only while its broker runs', async () => {
   const around = [machine('rabbit@mq1', { closed: ['mq4:25672'] }), machine('rabbit@mq2', { unknown: ['mq4'] })];
-  const nodes = async (more: Partial<Newcomer>) =>
+  const nodes = async (more: Partial<JoiningNode>) =>
     (await check('network', newcomer({ around, ...more }))).map(({ node }) => node);
   const stopped = { runs: false, probe: { ...probe, service: 'inactive', processes: 0 } } as const;
   expect(await nodes(stopped)).toEqual(['rabbit@mq2']);

@@ -1,19 +1,19 @@
 import { expect, test } from 'vitest';
 import { Unavailable } from '../../../src/errors.js';
 import type { Member } from '../../../src/operations/member.js';
-import type { Leaver } from '../../../src/operations/membership/leaver.js';
-import type { Copies } from '../../../src/operations/membership/replicas.js';
+import type { LeavingNode } from '../../../src/operations/membership/leaver.js';
+import type { QueueCopies } from '../../../src/operations/membership/replicas.js';
 import { leaverChecks } from '../../../src/operations/preflight/leaving-node.js';
 import type { Survey } from '../../../src/operations/survey.js';
 import { restart } from './surveys.js';
 
 const mq4 = 'rabbit@mq4';
-const copies = (name: string, type: string, members: readonly string[], online = members): Copies => ({
+const copies = (name: string, type: string, members: readonly string[], online = members): QueueCopies => ({
   ...{ name, vhost: '/', type, messages: 7 },
   members: members.map((host) => `rabbit@${host}`),
   online: online.map((host) => `rabbit@${host}`),
 });
-const leaver = (more: Partial<Leaver> = {}): Leaver => ({
+const leaver = (more: Partial<LeavingNode> = {}): LeavingNode => ({
   ...{ member: { name: mq4 } as Member, listed: true, runs: true, problem: undefined, ownApplication: true },
   probe: { service: 'active', instance: 'i', startedAt: 1, processes: 1, registered: true },
   copies: [],
@@ -22,7 +22,7 @@ const leaver = (more: Partial<Leaver> = {}): Leaver => ({
 const survey = (conf = '') =>
   ({ members: [{ name: 'rabbit@mq1', files: { 'rabbitmq.conf': conf } }] }) as unknown as Survey;
 
-const check = async (name: string, of: Leaver, conf?: string) =>
+const check = async (name: string, of: LeavingNode, conf?: string) =>
   (await leaverChecks(of)[name]?.(survey(conf), restart())) ?? [];
 
 test('a node that has nothing may go', async () => {

@@ -4,7 +4,7 @@ import { CheckFailed, type CliError, NotFound } from '../../../src/errors.js';
 import type { Member } from '../../../src/operations/member.js';
 import type { Verdict } from '../../../src/operations/preflight/verdict.js';
 import type { RunOptions } from '../../../src/operations/run-options.js';
-import type { MemberMatter, MemberSurvey, Survey } from '../../../src/operations/survey.js';
+import type { MemberSurvey, MemberTopic, Survey } from '../../../src/operations/survey.js';
 import { withTool } from '../../cluster/with-tool.js';
 import { itemsByRequest } from '../../items-by-request.js';
 
@@ -106,7 +106,7 @@ export const three = (facts: Facts = {}, more: Partial<Survey> = {}): Survey =>
     more,
   );
 
-export const problem = (what: MemberMatter, error: CliError) => ({ problems: [{ what, error }] });
+export const problem = (what: MemberTopic, error: CliError) => ({ problems: [{ what, error }] });
 
 /** `blocker rabbit@mq1: words` or `warning: words`; with the override where there is one. */
 export const verdictLines = (verdicts: readonly Verdict[]): readonly string[] =>

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { type Ended, endedText } from '../../../src/operations/progress/ended-text.js';
+import { endedText, type RunEndedEvent } from '../../../src/operations/progress/ended-text.js';
 import { commands } from './look.js';
 
-type Told = Pick<Ended, 'outcome'> & { readonly [Key in 'reason' | 'node' | 'message']?: string };
+type Told = Pick<RunEndedEvent, 'outcome'> & { readonly [Key in 'reason' | 'node' | 'message']?: string };
 
-function text(told: Told, nodes: Ended['nodes'] = {}): string {
+function text(told: Told, nodes: RunEndedEvent['nodes'] = {}): string {
   const stamp = { version: 1, time: '2026-11-25T12:00:00.000Z', run: 'r', event: 'ended' } as const;
   const ended = { ...stamp, message: 'because', nodes, seconds: 0, waited: 0, ...told };
   return endedText(ended, { commands, states: new Map() });

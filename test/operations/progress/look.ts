@@ -1,6 +1,6 @@
 import { shorten } from '../../../src/format/display-width.js';
 import { visible } from '../../../src/format/visible.js';
-import type { Look } from '../../../src/operations/progress/renderer.js';
+import type { DisplayStyle } from '../../../src/operations/progress/renderer.js';
 
 export const commands = {
   resume: 'rabbitctl -C prod rolling-upgrade resume',
@@ -8,5 +8,5 @@ export const commands = {
   status: 'rabbitctl -C prod rolling-upgrade status',
 };
 
-export const plainLook: Look = { colour: false, visible, shorten, commands };
-export const colourLook: Look = { ...plainLook, colour: true };
+export const plainLook: DisplayStyle = { colour: false, visible, shorten, commands };
+export const colourLook: DisplayStyle = { ...plainLook, colour: true };

@@ -1,4 +1,4 @@
-import type { Happening, NodeStanding, RunEvent } from '../../../src/operations/event.js';
+import type { NodeProgress, RunEvent, RunEventBody } from '../../../src/operations/event.js';
 import { type NodeState, nodeStates } from '../../../src/operations/state-name.js';
 
 /** Noon, in whatever zone the test runs. */
@@ -9,7 +9,7 @@ export class Script {
   readonly events: RunEvent[] = [];
   now = noon;
 
-  add(happening: Happening, secondsLater = 0): this {
+  add(happening: RunEventBody, secondsLater = 0): this {
     this.now += secondsLater * 1000;
     this.events.push({ version: 1, time: new Date(this.now).toISOString(), run: '20261125-120000-3f2a', ...happening });
     return this;
@@ -71,7 +71,7 @@ export class Script {
   }
 
   done(nodes: readonly string[]): this {
-    const standings: Record<string, NodeStanding> = Object.fromEntries(nodes.map((name) => [name, 'done']));
+    const standings: Record<string, NodeProgress> = Object.fromEntries(nodes.map((name) => [name, 'done']));
     const seconds = (this.now - noon) / 1000;
     return this.add({
       event: 'ended',

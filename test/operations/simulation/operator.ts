@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { CliError } from '../../../src/errors.js';
 import { abortRun } from '../../../src/operations/abort-run.js';
 import type { ChangedOptions } from '../../../src/operations/changed-options.js';
-import type { Console } from '../../../src/operations/console.js';
+import type { RunConsole } from '../../../src/operations/console.js';
 import type { RunEvent } from '../../../src/operations/event.js';
 import { resumeRun } from '../../../src/operations/resume-run.js';
 import type { RunOptions } from '../../../src/operations/run-options.js';
@@ -53,7 +53,7 @@ export function useTool(world: World, desk: Desk, action: Action, options: RunOp
   return { life, ending: ending.then((end) => ({ ...end, printed: printed.join('') })) };
 }
 
-function act(console: Console, action: Action, options: RunOptions, changed?: ChangedOptions): Promise<number> {
+function act(console: RunConsole, action: Action, options: RunOptions, changed?: ChangedOptions): Promise<number> {
   if (action === 'run') return startRun(console, options);
   if (action === 'status') return showStatus(console, options.kind, false);
   const takeOver = action.endsWith('--take-over');
@@ -89,7 +89,7 @@ async function ended(
   }
 }
 
-function consoleAt(world: World, desk: Desk, life: Life): Console {
+function consoleAt(world: World, desk: Desk, life: Life): RunConsole {
   const commands = { resume: 'resume', abort: 'abort', status: 'status' };
   const write = (text: string) => {
     tellEvent(world, desk, text);

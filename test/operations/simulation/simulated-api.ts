@@ -52,7 +52,7 @@ async function readAll(chunks: AsyncIterable<Uint8Array>): Promise<unknown> {
 const hangs = (world: World, node: SimulatedNode): boolean =>
   node.api === 'hangs' || (!node.on && world.random.chance(0.2));
 
-async function hang(life: Life, where: string, { deadline, patience: share }: RequestOptions): Promise<never> {
+async function hang(life: Life, where: string, { deadline, failoverTimeout: share }: RequestOptions): Promise<never> {
   // In whole seconds: what FailoverApi leaves of a deadline depends on the real clock.
   const ms = Math.round(Math.min(deadline ?? patience, share ?? patience, patience) / 1000) * 1000;
   await life.ask(() => undefined);

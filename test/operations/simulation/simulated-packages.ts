@@ -1,13 +1,13 @@
 import { CheckFailed } from '../../../src/errors.js';
 import { runAsRoot } from '../../../src/ssh/as-root.js';
 import type { Host } from '../../../src/ssh/host.js';
-import type { Installed, PackageManager } from '../../../src/ssh/packages/package-manager.js';
+import type { InstalledPackages, PackageManager } from '../../../src/ssh/packages/package-manager.js';
 import { installer } from './jobs.js';
 import type { SimulatedNode } from './world.js';
 
 /** A package manager of the simulated machines: one package, and what is half installed is no version. */
 export function simulatedPackages(host: Host, offered: string): PackageManager {
-  const installed = async (): Promise<Installed> => {
+  const installed = async (): Promise<InstalledPackages> => {
     const { stdout } = await host.run([installer, 'installed']);
     const disk = JSON.parse(stdout) as SimulatedNode['disk'] & { readonly rabbitmq: string };
     const version = disk.whole ? disk.version : `${disk.version} (half-installed)`;

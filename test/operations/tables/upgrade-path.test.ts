@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { judgePath, legalChain, pathWarnings } from '../../../src/operations/tables/upgrade-path.js';
+import { checkUpgradePath, legalChain, pathWarnings } from '../../../src/operations/tables/upgrade-path.js';
 
 const mnesia = { khepri: false };
 
@@ -28,7 +28,7 @@ it.each([
   ['4.0.5-1', '4.0.5-2'],
   ['4.4.0', '4.4.1'],
 ])('%s → %s may be rolled', (from, to) => {
-  expect(judgePath(from, to, mnesia)).toEqual({ kind: 'legal' });
+  expect(checkUpgradePath(from, to, mnesia)).toEqual({ kind: 'legal' });
 });
 
 it.each([
@@ -41,7 +41,7 @@ it.each([
   ['3.9.13', '3.11.0', ['3.9', '3.10', '3.11']],
   ['3.10.8', '4.0.5', ['3.10', '3.11', '3.12', '3.13', '4.0']],
 ])('%s → %s leaves series out: %j', (from, to, chain) => {
-  expect(judgePath(from, to, mnesia)).toMatchObject({ kind: 'illegal', chain });
+  expect(checkUpgradePath(from, to, mnesia)).toMatchObject({ kind: 'illegal', chain });
   expect(legalChain(from, to)).toEqual(chain);
 });
 
@@ -54,30 +54,30 @@ it.each([
   ['4.3.0-rc.2', '4.3.0-rc.1'],
   ['4.4.0', '4.3.6'],
 ])('%s → %s is a downgrade', (from, to) => {
-  expect(judgePath(from, to, mnesia)).toEqual({ kind: 'downgrade' });
+  expect(checkUpgradePath(from, to, mnesia)).toEqual({ kind: 'downgrade' });
 });
 
 it('3.13 with Khepri has no way to 4.x, and 4.x has', () => {
   for (const to of ['4.0.1', '4.1.8', '4.2.10', '4.3.5']) {
-    expect(judgePath('3.13.7', to, { khepri: true })).toMatchObject({
+    expect(checkUpgradePath('3.13.7', to, { khepri: true })).toMatchObject({
       ...{ kind: 'illegal', chain: [], reason: expect.stringContaining('khepri_db') },
     });
   }
-  expect(judgePath('4.0.9', '4.2.10', { khepri: true })).toEqual({ kind: 'legal' });
-  expect(judgePath('3.13.6', '3.13.7', { khepri: true })).toEqual({ kind: 'legal' });
+  expect(checkUpgradePath('4.0.9', '4.2.10', { khepri: true })).toEqual({ kind: 'legal' });
+  expect(checkUpgradePath('3.13.6', '3.13.7', { khepri: true })).toEqual({ kind: 'legal' });
 });
 
 it('an old patch must first become a newer one', () => {
-  expect(judgePath('3.11.17', '3.12.0', mnesia)).toMatchObject({
+  expect(checkUpgradePath('3.11.17', '3.12.0', mnesia)).toMatchObject({
     kind: 'illegal',
     chain: ['3.11.18 or a later 3.11', '3.12'],
   });
-  expect(judgePath('3.11.17', '4.0.5', mnesia)).toMatchObject({
+  expect(checkUpgradePath('3.11.17', '4.0.5', mnesia)).toMatchObject({
     chain: ['3.11.18 or a later 3.11', '3.12', '3.13', '4.0'],
     reason: '3.12 can be reached from 3.11.18 on only',
   });
-  expect(judgePath('3.7.17', '3.8.0', mnesia)).toMatchObject({ kind: 'illegal' });
-  expect(judgePath('3.11.5', '3.11.28', mnesia)).toEqual({ kind: 'legal' });
+  expect(checkUpgradePath('3.7.17', '3.8.0', mnesia)).toMatchObject({ kind: 'illegal' });
+  expect(checkUpgradePath('3.11.5', '3.11.28', mnesia)).toEqual({ kind: 'legal' });
 });
 
 it.each([
@@ -86,7 +86,7 @@ it.each([
   ['4.4.0', '4.5.0', '4.4'],
   ['3.6.16', '3.8.9', '3.6'],
 ])('%s → %s: this rabbitctl does not know %s', (from, to, series) => {
-  expect(judgePath(from, to, mnesia)).toEqual({
+  expect(checkUpgradePath(from, to, mnesia)).toEqual({
     ...{ kind: 'illegal', chain: [], reason: `this rabbitctl knows nothing of RabbitMQ ${series}` },
   });
 });

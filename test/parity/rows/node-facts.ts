@@ -128,9 +128,9 @@ const matched: readonly Step[] = [
 
 export const nodeFactChangeRows: readonly Row[] = [
   ...['text', 'json'].map(
-    (face): Row => ({
-      ...said('alarms', ...(face === 'json' ? ['--formatter', 'json'] : [])),
-      name: `rabbitmq-diagnostics alarms as ${face}, with one`,
+    (outputFormat): Row => ({
+      ...said('alarms', ...(outputFormat === 'json' ? ['--formatter', 'json'] : [])),
+      name: `rabbitmq-diagnostics alarms as ${outputFormat}, with one`,
       setup: memoryAlarm,
       probes: [noMemoryAlarm],
     }),

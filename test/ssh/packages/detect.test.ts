@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Host } from '../../../src/ssh/host.js';
 import { localHost } from '../../../src/ssh/local.js';
-import { detectPackages } from '../../../src/ssh/packages/detect.js';
+import { detectPackageManager } from '../../../src/ssh/packages/detect.js';
 
 let tools: string;
 beforeEach(() => {
@@ -36,7 +36,7 @@ test.each([
     'dnf',
   ],
 ])('finds %s', async (_, programs, manager) => {
-  expect(await detectPackages(machineWith(programs))).toBe(manager);
+  expect(await detectPackageManager(machineWith(programs))).toBe(manager);
 });
 
 test.each([
@@ -44,7 +44,7 @@ test.each([
   ['no such package', { 'dpkg-query': 'exit 1', rpm: 'exit 1' }, 'knows rabbitmq-server'],
   ['an RPM and no dnf', { rpm: '' }, 'knows rabbitmq-server (it is of rpm, but there is no dnf)'],
 ])('shows the way out where there is %s', async (_, programs, message) => {
-  await expect(detectPackages(machineWith(programs))).rejects.toMatchObject({
+  await expect(detectPackageManager(machineWith(programs))).rejects.toMatchObject({
     name: 'CheckFailed',
     message: `no package manager of mq1 ${message}`,
     hint: expect.stringContaining('--packages command'),

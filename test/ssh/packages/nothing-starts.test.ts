@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { nothingStarts } from '../../../src/ssh/packages/nothing-starts.js';
+import { preventStart } from '../../../src/ssh/packages/nothing-starts.js';
 
 let bin = '';
 beforeEach(() => {
@@ -18,7 +18,7 @@ echo "$*" >>${bin}/called
 case "$*" in *LoadState*) echo masked ;; *ActiveState*) echo ${state} ;; esac`;
   writeFileSync(join(bin, 'systemctl'), systemctl);
   chmodSync(join(bin, 'systemctl'), 0o755);
-  const script = `${nothingStarts}\nnothing_starts "$1" || exit\necho installs`;
+  const script = `${preventStart}\nnothing_starts "$1" || exit\necho installs`;
   const env = { PATH: `${bin}:${process.env.PATH}` };
   const { stdout, stderr, status } = spawnSync('sh', ['-c', script, 'x', 'r.service'], { env, encoding: 'utf8' });
   return { stdout, stderr, status, called: readFileSync(join(bin, 'called'), 'utf8').split('\n') };
