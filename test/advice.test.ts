@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { commandOnMachine, commandToType, setAdviceRoute } from '../src/advice.js';
-import { adviceRoute } from '../src/cli/advice-route.js';
-import type { GlobalFlags } from '../src/cli/global-flags.js';
-import { globalFlags } from '../src/cli/global-flags.js';
-import { emptyConfig } from '../src/config/config.js';
+import { adviceRoute } from '../src/cli/connect.js';
+import type { GlobalFlags } from '../src/cli/flags/global.js';
+import { globalFlags } from '../src/cli/flags/global.js';
+import { emptyConfig } from '../src/config/config-file.js';
 import { emptyLayer } from '../src/config/layer.js';
 import { resolveSettings } from '../src/config/settings.js';
 

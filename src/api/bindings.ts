@@ -1,12 +1,15 @@
 import { collectItems, type Items } from '../items.js';
-import { checkDeletableName } from './exact-name.js';
-import { isFound } from './is-found.js';
 import { streamItems } from './items.js';
 import { printJson } from './json.js';
 import { type ManagementApi, path } from './management-api.js';
-import { type RequiredPermission, withPermissionHint } from './rights.js';
+import { isFound } from './not-found.js';
 import { columnList, expectList } from './shapes.js';
-import { explainUnencodableError } from './unspoken.js';
+import {
+  checkDeletableName,
+  explainUnencodableError,
+  type RequiredPermission,
+  withPermissionHint,
+} from './topology-errors.js';
 
 export type DestinationType = 'queue' | 'exchange';
 

@@ -1,20 +1,25 @@
 import { CliError, ConfigError, Interrupted } from '../errors.js';
 import { stopwatch } from '../stopwatch.js';
-import { explainRefusal } from './answer-errors.js';
 import type { ApiSettings } from './api-settings.js';
 import { Authorization, basicAuthHeader } from './authorization.js';
-import { decompressBody, readText } from './body.js';
 import { type RequestDeadline, startDeadline, toConnectTimeout } from './deadline.js';
 import { type Endpoint, hostAndPort, parseEndpoint } from './endpoint.js';
 import { ApiUnavailable, LoginRefused } from './errors.js';
-import { explainBodyError, explainRequestError, notJsonError, truncatedError } from './exchange-errors.js';
-import { getHeader, type HttpRequest, type HttpResponse } from './http-message.js';
+import {
+  checkPath,
+  decompressBody,
+  getHeader,
+  type HttpRequest,
+  type HttpResponse,
+  queryString,
+  readText,
+} from './http-message.js';
 import { parseJson, printJson } from './json.js';
-import { streamJsonArray } from './list-items.js';
+import { type JsonBodyErrors, streamJsonArray, streamJsonObject } from './json-stream.js';
 import type { ManagementApi, Method, Path, RequestOptions } from './management-api.js';
-import { checkPath, queryString } from './request-target.js';
+import { explainRefusal } from './status-errors.js';
 import type { Transport } from './transport.js';
-import { type JsonBodyErrors, streamJsonObject } from './whole-object.js';
+import { explainBodyError, explainRequestError, notJsonError, truncatedError } from './transport-errors.js';
 
 /**
  * Creates a client for the Management HTTP API at `settings.url`. It connects on the first request; `close` aborts

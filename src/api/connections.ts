@@ -1,7 +1,9 @@
+import { NotOverHttp } from '../errors.js';
 import { collectItems, type Items } from '../items.js';
 import { streamItems } from './items.js';
 import { type ManagementApi, path } from './management-api.js';
-import { columnList } from './shapes.js';
+import { isFound } from './not-found.js';
+import { columnList, expectList } from './shapes.js';
 
 /** A client connection of any protocol. Without statistics, the server reports only name, user, virtual host and node. */
 export interface Connection {
@@ -26,3 +28,45 @@ export const listConnections = (...args: Parameters<typeof connectionItems>): Pr
 export function connectionItems(api: ManagementApi, columns?: readonly string[]): Items<Connection> {
   return streamItems(api, path`connections`, { columns: columnList(columns) });
 }
+
+/** A client's connection, of any protocol. */
+export interface ClientConnection {
+  /** `10.0.0.1:51234 -> 10.0.0.2:5672`. */
+  readonly name?: string;
+  readonly vhost?: string;
+  readonly user?: string;
+  /** The node that it is connected to. */
+  readonly node?: string;
+}
+
+/**
+ * Lists all connections to the cluster, or only the user's own without the tag monitoring or administrator. The list is
+ * current up to 4.0; in 4.3 a new connection appears after a few seconds.
+ */
+export async function listClientConnections(api: ManagementApi): Promise<readonly ClientConnection[]> {
+  return expectList(api, await api.request('GET', path`connections`, { query: bypassStatistics }));
+}
+
+/** Lists a user's connections. The list is current in every version since 3.10.8. Throws NotFound on older versions. */
+export async function listUserConnections(api: ManagementApi, user: string): Promise<readonly ClientConnection[]> {
+  return expectList(api, await api.request('GET', path`connections/username/${user}`));
+}
+
+/**
+ * Throws NotOverHttp if a header cannot carry the close reason unchanged. 3.10.8 reads non-ASCII headers as UTF-8,
+ * 4.0.5 as Latin-1.
+ */
+export function checkCloseReason(explanation: string): void {
+  if (/[^ -~]|^\s|\s$/.test(explanation))
+    throw new NotOverHttp('HTTP cannot send this explanation to the clients unchanged');
+}
+
+/** Closes a connection; returns false if it does not exist. `reason` is sent to the client and must pass `checkCloseReason`. */
+export function closeClientConnection(api: ManagementApi, name: string, reason: string): Promise<boolean> {
+  return isFound(
+    api.request('DELETE', path`connections/${name}`, { query: bypassStatistics, headers: { 'x-reason': reason } }),
+  );
+}
+
+/** Bypasses the statistics, which neither list nor find a connection during its first seconds. */
+const bypassStatistics = { disable_stats: true };

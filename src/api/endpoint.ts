@@ -1,5 +1,4 @@
 import { ConfigError } from '../errors.js';
-import { redactUrlCredentials } from './without-login.js';
 
 /** The address of an HTTP server. */
 export interface Endpoint {
@@ -53,3 +52,9 @@ function invalidUrlError(text: string): ConfigError {
     hint: 'use a URL such as https://mq1:15671 or http://mq1:15672',
   });
 }
+
+/**
+ * Redacts user and password from a URL. The input may be malformed, with `/` or `@` in the password, so this cuts at
+ * the last `@`.
+ */
+export const redactUrlCredentials = (url: string): string => url.replace(/^([a-z][a-z0-9+.-]*:\/\/)?.*@/is, '$1…@');

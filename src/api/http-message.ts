@@ -1,5 +1,7 @@
-import type { Readable } from 'node:stream';
-import type { Method } from './management-api.js';
+import { pipeline, type Readable } from 'node:stream';
+import { createBrotliDecompress, createGunzip, createInflate } from 'node:zlib';
+import { DataError, NotOverHttp } from '../errors.js';
+import type { Method, Path, RequestOptions } from './management-api.js';
 
 export interface HttpRequest {
   readonly method: Method;
@@ -23,4 +25,48 @@ export interface HttpResponse {
 export function getHeader(response: HttpResponse, name: string): string | undefined {
   const value = response.headers[name];
   return typeof value === 'string' ? value : value?.[0];
+}
+
+/** `?name=value&…`, or nothing. */
+export function queryString(query: RequestOptions['query'] = {}): string {
+  const pairs = Object.entries(query)
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => `${encodeURIComponent(name)}=${encodeURIComponent(String(value)).replaceAll('%2C', ',')}`);
+  return pairs.length === 0 ? '' : `?${pairs.join('&')}`;
+}
+
+/**
+ * Rejects `.`, `..` and empty names. Servers resolve the dots, even encoded, and drop empty segments, so even a GET
+ * would address something else (`queues/` lists the queues of all virtual hosts).
+ */
+export function checkPath(path: Path): void {
+  if (/(^|\/)\.\.?(\/|$)/.test(path)) throw new NotOverHttp('HTTP cannot address an object named "." or ".."');
+  if (path.includes('//') || path.endsWith('/')) throw new DataError('a name must not be empty');
+}
+
+const decoders = new Map([
+  ['gzip', createGunzip],
+  ['x-gzip', createGunzip],
+  ['deflate', createInflate],
+  ['br', createBrotliDecompress],
+]);
+
+/** Returns the decompressed body. The stream fails if the body or its compressed data is truncated. */
+export function decompressBody(response: HttpResponse): AsyncIterable<Uint8Array> {
+  const createDecoder = decoders.get(getHeader(response, 'content-encoding')?.trim().toLowerCase() ?? '');
+  if (createDecoder === undefined || getHeader(response, 'content-length') === '0') return response.body;
+  // Errors of both streams reach the decoder's reader; the callback only prevents a second throw.
+  return pipeline(response.body, createDecoder({ chunkSize: 64 * 1024 }), () => {});
+}
+
+/** Reads the body as text, stopping once `limit` bytes have arrived. */
+export async function readText(body: AsyncIterable<Uint8Array>, limit = Number.POSITIVE_INFINITY): Promise<string> {
+  const chunks: Uint8Array[] = [];
+  let length = 0;
+  for await (const chunk of body) {
+    chunks.push(chunk);
+    length += chunk.length;
+    if (length >= limit) break;
+  }
+  return Buffer.concat(chunks).toString('utf8');
 }

@@ -1,6 +1,6 @@
 import { type Items, mapBatches, prefetchFirstBatch } from '../items.js';
-import { isFound } from './is-found.js';
 import type { ManagementApi, Path, RequestOptions } from './management-api.js';
+import { isFound } from './not-found.js';
 import { filterObjects } from './shapes.js';
 import { whoAmI } from './who-am-i.js';
 

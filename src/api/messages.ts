@@ -1,7 +1,6 @@
 import { type ManagementApi, path } from './management-api.js';
-import { withPermissionHint } from './rights.js';
 import { asRecord, expectList, expectObject } from './shapes.js';
-import { explainUnencodableError } from './unspoken.js';
+import { explainUnencodableError, withPermissionHint } from './topology-errors.js';
 
 export type MessageProperties = Readonly<Record<string, unknown>>;
 

@@ -78,3 +78,8 @@ export async function hasStatisticsDisabled(api: ManagementApi): Promise<boolean
   const answer = await api.request('GET', path`overview`, { query: { columns: 'disable_stats' } });
   return expectObject<Overview>(api, answer).disable_stats === true;
 }
+
+/** Needs the tag administrator. */
+export async function putClusterName(api: ManagementApi, name: string): Promise<void> {
+  await api.request('PUT', path`cluster-name`, { body: { name } });
+}

@@ -1,5 +1,7 @@
+import { NotFound } from '../errors.js';
 import { type ManagementApi, path } from './management-api.js';
-import { expectList } from './shapes.js';
+import { isFound } from './not-found.js';
+import { asRecord, expectList } from './shapes.js';
 
 /** A runtime parameter of a virtual host. */
 export interface Parameter {
@@ -33,4 +35,31 @@ export async function deleteParameter(
   { component, vhost, name }: { readonly component: string; readonly vhost: string; readonly name: string },
 ): Promise<void> {
   await api.request('DELETE', path`parameters/${component}/${vhost}/${name}`);
+}
+
+/** The value of a global parameter; undefined when there is none. Throws what ManagementApi.request throws. */
+export async function getGlobalParameter(api: ManagementApi, name: string): Promise<unknown> {
+  try {
+    return asRecord(await api.request('GET', path`global-parameters/${name}`)).value;
+  } catch (error) {
+    if (error instanceof NotFound) return undefined;
+    throw error;
+  }
+}
+
+/** Creates or replaces the parameter. Needs the tag policymaker or administrator. */
+export async function putGlobalParameter(api: ManagementApi, name: string, value: unknown): Promise<void> {
+  await api.request('PUT', path`global-parameters/${name}`, { body: { name, value } });
+}
+
+/** Returns false if the parameter did not exist. */
+export async function deleteGlobalParameter(api: ManagementApi, name: string): Promise<boolean> {
+  return isFound(api.request('DELETE', path`global-parameters/${name}`));
+}
+
+/** Needs the tag policymaker or administrator. */
+export async function listGlobalParameters(
+  api: ManagementApi,
+): Promise<readonly { readonly name?: string | null; readonly value?: unknown }[]> {
+  return expectList(api, await api.request('GET', path`global-parameters`));
 }

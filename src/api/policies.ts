@@ -1,7 +1,8 @@
 import { CheckFailed, NotFound } from '../errors.js';
 import { ApiRefused, ApiUnavailable } from './errors.js';
-import { isFound } from './is-found.js';
+import { type JsonCommandArgument, parseObjectArgument } from './json-argument.js';
 import { type ManagementApi, path } from './management-api.js';
+import { isFound } from './not-found.js';
 import { expectList } from './shapes.js';
 import { getVhost } from './vhosts.js';
 
@@ -84,4 +85,23 @@ async function explainPolicyError(
     if (!crashed || (await isFound(getVhost(api, vhost)))) throw cause;
     throw new NotFound(`Virtual host '${vhost}' does not exist`, { cause });
   }
+}
+
+interface PolicyCommandLine {
+  readonly args: {
+    readonly pattern: string;
+    readonly definition: JsonCommandArgument;
+  };
+  readonly flags: { readonly priority: number; readonly 'apply-to': string | undefined };
+}
+
+/**
+ * Builds the policy from the command line. Throws DataError (69) if the definition is not a JSON object; rabbitmqctl
+ * crashes on other JSON.
+ */
+export function parsePolicy({ args: { pattern, definition }, flags }: PolicyCommandLine): PolicyDefinition {
+  return {
+    ...{ pattern, definition: parseObjectArgument(definition, 'definition') },
+    ...{ priority: flags.priority, 'apply-to': flags['apply-to'] ?? 'all' },
+  };
 }

@@ -1,8 +1,7 @@
 import { ConfigError } from '../errors.js';
 import { basicAuthHeader } from './authorization.js';
-import { type Endpoint, endpointFromUrl, hostAndPort } from './endpoint.js';
+import { type Endpoint, endpointFromUrl, hostAndPort, redactUrlCredentials } from './endpoint.js';
 import { ApiUnavailable } from './errors.js';
-import { redactUrlCredentials } from './without-login.js';
 
 /** An HTTP forward proxy. */
 export interface HttpProxy {

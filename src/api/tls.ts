@@ -11,7 +11,7 @@ import {
 } from 'node:tls';
 import { ConfigError } from '../errors.js';
 import type { HttpConnectionSettings } from './api-settings.js';
-import { waitUntilConnected } from './connection.js';
+import { waitUntilConnected } from './connector.js';
 import type { Endpoint } from './endpoint.js';
 
 /** On failure, closes the connection and rejects with the node:tls error, with the server's certificate as `certificate`. */

@@ -1,10 +1,15 @@
-import { checkDeletableName } from './exact-name.js';
-import { isFound, mapNotFound } from './is-found.js';
+import type { Items } from '../items.js';
+import { streamItems } from './items.js';
 import { type ManagementApi, type Path, path } from './management-api.js';
-import { noSuchVhost } from './no-such-vhost.js';
-import { type RequiredPermission, withPermissionHint } from './rights.js';
-import { expectList } from './shapes.js';
-import { explainUnencodableError } from './unspoken.js';
+import { isFound, mapNotFound } from './not-found.js';
+import { noSuchVhost } from './rabbitmqctl-errors.js';
+import { columnList, expectList } from './shapes.js';
+import {
+  checkDeletableName,
+  explainUnencodableError,
+  type RequiredPermission,
+  withPermissionHint,
+} from './topology-errors.js';
 
 export type DeclareArguments = Readonly<Record<string, unknown>>;
 
@@ -96,4 +101,22 @@ export async function listExchangeNames(api: ManagementApi, vhost: string): Prom
 /** Throws NotFound when there is no such exchange or virtual host. */
 export async function getExchange(api: ManagementApi, vhost: string, name: string): Promise<void> {
   await api.request('GET', path`exchanges/${vhost}/${name}`, { query: { disable_stats: true } });
+}
+
+/** An exchange; the default one has an empty name. `policy` is missing where there is none. */
+export interface Exchange {
+  readonly name?: string;
+  readonly vhost?: string;
+  readonly type?: string;
+  readonly durable?: boolean;
+  readonly auto_delete?: boolean;
+  readonly internal?: boolean;
+  readonly arguments?: Readonly<Record<string, unknown>>;
+  readonly policy?: string | null;
+  readonly [column: string]: unknown;
+}
+
+/** Streams the exchanges of a virtual host, without statistics. Throws NotFound if the virtual host does not exist. */
+export function exchangeItems(api: ManagementApi, vhost: string, columns?: readonly string[]): Items<Exchange> {
+  return streamItems(api, path`exchanges/${vhost}`, { columns: columnList(columns), disable_stats: true });
 }

@@ -1,7 +1,8 @@
-import { Unavailable } from '../errors.js';
-import { isConnectionLost } from './cut.js';
-import { isFound } from './is-found.js';
+import { NotPermitted, Unavailable } from '../errors.js';
+import { isConnectionLost, LoginRefused } from './errors.js';
 import { type ManagementApi, path } from './management-api.js';
+import { isFound, mapNotFound } from './not-found.js';
+import { noSuchVhost } from './rabbitmqctl-errors.js';
 import { columnList, expectList, expectObject } from './shapes.js';
 
 export interface Vhost {
@@ -81,5 +82,19 @@ async function vhostExists(api: ManagementApi, name: string, failure: Error): Pr
     return await isFound(getVhost(api, name));
   } catch (error) {
     throw error instanceof Unavailable ? failure : error;
+  }
+}
+
+/**
+ * Throws rabbitmqctl's error if the virtual host does not exist. Only administrators may fetch one by name; for other
+ * users, checks the list of visible virtual hosts and rethrows NotPermitted if it is not there.
+ */
+export async function checkVhost(api: ManagementApi, vhost: string): Promise<void> {
+  try {
+    await mapNotFound(getVhost(api, vhost), noSuchVhost(vhost));
+  } catch (error) {
+    if (!(error instanceof NotPermitted) || error instanceof LoginRefused) throw error;
+    const visibleVhosts = await listVhosts(api, ['name']);
+    if (!visibleVhosts.some(({ name }) => name === vhost)) throw error;
   }
 }

@@ -1,5 +1,5 @@
 import { commandToType } from '../advice.js';
-import { listUsedDeprecatedFeatures } from '../api/deprecated-features.js';
+import { listUsedDeprecatedFeatures } from '../api/feature-flags.js';
 import type { HealthFinding } from './finding.js';
 import type { NamedNode } from './node-queries.js';
 

@@ -1,10 +1,10 @@
 import { commandToType } from '../advice.js';
-import { getEffectiveConfiguration } from '../api/effective-configuration.js';
+import { getEffectiveConfiguration } from '../api/nodes.js';
 import { CheckFailed, NotFound } from '../errors.js';
-import { settingsOfTerms } from '../operations/tables/settings-of-files.js';
 import { eachNode } from './each-node.js';
 import type { HealthFinding, Outcome } from './finding.js';
 import type { AnsweringNode, Snapshot } from './snapshot.js';
+import { settingsOfTerms } from './tables/config-settings.js';
 
 /** Finds configured ports on which a node does not listen. */
 export const checkListeners = (snapshot: Snapshot): Promise<Outcome> =>

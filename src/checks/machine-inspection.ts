@@ -1,10 +1,10 @@
 import type { Node } from '../cluster/cluster.js';
 import { CliError, Interrupted } from '../errors.js';
-import { runAsRoot } from '../ssh/as-root.js';
 import { findBroker } from '../ssh/broker-scripts.js';
 import type { BrokerProbe } from '../ssh/broker-service.js';
+import { nodeBroker } from '../ssh/broker-service.js';
 import { type ClockOffset, clockOffset } from '../ssh/clock-offset.js';
-import { nodeBroker } from '../ssh/node-broker.js';
+import { runAsRoot } from '../ssh/sudo.js';
 import { attempt, type Diagnosis, ok, skipped } from './diagnosis.js';
 
 /** The facts about a node that could be collected from its machine. */

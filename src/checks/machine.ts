@@ -1,9 +1,9 @@
 import { commandOnMachine, commandToType } from '../advice.js';
 import { headOf } from '../config/node-name.js';
-import { reasonInLog } from '../operations/tables/boot-failures.js';
 import { checkMachineClock } from './clock.js';
 import { type Branch, type Diagnosis, failure, ok, skipped, warning } from './diagnosis.js';
 import type { Machine } from './machine-inspection.js';
+import { reasonInLog } from './tables/boot-failures.js';
 
 /** Reports from the machine's facts whether the node can run, whether it runs, and its latest logged errors. */
 export function checkMachine(node: string, machine: Machine): Branch {

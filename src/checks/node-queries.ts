@@ -5,7 +5,7 @@ import { asRecord } from '../api/shapes.js';
 import { compareVersions } from '../cluster/capabilities.js';
 import type { Node } from '../cluster/cluster.js';
 import { CheckFailed, NotFound } from '../errors.js';
-import { parseToolJson } from '../ssh/tool-json.js';
+import { parseToolJson } from '../ssh/rabbitmqctl.js';
 
 /** A node to query over HTTP or with the node tool. */
 export interface NamedNode {

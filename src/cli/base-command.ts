@@ -4,23 +4,21 @@ import type { Cluster, Node, NodeVersion } from '../cluster/cluster.js';
 import type { Settings } from '../config/settings.js';
 import { Interrupted } from '../errors.js';
 import type { PassThroughResult, Result } from '../format/result.js';
-import { adviceRoute } from './advice-route.js';
-import { connect } from './connect.js';
+import type { Arguments, Flags } from './command-syntax.js';
+import { adviceRoute, connect } from './connect.js';
 import type { Context, NodeToolOptions } from './context.js';
-import { reportFailure } from './failure.js';
-import { type GlobalFlags, globalFlags } from './global-flags.js';
-import { abortOnHangUp } from './hang-up.js';
+import { reportFailure, withRequiredTag } from './failure.js';
+import { type GlobalFlags, globalFlags } from './flags/global.js';
+import type { Section } from './help/guides.js';
 import type { Values } from './input.js';
 import { checkManyNodes } from './many-nodes.js';
 import { outputPlan } from './output-plan.js';
-import type { CliProcess } from './outside.js';
 import { type ParsedInput, parseInput } from './parse.js';
+import type { CliProcess } from './process.js';
+import { abortOnHangUp } from './process.js';
+import type { Tool } from './program.js';
 import { Run } from './run.js';
-import type { Section } from './sections.js';
-import type { Arguments, Flags } from './specs.js';
-import { withRequiredTag } from './tag-for-command.js';
 import { Terminal } from './terminal.js';
-import type { Tool } from './tools.js';
 
 /** The class of a command, with its statics. */
 export type CommandClass = Omit<typeof BaseCommand, 'prototype'> &
@@ -190,7 +188,7 @@ export abstract class BaseCommand<T extends CommandDeclaration = CommandDeclarat
   }
 
   async #showHelp(): Promise<number> {
-    const { RabbitHelp } = await import('./help.js');
+    const { RabbitHelp } = await import('./help/help.js');
     const { stdout } = this.#proc;
     stdout.write(new RabbitHelp(this.config, stdout).commandHelp(this.#name, this.#class));
     return 0;

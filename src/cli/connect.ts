@@ -1,16 +1,18 @@
+import type { AdviceRoute } from '../advice.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { openCluster } from '../cluster/open.js';
-import { emptyConfig } from '../config/config.js';
-import { readConfig } from '../config/config-file.js';
-import { thisMachine } from '../config/machine.js';
-import type { SettingsFlags } from '../config/outer-layers.js';
+import { splitUrl } from '../config/addresses.js';
+import { emptyConfig, readConfig } from '../config/config-file.js';
+import type { SettingsFlags } from '../config/flags-and-env.js';
+import { isLoopback, thisMachine } from '../config/node-name.js';
 import { resolveSettings, type Settings } from '../config/settings.js';
 import { UsageError } from '../errors.js';
 import { onAbort } from '../on-abort.js';
 import type { CommandClass } from './base-command.js';
+import type { GlobalFlags } from './flags/global.js';
 import { namedNodes, onManyNodes } from './many-nodes.js';
-import type { CliProcess } from './outside.js';
 import type { ParsedInput } from './parse.js';
+import type { CliProcess } from './process.js';
 import type { Terminal } from './terminal.js';
 
 /** Resolves the settings and creates their cluster without connecting. Throws ConfigError, UsageError or DataError. */
@@ -90,4 +92,46 @@ function requireNode(command: CommandClass, name: string, { flags }: ParsedInput
   throw new UsageError(`${name} acts on one node, but no node was specified`, {
     hint: names.length === 0 ? 'Select one with -n.' : `Select one with -n: ${names.join(', ')}.`,
   });
+}
+
+/**
+ * Extracts the options that selected the cluster, for suggested commands. Omits passwords (a terminal prompts for them)
+ * and environment settings (the next command inherits them).
+ */
+export function adviceRoute(flags: GlobalFlags, settings: Settings): AdviceRoute {
+  const address = flags.url === undefined ? undefined : splitUrl(flags.url, (why) => new UsageError(why));
+  const username = flags.username ?? address?.username;
+  const user = settings.nodes[0].api.username;
+  return {
+    userFrom: user.value === undefined ? undefined : user.origin,
+    cluster: [
+      ...toArgv({ '--config': flags.config, '-C': flags.cluster, '--ca': flags.ca }),
+      ...(flags.tunnel === true ? ['--tunnel'] : []),
+      ...(flags.longnames === true ? ['-l'] : []),
+    ],
+    login: toArgv({
+      ...{ '--username': username, '--password-file': flags['password-file'], '--token-file': flags['token-file'] },
+      ...{ '--cert': flags.cert, '--key': flags.key },
+    }),
+    node: toArgv({
+      '-n': flags.node,
+      '--url': address?.url,
+      '--ssh': flags.ssh,
+      '--server-name': flags['server-name'],
+    }),
+    // `-n rabbit@mq1` finds the entry that lists mq1. Another member need not be listed there.
+    otherNode: toArgv({
+      '-C': flags.node !== undefined && flags.cluster === undefined ? settings.entry : undefined,
+      '--url': address && urlForOtherNodes(address.url),
+    }),
+  };
+}
+
+const toArgv = (options: Readonly<Record<string, string | undefined>>): readonly string[] =>
+  Object.entries(options).flatMap(([name, value]) => (value === undefined ? [] : [name, value]));
+
+/** Returns the URL for other nodes: their own host with the same port. A loopback URL stays unchanged. */
+function urlForOtherNodes(url: string): string {
+  const { hostname } = new URL(url.replace('{host}', 'localhost'));
+  return isLoopback(hostname) ? url : url.replace(hostname, '{host}');
 }

@@ -4,14 +4,13 @@ import { type StreamColours, wantsColour } from '../format/colours.js';
 import type { PassThroughResult } from '../format/result.js';
 import type { CommandClass } from './base-command.js';
 import { connectOtherCluster } from './connect.js';
+import type { GlobalFlags } from './flags/global.js';
 import type { FullScreen, FullScreenEvents } from './full-screen.js';
-import type { GlobalFlags } from './global-flags.js';
-import { explainMissingCommand } from './lacking-command.js';
 import { onManyNodes } from './many-nodes.js';
+import { explainMissingCommand, forwardToNodeTool } from './node-tool.js';
 import type { OutputPlan } from './output-plan.js';
-import type { CliProcess } from './outside.js';
-import { forwardToNodeTool } from './own-tool.js';
 import type { ParsedInput } from './parse.js';
+import type { CliProcess } from './process.js';
 import { screenOf, type Terminal } from './terminal.js';
 
 /** A command's `this.context`: its only access to the outside world. */

@@ -37,7 +37,7 @@ export async function openTermDefinitions(
   file: string | undefined,
   stdin: () => AsyncIterable<Uint8Array>,
 ): Promise<() => AsyncGenerator<Uint8Array, void>> {
-  const { externalTermJson } = await import('../format/external-term.js');
+  const { externalTermJson } = await import('../format/erlang/external-term-json.js');
   const chunks: Uint8Array[] = [];
   for await (const chunk of file === undefined ? stdin() : await openFile(file)) chunks.push(chunk);
   if (chunks.length === 0) throw emptyInputError(file);

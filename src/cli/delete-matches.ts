@@ -1,4 +1,4 @@
-import { withPartialProgress } from '../cluster/half-done.js';
+import { withPartialProgress } from '../cluster/partial-progress.js';
 import { NotFound } from '../errors.js';
 import type { Result } from '../format/result.js';
 import type { Term } from '../format/term.js';

@@ -1,9 +1,10 @@
-import { CheckFailed, CliError, DataError, NoSuchUser } from '../errors.js';
+import { CheckFailed, CliError, DataError, NoSuchUser, TimedOut, UsageError } from '../errors.js';
 import { unhandledFileError } from '../file-error.js';
 import { wantsColour } from '../format/colours.js';
-import { requestedFormatter } from './asked-formatter.js';
-import type { CliProcess } from './outside.js';
+import type { CommandClass } from './base-command.js';
+import { requestedFormatter } from './output-plan.js';
 import type { ParsedInput } from './parse.js';
+import type { CliProcess } from './process.js';
 
 /**
  * Writes an error to stderr as text or JSON and returns the exit code. If parsing failed, `input` is undefined and
@@ -49,4 +50,49 @@ function exitCode(error: unknown, json: boolean): number {
   if (!(error instanceof CliError)) return 70;
   const isBrokerError = error instanceof DataError || error instanceof NoSuchUser || error instanceof CheckFailed;
   return json && isBrokerError && !error.sameInJson && ![64, 65].includes(error.exitCode) ? 69 : error.exitCode;
+}
+
+/** A structural type for the API's error, so that commands without HTTP need not load its module. */
+interface MissingTagError extends Error {
+  readonly tag: string;
+  withTag(tag: string): Error;
+}
+
+/**
+ * Reports the highest tag that the command needs, not only the one for the first refused request. Other errors pass
+ * unchanged.
+ */
+export async function withRequiredTag(error: unknown, name: string, { section }: CommandClass): Promise<unknown> {
+  if (!isMissingTagError(error)) return error;
+  const isWholeCluster = section === 'whole_cluster';
+  if (!isWholeCluster && !commandsWithPriorRead.includes(name)) return error;
+  const needed = isWholeCluster ? await loadWholeClusterTag(name) : await loadRequiredTag(name);
+  return rankOf(needed) > rankOf(error.tag) ? error.withTag(needed) : error;
+}
+
+/**
+ * These commands first read data that needs a lower tag. For others, the tag that the server names is right for its
+ * version.
+ */
+const commandsWithPriorRead = ['add_member', 'delete_member', 'restart_shovel', 'restart_federation_link'];
+
+const isMissingTagError = (error: unknown): error is MissingTagError => error instanceof Error && 'withTag' in error;
+
+const loadRequiredTag = async (name: string) => (await import('./help/requirements.js')).requiredTag(name);
+const loadWholeClusterTag = async (name: string) => (await import('./help/requirements.js')).tagOfWholeCluster(name);
+
+const tagRanks = ['management', 'monitoring', 'policymaker', 'administrator'];
+/** A further condition may follow the tag's name. */
+const rankOf = (tag: string): number => tagRanks.indexOf(tag.split(' ')[0] ?? '');
+
+/** True if the banner should precede this error. rabbitmqctl prints it before running, even if the broker then refuses. */
+export function isErrorAfterBanner(error: unknown): boolean {
+  if (error instanceof UsageError) return false;
+  return (
+    error instanceof DataError ||
+    error instanceof NoSuchUser ||
+    error instanceof TimedOut ||
+    error instanceof CheckFailed ||
+    (error instanceof CliError && [67, 70].includes(error.exitCode))
+  );
 }

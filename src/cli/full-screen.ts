@@ -1,7 +1,7 @@
 import type { Writable } from 'node:stream';
 import type { OutStream } from '../format/outlet.js';
 import type { Screen } from './context.js';
-import type { CliProcess } from './outside.js';
+import type { CliProcess } from './process.js';
 
 /** A full-screen session. Closing it restores the terminal's previous contents. */
 export interface FullScreen extends Screen {

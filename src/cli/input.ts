@@ -1,7 +1,8 @@
-// oclif arguments and flags with the defaults and error texts that all commands share.
 import { Args, type Command, Flags, type Interfaces } from '@oclif/core';
 import { UsageError } from '../errors.js';
 import { type JsonText, jsonText } from './json-text.js';
+
+// oclif arguments and flags with the defaults and error texts that all commands share.
 
 export type Arg<T> = Interfaces.Arg<T>;
 export type OptionFlag<T> = Interfaces.OptionFlag<T>;
@@ -131,3 +132,20 @@ export const vhost = Flags.string({ description: 'virtual host', char: 'p', defa
 
 /** For the lists of plugins. */
 export const verbose = flag('all columns', 'V');
+
+/** A duration option, parsed to ms: `90` (seconds), `500ms`, `90s`, `15m`, `1h`, `7d`. */
+export function duration<T extends number | undefined>(description: string, defaultMs: T) {
+  return rabbitctlOnly(
+    withDefault(
+      parsedOption(description, (word: string, name: string): number => {
+        const [, number, unit = 's'] = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)?$/.exec(word) ?? [];
+        const ms = Number(number) * (msPerUnit[unit] ?? 0);
+        if (number !== undefined && ms > 0) return ms;
+        throw new UsageError(`--${name} takes a duration such as 90, 90s, 15m or 1h, not "${word}"`);
+      }),
+      defaultMs,
+    ),
+  );
+}
+
+const msPerUnit: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };

@@ -1,15 +1,15 @@
 import type { Config } from '@oclif/core';
 import { isTopic, splitCommandLine } from './bridge.js';
-import { invokedTool } from './called-as.js';
+import { type CommandTable, createCommandTable } from './command-table.js';
 import { reportFailure } from './failure.js';
-import { type CliProcess, overrideProcess } from './outside.js';
-import { type CommandTable, createCommandTable } from './table-of-commands.js';
+import { type CliProcess, overrideProcess } from './process.js';
+import { invokedTool } from './program.js';
 
 /** Runs a command line and resolves to its exit code. Loads only the command that the line names. */
 export async function main(words: readonly string[], config: Config, proc: CliProcess): Promise<number> {
   const tool = invokedTool();
   const all = createCommandTable(config);
-  const table = tool === undefined ? all : (await import('./tool-commands.js')).commandsOfTool(tool, all);
+  const table = tool === undefined ? all : (await import('./command-table.js')).commandsOfTool(tool, all);
   return dispatch(words, table, proc);
 }
 
@@ -29,7 +29,7 @@ async function dispatch(words: readonly string[], table: CommandTable, proc: Cli
     const [{ mayBePluginCommand, unknownCommand }, { unknownOption }, { buildOnNodeArgv }] = await Promise.all([
       import('./unknown-command.js'),
       import('./unknown-option.js'),
-      import('./plugin-command.js'),
+      import('./unknown-command.js'),
     ]);
     const option = unknownOption(words, before, table);
     if (option !== undefined) return reportFailure(option, undefined, proc, argv);
@@ -69,7 +69,7 @@ async function runWithoutCommand(argv: readonly string[], table: CommandTable, p
   const { unknownGlobalOption } = await import('./unknown-option.js');
   const mistyped = unknownGlobalOption(argv);
   if (mistyped !== undefined) return reportFailure(mistyped, undefined, proc, argv);
-  const { RabbitHelp } = await import('./help.js');
+  const { RabbitHelp } = await import('./help/help.js');
   proc.stderr.write(new RabbitHelp(table.config, proc.stderr).overview(table));
   return 64;
 }
@@ -79,7 +79,7 @@ const isHelpFlag = (word: string): boolean => ['--help', '-h', '-?'].includes(wo
 async function showHelp(words: readonly string[], table: CommandTable, proc: CliProcess): Promise<number> {
   const { name, argv } = splitCommandLine(words, table);
   if (name !== undefined && table.names.includes(name)) return runCommand(name, ['--help'], table, proc);
-  const { RabbitHelp } = await import('./help.js');
+  const { RabbitHelp } = await import('./help/help.js');
   const pages = new RabbitHelp(table.config, proc.stdout);
   const namesTopic = isTopic(name, table) && splitCommandLine(argv, table).name === undefined;
   if (name === undefined || name === 'help') proc.stdout.write(pages.overview(table));

@@ -1,10 +1,9 @@
 import { wantsColour } from '../format/colours.js';
 import { isMachineReadable, requireFormatter } from '../format/formatter.js';
 import type { Result } from '../format/result.js';
-import { requestedFormatter } from './asked-formatter.js';
 import type { CommandClass } from './base-command.js';
-import type { CliProcess } from './outside.js';
 import type { ParsedInput } from './parse.js';
+import type { CliProcess } from './process.js';
 
 /** The output settings of this invocation, decided once before any request. */
 export interface OutputPlan {
@@ -58,4 +57,15 @@ export async function outputPlan(command: CommandClass, input: ParsedInput, proc
       await printBanner({ ...options, otp: 27, banner }, streams);
     },
   };
+}
+
+/** Returns the requested formatter; --json overrides --formatter. Undefined means the command's default. */
+export function requestedFormatter({
+  json,
+  formatter,
+}: {
+  readonly json?: unknown;
+  readonly formatter?: string | undefined;
+}): string | undefined {
+  return json === true ? 'json' : formatter;
 }

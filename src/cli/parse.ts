@@ -1,12 +1,11 @@
 import { Errors, type Interfaces, Parser } from '@oclif/core';
 import { CliError, UsageError } from '../errors.js';
-import { requestedFormatter } from './asked-formatter.js';
 import type { CommandClass } from './base-command.js';
 import { type BridgedLine, forOclif, unescapeValue } from './bridge.js';
-import type { GlobalFlags } from './global-flags.js';
+import { type Arguments, allFlags, type Flags, takesSecret, usageLine } from './command-syntax.js';
+import type { GlobalFlags } from './flags/global.js';
 import { type Flag, flag, type OptionFlag, rabbitctlOnly } from './input.js';
-import { type Arguments, allFlags, type Flags, takesSecret } from './specs.js';
-import { usageLine } from './usage.js';
+import { requestedFormatter } from './output-plan.js';
 
 export interface ParsedInput {
   readonly args: Readonly<Record<string, unknown>>;

@@ -1,10 +1,12 @@
 import { hasFeature } from '../cluster/capabilities.js';
-import type { HttpColumns } from '../cluster/http-column.js';
-import type { Rows } from '../format/result.js';
+import type { HttpColumns } from '../cluster/columns/http-column.js';
+import { NotOverHttp, UsageError } from '../errors.js';
+import { type Result, type Rows, value } from '../format/result.js';
+import { Atom, type Properties } from '../format/term.js';
 import { collectItems, type Items, mapBatches } from '../items.js';
+import { nearest } from '../nearest.js';
 import type { Context } from './context.js';
-import { handleMissingColumns } from './http-lacks.js';
-import { pickColumns, refuseColumns } from './pick-columns.js';
+import { handleMissingColumns } from './http-gaps.js';
 
 type HttpListContext = Pick<Context<unknown, unknown>, 'settings' | 'note' | 'outputFormat' | 'flags' | 'version'>;
 
@@ -44,3 +46,57 @@ export async function rowsOverHttp<Item>(
   );
   return { kind: 'rows', columns: names, rows: items.map(row), streamed: true };
 }
+
+/** Returns the requested columns in order. Throws UsageError for an unknown one. */
+export function pickColumns<Column>(
+  all: Readonly<Record<string, Column>>,
+  names: readonly string[],
+): readonly Column[] {
+  const unknown = names.filter((name) => !Object.hasOwn(all, name));
+  const suggestion = unknown[0] === undefined ? undefined : nearest(unknown[0], Object.keys(all));
+  refuseColumns(
+    unknown,
+    `${suggestion === undefined ? '' : `Did you mean ${suggestion}? `}Available columns: ${Object.keys(all).join(', ')}.`,
+  );
+  return names.flatMap((name) => all[name] ?? []);
+}
+
+/** Throws rabbitmqctl's UsageError if there are unknown columns. */
+export function refuseColumns(unknown: readonly string[], hint = 'This version of RabbitMQ does not have them.'): void {
+  if (unknown.length > 0) throw new UsageError(`Info key(s) ${unknown.join(',')} are not supported`, { hint });
+}
+
+/**
+ * Converts maps to rows with sorted keys, as the node tools print them before Erlang 26. Since 26, key order varies per
+ * VM and HTTP does not expose it. The node tools also misalign maps whose keys differ from the first map's. Throws
+ * NotOverHttp if the node tool's text or stream would differ; with --api-only, returns a table of all keys instead.
+ */
+export async function mapsAsRows(
+  maps: readonly Properties[],
+  {
+    outputFormat,
+    flags,
+    settings,
+    version,
+  }: Pick<Context<unknown, unknown>, 'outputFormat' | 'flags' | 'settings' | 'version'>,
+): Promise<Result> {
+  const columns = [...new Set(maps.flatMap((map) => Object.keys(map)))].toSorted();
+  const sameKeys = maps.every((map) => Object.keys(map).length === columns.length);
+  if (!settings.apiOnly.value) {
+    if (outputFormat === 'json' && !sameKeys && flags.formatter === 'json_stream')
+      throw new NotOverHttp(mixedKeysReason);
+    if (outputFormat !== 'json' && !sameKeys) throw new NotOverHttp(mixedKeysReason);
+    if (outputFormat !== 'json' && maps.length > 0) {
+      if (!['table', undefined].includes(flags.formatter) || !mapsAreSorted((await version()).erlang))
+        throw new NotOverHttp('HTTP does not report the column order');
+    }
+  }
+  if (outputFormat === 'json' && !sameKeys && flags.formatter !== 'json_stream') return value(maps);
+  const rows = maps.map((map) => columns.map((column) => map[column] ?? new Atom('')));
+  return { kind: 'rows', columns, rows, streamed: true };
+}
+
+/** True if this Erlang version keeps map keys in term order. */
+export const mapsAreSorted = (erlang: string): boolean => Number.parseInt(erlang, 10) < 26;
+
+const mixedKeysReason = 'HTTP cannot reproduce how the node tool prints shovels or links of mixed kinds';

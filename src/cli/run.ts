@@ -1,15 +1,15 @@
 import type { Node } from '../cluster/cluster.js';
 import { CliError, TimedOut } from '../errors.js';
 import type { Result } from '../format/result.js';
+import { mapBatches } from '../items.js';
 import type { BaseCommand, CommandClass } from './base-command.js';
+import { takesSecret } from './command-syntax.js';
 import { createContext, type Invocation, type SharedState } from './context.js';
-import { applyListOptions, type ListOptions, rejectListOptions } from './list-options.js';
+import { isErrorAfterBanner } from './failure.js';
+import { applyListOptions, type ListOptions, rejectListOptions } from './flags/list.js';
 import { onManyNodes, selectNodes } from './many-nodes.js';
-import { addApiOnlyHint, combineFailures, fallbackReason, type NodeToolFailure } from './own-tool.js';
-import { isErrorAfterBanner } from './ran-on-the-broker.js';
-import { notifyOnRows } from './rows-begun.js';
-import { takesSecret } from './specs.js';
-import { throwIfNodeDown } from './unless-down.js';
+import { addApiOnlyHint, combineFailures, fallbackReason, type NodeToolFailure } from './node-tool.js';
+import { throwIfNodeDown } from './node-tool-failover.js';
 
 interface RunnableInvocation extends Invocation {
   /** Makes an instance of the command that works in this context. */
@@ -191,3 +191,13 @@ export class Run {
 
 const fallbackNotice = (command: CommandClass, reason: string): string =>
   `Asking the node's own ${command.tool}: ${reason}`;
+
+/** Wraps streamed rows to call `onRows` before the first one is printed. */
+export function notifyOnRows(result: Result, onRows: () => void): Result {
+  if (result.kind !== 'rows' || !(Symbol.asyncIterator in result.rows)) return result;
+  const rows = mapBatches(result.rows, (batch) => {
+    if (batch.length > 0) onRows();
+    return batch;
+  });
+  return { ...result, rows };
+}

@@ -1,10 +1,9 @@
 import { isatty } from 'node:tty';
 import type { Config } from '@oclif/core';
 import { fileError } from '../file-error.js';
-import { invokedTool } from './called-as.js';
 import { main } from './main.js';
-import type { CliProcess } from './outside.js';
-import { programPath } from './own-program.js';
+import type { CliProcess } from './process.js';
+import { invokedTool, programPath } from './program.js';
 
 /** Runs `main` in this process: handles signals, closed pipes and the exit code. process.exit would cut piped output. */
 export async function start(config: Config): Promise<void> {

@@ -3,7 +3,7 @@ import { DataError, Interrupted, UsageError } from '../errors.js';
 import type { OutStream } from '../format/outlet.js';
 import type { Screen } from './context.js';
 import type { FullScreen, FullScreenEvents } from './full-screen.js';
-import type { CliProcess } from './outside.js';
+import type { CliProcess } from './process.js';
 
 /** Handles all user input, from prompts or a pipe. */
 export class Terminal {

@@ -3,12 +3,11 @@ import { UsageError } from '../errors.js';
 import { editDistance, nearest } from '../nearest.js';
 import type { CommandClass } from './base-command.js';
 import { isGlobalOption, splitCommandLine } from './bridge.js';
-import { globalFlags } from './global-flags.js';
+import { translateSynonym } from './command-synonyms.js';
+import { allFlags, takesSecret, usageLine } from './command-syntax.js';
+import type { CommandTable } from './command-table.js';
+import { globalFlags } from './flags/global.js';
 import type { Flag } from './input.js';
-import { translateSynonym } from './other-words.js';
-import { allFlags, takesSecret } from './specs.js';
-import type { CommandTable } from './table-of-commands.js';
-import { usageLine } from './usage.js';
 
 /**
  * Returns the error for an unknown option whose value was mistaken for the command: `--password secret list_users`.

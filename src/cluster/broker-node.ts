@@ -1,14 +1,14 @@
 import type { ManagementApi } from '../api/management-api.js';
+import type { Overview } from '../api/overview.js';
 import { shortHost } from '../config/node-name.js';
 import type { NodeSettings } from '../config/node-settings.js';
-import type { ProcessContext } from '../config/surroundings.js';
+import type { ProcessContext } from '../config/process-context.js';
+import { Unavailable } from '../errors.js';
 import type { Host, Output } from '../ssh/host.js';
-import { apiOnlyHost } from './api-only-host.js';
-import { fetchVersion } from './ask-version.js';
 import type { Node, NodeVersion, ToolCallOptions } from './cluster.js';
-import { createApiFactory, createNodeHost, type SharedCredentials } from './connections.js';
-import { allowsFallback } from './http-cannot-answer.js';
-import { listenersViaTool, nodeNameViaTool, versionViaTool } from './own-facts.js';
+import { allowsFallback } from './fallback.js';
+import { createApiFactory, createNodeHost, type SharedCredentials } from './node-clients.js';
+import { listenersViaTool, nodeNameViaTool, versionViaTool } from './node-tool-queries.js';
 import { PinnedApi } from './pinned-api.js';
 
 /** State shared by all nodes of an invocation. */
@@ -91,4 +91,35 @@ export class BrokerNode implements Node {
     };
     return fetchVersion(() => this.api.overview(), this.#shared.apiOnly ? undefined : fallback);
   }
+}
+
+/**
+ * Returns the version from the overview, or from `fallback` if HTTP cannot answer or omits it. With --api-only, `fallback` is
+ * undefined and an unknown version is empty. Propagates errors from both.
+ */
+export async function fetchVersion(
+  overview: () => Promise<Overview>,
+  fallback: (() => Promise<NodeVersion>) | undefined,
+): Promise<NodeVersion> {
+  try {
+    const { rabbitmq_version: rabbitmq = '', erlang_version: erlang = '' } = await overview();
+    if (fallback === undefined || (rabbitmq !== '' && erlang !== '')) return { rabbitmq, erlang };
+  } catch (error) {
+    if (fallback === undefined || !allowsFallback(error)) throw error;
+  }
+  return fallback();
+}
+
+/** Wraps a host so that it runs no programs (--api-only). An explicitly requested tunnel still works. */
+export function apiOnlyHost(host: Host): Host {
+  return {
+    name: host.name,
+    run: async () => {
+      throw new Unavailable(`this needs the node tools on ${host.name}, but --api-only forbids them`, {
+        hint: 'Remove --api-only (RABBITCTL_API_ONLY, api_only in the config file), or run it on the machine itself.',
+      });
+    },
+    connect: (address, port) => host.connect(address, port),
+    close: () => host.close(),
+  };
 }

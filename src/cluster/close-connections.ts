@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ClientConnection, checkCloseReason, closeClientConnection } from '../api/client-connections.js';
+import { type ClientConnection, checkCloseReason, closeClientConnection } from '../api/connections.js';
 import { tagHint } from '../api/errors.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { getCurrentUser } from '../api/who-am-i.js';
 import { Interrupted, NotOverHttp, NotPermitted } from '../errors.js';
-import { withPartialProgress } from './half-done.js';
-import { canSeeAllObjects } from './shown-to-user.js';
+import { withPartialProgress } from './partial-progress.js';
+import { canSeeAllObjects } from './visibility.js';
 
 export interface CloseConnectionsOptions {
   readonly list: () => Promise<readonly ClientConnection[]>;

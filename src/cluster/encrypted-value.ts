@@ -1,6 +1,8 @@
 import { createCipheriv, createDecipheriv, getCipherInfo, getHashes, pbkdf2Sync, randomBytes } from 'node:crypto';
 import { commandToType } from '../advice.js';
 import { CheckFailed, DataError } from '../errors.js';
+import { decodeTerm } from '../format/erlang/external-term.js';
+import type { Term } from '../format/term.js';
 import { hasFeature } from './capabilities.js';
 
 export interface Encryption {
@@ -72,3 +74,15 @@ function deriveKey(passphrase: string, salt: Buffer, { hash, iterations }: Encry
 const hashName = (hash: string): string => (hash === 'sha' ? 'sha1' : hash.replace('_', '-'));
 
 const badArgument = (reason: string): DataError => new DataError(`Bad argument: ${reason}`);
+
+/** Decrypts a term. Throws CheckFailed with rabbitmqctl's message on failure. */
+export function decryptTerm(encrypted: string, passphrase: string, encryption: Encryption): Term {
+  try {
+    return decodeTerm(decryptValue(encrypted, passphrase, encryption));
+  } catch (error) {
+    throw new CheckFailed(
+      'Failed to decrypt the value. Things to check: is the passphrase correct? Are the cipher and hash algorithms the same as those used for encryption?',
+      { cause: error },
+    );
+  }
+}

@@ -1,5 +1,5 @@
 import { isOneEditApart } from '../nearest.js';
-import { declareQuorumCommand } from './no-mirrored-queues.js';
+import { declareQuorumCommand } from './mirroring.js';
 
 /**
  * Returns warnings for queue arguments that the broker accepts but ignores: pre-3.0 mirroring arguments, and known

@@ -1,8 +1,8 @@
 import type { ManagementApi } from '../api/management-api.js';
 import { listNodes } from '../api/nodes.js';
 import type { Node } from './cluster.js';
-import { allowsFallback } from './http-cannot-answer.js';
-import { membersViaTool } from './own-facts.js';
+import { allowsFallback } from './fallback.js';
+import { membersViaTool } from './node-tool-queries.js';
 
 /**
  * Returns the sorted names of all members, running or not. Falls back to `fallback` if HTTP cannot answer. Propagates

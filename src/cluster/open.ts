@@ -2,21 +2,19 @@ import type { ManagementApi } from '../api/management-api.js';
 import { getOverview, identityColumns } from '../api/overview.js';
 import { isFullName, matchingNode } from '../config/node-name.js';
 import type { NodeSettings } from '../config/node-settings.js';
-import { Passwords } from '../config/passwords.js';
+import type { ProcessContext } from '../config/process-context.js';
+import { Passwords, Tokens } from '../config/secrets.js';
 import type { Settings } from '../config/settings.js';
-import type { ProcessContext } from '../config/surroundings.js';
-import { Tokens } from '../config/tokens.js';
 import { DataError } from '../errors.js';
-import { fetchVersion } from './ask-version.js';
-import { BrokerNode, type SharedNodeState } from './broker-node.js';
+import { BrokerNode, fetchVersion, type SharedNodeState } from './broker-node.js';
 import type { Cluster, Node, NodeVersion } from './cluster.js';
-import { timeoutInMs } from './connections.js';
-import { withExportFallback } from './definitions/with-own-export.js';
+import { withExportFallback } from './definitions/export-fallback.js';
 import { FailoverApi } from './failover-api.js';
 import { memberNames, sortedMembersViaTool } from './members.js';
-import { versionViaTool } from './own-facts.js';
+import { timeoutInMs } from './node-clients.js';
+import { versionViaTool } from './node-tool-queries.js';
 
-export type { ProcessContext } from '../config/surroundings.js';
+export type { ProcessContext } from '../config/process-context.js';
 
 /** The cluster that settings describe. Connects to nothing, loads neither the HTTP nor the SSH client. */
 export function openCluster(settings: Settings, options: ProcessContext): Cluster {

@@ -1,10 +1,10 @@
 import { listNodes } from '../api/nodes.js';
 import { addMember } from '../api/quorum-queues.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { checkMembership, membership } from '../cli/flags/queues.js';
 import { text, vhost } from '../cli/input.js';
-import { checkMembership, membership } from '../cli/membership-input.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { explainQuorumRefusal } from '../cluster/quorum-refusals.js';
+import { explainQuorumRefusal } from '../cluster/queue-errors.js';
 import { NotOverHttp, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

@@ -1,12 +1,11 @@
-import { mapMissingRoute } from '../api/or-no-route.js';
+import { mapMissingRoute } from '../api/not-found.js';
 import { addSuperStream } from '../api/streams.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { checkSuperStream } from '../cli/flags/streams.js';
 import { integer, option, text, vhost } from '../cli/input.js';
-import { checkSuperStream } from '../cli/super-stream-input.js';
-import { fallBackIfForbidden } from '../cluster/as-anyone.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { explainSuperStreamRefusal } from '../cluster/refused-super-stream.js';
-import { superStreamArguments } from '../cluster/super-stream-arguments.js';
+import { fallBackIfForbidden } from '../cluster/fallback.js';
+import { explainSuperStreamRefusal, superStreamArguments } from '../cluster/super-streams.js';
 import { NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 import { Atom } from '../format/term.js';

@@ -1,6 +1,5 @@
-import { isFound } from '../api/is-found.js';
-import { explainRejectedPassword } from '../api/password-rules.js';
-import { getUser, putUser } from '../api/users.js';
+import { isFound } from '../api/not-found.js';
+import { explainRejectedPassword, getUser, putUser } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, optional, secret, text } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';

@@ -1,15 +1,15 @@
 import { commandToType } from '../advice.js';
-import { isFound } from '../api/is-found.js';
 import type { ManagementApi } from '../api/management-api.js';
+import { isFound } from '../api/not-found.js';
 import { deletePermission } from '../api/permissions.js';
 import { getVhost, putVhost } from '../api/vhosts.js';
 import { whoAmI } from '../api/who-am-i.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import type { Context } from '../cli/context.js';
+import { checkQueueType, defaultQueueType } from '../cli/flags/queues.js';
 import { option, text } from '../cli/input.js';
-import { checkQueueType, defaultQueueType } from '../cli/queue-type-input.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { withPartialProgress } from '../cluster/half-done.js';
+import { withPartialProgress } from '../cluster/partial-progress.js';
 import { DataError, Interrupted, TimedOut, Unavailable, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

@@ -1,5 +1,5 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { globalFlags } from '../cli/global-flags.js';
+import { globalFlags } from '../cli/flags/global.js';
 import { text } from '../cli/input.js';
 import { noOutput, type Result, value } from '../format/result.js';
 

@@ -1,7 +1,7 @@
 import { path } from '../api/management-api.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { pollHealthCheck } from '../cluster/await-check.js';
 import { hasFeature } from '../cluster/capabilities.js';
+import { pollHealthCheck } from '../cluster/status/node-check.js';
 import { nothing, type Result, value } from '../format/result.js';
 
 const defaultTimeout = 120;

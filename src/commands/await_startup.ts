@@ -1,6 +1,6 @@
 import { getOverview } from '../api/overview.js';
 import { BaseCommand } from '../cli/base-command.js';
-import { fallBackIfDisconnected } from '../cluster/http-cannot-answer.js';
+import { fallBackIfDisconnected } from '../cluster/fallback.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class AwaitStartup extends BaseCommand<typeof AwaitStartup> {

@@ -1,7 +1,7 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { declareQuorumCommand } from '../cluster/no-mirrored-queues.js';
+import { declareQuorumCommand } from '../cluster/mirroring.js';
 import { NotOverHttp, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 

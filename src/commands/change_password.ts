@@ -1,7 +1,6 @@
-import { changeUser } from '../api/change-user.js';
-import { noSuchUser } from '../api/no-such-user.js';
-import { explainRejectedPassword } from '../api/password-rules.js';
+import { noSuchUser } from '../api/rabbitmqctl-errors.js';
 import type { User } from '../api/users.js';
+import { changeUser, explainRejectedPassword } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { optional, secret, text } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';

@@ -1,6 +1,6 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { alarmLine } from '../cluster/status/cluster-status-text.js';
-import { getAlarms } from '../cluster/status/get-alarms.js';
+import { getAlarms } from '../cluster/status/alarms.js';
+import { alarmLine } from '../cluster/status/cluster-status-format.js';
 import { CheckFailed } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
 

@@ -1,4 +1,4 @@
-import { listUsedDeprecatedFeatures } from '../api/deprecated-features.js';
+import { listUsedDeprecatedFeatures } from '../api/feature-flags.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { CheckFailed, UsageError } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';

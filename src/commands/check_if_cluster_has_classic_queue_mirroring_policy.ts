@@ -1,5 +1,5 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { listMirroringPolicies } from '../cluster/mirroring-policies.js';
+import { listMirroringPolicies } from '../cluster/mirroring.js';
 import { CheckFailed } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
 

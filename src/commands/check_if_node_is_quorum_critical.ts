@@ -3,7 +3,7 @@ import { path } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { type CheckExemption, singleNodeExemption } from '../cluster/status/check-exempt.js';
+import { type CheckExemption, singleNodeExemption } from '../cluster/status/node-check.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
 

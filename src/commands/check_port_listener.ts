@@ -2,8 +2,7 @@ import { type HealthCheckResponse, healthCheckIfSupported } from '../api/health.
 import { path } from '../api/management-api.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
-import { listenerJson } from '../cluster/status/listener-purpose.js';
-import { localListeners, localListenersOrEmpty } from '../cluster/status/local-listeners.js';
+import { listenerJson, localListeners, localListenersOrEmpty } from '../cluster/status/listeners.js';
 import { CheckFailed, DataError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 

@@ -1,5 +1,5 @@
-import { deleteGlobalParameter } from '../api/global-parameters.js';
-import { noSuchParameter } from '../api/refused.js';
+import { deleteGlobalParameter } from '../api/parameters.js';
+import { noSuchParameter } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';

@@ -1,6 +1,6 @@
-import { mapNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/not-found.js';
 import { deleteParameter } from '../api/parameters.js';
-import { noSuchParameter } from '../api/refused.js';
+import { noSuchParameter } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';

@@ -1,6 +1,6 @@
-import { changeUser } from '../api/change-user.js';
-import { noSuchUser } from '../api/no-such-user.js';
+import { noSuchUser } from '../api/rabbitmqctl-errors.js';
 import type { User } from '../api/users.js';
+import { changeUser } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';

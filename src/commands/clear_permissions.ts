@@ -1,6 +1,5 @@
-import { isFound } from '../api/is-found.js';
-import { checkUserAndVhost } from '../api/missing-for-permission.js';
-import { deletePermission } from '../api/permissions.js';
+import { isFound } from '../api/not-found.js';
+import { checkUserAndVhost, deletePermission } from '../api/permissions.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';

@@ -1,6 +1,5 @@
-import { isFound } from '../api/is-found.js';
-import { checkUserAndVhost } from '../api/missing-for-permission.js';
-import { deleteTopicPermissions } from '../api/topic-permissions.js';
+import { isFound } from '../api/not-found.js';
+import { checkUserAndVhost, deleteTopicPermissions } from '../api/permissions.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { optional, text, vhost } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';

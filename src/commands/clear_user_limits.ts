@@ -1,10 +1,10 @@
-import { mapNotFound } from '../api/is-found.js';
 import { deleteUserLimit, listUserLimits } from '../api/limits.js';
-import { noSuchUser } from '../api/no-such-user.js';
+import { mapNotFound } from '../api/not-found.js';
+import { noSuchUser } from '../api/rabbitmqctl-errors.js';
 import { getUser } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
-import { explainUnsupportedUserLimits } from '../cluster/or-no-user-limits.js';
+import { explainUnsupportedUserLimits } from '../cluster/user-limits.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class ClearUserLimits extends BaseCommand<typeof ClearUserLimits> {

@@ -1,5 +1,5 @@
-import { mapNotFound } from '../api/is-found.js';
 import { deleteVhostLimits } from '../api/limits.js';
+import { mapNotFound } from '../api/not-found.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { vhost } from '../cli/input.js';
 import { DataError } from '../errors.js';

@@ -1,4 +1,4 @@
-import { listClientConnections } from '../api/client-connections.js';
+import { listClientConnections } from '../api/connections.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, integer, text, vhost } from '../cli/input.js';
 import { okValue } from '../cli/ok-value.js';

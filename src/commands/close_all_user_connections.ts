@@ -1,5 +1,5 @@
-import { listUserConnections } from '../api/client-connections.js';
-import { mapNotFound } from '../api/is-found.js';
+import { listUserConnections } from '../api/connections.js';
+import { mapNotFound } from '../api/not-found.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { closeConnections } from '../cluster/close-connections.js';

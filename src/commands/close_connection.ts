@@ -1,4 +1,4 @@
-import { checkCloseReason, closeClientConnection } from '../api/client-connections.js';
+import { checkCloseReason, closeClientConnection } from '../api/connections.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { DataError, NotOverHttp } from '../errors.js';

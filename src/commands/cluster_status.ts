@@ -1,7 +1,6 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { clusterStatusJson, clusterStatusTerm } from '../cluster/status/cluster-status-term.js';
-import { clusterStatusText } from '../cluster/status/cluster-status-text.js';
-import { gatherClusterStatus } from '../cluster/status/gather-cluster-status.js';
+import { gatherClusterStatus } from '../cluster/status/cluster-status.js';
+import { clusterStatusJson, clusterStatusTerm, clusterStatusText } from '../cluster/status/cluster-status-format.js';
 import { NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 

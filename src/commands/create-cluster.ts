@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { BaseCommand } from '../cli/base-command.js';
-import { clusterArguments, createClusterFlags } from '../cli/node-operation-options.js';
+import { clusterArguments, createClusterFlags } from '../cli/flags/operations.js';
 import { FileError } from '../errors.js';
 import type { Result } from '../format/result.js';
-import { validateNodeInput } from '../operations/asked-node.js';
+import { validateNodeInput } from '../operations/node-arguments.js';
 
 export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
   static override readonly section = 'whole_cluster';

@@ -1,9 +1,9 @@
 import { bind } from '../api/bindings.js';
-import { mapNotFound } from '../api/is-found.js';
-import { noSuchVhost } from '../api/no-such-vhost.js';
-import { parseObjectArgument } from '../api/typed-object.js';
+import { parseObjectArgument } from '../api/json-argument.js';
+import { mapNotFound } from '../api/not-found.js';
+import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { bindingFlags, requireSourceAndDestination } from '../cli/binding-input.js';
+import { bindingFlags, requireSourceAndDestination } from '../cli/flags/topology.js';
 import { DataError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

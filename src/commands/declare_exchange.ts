@@ -1,8 +1,8 @@
+import { parseObjectArgument } from '../api/json-argument.js';
 import { declareExchange } from '../api/topology.js';
-import { parseObjectArgument } from '../api/typed-object.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { checkNewName, declareFlags } from '../cli/flags/topology.js';
 import { flag, option, rabbitctlOnly, text, vhost } from '../cli/input.js';
-import { checkNewName, declareFlags } from '../cli/topology-input.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class DeclareExchange extends BaseCommand<typeof DeclareExchange> {

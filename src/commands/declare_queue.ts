@@ -1,8 +1,8 @@
+import { parseObjectArgument } from '../api/json-argument.js';
 import { declareQueue } from '../api/topology.js';
-import { parseObjectArgument } from '../api/typed-object.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { checkNewName, declareFlags } from '../cli/flags/topology.js';
 import { oneOf, rabbitctlOnly, text, vhost, withDefault } from '../cli/input.js';
-import { checkNewName, declareFlags } from '../cli/topology-input.js';
 import { ignoredArgumentWarnings } from '../cluster/ignored-arguments.js';
 import { UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';

@@ -3,15 +3,15 @@ import {
   bannerVersion,
   checkEncryptionFlags,
   encryptionFlags,
+  extractCiphertext,
   passphrase,
   resolveEncryption,
-} from '../cli/encryption-input.js';
-import { extractCiphertext } from '../cli/erlang-input.js';
+} from '../cli/flags/encryption.js';
 import { text } from '../cli/input.js';
 import { okValue } from '../cli/ok-value.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { decryptTerm } from '../cluster/decrypted-term.js';
-import { printErlang } from '../format/erlang-text.js';
+import { decryptTerm } from '../cluster/encrypted-value.js';
+import { printErlang } from '../format/erlang/print.js';
 import type { Result } from '../format/result.js';
 
 export default class Decode extends BaseCommand<typeof Decode> {

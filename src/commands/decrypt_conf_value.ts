@@ -1,9 +1,15 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { checkEncryptionFlags, encryptionFlags, passphrase, resolveEncryption } from '../cli/encryption-input.js';
-import { extractCiphertext, formatPlaintext } from '../cli/erlang-input.js';
+import {
+  checkEncryptionFlags,
+  encryptionFlags,
+  extractCiphertext,
+  formatPlaintext,
+  passphrase,
+  resolveEncryption,
+} from '../cli/flags/encryption.js';
 import { text } from '../cli/input.js';
 import { okValue } from '../cli/ok-value.js';
-import { decryptTerm } from '../cluster/decrypted-term.js';
+import { decryptTerm } from '../cluster/encrypted-value.js';
 import type { Result } from '../format/result.js';
 
 export default class DecryptConfValue extends BaseCommand<typeof DecryptConfValue> {

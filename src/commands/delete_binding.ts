@@ -6,15 +6,20 @@ import {
   sameArguments,
   unbind,
 } from '../api/bindings.js';
-import { emptyIfNotFound, isFound, mapNotFound } from '../api/is-found.js';
 import { printJson } from '../api/json.js';
-import { noSuchVhost } from '../api/no-such-vhost.js';
-import { parseObjectArgument } from '../api/typed-object.js';
+import { parseObjectArgument } from '../api/json-argument.js';
+import { emptyIfNotFound, isFound, mapNotFound } from '../api/not-found.js';
+import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { bindingFlags, refuseDefaultExchange, requireSourceAndDestination } from '../cli/binding-input.js';
 import { type DeletionTarget, deleteMatches } from '../cli/delete-matches.js';
+import {
+  bindingFlags,
+  idempotently,
+  pattern,
+  refuseDefaultExchange,
+  requireSourceAndDestination,
+} from '../cli/flags/topology.js';
 import { rabbitctlOnly, withDefault } from '../cli/input.js';
-import { idempotently, pattern } from '../cli/topology-input.js';
 import { DataError, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 import { AmqpTable, type Properties } from '../format/term.js';

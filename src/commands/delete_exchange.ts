@@ -1,11 +1,11 @@
-import { isFound, mapNotFound } from '../api/is-found.js';
-import { noSuchVhost } from '../api/no-such-vhost.js';
+import { isFound, mapNotFound } from '../api/not-found.js';
+import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { deleteExchange, getExchange, listExchangeNames } from '../api/topology.js';
 import { whoAmI } from '../api/who-am-i.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { type DeletionTarget, deleteMatches } from '../cli/delete-matches.js';
+import { idempotently, pattern } from '../cli/flags/topology.js';
 import { optional, rabbitctlOnly, text, vhost } from '../cli/input.js';
-import { idempotently, pattern } from '../cli/topology-input.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { DataError, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';

@@ -2,7 +2,7 @@ import { deleteMember } from '../api/quorum-queues.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { explainQuorumRefusal } from '../cluster/quorum-refusals.js';
+import { explainQuorumRefusal } from '../cluster/queue-errors.js';
 import { DataError, NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

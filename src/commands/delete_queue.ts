@@ -1,10 +1,10 @@
-import { hasLineBreak } from '../api/exact-name.js';
-import { mapNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/not-found.js';
 import { countReadyMessages, deleteQueue, getQueue } from '../api/queues.js';
+import { hasLineBreak } from '../api/topology-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/input.js';
-import { fallBackIfForbidden } from '../cluster/as-anyone.js';
 import { hasFeature } from '../cluster/capabilities.js';
+import { fallBackIfForbidden } from '../cluster/fallback.js';
 import { DataError, NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 

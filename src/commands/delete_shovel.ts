@@ -1,10 +1,10 @@
 import { LoginRefused } from '../api/errors.js';
-import { isFound } from '../api/is-found.js';
+import { isFound } from '../api/not-found.js';
 import { deleteParameter } from '../api/parameters.js';
 import { listShovels } from '../api/shovels.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/input.js';
-import { fallBackIfPluginDisabled } from '../cluster/or-plugin-off.js';
+import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
 import { CheckFailed, NotOverHttp, NotPermitted } from '../errors.js';
 import { noOutput, nothing, type Result } from '../format/result.js';
 

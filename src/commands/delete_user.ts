@@ -1,5 +1,4 @@
-import { isProtectedUser } from '../api/change-user.js';
-import { deleteUser } from '../api/users.js';
+import { deleteUser, isProtectedUser } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';

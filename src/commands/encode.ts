@@ -5,7 +5,7 @@ import {
   encryptArgument,
   encryptionFlags,
   passphrase,
-} from '../cli/encryption-input.js';
+} from '../cli/flags/encryption.js';
 import { optional, text } from '../cli/input.js';
 import { okValue } from '../cli/ok-value.js';
 import { hasFeature } from '../cluster/capabilities.js';

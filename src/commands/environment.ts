@@ -1,9 +1,9 @@
-import { getEffectiveConfiguration } from '../api/effective-configuration.js';
+import { getEffectiveConfiguration } from '../api/nodes.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { NotFound, NotOverHttp } from '../errors.js';
-import { charlistsAsText } from '../format/charlists.js';
-import { parseErlang } from '../format/erlang-parse.js';
+import { parseErlang } from '../format/erlang/parse.js';
+import { charlistsAsText } from '../format/json-value.js';
 import { type Result, value } from '../format/result.js';
 
 export default class Environment extends BaseCommand<typeof Environment> {

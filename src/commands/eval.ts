@@ -1,7 +1,7 @@
 import { text as textOf } from 'node:stream/consumers';
-import { requestedFormatter } from '../cli/asked-formatter.js';
 import { NodeToolCommand } from '../cli/base-command.js';
 import { optional, text, words } from '../cli/input.js';
+import { requestedFormatter } from '../cli/output-plan.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';

@@ -2,10 +2,8 @@ import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { exportDefinitions } from '../api/definitions.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { decodeBase64Output, redirectToFile, writeFileAtomically } from '../cli/export-file.js';
 import { oneOf, text } from '../cli/input.js';
-import { decodeBase64Output } from '../cli/passed-base64.js';
-import { redirectToFile } from '../cli/passed-to-file.js';
-import { writeFileAtomically } from '../cli/write-file-whole.js';
 import { DataError, NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

@@ -1,9 +1,9 @@
 import { type FederationLink, listFederationLinks } from '../api/federation-links.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag } from '../cli/input.js';
-import { mapsAreSorted, mapsAsRows } from '../cli/maps-as-rows.js';
-import { federationLinkFields, formatFederationLinks } from '../cluster/federation-words.js';
-import { fallBackIfPluginDisabled } from '../cluster/or-plugin-off.js';
+import { mapsAreSorted, mapsAsRows } from '../cli/rows-over-http.js';
+import { federationLinkFields, formatFederationLinks } from '../cluster/columns/shovels-and-federation.js';
+import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
 import { type Result, value } from '../format/result.js';
 
 export default class FederationStatus extends BaseCommand<typeof FederationStatus> {

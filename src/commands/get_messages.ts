@@ -1,6 +1,6 @@
-import { mapNotFound } from '../api/is-found.js';
 import { ackModes, getMessages, type Message } from '../api/messages.js';
-import { noSuchVhost } from '../api/no-such-vhost.js';
+import { mapNotFound } from '../api/not-found.js';
+import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { integer, oneOf, rabbitctlOnly, text, vhost } from '../cli/input.js';
 import { DataError, UsageError } from '../errors.js';

@@ -1,5 +1,5 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { thresholdFlags } from '../cli/health-options.js';
+import { thresholdFlags } from '../cli/flags/health.js';
 import { flag, option, rabbitctlOnly } from '../cli/input.js';
 import { CliError } from '../errors.js';
 import type { Result } from '../format/result.js';

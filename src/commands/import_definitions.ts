@@ -1,13 +1,12 @@
 import { existsSync } from 'node:fs';
 import { commandToType } from '../advice.js';
-import { noSuchVhost } from '../api/no-such-vhost.js';
+import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { deserialiseError, openDefinitions, openTermDefinitions } from '../cli/definitions-file.js';
 import { flag, oneOf, optional, rabbitctlOnly, text } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { importWithoutGrants } from '../cluster/definitions/import-without-grants.js';
-import { createImportVerifier } from '../cluster/definitions/verified-import.js';
-import { withQuorumQueueHint } from '../cluster/no-mirrored-queues.js';
+import { createImportVerifier, importWithoutGrants } from '../cluster/definitions/import.js';
+import { withQuorumQueueHint } from '../cluster/mirroring.js';
 import { DataError, Unavailable, UsageError } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
 

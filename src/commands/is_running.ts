@@ -1,6 +1,6 @@
 import { getOverview } from '../api/overview.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { fallBackIfDisconnected } from '../cluster/http-cannot-answer.js';
+import { fallBackIfDisconnected } from '../cluster/fallback.js';
 import { type Result, value } from '../format/result.js';
 
 export default class IsRunning extends BaseCommand<typeof IsRunning> {

@@ -1,11 +1,11 @@
 import { commandToType } from '../advice.js';
 import { getOverview } from '../api/overview.js';
 import { BaseCommand } from '../cli/base-command.js';
-import { withFailureHint } from '../cli/hint-after.js';
 import { flag, text } from '../cli/input.js';
+import { withFailureHint } from '../cli/node-tool.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import type { Node } from '../cluster/cluster.js';
-import { isRunningViaTool } from '../cluster/own-facts.js';
+import { isRunningViaTool } from '../cluster/node-tool-queries.js';
 import { headOf, hostOf, isLoopback } from '../config/node-name.js';
 import { CliError, DataError, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';

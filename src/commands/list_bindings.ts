@@ -2,9 +2,8 @@ import { bindingItems } from '../api/bindings.js';
 import { prefetchOrEmpty } from '../api/items.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/input.js';
-import { pickColumns } from '../cli/pick-columns.js';
-import { rowsOverHttp } from '../cli/rows-over-http.js';
-import { bindingColumns } from '../cluster/binding-columns.js';
+import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
+import { bindingColumns } from '../cluster/columns/exchanges-and-bindings.js';
 import type { Result } from '../format/result.js';
 
 export default class ListBindings extends ListCommand<typeof ListBindings> {

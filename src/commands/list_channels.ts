@@ -1,10 +1,9 @@
 import { channelItems } from '../api/channels.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf } from '../cli/input.js';
-import { pickColumns } from '../cli/pick-columns.js';
-import { rowsOverHttp } from '../cli/rows-over-http.js';
-import { channelColumns, defaultChannelColumns } from '../cluster/channel-columns.js';
-import { warnIfFiltered } from '../cluster/shown-to-user.js';
+import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
+import { channelColumns, defaultChannelColumns } from '../cluster/columns/channels-and-consumers.js';
+import { warnIfFiltered } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
 import { prefetchFirstBatch } from '../items.js';
 

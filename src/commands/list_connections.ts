@@ -1,10 +1,9 @@
 import { type Connection, connectionItems } from '../api/connections.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf } from '../cli/input.js';
-import { pickColumns } from '../cli/pick-columns.js';
-import { rowsOverHttp } from '../cli/rows-over-http.js';
-import { connectionColumns, defaultConnectionColumns } from '../cluster/connection-columns.js';
-import { warnIfFiltered } from '../cluster/shown-to-user.js';
+import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
+import { connectionColumns, defaultConnectionColumns } from '../cluster/columns/connections.js';
+import { warnIfFiltered } from '../cluster/visibility.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { mapBatches, prefetchFirstBatch } from '../items.js';

@@ -1,12 +1,11 @@
-import { consumerItems } from '../api/consumers.js';
+import { consumerItems } from '../api/channels.js';
 import { prefetchOrEmpty } from '../api/items.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
+import { rejectGroupingFormatter } from '../cli/http-gaps.js';
 import { columnsOf, vhost } from '../cli/input.js';
-import { rejectGroupingFormatter } from '../cli/not-in-groups.js';
-import { pickColumns } from '../cli/pick-columns.js';
-import { rowsOverHttp } from '../cli/rows-over-http.js';
-import { consumerColumns, defaultConsumerColumns } from '../cluster/consumer-columns.js';
-import { warnIfFiltered } from '../cluster/shown-to-user.js';
+import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
+import { consumerColumns, defaultConsumerColumns } from '../cluster/columns/channels-and-consumers.js';
+import { warnIfFiltered } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
 
 export default class ListConsumers extends ListCommand<typeof ListConsumers> {

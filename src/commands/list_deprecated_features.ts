@@ -1,11 +1,7 @@
-import {
-  type DeprecatedFeature,
-  listDeprecatedFeatures,
-  listUsedDeprecatedFeatures,
-} from '../api/deprecated-features.js';
+import { type DeprecatedFeature, listDeprecatedFeatures, listUsedDeprecatedFeatures } from '../api/feature-flags.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, flag } from '../cli/input.js';
-import { pickColumns, refuseColumns } from '../cli/pick-columns.js';
+import { pickColumns, refuseColumns } from '../cli/rows-over-http.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';

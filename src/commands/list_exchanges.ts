@@ -1,10 +1,9 @@
-import { exchangeItems } from '../api/exchanges.js';
 import { prefetchOrEmpty } from '../api/items.js';
+import { exchangeItems } from '../api/topology.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/input.js';
-import { pickColumns } from '../cli/pick-columns.js';
-import { rowsOverHttp } from '../cli/rows-over-http.js';
-import { exchangeColumns } from '../cluster/exchange-columns.js';
+import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
+import { exchangeColumns } from '../cluster/columns/exchanges-and-bindings.js';
 import type { Result } from '../format/result.js';
 
 export default class ListExchanges extends ListCommand<typeof ListExchanges> {

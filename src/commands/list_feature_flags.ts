@@ -1,7 +1,7 @@
 import { type FeatureFlag, listFeatureFlags } from '../api/feature-flags.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf } from '../cli/input.js';
-import { pickColumns } from '../cli/pick-columns.js';
+import { pickColumns } from '../cli/rows-over-http.js';
 import type { Result } from '../format/result.js';
 import { Atom, type Term } from '../format/term.js';
 

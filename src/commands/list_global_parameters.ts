@@ -1,5 +1,5 @@
-import { listGlobalParameters } from '../api/global-parameters.js';
 import { printJson } from '../api/json.js';
+import { listGlobalParameters } from '../api/parameters.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import type { Result } from '../format/result.js';
 import { Atom } from '../format/term.js';

@@ -1,5 +1,5 @@
-import { listAuthAttempts } from '../api/auth-attempts.js';
-import { mapNotFound } from '../api/is-found.js';
+import { listAuthAttempts } from '../api/nodes.js';
+import { mapNotFound } from '../api/not-found.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag } from '../cli/input.js';
 import { NotOverHttp } from '../errors.js';

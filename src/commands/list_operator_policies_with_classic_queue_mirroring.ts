@@ -1,5 +1,5 @@
 import { type Banner, ListCommand } from '../cli/base-command.js';
-import { listMirroringPolicies } from '../cluster/mirroring-policies.js';
+import { listMirroringPolicies } from '../cluster/mirroring.js';
 import { policyRows } from '../cluster/policy-rows.js';
 import type { Result } from '../format/result.js';
 

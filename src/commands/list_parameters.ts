@@ -1,6 +1,6 @@
-import { checkVhost } from '../api/check-vhost.js';
 import { printJson } from '../api/json.js';
 import { listParameters } from '../api/parameters.js';
+import { checkVhost } from '../api/vhosts.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { vhost } from '../cli/input.js';
 import type { Result } from '../format/result.js';

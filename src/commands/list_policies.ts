@@ -1,6 +1,6 @@
-import { mapNotFound } from '../api/is-found.js';
-import { noSuchVhost } from '../api/no-such-vhost.js';
+import { mapNotFound } from '../api/not-found.js';
 import { listPolicies } from '../api/policies.js';
+import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { vhost } from '../cli/input.js';
 import { policyRows } from '../cluster/policy-rows.js';

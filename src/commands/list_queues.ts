@@ -1,16 +1,15 @@
 import { listNodes } from '../api/nodes.js';
 import type { Queue } from '../api/queues.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
-import { withFailureHint } from '../cli/hint-after.js';
-import { handleMissingColumns } from '../cli/http-lacks.js';
+import { handleMissingColumns } from '../cli/http-gaps.js';
 import { columnsOf, flag, vhost } from '../cli/input.js';
-import { pickColumns, refuseColumns } from '../cli/pick-columns.js';
+import { withFailureHint } from '../cli/node-tool.js';
+import { pickColumns, refuseColumns } from '../cli/rows-over-http.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import type { Cluster } from '../cluster/cluster.js';
-import { quorumQueueHintFor } from '../cluster/no-mirrored-queues.js';
-import { hasExactArguments, httpFields, queueColumns } from '../cluster/queue-columns.js';
-import { queuesWithTotals } from '../cluster/queues-with-totals.js';
-import { requireStatistics } from '../cluster/with-statistics.js';
+import { hasExactArguments, httpFields, queueColumns } from '../cluster/columns/queues.js';
+import { quorumQueueHintFor } from '../cluster/mirroring.js';
+import { queuesWithTotals, requireStatistics } from '../cluster/queue-statistics.js';
 import type { Result } from '../format/result.js';
 import { collectItems, mapBatches } from '../items.js';
 

@@ -1,9 +1,8 @@
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, verbose } from '../cli/input.js';
-import { pickColumns } from '../cli/pick-columns.js';
-import { rowsOverHttp } from '../cli/rows-over-http.js';
-import { listPluginConnections } from '../cluster/plugin-connections.js';
-import { stompColumns } from '../cluster/stomp-columns.js';
+import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
+import { stompColumns } from '../cluster/columns/mqtt-and-stomp.js';
+import { listPluginConnections } from '../cluster/plugin-clients.js';
 import type { Result } from '../format/result.js';
 
 export default class ListStompConnections extends ListCommand<typeof ListStompConnections> {

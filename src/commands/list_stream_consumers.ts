@@ -1,10 +1,9 @@
 import { type Banner, ListCommand } from '../cli/base-command.js';
+import { rejectGroupingFormatter } from '../cli/http-gaps.js';
 import { columnsOf, verbose, vhost } from '../cli/input.js';
-import { rejectGroupingFormatter } from '../cli/not-in-groups.js';
-import { pickColumns } from '../cli/pick-columns.js';
-import { rowsOverHttp } from '../cli/rows-over-http.js';
-import { fetchStreamClients } from '../cluster/stream-clients.js';
-import { streamConsumerColumns } from '../cluster/stream-columns.js';
+import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
+import { streamConsumerColumns } from '../cluster/columns/streams.js';
+import { fetchStreamClients } from '../cluster/plugin-clients.js';
 import type { Result } from '../format/result.js';
 
 const allColumns = Object.keys(streamConsumerColumns);

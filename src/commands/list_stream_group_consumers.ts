@@ -1,8 +1,8 @@
 import { BaseCommand } from '../cli/base-command.js';
+import { checkConsumer } from '../cli/flags/streams.js';
 import { columnsOf, option, verbose, vhost } from '../cli/input.js';
-import { pickColumns } from '../cli/pick-columns.js';
-import { checkConsumer } from '../cli/stream-consumer-input.js';
-import { onlyOnNodeColumns } from '../cluster/http-column.js';
+import { pickColumns } from '../cli/rows-over-http.js';
+import { onlyOnNodeColumns } from '../cluster/columns/http-column.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
 

@@ -1,4 +1,4 @@
-import { mapNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/not-found.js';
 import { getStreamTracking } from '../api/streams.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/input.js';

@@ -1,11 +1,11 @@
-import { mapNotFound } from '../api/is-found.js';
 import { printJson } from '../api/json.js';
 import { listUserLimits } from '../api/limits.js';
-import { noSuchUser } from '../api/no-such-user.js';
+import { mapNotFound } from '../api/not-found.js';
+import { noSuchUser } from '../api/rabbitmqctl-errors.js';
 import { getUser } from '../api/users.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { flag, option, withDefault } from '../cli/input.js';
-import { explainUnsupportedUserLimits } from '../cluster/or-no-user-limits.js';
+import { explainUnsupportedUserLimits } from '../cluster/user-limits.js';
 import { type Result, value } from '../format/result.js';
 
 export default class ListUserLimits extends ListCommand<typeof ListUserLimits> {

@@ -1,6 +1,6 @@
-import { mapNotFound } from '../api/is-found.js';
-import { noSuchUser } from '../api/no-such-user.js';
+import { mapNotFound } from '../api/not-found.js';
 import { listUserPermissions } from '../api/permissions.js';
+import { noSuchUser } from '../api/rabbitmqctl-errors.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import type { Result } from '../format/result.js';

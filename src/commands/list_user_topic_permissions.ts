@@ -1,6 +1,6 @@
-import { mapNotFound } from '../api/is-found.js';
-import { noSuchUser } from '../api/no-such-user.js';
-import { listUserTopicPermissions } from '../api/topic-permissions.js';
+import { mapNotFound } from '../api/not-found.js';
+import { listUserTopicPermissions } from '../api/permissions.js';
+import { noSuchUser } from '../api/rabbitmqctl-errors.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { flag, text } from '../cli/input.js';
 import type { Result } from '../format/result.js';

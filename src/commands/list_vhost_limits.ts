@@ -1,10 +1,10 @@
-import { checkVhost } from '../api/check-vhost.js';
 import { printJson } from '../api/json.js';
 import { listVhostLimits } from '../api/limits.js';
+import { checkVhost } from '../api/vhosts.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { flag, vhost } from '../cli/input.js';
 import { okValue } from '../cli/ok-value.js';
-import { warnIfFiltered } from '../cluster/shown-to-user.js';
+import { warnIfFiltered } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
 
 export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits> {

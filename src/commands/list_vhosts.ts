@@ -1,11 +1,11 @@
 import { tagsOf } from '../api/users.js';
 import { listVhosts, type Vhost } from '../api/vhosts.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
-import { handleMissingColumns } from '../cli/http-lacks.js';
+import { handleMissingColumns } from '../cli/http-gaps.js';
 import { columnsOf } from '../cli/input.js';
-import { pickColumns, refuseColumns } from '../cli/pick-columns.js';
+import { pickColumns, refuseColumns } from '../cli/rows-over-http.js';
 import { type Feature, hasFeature } from '../cluster/capabilities.js';
-import { warnIfFiltered } from '../cluster/shown-to-user.js';
+import { warnIfFiltered } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
 import { Atom, type Term } from '../format/term.js';
 

@@ -1,9 +1,8 @@
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, verbose } from '../cli/input.js';
-import { pickColumns } from '../cli/pick-columns.js';
-import { rowsOverHttp } from '../cli/rows-over-http.js';
-import { mqttColumns } from '../cluster/mqtt-columns.js';
-import { listPluginConnections } from '../cluster/plugin-connections.js';
+import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
+import { mqttColumns } from '../cluster/columns/mqtt-and-stomp.js';
+import { listPluginConnections } from '../cluster/plugin-clients.js';
 import type { Result } from '../format/result.js';
 
 export default class ListWebMqttConnections extends ListCommand<typeof ListWebMqttConnections> {

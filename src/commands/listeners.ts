@@ -1,6 +1,5 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { listenerJson, listenerLine } from '../cluster/status/listener-purpose.js';
-import { localListeners } from '../cluster/status/local-listeners.js';
+import { listenerJson, listenerLine, localListeners } from '../cluster/status/listeners.js';
 import { type Result, value } from '../format/result.js';
 import { Atom } from '../format/term.js';
 

@@ -2,7 +2,7 @@ import { commandToType } from '../advice.js';
 import { BaseCommand } from '../cli/base-command.js';
 import { optionalFlag, rabbitctlOnly, verbatim } from '../cli/input.js';
 import { onManyNodes } from '../cli/many-nodes.js';
-import { passThroughTool } from '../cli/passed-tool.js';
+import { passThroughTool } from '../cli/node-tool.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 

@@ -1,11 +1,11 @@
-import { mapNotFound } from '../api/is-found.js';
+import { parseObjectArgument } from '../api/json-argument.js';
 import { publish } from '../api/messages.js';
-import { noSuchVhost } from '../api/no-such-vhost.js';
-import { parseObjectArgument } from '../api/typed-object.js';
+import { mapNotFound } from '../api/not-found.js';
+import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { checkProperties, readPayload } from '../cli/flags/message.js';
+import { jsonOption } from '../cli/flags/topology.js';
 import { option, rabbitctlOnly, vhost } from '../cli/input.js';
-import { checkProperties, readPayload } from '../cli/message-input.js';
-import { jsonOption } from '../cli/topology-input.js';
 import { CheckFailed, DataError, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

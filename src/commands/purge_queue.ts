@@ -1,10 +1,10 @@
-import { isFound } from '../api/is-found.js';
+import { isFound } from '../api/not-found.js';
 import { purgeQueue } from '../api/queues.js';
-import { withRefusalExitCode } from '../api/refused.js';
+import { withRefusalExitCode } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
-import { fallBackIfForbidden } from '../cluster/as-anyone.js';
-import { noSuchQueue } from '../cluster/no-such-queue.js';
+import { fallBackIfForbidden } from '../cluster/fallback.js';
+import { noSuchQueue } from '../cluster/queue-errors.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class PurgeQueue extends BaseCommand<typeof PurgeQueue> {

@@ -2,7 +2,7 @@ import { quorumStatus } from '../api/quorum-queues.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { explainQuorumRefusal } from '../cluster/quorum-refusals.js';
+import { explainQuorumRefusal } from '../cluster/queue-errors.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { Atom, type Term } from '../format/term.js';

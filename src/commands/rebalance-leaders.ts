@@ -34,6 +34,6 @@ export default class RebalanceLeaders extends BaseCommand<typeof RebalanceLeader
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/leaders/run-rebalance.js')).runRebalance(this.context);
+    return (await import('../operations/rebalance-leaders/procedure.js')).runRebalance(this.context);
   }
 }

@@ -1,5 +1,5 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { listMirroringPolicies, stopMirroring } from '../cluster/mirroring-policies.js';
+import { listMirroringPolicies, stopMirroring } from '../cluster/mirroring.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class RemoveClassicQueueMirroringFromPolicies extends BaseCommand<

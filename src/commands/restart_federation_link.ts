@@ -1,8 +1,8 @@
 import { listFederationLinks, restartFederationLink } from '../api/federation-links.js';
-import { mapMissingRoute } from '../api/or-no-route.js';
+import { mapMissingRoute } from '../api/not-found.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
-import { fallBackIfPluginDisabled } from '../cluster/or-plugin-off.js';
+import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
 import { noOutput, nothing, type Result } from '../format/result.js';
 

@@ -1,9 +1,9 @@
-import { mapMissingRoute } from '../api/or-no-route.js';
+import { mapMissingRoute } from '../api/not-found.js';
 import { listShovels, restartShovel } from '../api/shovels.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { fallBackIfPluginDisabled } from '../cluster/or-plugin-off.js';
+import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
 import { noOutput, nothing, type Result } from '../format/result.js';
 

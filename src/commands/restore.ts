@@ -1,7 +1,7 @@
-import { restoreArguments, restoreFlags } from '../cli/backup-options.js';
 import { BaseCommand } from '../cli/base-command.js';
+import { restoreArguments, restoreFlags } from '../cli/flags/backup.js';
 import type { Result } from '../format/result.js';
-import { validateBackupInput } from '../operations/backup/asked-backup.js';
+import { validateBackupInput } from '../operations/backup/options.js';
 
 export default class Restore extends BaseCommand<typeof Restore> {
   static override readonly section = 'whole_cluster';

@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { rollingArguments, rollingFlags, upgradeFlags } from '../cli/rolling-options.js';
+import { rollingArguments, rollingFlags, upgradeFlags } from '../cli/flags/rolling.js';
 import type { Result } from '../format/result.js';
-import { runOptionsOf, validateOperationInput } from '../operations/asked-options.js';
+import { runOptionsOf, validateOperationInput } from '../operations/operation-flags.js';
 
 const { to, ...otherUpgradeFlags } = upgradeFlags;
 

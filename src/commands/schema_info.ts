@@ -1,6 +1,6 @@
 import { NodeToolCommand } from '../cli/base-command.js';
 import { columnsOf } from '../cli/input.js';
-import { pickColumns } from '../cli/pick-columns.js';
+import { pickColumns } from '../cli/rows-over-http.js';
 
 /** Mnesia's info keys of a table. */
 const names = [

@@ -1,4 +1,4 @@
-import { putClusterName } from '../api/cluster-name.js';
+import { putClusterName } from '../api/overview.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';

@@ -1,6 +1,6 @@
-import { putGlobalParameter } from '../api/global-parameters.js';
 import { parseJson } from '../api/json.js';
-import { withRefusalExitCode } from '../api/refused.js';
+import { putGlobalParameter } from '../api/parameters.js';
+import { withRefusalExitCode } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { json, text } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';

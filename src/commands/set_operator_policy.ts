@@ -1,11 +1,9 @@
-import { mapNotFound } from '../api/is-found.js';
-import { noSuchVhost } from '../api/no-such-vhost.js';
-import { putPolicy } from '../api/policies.js';
-import { parsePolicy } from '../api/policy-definition.js';
-import { withRefusalExitCode } from '../api/refused.js';
+import { mapNotFound } from '../api/not-found.js';
+import { parsePolicy, putPolicy } from '../api/policies.js';
+import { noSuchVhost, withRefusalExitCode } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { policyArguments, policyBanner, policyOptions } from '../cli/policy-input.js';
-import { withQuorumQueueHint } from '../cluster/no-mirrored-queues.js';
+import { policyArguments, policyBanner, policyOptions } from '../cli/flags/policy.js';
+import { withQuorumQueueHint } from '../cluster/mirroring.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class SetOperatorPolicy extends BaseCommand<typeof SetOperatorPolicy> {

@@ -1,11 +1,10 @@
-import { mapNotFound } from '../api/is-found.js';
 import { parseJson } from '../api/json.js';
-import { noSuchVhost } from '../api/no-such-vhost.js';
+import { mapNotFound } from '../api/not-found.js';
 import { putParameter } from '../api/parameters.js';
-import { withRefusalExitCode } from '../api/refused.js';
+import { noSuchVhost, withRefusalExitCode } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { json, text, vhost } from '../cli/input.js';
-import { fallBackIfForbidden } from '../cluster/as-anyone.js';
+import { fallBackIfForbidden } from '../cluster/fallback.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class SetParameter extends BaseCommand<typeof SetParameter> {

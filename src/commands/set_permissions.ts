@@ -1,5 +1,4 @@
-import { putPermission } from '../api/permissions.js';
-import { explainRejectedPermission } from '../api/refused-permission.js';
+import { explainRejectedPermission, putPermission } from '../api/permissions.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';

@@ -1,12 +1,11 @@
-import { isFound, mapNotFound } from '../api/is-found.js';
-import { noSuchUser } from '../api/no-such-user.js';
-import { putPermission } from '../api/permissions.js';
-import { explainRejectedPermission } from '../api/refused-permission.js';
+import { isFound, mapNotFound } from '../api/not-found.js';
+import { explainRejectedPermission, putPermission } from '../api/permissions.js';
+import { noSuchUser } from '../api/rabbitmqctl-errors.js';
 import { getUser } from '../api/users.js';
 import { getVhost, listVhosts } from '../api/vhosts.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
-import { withPartialProgress } from '../cluster/half-done.js';
+import { withPartialProgress } from '../cluster/partial-progress.js';
 import { DataError, NotOverHttp, Unavailable } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

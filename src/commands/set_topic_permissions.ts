@@ -1,5 +1,4 @@
-import { explainRejectedPermission } from '../api/refused-permission.js';
-import { putTopicPermission } from '../api/topic-permissions.js';
+import { explainRejectedPermission, putTopicPermission } from '../api/permissions.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';

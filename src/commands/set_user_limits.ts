@@ -1,12 +1,11 @@
-import { mapNotFound } from '../api/is-found.js';
+import { parseObjectArgument } from '../api/json-argument.js';
 import { type LimitValues, putUserLimit } from '../api/limits.js';
-import { noSuchUser } from '../api/no-such-user.js';
-import { withRefusalExitCode } from '../api/refused.js';
-import { parseObjectArgument } from '../api/typed-object.js';
+import { mapNotFound } from '../api/not-found.js';
+import { noSuchUser, withRefusalExitCode } from '../api/rabbitmqctl-errors.js';
 import { getUser } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { json, text } from '../cli/input.js';
-import { explainUnsupportedUserLimits } from '../cluster/or-no-user-limits.js';
+import { explainUnsupportedUserLimits } from '../cluster/user-limits.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class SetUserLimits extends BaseCommand<typeof SetUserLimits> {

@@ -1,6 +1,5 @@
-import { changeUser } from '../api/change-user.js';
-import { noSuchUser } from '../api/no-such-user.js';
-import { existingPasswordFields } from '../api/users.js';
+import { noSuchUser } from '../api/rabbitmqctl-errors.js';
+import { changeUser, existingPasswordFields } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, words } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';

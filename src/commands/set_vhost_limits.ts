@@ -1,8 +1,7 @@
-import { mapNotFound } from '../api/is-found.js';
+import { parseObjectArgument } from '../api/json-argument.js';
 import { putVhostLimits } from '../api/limits.js';
-import { noSuchVhost } from '../api/no-such-vhost.js';
-import { withRefusalExitCode } from '../api/refused.js';
-import { parseObjectArgument } from '../api/typed-object.js';
+import { mapNotFound } from '../api/not-found.js';
+import { noSuchVhost, withRefusalExitCode } from '../api/rabbitmqctl-errors.js';
 import { getVhost } from '../api/vhosts.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { json, vhost } from '../cli/input.js';

@@ -1,5 +1,5 @@
-import { mapNotFound } from '../api/is-found.js';
-import { noSuchVhost } from '../api/no-such-vhost.js';
+import { mapNotFound } from '../api/not-found.js';
+import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, words } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';

@@ -1,5 +1,5 @@
-import { isAmount, parseFraction, requireArgument, throwBadArgument } from '../cli/amount-input.js';
 import { NodeToolCommand } from '../cli/base-command.js';
+import { isAmount, parseFraction, requireArgument, throwBadArgument } from '../cli/flags/resource-limits.js';
 import { optional, text } from '../cli/input.js';
 import { UsageError } from '../errors.js';
 

@@ -1,9 +1,9 @@
 import { listShovels } from '../api/shovels.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { mapsAsRows } from '../cli/maps-as-rows.js';
+import { mapsAsRows } from '../cli/rows-over-http.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { fallBackIfPluginDisabled } from '../cluster/or-plugin-off.js';
-import { shovelFields } from '../cluster/shovel-words.js';
+import { shovelFields } from '../cluster/columns/shovels-and-federation.js';
+import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
 import type { Result } from '../format/result.js';
 
 export default class ShovelStatus extends BaseCommand<typeof ShovelStatus> {

@@ -1,6 +1,6 @@
 import { BaseCommand } from '../cli/base-command.js';
+import { customCommandFlags } from '../cli/flags/operations.js';
 import { integer, rabbitctlOnly, text } from '../cli/input.js';
-import { customCommandFlags } from '../cli/node-operation-options.js';
 import type { Result } from '../format/result.js';
 
 export default class StartNode extends BaseCommand<typeof StartNode> {
@@ -18,6 +18,6 @@ export default class StartNode extends BaseCommand<typeof StartNode> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/one-broker.js')).startNode(this.context);
+    return (await import('../operations/single-node/start-stop.js')).startNode(this.context);
   }
 }

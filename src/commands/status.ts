@@ -1,7 +1,12 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { oneOf } from '../cli/input.js';
-import { gatherNodeStatus, nodeStatusJson } from '../cluster/status/node-status.js';
-import { bytesPerUnit, type MemoryUnit, nodeStatusText } from '../cluster/status/node-status-text.js';
+import {
+  bytesPerUnit,
+  gatherNodeStatus,
+  type MemoryUnit,
+  nodeStatusJson,
+  nodeStatusText,
+} from '../cluster/status/node-status.js';
 import { NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 

@@ -1,10 +1,10 @@
-import { mapNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/not-found.js';
 import { getQueue, synchroniseQueue } from '../api/queues.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { declareQuorumCommand } from '../cluster/no-mirrored-queues.js';
-import { noSuchQueue } from '../cluster/no-such-queue.js';
+import { declareQuorumCommand } from '../cluster/mirroring.js';
+import { noSuchQueue } from '../cluster/queue-errors.js';
 import { DataError, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

@@ -1,4 +1,4 @@
-import { isFound } from '../api/is-found.js';
+import { isFound } from '../api/not-found.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { vhost } from '../cli/input.js';
 import { okValue } from '../cli/ok-value.js';

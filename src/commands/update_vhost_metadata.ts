@@ -1,9 +1,9 @@
-import { mapNotFound } from '../api/is-found.js';
-import { noSuchVhost } from '../api/no-such-vhost.js';
+import { mapNotFound } from '../api/not-found.js';
+import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { protectVhost } from '../api/vhosts.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { checkQueueType, defaultQueueType } from '../cli/flags/queues.js';
 import { option, optionalFlag, text } from '../cli/input.js';
-import { checkQueueType, defaultQueueType } from '../cli/queue-type-input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { changeVhost } from '../cluster/change-vhost.js';
 import { NotOverHttp, UsageError } from '../errors.js';

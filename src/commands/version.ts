@@ -1,8 +1,8 @@
 import { getOverview } from '../api/overview.js';
 import { BaseCommand } from '../cli/base-command.js';
-import { type ClientVersion, clientVersion } from '../cli/client-version.js';
 import { flag, rabbitctlOnly } from '../cli/input.js';
 import { onManyNodes } from '../cli/many-nodes.js';
+import { type ClientVersion, clientVersion } from '../cli/program.js';
 import { UsageError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 

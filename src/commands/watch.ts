@@ -1,7 +1,6 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { duration } from '../cli/duration-input.js';
-import { option, rabbitctlOnly } from '../cli/input.js';
-import { checkWatch, speed } from '../cli/watch-options.js';
+import { checkWatch, speed } from '../cli/flags/watch.js';
+import { duration, option, rabbitctlOnly } from '../cli/input.js';
 import type { Result } from '../format/result.js';
 
 export default class Watch extends BaseCommand<typeof Watch> {

@@ -2,10 +2,9 @@ import { statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { isAbsolute, join, resolve } from 'node:path';
 import { ConfigError } from '../errors.js';
-import { expandHome } from './at-home.js';
-import { type Config, emptyConfig } from './config.js';
-import type { Environment, SettingsFlags } from './outer-layers.js';
-import { readFileOrPipe } from './read-whole.js';
+import type { Environment, SettingsFlags } from './flags-and-env.js';
+import { emptyLayer, type Layer } from './layer.js';
+import { expandHome, readFileOrPipe } from './user-files.js';
 
 /**
  * Reads the config file: --config, RABBITCTL_CONFIG, $XDG_CONFIG_HOME/rabbitctl/config.toml or ~/.config/…. A missing
@@ -16,7 +15,7 @@ export async function readConfig(flags: Pick<SettingsFlags, 'config'>, env: Envi
   const file = explicitPath === undefined ? defaultConfigFile(env) : resolve(expandHome(explicitPath));
   const text = await readText(file, explicitPath !== undefined);
   if (text === undefined) return emptyConfig;
-  const { parseConfig } = await import('./config-text.js');
+  const { parseConfig } = await import('./config-parser.js');
   const { config, holdsPassword } = await parseConfig(text, file);
   const exposed = holdsPassword && isReadableByOthers(file);
   return exposed
@@ -45,3 +44,27 @@ async function readText(file: string, mustExist: boolean): Promise<string | unde
 function isReadableByOthers(file: string): boolean {
   return process.platform !== 'win32' && (statSync(file).mode & 0o044) !== 0;
 }
+
+/** `[clusters.NAME]` of the config file. */
+export interface ClusterEntry {
+  readonly name: string;
+  /** `clusters.prod in FILE:7`. */
+  readonly origin: string;
+  /** In the order of the file; empty when the entry names none. */
+  readonly nodes: readonly string[];
+  readonly layer: Layer;
+  /** `[clusters.NAME.node."rabbit@mq3"]`, by the node's name. */
+  readonly overrides: ReadonlyMap<string, Layer>;
+}
+
+/** The parsed and validated config file; empty if there is no file. */
+export interface Config {
+  readonly file?: string;
+  readonly default?: { readonly value: string; readonly origin: string };
+  readonly defaults: Layer;
+  readonly clusters: ReadonlyMap<string, ClusterEntry>;
+  /** Lines for stderr. */
+  readonly warnings: readonly string[];
+}
+
+export const emptyConfig: Config = { defaults: emptyLayer, clusters: new Map(), warnings: [] };

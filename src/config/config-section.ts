@@ -1,8 +1,8 @@
 import { dirname, resolve } from 'node:path';
 import { ConfigError } from '../errors.js';
 import { nearest } from '../nearest.js';
-import { expandHome } from './at-home.js';
 import { isTable, type Table } from './toml.js';
+import { expandHome } from './user-files.js';
 
 export interface ConfigSource {
   readonly file: string;

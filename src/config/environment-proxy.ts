@@ -1,5 +1,5 @@
+import type { Environment } from './flags-and-env.js';
 import type { Setting } from './layer.js';
-import type { Environment } from './outer-layers.js';
 
 /**
  * Returns the environment's proxy for a URL, like curl and Go: HTTPS_PROXY or HTTP_PROXY, else ALL_PROXY (also in lower

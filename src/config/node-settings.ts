@@ -1,9 +1,9 @@
 import type { TlsVersion } from '../api/api-settings.js';
+import { withPort } from './addresses.js';
 import { environmentProxy } from './environment-proxy.js';
+import type { Environment } from './flags-and-env.js';
 import type { ApiValues, Layer, PartialSettings, PasswordSource, Setting, SshValues, TokenSource } from './layer.js';
 import { hostOf, isThisMachine, type Machine, shortHost } from './node-name.js';
-import type { Environment } from './outer-layers.js';
-import { withPort } from './url.js';
 
 /** How one node is reached; each value with its origin. */
 export interface NodeSettings {

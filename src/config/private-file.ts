@@ -4,7 +4,7 @@ import { chmod, open, rename, rm } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { makePrivateDirectory } from '../make-folder.js';
-import type { Environment } from './outer-layers.js';
+import type { Environment } from './flags-and-env.js';
 
 /** Returns `$XDG_CACHE_HOME/rabbitctl`. Ignores a relative path, as the XDG specification requires. */
 export function cacheDirectory(env: Environment): string {

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { ConfigError, DataError } from '../errors.js';
-import { expandHome } from './at-home.js';
 import { isTable, parseToml, type Table } from './toml.js';
+import { expandHome } from './user-files.js';
 
 /** A section of rabbitmqadmin's config file. The keys of v1 and v2 are distinguished by name. */
 type Section = Readonly<Record<string, string | undefined>>;

@@ -1,4 +1,4 @@
-import { redactUrlCredentials } from '../api/without-login.js';
+import { redactUrlCredentials } from '../api/endpoint.js';
 import type { PasswordSource, Setting, TokenSource } from './layer.js';
 import type { NodeSettings } from './node-settings.js';
 import type { Settings } from './settings.js';

@@ -1,14 +1,14 @@
-import { chooseTarget } from './choice.js';
-import type { ClusterEntry, Config } from './config.js';
+import { chooseTarget } from './choose-target.js';
+import type { ClusterEntry, Config } from './config-file.js';
+import { type Environment, environmentLayer, flagLayer, type SettingsFlags } from './flags-and-env.js';
 import type { HealthValues, Layer, PartialSettings, Setting } from './layer.js';
 import { completeNodeName, isThisMachine, type Machine } from './node-name.js';
 import { builtIn, firstSetting, type NodeSettings, nodeSettings } from './node-settings.js';
-import { type Environment, environmentLayer, flagLayer, type SettingsFlags } from './outer-layers.js';
 
+export type { Environment, SettingsFlags } from './flags-and-env.js';
 export type { Setting } from './layer.js';
 export type { Machine } from './node-name.js';
 export type { NodeSettings } from './node-settings.js';
-export type { Environment, SettingsFlags } from './outer-layers.js';
 
 /** All settings that determine a command's target, each with its origin. */
 export interface Settings {

@@ -1,6 +1,5 @@
 import type { Heading, RowFormatter } from './formatter.js';
-import { keysAndValues } from './rows-of-value.js';
-import { tableCell } from './table-cell.js';
+import { keysAndValues, tableCell } from './table-cell.js';
 import type { Term } from './term.js';
 
 /** Like the node tools for a single value: their CSV library ends lines with CRLF, and their printer adds a newline. */

@@ -1,4 +1,4 @@
-import { printErlangLine } from './erlang-text.js';
+import { printErlangLine } from './erlang/print.js';
 import {
   AmqpTable,
   Atom,

@@ -1,6 +1,6 @@
-import { printErlang } from './erlang-text.js';
+import { printErlang } from './erlang/print.js';
 import type { FormatOptions, Heading, RowFormatter } from './formatter.js';
-import { proplist } from './rows-of-value.js';
+import { proplist } from './table-cell.js';
 import type { Term } from './term.js';
 
 /** The term as Erlang's `~p` prints it. */

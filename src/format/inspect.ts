@@ -1,7 +1,7 @@
 import { inspectTerm } from './elixir-text.js';
 import type { FormatOptions, Heading, RowFormatter } from './formatter.js';
-import { bracketedList } from './list.js';
-import { proplist } from './rows-of-value.js';
+import { bracketedList } from './formatter.js';
+import { proplist } from './table-cell.js';
 import type { Term } from './term.js';
 
 /** Prints strings unchanged and other terms like Elixir's `inspect`. */

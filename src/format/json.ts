@@ -1,6 +1,6 @@
 import type { Heading, RowFormatter } from './formatter.js';
+import { bracketedList } from './formatter.js';
 import { jsonObject, jsonText } from './json-value.js';
-import { bracketedList } from './list.js';
 import type { Row } from './result.js';
 import type { Term } from './term.js';
 

@@ -1,9 +1,8 @@
 import Table from 'cli-table3';
-import { printErlang } from './erlang-text.js';
+import { printErlang } from './erlang/print.js';
 import type { FormatOptions, Heading, RowFormatter } from './formatter.js';
 import type { Row } from './result.js';
-import { keysAndValues } from './rows-of-value.js';
-import { tableCell } from './table-cell.js';
+import { keysAndValues, tableCell } from './table-cell.js';
 import type { Term } from './term.js';
 import { visible, visibleLines } from './visible.js';
 

@@ -1,6 +1,6 @@
 import { inspectTerm, stringOrInspect } from './elixir-text.js';
 import type { FormatOptions, Heading, RowFormatter } from './formatter.js';
-import { proplist } from './rows-of-value.js';
+import { proplist } from './table-cell.js';
 import type { Term } from './term.js';
 
 /** Prints a string unchanged and a list with one item per line. */

@@ -1,6 +1,6 @@
 import { inspectTerm } from './elixir-text.js';
 import type { FormatOptions, Heading, RowFormatter } from './formatter.js';
-import { proplist } from './rows-of-value.js';
+import { proplist } from './table-cell.js';
 import type { Term } from './term.js';
 
 export { formatValue } from './string.js';

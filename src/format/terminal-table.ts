@@ -2,9 +2,8 @@ import Table from 'cli-table3';
 import { displayWidth, isNarrow, shorten } from './display-width.js';
 import { type FormatOptions, type Formatter, type Heading, isJson, type RowFormatter } from './formatter.js';
 import type { Row } from './result.js';
-import { keysAndValues } from './rows-of-value.js';
 import * as table from './table.js';
-import { isNumber, tableCell } from './table-cell.js';
+import { isNumber, keysAndValues, tableCell } from './table-cell.js';
 import { Float, type Term } from './term.js';
 import { visible, visibleJson, visibleLines, visibleText } from './visible.js';
 

@@ -1,3 +1,4 @@
+import type { Result } from '../format/result.js';
 import { visible } from '../format/visible.js';
 import type { ClusterServices, Server, Service } from './cluster-services.js';
 
@@ -41,3 +42,11 @@ export function serverName({ node }: Server, all: readonly Server[]): string {
 /** `mq1:5672`, `[fe80::1]:5672`. */
 export const formatEndpoint = ({ address, port }: Pick<Server, 'address' | 'port'>): string =>
   `${address.includes(':') ? `[${address}]` : address}:${port}`;
+
+/** Prints a file's text unchanged on stdout. */
+export const fileResult = (text: string): Result => ({
+  kind: 'bytes',
+  chunks: (async function* () {
+    yield Buffer.from(text);
+  })(),
+});

@@ -1,7 +1,7 @@
-import { isPlainHttp } from '../cluster/protocol-words.js';
-import type { BoundService } from './chosen-services.js';
+import { isPlainHttp } from '../cluster/balancer-protocols.js';
 import type { ClusterServices } from './cluster-services.js';
 import { formatEndpoint, headerComment, serverName } from './file-text.js';
+import type { BoundService } from './run-balancer.js';
 
 export interface HaproxyOptions {
   readonly bindAddress: string;

@@ -1,6 +1,6 @@
-import type { BoundService } from './chosen-services.js';
 import type { ClusterServices } from './cluster-services.js';
 import { formatEndpoint, headerComment } from './file-text.js';
+import type { BoundService } from './run-balancer.js';
 
 export interface NginxOptions {
   readonly bindAddress: string;

@@ -1,7 +1,32 @@
 import { commandToType } from '../advice.js';
+import type { Cluster } from '../cluster/cluster.js';
 import { DataError } from '../errors.js';
-import type { ClusterServices, Service } from './cluster-services.js';
-import { formatEndpoint, headerComment } from './file-text.js';
+import type { Result } from '../format/result.js';
+import { type ClusterServices, clusterServices, type Service } from './cluster-services.js';
+import { describeDownNodes, fileResult, formatEndpoint, headerComment } from './file-text.js';
+
+export interface PrometheusContext {
+  readonly cluster: Cluster;
+  readonly flags: {
+    readonly job: string;
+    /** Scrape interval in ms. */
+    readonly interval: number;
+    readonly path: string;
+    readonly tls: boolean;
+    readonly 'ca-file': string | undefined;
+  };
+  note(line: string): void;
+}
+
+/** Generates the Prometheus configuration for the current cluster. Lists nodes without metrics on stderr. */
+export async function runPrometheus({ cluster, flags, note }: PrometheusContext): Promise<Result> {
+  const topology = await clusterServices(cluster);
+  const text = prometheus(topology, { ...flags, caFile: flags['ca-file'] });
+  const omitted = nodesWithoutMetrics(topology, flags.tls);
+  if (omitted.length > 0) note(`Omitted nodes without a Prometheus listener: ${omitted.join(', ')}`);
+  for (const line of describeDownNodes([selectMetricsService(topology, flags.tls)], 'now')) note(line);
+  return fileResult(text);
+}
 
 export interface PrometheusOptions {
   readonly job: string;

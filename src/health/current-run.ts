@@ -1,9 +1,8 @@
 import { commandToType } from '../advice.js';
-import { getGlobalParameter } from '../api/global-parameters.js';
 import type { ManagementApi } from '../api/management-api.js';
+import { getGlobalParameter } from '../api/parameters.js';
 import type { HealthFinding } from '../checks/finding.js';
 import { answering, membersOf, type NodeAnswers } from '../checks/snapshot.js';
-import { CliError, Interrupted, NotPermitted } from '../errors.js';
 import {
   heartbeatIntervalMs,
   isDeadHere,
@@ -12,8 +11,9 @@ import {
   lockRecordOf,
   mayStartDuringRun,
   thisOwner,
-} from '../operations/lock-record.js';
-import { commandOf, type RunKind } from '../operations/run-kind.js';
+} from '../cluster/lock/lock-record.js';
+import { commandOf, type RunKind } from '../cluster/lock/run-kind.js';
+import { CliError, Interrupted, NotPermitted } from '../errors.js';
 
 /** `hidden` means that the user is not permitted to see runs. */
 export type CurrentRun = RunUnderWay | 'hidden' | undefined;

@@ -1,8 +1,8 @@
 import type { HealthFinding, NotChecked } from '../checks/finding.js';
 import { type Paint, painter } from '../format/colours.js';
+import { type Grouped, groupByMessage } from '../format/grouped.js';
 import { counted, paragraph } from '../format/prose.js';
 import { visible } from '../format/visible.js';
-import { type Grouped, groupByMessage } from '../operations/progress/grouped.js';
 import { runText } from './current-run.js';
 import type { HealthReport } from './report.js';
 

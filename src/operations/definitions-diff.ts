@@ -1,10 +1,10 @@
 import type { Cluster } from '../cluster/cluster.js';
 import { compareDefinitions } from '../cluster/definitions/compare-definitions.js';
+import { type DiffClusters, loadDiffSource } from '../cluster/definitions/diff-source.js';
 import { differencesJson, differencesText } from '../cluster/definitions/difference-report.js';
 import type { ObjectKind } from '../cluster/definitions/object-kinds.js';
-import { type DiffClusters, loadDiffSource } from '../cluster/definitions/side.js';
+import { lockParameter, planParameter } from '../cluster/lock/lock-record.js';
 import type { Result } from '../format/result.js';
-import { lockParameter, planParameter } from './lock-record.js';
 
 /** The input of the `diff-definitions` command. */
 export interface DiffInput {

@@ -1,9 +1,9 @@
 import type { Cluster } from '../cluster/cluster.js';
+import type { NodeKind } from '../cluster/lock/run-kind.js';
 import { memberNames } from '../cluster/members.js';
 import type { Result } from '../format/result.js';
-import { type NodeOperationFlags, nodeOptionsOf, parseNodeArguments } from './asked-node.js';
+import { type NodeOperationFlags, nodeOptionsOf, parseNodeArguments } from './node-arguments.js';
 import { type OperationInput, operation, withArguments } from './operation.js';
-import type { NodeKind } from './run-kind.js';
 
 /** The command input of a node operation. */
 export type NodeOperationInput = Omit<OperationInput, 'args'> & {

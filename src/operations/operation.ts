@@ -1,22 +1,21 @@
 import { commandToType } from '../advice.js';
+import { systemClock } from '../clock.js';
 import type { Cluster } from '../cluster/cluster.js';
+import { commandOf, type RunKind } from '../cluster/lock/run-kind.js';
+import { CheckFailed } from '../errors.js';
 import type { StreamColours } from '../format/colours.js';
 import { shorten } from '../format/display-width.js';
 import type { Result, Sink } from '../format/result.js';
 import { visible, visibleLines } from '../format/visible.js';
-import { abortRun } from './abort-run.js';
-import type { Action, OperationFlags } from './asked-options.js';
-import { changedOptionsOf, fixedOptionsIn } from './changed-options.js';
-import { systemClock } from './clock.js';
-import type { RunConsole } from './console.js';
-import { history } from './history.js';
-import { stateDirectory } from './places.js';
-import { resumeRun } from './resume-run.js';
-import { commandOf, type RunKind } from './run-kind.js';
-import type { RunOptions } from './run-options.js';
-import { showPlan } from './show-plan.js';
-import { startRun } from './start-run.js';
-import { showStatus } from './status.js';
+import { abortRun } from './engine/abort-run.js';
+import type { RunConsole } from './engine/engine.js';
+import { runsOf, stateDirectory } from './engine/journal.js';
+import { changedOptionsOf, fixedOptionsIn, resumeRun } from './engine/resume-run.js';
+import type { RunOptions } from './engine/run-options.js';
+import { showPlan, startRun } from './engine/start-run.js';
+import { showStatus } from './engine/status.js';
+import type { Action, OperationFlags } from './operation-flags.js';
+import { historyColumns, historyRows, runReport, runReportJson, runReportText } from './progress/history-text.js';
 
 /** The command input of an operation. */
 export interface OperationInput {
@@ -135,4 +134,20 @@ export function consoleOf(kind: RunKind, input: OperationInput, sink: Sink): Run
     printJson: (value) => write('stdout')(`${JSON.stringify(value)}\n`),
     detailedExitCodes: flags['detailed-exit-codes'],
   };
+}
+
+/** Lists the locally recorded runs of this cluster, or the steps of one run on each node. Contacts no node. */
+export function history(console: RunConsole, run: string | undefined, json: boolean): Result {
+  const names = console.cluster.nodes.map(({ name }) => name).filter((name) => name.includes('@'));
+  const runs = runsOf(console.stateDirectory, console.cluster.name, names);
+  if (run === undefined) return { kind: 'rows', columns: historyColumns, rows: historyRows(runs), streamed: false };
+  const found = runs.find((candidate) => candidate.run === run);
+  if (found === undefined) {
+    throw new CheckFailed(`this machine has no record of run ${run} of this cluster`, {
+      hint:
+        runs.length === 0 ? 'No runs are recorded.' : `Recorded runs: ${runs.map((known) => known.run).join(', ')}.`,
+    });
+  }
+  const report = runReport(found);
+  return { kind: 'value', value: json ? runReportJson(report) : runReportText(report) };
 }

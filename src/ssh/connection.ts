@@ -2,8 +2,8 @@ import type { Duplex } from 'node:stream';
 import ssh2 from 'ssh2';
 import { Interrupted, Unavailable } from '../errors.js';
 import { visibleLines } from '../format/visible.js';
-import { ChannelRefused } from './channel-refused.js';
 import {
+  ChannelRefused,
   closedAtLogin,
   closedEarly,
   connectTimedOut,
@@ -11,17 +11,15 @@ import {
   loginAborted,
   loginTimedOut,
 } from './connect-failures.js';
+import type { SshSettings } from './host.js';
 import { hostKeyCheck } from './host-key.js';
 import type { Identity } from './identities.js';
-import { JoinedStream } from './joined-stream.js';
-import { answerPrompts } from './keyboard-interactive.js';
-import { type InteractiveRunner, Login, type LoginStep } from './login.js';
+import { answerPrompts, type InteractiveRunner, Login, type LoginStep } from './login.js';
 import { SingleKeyAgent } from './one-key.js';
-import { PausableDeadline, untilAborted } from './patience.js';
-import { type Route, withProxyFailure } from './route.js';
+import { PausableDeadline, untilAborted } from './pausable-deadline.js';
+import { JoinedStream, type Route, withProxyFailure } from './route.js';
 import { channelExit, type Session } from './session.js';
 import type { ResolvedHost } from './ssh-config.js';
-import type { SshSettings } from './ssh-settings.js';
 import { localStream, type TerminalSize } from './terminal.js';
 
 const { Client } = ssh2;

@@ -1,11 +1,10 @@
-import { ChannelRefused } from './channel-refused.js';
-import { connectTimedOut, explainConnectError, loginAborted } from './connect-failures.js';
+import { ChannelRefused, connectTimedOut, explainConnectError, loginAborted } from './connect-failures.js';
 import { type Connection, logIn } from './connection.js';
+import type { SshSettings } from './host.js';
 import { jumpHostOf } from './jump-settings.js';
-import { PausableDeadline, untilAborted } from './patience.js';
+import { PausableDeadline, untilAborted } from './pausable-deadline.js';
 import { openProxyCommand, openTcp, type Route } from './route.js';
 import type { ResolvedHost } from './ssh-config.js';
-import type { SshSettings } from './ssh-settings.js';
 
 /**
  * Connects and logs in through any jump hosts, verifying each like any other host.

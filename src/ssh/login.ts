@@ -1,9 +1,8 @@
+import { visibleLines } from '../format/visible.js';
 import { isTooManyTries, loginRefused, OneTryTooMany } from './connect-failures.js';
+import type { SshSettings } from './host.js';
 import { describeIdentity, type Identity, identitiesFor } from './identities.js';
-import { loginName } from './keyboard-interactive.js';
-import { type LoginMethod, loginMethods } from './login-methods.js';
 import type { ResolvedHost } from './ssh-config.js';
-import type { SshSettings } from './ssh-settings.js';
 
 /** The next login attempt. */
 export type LoginStep =
@@ -112,4 +111,56 @@ export class Login {
   readonly #passOver = (path: string, reason: string): void => {
     if (reason !== 'no such file' || !/\/\.ssh\/id_[a-z0-9_]+$/.test(path)) this.skip(path, reason);
   };
+}
+
+/** Supported login methods in OpenSSH's order, each with the option that disables it. */
+const methodOptions = {
+  publickey: 'pubkeyauthentication',
+  'keyboard-interactive': 'kbdinteractiveauthentication',
+  password: 'passwordauthentication',
+} as const;
+
+export type LoginMethod = keyof typeof methodOptions;
+
+/** Returns the login methods that ssh_config allows, in its preferred order. `options` is the output of `ssh -G`. */
+export function loginMethods(options: ReadonlyMap<string, readonly string[]>): readonly LoginMethod[] {
+  const supported = Object.keys(methodOptions) as LoginMethod[];
+  const preferred = options.get('preferredauthentications')?.[0]?.split(',') ?? supported;
+  const isOff = (method: LoginMethod) => ['no', 'false'].includes(options.get(methodOptions[method])?.[0] ?? '');
+  return preferred.flatMap((name) => supported.filter((method) => method === name && !isOff(method)));
+}
+
+/** A server's prompts and accompanying text. */
+export interface ServerPrompts {
+  readonly name: string;
+  readonly instructions: string;
+  readonly prompts: readonly { readonly prompt: string }[];
+}
+
+/**
+ * Shows the server's prompts to the user in order. Accompanying text ("open this page to sign in") goes into the same
+ * `ask` call as the first prompt, so that prompts of other hosts cannot come between them.
+ */
+export async function answerPrompts(
+  { name, instructions, prompts }: ServerPrompts,
+  host: ResolvedHost,
+  ask: (prompt: string) => Promise<string>,
+): Promise<string[]> {
+  const introduction = [name, instructions].map(escapeServerText).filter((text) => text.trim() !== '');
+  const answers: string[] = [];
+  for (const [index, { prompt }] of prompts.entries()) {
+    const before = index === 0 ? introduction.map((text) => `${text.trimEnd()}\n`).join('') : '';
+    answers.push(await ask(`${before}(${loginName(host)}) ${escapeServerText(prompt)}`));
+  }
+  return answers;
+}
+
+/** Returns `user@host` as in ssh's prompts, so that the user knows which host is asking. */
+export function loginName({ user, hostKeyAlias, hostname }: ResolvedHost): string {
+  return `${user}@${hostKeyAlias ?? hostname}`;
+}
+
+/** Escapes control characters: before the login, the server must not write arbitrary text to the terminal. */
+function escapeServerText(text: string): string {
+  return visibleLines(text.replaceAll('\r\n', '\n'));
 }

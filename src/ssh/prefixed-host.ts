@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import type { Duplex, Writable } from 'node:stream';
-import { type KillSignal, killArgv } from './ending.js';
+import { CommandOutputFilter } from './command-output.js';
 import { follow } from './follow.js';
 import type { Host, Output, RunOptions } from './host.js';
+import { type KillSignal, killArgv } from './kill.js';
 import { CommandLimits } from './limits.js';
-import { CommandOutputFilter } from './own-output.js';
 import { commandName } from './redact.js';
 
 /** Returns a Host for a container on `host`. Every argv gets a prefix, such as `docker exec -i rabbitmq1`. */

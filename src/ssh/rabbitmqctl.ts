@@ -2,8 +2,7 @@ import { CheckFailed, type CliError, NotPermitted, Unavailable } from '../errors
 import type { PassThroughResult, Sink } from '../format/result.js';
 import type { Host, Output, RunOptions } from './host.js';
 import { commandName } from './redact.js';
-import { runPastSudo } from './sudo-output.js';
-import { parseToolJson } from './tool-json.js';
+import { runPastSudo } from './sudo.js';
 import { startErrorPattern, startFailureCode, startFailurePrefix, toolScript } from './tool-script.js';
 
 export interface ToolOptions extends RunOptions {
@@ -177,4 +176,25 @@ function explainStartError(host: string, tool: string, startError: string): CliE
     });
   }
   return new NotPermitted(`sudo on ${host} does not allow ${tool}`, { hint: `${startError}\n${sudoersHint}` });
+}
+
+/**
+ * Parses the JSON in a node tool's output; undefined if there is none. 3.x may print log and warning lines before it,
+ * and lists have one element per line.
+ */
+export function parseToolJson(stdout: string): unknown {
+  for (let start = 0; start >= 0 && start < stdout.length; start = nextLine(stdout, start)) {
+    if (!/^\s*[[{"\dtfn-]/.test(stdout.slice(start, start + 20))) continue;
+    try {
+      return JSON.parse(stdout.slice(start)) as unknown;
+    } catch {
+      // a line of the log that looks like JSON, such as "[warning] …"
+    }
+  }
+  return undefined;
+}
+
+function nextLine(text: string, from: number): number {
+  const end = text.indexOf('\n', from);
+  return end < 0 ? text.length : end + 1;
 }

@@ -1,16 +1,15 @@
 import type { Duplex } from 'node:stream';
 import { Unavailable } from '../errors.js';
-import { ChannelRefused, sessionRefused, tunnelRefused } from './channel-refused.js';
+import { CommandOutputFilter } from './command-output.js';
+import { ChannelRefused, sessionRefused, tunnelRefused } from './connect-failures.js';
 import type { Connection } from './connection.js';
 import { follow, type StartedProcess } from './follow.js';
 import type { Host, Output, RunOptions } from './host.js';
-import { StartWatchdog, trySshHint } from './late-start.js';
-import { CommandLimits } from './limits.js';
-import { CommandOutputFilter } from './own-output.js';
+import { CommandLimits, StartWatchdog, trySshHint } from './limits.js';
 import { commandLine } from './quote.js';
 import { commandName, redactedLine } from './redact.js';
+import { Semaphore } from './semaphore.js';
 import { adaptSession, mayHaveRunHint, resize, type Session } from './session.js';
-import { Semaphore } from './slots.js';
 import { attachTerminal, type TerminalSize, terminalSize, writeToTerminal } from './terminal.js';
 
 /** One less than sshd's default, to keep a session free for killing a command. */

@@ -1,9 +1,9 @@
 import { constants } from 'node:os';
 import type { Readable, Writable } from 'node:stream';
 import { Unavailable } from '../errors.js';
-import { killArgv } from './ending.js';
+import type { CommandOutputFilter } from './command-output.js';
 import type { StartedProcess } from './follow.js';
-import type { CommandOutputFilter } from './own-output.js';
+import { killArgv } from './kill.js';
 import { commandLine } from './quote.js';
 import type { TerminalSize } from './terminal.js';
 

@@ -2,8 +2,8 @@ import { execFile } from 'node:child_process';
 import { homedir, userInfo } from 'node:os';
 import { promisify } from 'node:util';
 import { ConfigError, Interrupted } from '../errors.js';
+import type { SshSettings } from './host.js';
 import { expandPath } from './ssh-paths.js';
-import type { SshSettings } from './ssh-settings.js';
 
 /** A host's effective OpenSSH configuration: `ssh -G` merged with the settings, with paths expanded. */
 export interface ResolvedHost {

@@ -1,5 +1,4 @@
-import { becomeRabbitmq } from './become-rabbitmq.js';
-import { sudoMarks } from './sudo-output.js';
+import { becomeRabbitmq, sudoMarks } from './sudo.js';
 
 /** Prefix of the script's stderr message if the tool cannot start. The exit code is then `startFailureCode`. */
 export const startFailurePrefix = 'rabbitctl-cannot:';

@@ -1,7 +1,7 @@
 import { painter } from '../format/colours.js';
 import { displayWidth, isNarrow } from '../format/display-width.js';
+import type { Line, Tone } from './layout.js';
 import type { Size } from './screen-lines.js';
-import type { Line, Tone } from './segments.js';
 
 /** One screen cell. The second cell of a wide character is empty. */
 interface Cell {

@@ -1,10 +1,9 @@
-import { formatAge, formatAmount, formatBytes, formatPercent, formatRate, percentUsed } from './amounts.js';
-import { alarmLabel } from './events-between.js';
-import type { History } from './history.js';
+import { alarmLabel } from './events.js';
+import { formatAge, formatAmount, formatBytes, formatPercent, formatRate, percentUsed } from './format-numbers.js';
+import type { Line, Tone } from './layout.js';
+import { fitColumns, rowLine, type ScreenColumn, sparkline, titleLine } from './layout.js';
 import type { NodeRecord, WatchRecord } from './record.js';
-import type { Line, Tone } from './segments.js';
-import { sparkline } from './sparkline.js';
-import { fitColumns, rowLine, type ScreenColumn, titleLine } from './table-lines.js';
+import type { History } from './screen-state.js';
 
 /** Returns a header and one row per node. Unhealthy nodes come first, in case not all rows fit. */
 export function nodeLines(

@@ -1,7 +1,8 @@
 import { getOverview, identityColumns } from '../api/overview.js';
-import type { Node } from '../cluster/cluster.js';
-import { shortReason } from '../cluster/no-node-answers.js';
-import { CliError, Interrupted, TimedOut, Unavailable } from '../errors.js';
+import type { Cluster, Node } from '../cluster/cluster.js';
+import { shortReason } from '../cluster/failover-api.js';
+import { memberNames } from '../cluster/members.js';
+import { CheckFailed, CliError, DataError, Interrupted, TimedOut, Unavailable } from '../errors.js';
 import { stopwatch } from '../stopwatch.js';
 import type { HttpRecord } from './record.js';
 
@@ -56,4 +57,20 @@ export class NodeProbe {
 export function describeProbeError(error: CliError): string {
   if (error instanceof TimedOut) return 'no answer in time';
   return error instanceof Unavailable ? shortReason(error) : (error.message.split('\n', 1)[0] ?? '');
+}
+
+/**
+ * Returns all members and configured nodes, or only the configured ones if no node answers. Throws NotPermitted and
+ * settings errors. Uses only HTTP and runs nothing on a machine.
+ */
+export async function nodesToWatch(cluster: Cluster): Promise<readonly Node[]> {
+  try {
+    const names = await memberNames(cluster.api);
+    // Resolve the name of a member configured only by address, or it would be watched twice.
+    if (cluster.nodes.some(({ name }) => !name.includes('@'))) await cluster.target();
+    return [...new Set([...(await cluster.named(names)), ...cluster.nodes])];
+  } catch (error) {
+    if (![Unavailable, TimedOut, CheckFailed, DataError].some((Kind) => error instanceof Kind)) throw error;
+    return cluster.nodes;
+  }
 }

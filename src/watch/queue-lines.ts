@@ -1,10 +1,9 @@
 import { queueName } from '../checks/message-parts.js';
-import { formatAge, formatAmount, formatRate } from './amounts.js';
-import type { History } from './history.js';
+import { formatAge, formatAmount, formatRate } from './format-numbers.js';
+import type { Line } from './layout.js';
+import { fitColumns, rowLine, type ScreenColumn, sparkline, titleLine } from './layout.js';
 import type { QueueRecord, QueueSort, WatchRecord } from './record.js';
-import type { Line } from './segments.js';
-import { sparkline } from './sparkline.js';
-import { fitColumns, rowLine, type ScreenColumn, titleLine } from './table-lines.js';
+import type { History } from './screen-state.js';
 
 /** Returns a header and one row for each of the longest queues. */
 export function queueLines(

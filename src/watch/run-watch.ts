@@ -1,15 +1,13 @@
+import { systemClock } from '../clock.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { Interrupted } from '../errors.js';
 import type { StreamColours } from '../format/colours.js';
 import type { Result, Sink } from '../format/result.js';
 import { onAbort } from '../on-abort.js';
-import { systemClock } from '../operations/clock.js';
 import { type Canvas, LiveView } from './live-view.js';
 import { recordLine, type WatchRecord } from './record.js';
-import { Recording } from './recording.js';
-import { replay } from './replay.js';
-import { checkReportPath } from './report/report-file.js';
-import { ReportWriter } from './report/report-writer.js';
+import { Recording, replay } from './recording.js';
+import { checkReportPath, ReportWriter } from './report/report-writer.js';
 import { Sampler } from './sampler.js';
 
 /** The part of the command context that `watch` uses. */

@@ -1,15 +1,20 @@
 import type { ClusterNode } from '../api/nodes.js';
+import type { Clock } from '../clock.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { CliError, Interrupted, NotPermitted } from '../errors.js';
-import type { Clock } from '../operations/clock.js';
-import { alarmsOf } from './alarms-of.js';
-import { fetchMembers, fetchStatistics, nodeRecord, type Statistics, unknownNode } from './ask-cluster.js';
-import { fetchLongestQueues } from './ask-queues.js';
-import { BackgroundRequest } from './background.js';
-import { eventsBetween, mergeLastKnown, type WatchSample } from './events-between.js';
-import { describeProbeError, NodeProbe } from './node-probe.js';
-import { nodesToWatch } from './nodes-to-watch.js';
+import { BackgroundRequest } from './background-request.js';
+import { eventsBetween, mergeLastKnown, type WatchSample } from './events.js';
+import { describeProbeError, NodeProbe, nodesToWatch } from './node-probe.js';
 import { type NodeRecord, type QueueSort, type QueuesRecord, rateNames, type WatchRecord } from './record.js';
+import {
+  alarmsOf,
+  fetchLongestQueues,
+  fetchMembers,
+  fetchStatistics,
+  nodeRecord,
+  type Statistics,
+  unknownNode,
+} from './requests.js';
 
 export interface SamplerOptions {
   /** ms between two records. */

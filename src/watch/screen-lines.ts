@@ -1,11 +1,9 @@
-import { clockTime } from '../operations/progress/time-text.js';
-import { helpLines } from './help-lines.js';
+import { clockTime } from '../format/time-text.js';
+import { clipLine, type Line, segment } from './layout.js';
 import { nodeLines } from './node-lines.js';
 import { queueLines } from './queue-lines.js';
 import { type EventRecord, needsAttention } from './record.js';
 import type { ScreenSection, ScreenState } from './screen-state.js';
-import { clipLine, type Line, segment } from './segments.js';
-import { allocateRows } from './share-rows.js';
 import { gaugeLines, headLine, totalsLine } from './summary-lines.js';
 
 export interface Size {
@@ -99,3 +97,52 @@ function footLine({ replay }: ScreenState, columns: number): Line {
 
 const padLines = (lines: readonly Line[], rows: number): readonly Line[] =>
   lines.length >= rows ? lines.slice(0, Math.max(0, rows)) : [...lines, ...Array<Line>(rows - lines.length).fill([])];
+
+/** Rows of each list below its title; 0 hides the list. `blank` puts an empty line between lists. */
+export type RowAllocation = Readonly<Record<ScreenSection, number>> & { readonly blank: boolean };
+
+/**
+ * Divides the rows among the lists. Nodes come first, because they are usually few; many nodes get two fifths. Events
+ * get a fifth, or the rows that queues do not need. A short screen drops events first, then queues.
+ */
+export function allocateRows(room: number, wanted: Readonly<Record<ScreenSection, number>>): RowAllocation {
+  const parts = room >= 10 ? 3 : room >= 6 ? 2 : 1;
+  const blank = room >= 14;
+  const rows = Math.max(0, room - parts - (blank ? parts - 1 : 0));
+  if (parts === 1) return { nodes: Math.min(rows, wanted.nodes), queues: 0, events: 0, blank };
+  const minEventRows = parts === 3 ? Math.max(2, Math.floor(rows / 5)) : 0;
+  const nodes = Math.min(wanted.nodes, Math.max(3, Math.floor((rows * 2) / 5)), rows - minEventRows - 1);
+  if (parts === 2) return { nodes, queues: rows - nodes, events: 0, blank };
+  const queues = Math.min(wanted.queues, rows - nodes - minEventRows);
+  const left = rows - nodes - queues;
+  const events = Math.min(left, Math.max(minEventRows, wanted.events));
+  const more = Math.min(wanted.nodes - nodes, left - events);
+  return { nodes: nodes + more, queues, events, blank };
+}
+
+const keyHelp: readonly (readonly [string, string])[] = [
+  ['q, Ctrl-C', 'quit'],
+  ['tab', 'select the next list: queues, nodes, events'],
+  ['↑ ↓, PgUp PgDn, Home End', 'scroll the selected (highlighted) list'],
+  ['← →, s', 'sort queues by total, ready or unacknowledged messages'],
+  ['space', 'pause or resume the display'],
+  ['Ctrl-L', 'redraw the screen'],
+  ['?', 'show or hide this help'],
+];
+
+const helpNotes: readonly string[] = [
+  'Rates come from the server: the mean of its latest samples, about 5 s.',
+  'http: response time of the node for a small request; none: no response.',
+  'A node is silent if its peers report it as running but it does not answer.',
+];
+
+/** The keys and what they do. */
+export function helpLines(rows: number): readonly Line[] {
+  const lines: readonly Line[] = [
+    [],
+    ...keyHelp.map(([key, action]): Line => [segment(key.padEnd(26), 'title'), segment(action)]),
+    [],
+    ...helpNotes.map((text): Line => [segment(text, 'faint')]),
+  ];
+  return lines.slice(0, Math.max(0, rows));
+}

@@ -1,5 +1,5 @@
-import type { History } from './history.js';
-import type { EventRecord, WatchRecord } from './record.js';
+import { percentUsed } from './format-numbers.js';
+import type { EventRecord, QueueRecord, WatchRecord } from './record.js';
 
 /** Everything that the screen shows: the data and the user's view settings. */
 export interface ScreenState {
@@ -32,3 +32,57 @@ export const initialView: View = {
   help: false,
   paused: false,
 };
+
+/** Maximum sparkline width. */
+const maxSamples = 240;
+
+type Samples = (number | null)[];
+
+/** Recent values for the sparklines, newest last. */
+export class History {
+  readonly #cluster = new Map<string, Samples>();
+  readonly #memory = new Map<string, Samples>();
+  readonly #queues = new Map<string, Samples>();
+
+  add(record: WatchRecord): void {
+    for (const [name, value] of Object.entries({ ...record.totals, ...record.rates })) push(this.#cluster, name, value);
+    retainSeries(
+      this.#memory,
+      record.nodes.map(({ name }) => name),
+    );
+    for (const node of record.nodes) push(this.#memory, node.name, percentUsed(node.memory));
+    const { longest: queues = [] } = record.queues ?? {};
+    retainSeries(this.#queues, queues.map(queueKey));
+    for (const queue of queues) push(this.#queues, queueKey(queue), queue.messages);
+  }
+
+  /** Returns the history of a rate or total by its key in the record. */
+  series(name: string): readonly (number | null)[] {
+    return this.#cluster.get(name) ?? [];
+  }
+
+  /** Returns a node's memory history, in percent of its limit. */
+  memoryOf(node: string): readonly (number | null)[] {
+    return this.#memory.get(node) ?? [];
+  }
+
+  /** Returns the history of a queue's message count. */
+  lengthOf(queue: QueueRecord): readonly (number | null)[] {
+    return this.#queues.get(queueKey(queue)) ?? [];
+  }
+}
+
+export const queueKey = ({ vhost, name }: Pick<QueueRecord, 'vhost' | 'name'>): string => `${vhost}\0${name}`;
+
+function push(series: Map<string, Samples>, name: string, value: number | null): void {
+  const values = series.get(name) ?? [];
+  values.push(value);
+  if (values.length > maxSamples) values.shift();
+  series.set(name, values);
+}
+
+/** Drops series that are no longer listed, because a cluster keeps creating new queues. */
+function retainSeries(series: Map<string, Samples>, names: readonly string[]): void {
+  const wanted = new Set(names);
+  for (const name of series.keys()) if (!wanted.has(name)) series.delete(name);
+}

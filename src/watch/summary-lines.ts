@@ -1,9 +1,8 @@
-import { clockTime } from '../operations/progress/time-text.js';
-import { formatAmount, formatRate } from './amounts.js';
+import { clockTime } from '../format/time-text.js';
+import { formatAmount, formatRate } from './format-numbers.js';
+import { cell, clipLine, justifyLine, type Line, segment, sparkline } from './layout.js';
 import type { RateName, TotalsRecord, WatchRecord } from './record.js';
 import type { ScreenState } from './screen-state.js';
-import { cell, clipLine, justifyLine, type Line, segment } from './segments.js';
-import { sparkline } from './sparkline.js';
 
 /** Renders the header: cluster, status, answering node and time. */
 export function headLine({ record, now, view, replay }: ScreenState, columns: number): Line {

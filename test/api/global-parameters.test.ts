@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../src/api/global-parameters.js';
+import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../src/api/parameters.js';
 import { Unavailable } from '../../src/errors.js';
 import { fakeApi, type Seen } from '../commands/fakes.js';
 

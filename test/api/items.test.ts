@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { describe, expect, test } from 'vitest';
 import { prefetchOrEmpty, streamItems } from '../../src/api/items.js';
-import { streamJsonArray } from '../../src/api/list-items.js';
+import { streamJsonArray } from '../../src/api/json-stream.js';
 import { path } from '../../src/api/management-api.js';
 import { NotFound, Unavailable } from '../../src/errors.js';
 import { collectItems, prefetchFirstBatch } from '../../src/items.js';

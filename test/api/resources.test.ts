@@ -1,13 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { putClusterName } from '../../src/api/cluster-name.js';
-import { consumerItems } from '../../src/api/consumers.js';
+import { consumerItems } from '../../src/api/channels.js';
 import { exportDefinitions } from '../../src/api/definitions.js';
 import { ApiRefused, ApiUnavailable } from '../../src/api/errors.js';
 import { listFeatureFlags } from '../../src/api/feature-flags.js';
 import { checkAlarms } from '../../src/api/health.js';
 import type { ManagementApi, RequestOptions } from '../../src/api/management-api.js';
 import { getNodeWithMemory, listNodes } from '../../src/api/nodes.js';
-import { getOverview } from '../../src/api/overview.js';
+import { getOverview, putClusterName } from '../../src/api/overview.js';
 import * as permissions from '../../src/api/permissions.js';
 import * as policies from '../../src/api/policies.js';
 import { listQueues } from '../../src/api/queues.js';

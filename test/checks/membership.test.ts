@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { ApiUnavailable, LoginRefused, NoConnectionInTime } from '../../src/api/errors.js';
+import { thisOwner } from '../../src/cluster/lock/lock-record.js';
 import { TimedOut, Unavailable } from '../../src/errors.js';
 import { takeHealth } from '../../src/health/take-health.js';
-import { thisOwner } from '../../src/operations/lock-record.js';
 import { clusterOf, downRow, findingLines, healthOf, nodeOf, row, three, usualLimits } from './clusters.js';
 
 const [mq1, mq2, mq3] = three;

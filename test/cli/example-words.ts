@@ -1,4 +1,4 @@
-import { splitBashLine } from '../../src/cli/completion/shell-words.js';
+import { splitBashLine } from '../../src/cli/completion/run-completion.js';
 
 /** The words of each `rabbitctl` in a line of a shell: behind pipes, in `<(…)` and `"$(…)"`, before `>`. */
 export function commandLinesIn(example: string): readonly (readonly string[])[] {

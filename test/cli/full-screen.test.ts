@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream';
 import { expect, test } from 'vitest';
-import type { CliProcess } from '../../src/cli/outside.js';
+import type { CliProcess } from '../../src/cli/process.js';
 import { Terminal } from '../../src/cli/terminal.js';
 import { UsageError } from '../../src/errors.js';
 

@@ -2,11 +2,10 @@ import { existsSync, mkdirSync, mkdtempSync, realpathSync, symlinkSync, writeFil
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import { locateGuide } from '../../src/cli/guide-place.js';
-import { guideOf } from '../../src/cli/guides.js';
-import { RabbitHelp } from '../../src/cli/help.js';
-import { commandsOfTool } from '../../src/cli/tool-commands.js';
-import { tools } from '../../src/cli/tools.js';
+import { commandsOfTool } from '../../src/cli/command-table.js';
+import { guideOf, locateGuide } from '../../src/cli/help/guides.js';
+import { RabbitHelp } from '../../src/cli/help/help.js';
+import { tools } from '../../src/cli/program.js';
 import { commands, table } from '../surface/snapshot.js';
 import { root } from '../surface/source-imports.js';
 import { commandLinesIn } from './example-words.js';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { explainMissingCommand } from '../../src/cli/lacking-command.js';
+import { explainMissingCommand } from '../../src/cli/node-tool.js';
 import type { Node } from '../../src/cluster/cluster.js';
 import { Unavailable } from '../../src/errors.js';
 

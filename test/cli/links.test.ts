@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { tools } from '../../src/cli/tools.js';
+import { tools } from '../../src/cli/program.js';
 import { toolScript } from '../../src/ssh/tool-script.js';
 import { builtTool } from './built-tool.js';
 import { ended, runTool, start } from './run-tool.js';

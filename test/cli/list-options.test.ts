@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { applyListOptions, parseFilter, parseLimit } from '../../src/cli/list-options.js';
+import { applyListOptions, parseFilter, parseLimit } from '../../src/cli/flags/list.js';
 import { UsageError } from '../../src/errors.js';
 import { nothing, type Result, type Row } from '../../src/format/result.js';
 import { Atom, Float } from '../../src/format/term.js';

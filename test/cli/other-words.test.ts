@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { translateSynonym } from '../../src/cli/other-words.js';
+import { translateSynonym } from '../../src/cli/command-synonyms.js';
 import { run, table } from './world.js';
 
 describe.each([

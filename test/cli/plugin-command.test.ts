@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { buildOnNodeArgv } from '../../src/cli/plugin-command.js';
-import { mayBePluginCommand } from '../../src/cli/unknown-command.js';
+import { buildOnNodeArgv, mayBePluginCommand } from '../../src/cli/unknown-command.js';
 import { editDistance } from '../../src/nearest.js';
 import { run, table } from './world.js';
 

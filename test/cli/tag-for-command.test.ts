@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { LoginRefused, TagNeeded } from '../../src/api/errors.js';
 import type { CommandClass } from '../../src/cli/base-command.js';
-import { withRequiredTag } from '../../src/cli/tag-for-command.js';
+import { withRequiredTag } from '../../src/cli/failure.js';
 
 const queues = { section: 'queues' } as unknown as CommandClass;
 const wholeCluster = { section: 'whole_cluster' } as unknown as CommandClass;

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { throwIfNodeDown } from '../../src/cli/unless-down.js';
+import { throwIfNodeDown } from '../../src/cli/node-tool-failover.js';
 import type { PassThroughResult, Sink } from '../../src/format/result.js';
 
 const passed = (start: (sink: Sink) => Promise<number>): PassThroughResult => ({ kind: 'passed', start });

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, expect, test, vi } from 'vitest';
-import { writeFileAtomically } from '../../src/cli/write-file-whole.js';
+import { writeFileAtomically } from '../../src/cli/export-file.js';
 
 /** A disk that takes its time to make a file. */
 vi.mock('node:fs', async (original) => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ApiRefused } from '../../src/api/errors.js';
 import { type ManagementApi, path } from '../../src/api/management-api.js';
-import { pollHealthCheck } from '../../src/cluster/await-check.js';
+import { pollHealthCheck } from '../../src/cluster/status/node-check.js';
 import { NotFound } from '../../src/errors.js';
 
 const check = path`health/checks/node-is-quorum-critical`;

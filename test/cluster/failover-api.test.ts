@@ -2,8 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { openApi } from '../../src/api/client.js';
 import { ApiUnavailable } from '../../src/api/errors.js';
 import { type ManagementApi, path, type RequestOptions } from '../../src/api/management-api.js';
-import { FailoverApi, type FailoverCandidate } from '../../src/cluster/failover-api.js';
-import { NoNodeAnswers } from '../../src/cluster/no-node-answers.js';
+import { FailoverApi, type FailoverCandidate, NoNodeAnswers } from '../../src/cluster/failover-api.js';
 import { CheckFailed, DataError, NotFound, NotPermitted, TimedOut, type Unavailable } from '../../src/errors.js';
 import { json, serve } from '../api/servers.js';
 

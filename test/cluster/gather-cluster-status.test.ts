@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import type { Cluster, Node } from '../../src/cluster/cluster.js';
-import { gatherClusterStatus } from '../../src/cluster/status/gather-cluster-status.js';
+import { gatherClusterStatus } from '../../src/cluster/status/cluster-status.js';
 import { Unavailable } from '../../src/errors.js';
 import { fakeApi } from '../commands/fakes.js';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { path } from '../../src/api/management-api.js';
-import { lazyApi } from '../../src/cluster/lazy-api.js';
+import { lazyApi } from '../../src/cluster/node-clients.js';
 import { Interrupted } from '../../src/errors.js';
 
 it('opens no client after its close', async () => {

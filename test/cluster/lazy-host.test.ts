@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { lazyHost } from '../../src/cluster/lazy-host.js';
+import { lazyHost } from '../../src/cluster/node-clients.js';
 import { Interrupted } from '../../src/errors.js';
 import type { Host } from '../../src/ssh/host.js';
 

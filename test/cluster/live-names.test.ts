@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { liveNames } from '../../src/cluster/live-names.js';
-import { parseConfig } from '../../src/config/config-text.js';
+import { parseConfig } from '../../src/config/config-parser.js';
 import { resolveSettings } from '../../src/config/settings.js';
 import { serve } from '../api/servers.js';
 

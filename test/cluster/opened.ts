@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream';
 import { afterEach } from 'vitest';
 import type { Cluster } from '../../src/cluster/cluster.js';
 import { openCluster, type ProcessContext } from '../../src/cluster/open.js';
-import { parseConfig } from '../../src/config/config-text.js';
+import { parseConfig } from '../../src/config/config-parser.js';
 import { resolveSettings, type SettingsFlags } from '../../src/config/settings.js';
 import type { Host } from '../../src/ssh/host.js';
 import { type BrokerFacts, type FakeBroker, fakeBroker } from './fake-broker.js';

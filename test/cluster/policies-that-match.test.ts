@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { policiesThatMatch } from '../../src/cluster/policies-that-match.js';
-import { supportsPolicyKeys } from '../../src/cluster/policy-keys.js';
+import { policiesThatMatch, supportsPolicyKeys } from '../../src/cluster/policy-matching.js';
 import { NotOverHttp } from '../../src/errors.js';
 
 const policy = (name: string, given: object = {}) => ({

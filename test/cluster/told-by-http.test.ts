@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseJson } from '../../src/api/json.js';
-import { isExactOverHttp } from '../../src/cluster/told-by-http.js';
+import { isExactOverHttp } from '../../src/cluster/columns/http-column.js';
 import type { Properties } from '../../src/format/term.js';
 
 test.each([

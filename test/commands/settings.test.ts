@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import settings from '../../src/commands/settings.js';
-import { parseConfig } from '../../src/config/config-text.js';
+import { parseConfig } from '../../src/config/config-parser.js';
 import { run } from '../cli/world.js';
 import { runCommand } from './fakes.js';
 

@@ -3,7 +3,7 @@ import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { defaultConfigFile, readConfig } from '../../src/config/config-file.js';
-import { parseConfig } from '../../src/config/config-text.js';
+import { parseConfig } from '../../src/config/config-parser.js';
 import { type CliError, ConfigError } from '../../src/errors.js';
 
 const errors: Readonly<Record<string, readonly [text: string, says: string]>> = {

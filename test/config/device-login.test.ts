@@ -1,8 +1,8 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { path } from '../../src/api/management-api.js';
-import { deviceLogin } from '../../src/config/oauth/device-login.js';
+import { deviceLogin } from '../../src/config/oauth/oauth-token.js';
 import { TokenServer } from '../../src/config/oauth/token-server.js';
-import type { ProcessContext } from '../../src/config/surroundings.js';
+import type { ProcessContext } from '../../src/config/process-context.js';
 import { broke, open, three } from '../cluster/opened.js';
 import { authorizationServer, given, refusing } from './authorization-server.js';
 

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { parseConfig } from '../../src/config/config-text.js';
+import { parseConfig } from '../../src/config/config-parser.js';
 import { resolveSettings } from '../../src/config/settings.js';
 import { root } from '../surface/source-imports.js';
 

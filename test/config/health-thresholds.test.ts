@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseConfig } from '../../src/config/config-text.js';
+import { parseConfig } from '../../src/config/config-parser.js';
 import { parseThreshold, resolveThreshold } from '../../src/config/health-thresholds.js';
 import { resolveSettings } from '../../src/config/settings.js';
 import { settingsReport } from '../../src/config/settings-report.js';

@@ -3,7 +3,7 @@ import { chmod, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { NoTokenNow } from '../../src/api/errors.js';
-import type { Tokens } from '../../src/config/tokens.js';
+import type { Tokens } from '../../src/config/secrets.js';
 import { ConfigError, NotPermitted } from '../../src/errors.js';
 import { Authority } from '../api/certificates.js';
 import { given, refusing } from './authorization-server.js';

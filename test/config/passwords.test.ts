@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { PasswordSource } from '../../src/config/layer.js';
-import { type PasswordInputs, Passwords } from '../../src/config/passwords.js';
+import { type PasswordInputs, Passwords } from '../../src/config/secrets.js';
 import { ConfigError, UsageError } from '../../src/errors.js';
 
 let folder: string;

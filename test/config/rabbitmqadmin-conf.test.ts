@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { parseConfig } from '../../src/config/config-text.js';
+import { parseConfig } from '../../src/config/config-parser.js';
 import { convertRabbitmqadminConf, importRabbitmqadminConf } from '../../src/config/rabbitmqadmin-conf.js';
 import { DataError } from '../../src/errors.js';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { parseConfig } from '../../src/config/config-text.js';
+import { parseConfig } from '../../src/config/config-parser.js';
 import { type Environment, resolveSettings, type SettingsFlags } from '../../src/config/settings.js';
 import { settingsReport } from '../../src/config/settings-report.js';
 

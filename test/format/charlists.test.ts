@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { charlistsAsText } from '../../src/format/charlists.js';
+import { charlistsAsText } from '../../src/format/json-value.js';
 import { Atom, Dictionary, type Term, Tuple } from '../../src/format/term.js';
 
 const codes = (text: string): number[] => Array.from(text, (letter) => letter.codePointAt(0) ?? 0);

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { parseErlang } from '../../src/format/erlang-parse.js';
-import { printErlang, printErlangLine } from '../../src/format/erlang-text.js';
+import { parseErlang } from '../../src/format/erlang/parse.js';
+import { printErlang, printErlangLine } from '../../src/format/erlang/print.js';
 import { AmqpTable, Atom, Dictionary, Float, ImproperList, Opaque, type Term, Tuple } from '../../src/format/term.js';
 
 interface Pair {

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { decodeTerm } from '../../src/format/external-term-decode.js';
-import { encodeTerm } from '../../src/format/external-term-encode.js';
+import { decodeTerm, encodeTerm } from '../../src/format/erlang/external-term.js';
 import { Atom, Dictionary, Float, ImproperList, type Term, Tuple } from '../../src/format/term.js';
 
 /** As term_to_binary of OTP 27 writes them. */

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { Unavailable } from '../../src/errors.js';
+import { terminalFilter } from '../../src/format/output-filters.js';
 import { print } from '../../src/format/print.js';
 import type { Result } from '../../src/format/result.js';
-import { terminalFilter } from '../../src/format/screen-copy.js';
 import { capture, options } from './printing.js';
 
 const copied = (...chunks: readonly Uint8Array[]): string => {

@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from 'vitest';
-import { parseErlang } from '../../src/format/erlang-parse.js';
+import { parseErlang } from '../../src/format/erlang/parse.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
 import { Operator } from './operator.js';

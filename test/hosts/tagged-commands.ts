@@ -16,7 +16,7 @@ export interface Line {
   readonly overHttp?: string;
   /** The first version whose own tool answers again. */
   readonly overHttpUntil?: string;
-  /** The tag it needs where that is not the one that `help` names (src/cli/needs.ts): always, or in these versions. */
+  /** The tag it needs where that is not the one that `help` names (src/cli/help/requirements.ts): always, or in these versions. */
   readonly tag?: Tag | Readonly<Record<string, Tag>>;
   /** Another one that may be named: what its first question needs, or what comes after it. */
   readonly mayName?: Tag;

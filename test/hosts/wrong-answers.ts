@@ -1,4 +1,4 @@
-import { requiredTag } from '../../src/cli/needs.js';
+import { requiredTag } from '../../src/cli/help/requirements.js';
 import { compareVersions } from '../../src/cluster/capabilities.js';
 import { hasCommand } from '../../src/cluster/command-versions.js';
 import type { Finished } from '../lab/child-process.js';

@@ -1,8 +1,8 @@
-import { globalFlags } from '../../src/cli/global-flags.js';
-import { type HelpPage, helpPage, optionLine } from '../../src/cli/help-page.js';
+import type { CommandTable } from '../../src/cli/command-table.js';
+import { globalFlags } from '../../src/cli/flags/global.js';
+import { sections } from '../../src/cli/help/guides.js';
+import { type HelpPage, helpPage, optionLine } from '../../src/cli/help/help.js';
 import type { Flag } from '../../src/cli/input.js';
-import { sections } from '../../src/cli/sections.js';
-import type { CommandTable } from '../../src/cli/table-of-commands.js';
 import { exitCodes, filesAndVariables } from './facts.js';
 import { bold, section, tagged, text } from './roff.js';
 

@@ -1,17 +1,17 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { CheckFailed } from '../../src/errors.js';
-import { Paused } from '../../src/operations/paused.js';
+import { Paused } from '../../src/operations/engine/paused.js';
 import { checkAborted } from './simulation/final-checks.js';
 import { crash, powerOff } from './simulation/machine.js';
 import { endedOf, openScene, type Scene, type SceneOptions, series } from './simulation/scene.js';
 import type { SimulatedNode } from './simulation/world.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/operations/open-members.js', async () => ({
+vi.mock('../../src/operations/engine/open-members.js', async () => ({
   openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../src/operations/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/operations/lock-record.js')>()),
+vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/lock/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { UsageError } from '../../src/errors.js';
-import { nodeOptionsOf, parseNodeArguments, validateNodeInput } from '../../src/operations/asked-node.js';
+import { nodeOptionsOf, parseNodeArguments, validateNodeInput } from '../../src/operations/node-arguments.js';
 
 const asked = (...words: readonly string[]) => parseNodeArguments('drain-node', words);
 

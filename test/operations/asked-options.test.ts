@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { UsageError } from '../../src/errors.js';
-import { type OperationFlags, runOptionsOf, validateOperationInput } from '../../src/operations/asked-options.js';
+import { type OperationFlags, runOptionsOf, validateOperationInput } from '../../src/operations/operation-flags.js';
 
 const plain: OperationFlags = {
   ...{ nodes: undefined, canary: undefined, soak: undefined, 'hook-before': undefined, 'hook-after': undefined },

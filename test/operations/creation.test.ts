@@ -4,8 +4,12 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
 import { printJson } from '../../src/api/json.js';
-import { changesPassword, findMissingDefinitions, readDefinitions } from '../../src/operations/creation/definitions.js';
-import { parseLogPositions } from '../../src/operations/membership/replica-lag.js';
+import {
+  changesPassword,
+  findMissingDefinitions,
+  readDefinitions,
+} from '../../src/operations/create-cluster/definitions.js';
+import { parseLogPositions } from '../../src/operations/membership/grow-steps.js';
 
 describe('definitions that a cluster lacks', () => {
   const queue = {

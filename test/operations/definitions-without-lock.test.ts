@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { withoutLock } from '../../src/operations/definitions-without-lock.js';
+import { withoutLock } from '../../src/operations/steps/before-nodes.js';
 
 it('leaves definitions as the server wrote them where no run is under way', () => {
   const text = '{ "global_parameters":[ {"name":"cluster_name","value":"prod"} ], "big": 12345678901234567890 }';

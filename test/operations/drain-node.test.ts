@@ -1,16 +1,16 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { compareVersions } from '../../src/cluster/capabilities.js';
-import type { RunOptions } from '../../src/operations/run-options.js';
-import type { StateName } from '../../src/operations/state-name.js';
+import type { StateName } from '../../src/cluster/lock/state-name.js';
+import type { RunOptions } from '../../src/operations/engine/run-options.js';
 import { crash } from './simulation/machine.js';
 import { endedOf, openScene, type Scene, type SceneOptions, statesOf } from './simulation/scene.js';
 import { versionOf } from './simulation/world.js';
 
-vi.mock('../../src/operations/open-members.js', async () => ({
+vi.mock('../../src/operations/engine/open-members.js', async () => ({
   openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../src/operations/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/operations/lock-record.js')>()),
+vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/lock/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

@@ -1,16 +1,16 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { lockParameter } from '../../src/operations/lock-record.js';
-import type { StateName } from '../../src/operations/state-name.js';
+import { lockParameter } from '../../src/cluster/lock/lock-record.js';
+import type { StateName } from '../../src/cluster/lock/state-name.js';
 import { crash, powerOff, powerOn } from './simulation/machine.js';
 import { endedOf, openScene, type Scene, type SceneOptions, series } from './simulation/scene.js';
 import type { SimulatedNode } from './simulation/world.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/operations/open-members.js', async () => ({
+vi.mock('../../src/operations/engine/open-members.js', async () => ({
   openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../src/operations/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/operations/lock-record.js')>()),
+vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/lock/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
+import { systemClock } from '../../src/clock.js';
 import { TimedOut } from '../../src/errors.js';
-import { systemClock } from '../../src/operations/clock.js';
-import { withTimeLimit } from '../../src/operations/in-time.js';
+import { withTimeLimit } from '../../src/operations/engine/wait-until.js';
 
 test('what is done in time is given; its own failure stands', async () => {
   expect(await withTimeLimit(systemClock, 5, Promise.resolve('done'))).toBe('done');

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
 import { CheckFailed, Locked, Unavailable } from '../../src/errors.js';
-import type { Engine } from '../../src/operations/engine.js';
-import { jobName, runJob } from '../../src/operations/job.js';
+import type { Engine } from '../../src/operations/engine/engine.js';
+import { jobName, runJob } from '../../src/operations/engine/job.js';
+import { nodeContext } from '../../src/operations/engine/node-context.js';
+import { Stopwatch } from '../../src/operations/engine/open-engine.js';
+import { Paused } from '../../src/operations/engine/paused.js';
+import type { NodePlan } from '../../src/operations/engine/plan.js';
 import type { Member } from '../../src/operations/member.js';
-import { nodeContext } from '../../src/operations/node-context.js';
-import { Paused } from '../../src/operations/paused.js';
-import type { NodePlan } from '../../src/operations/plan.js';
-import { Stopwatch } from '../../src/operations/stopwatch.js';
 import type { JobState, Launcher } from '../../src/ssh/launcher.js';
 import { handClock } from './parameter-store.js';
 

@@ -2,10 +2,9 @@ import { appendFileSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { RunEvent } from '../../src/operations/event.js';
-import { unfinishedRun } from '../../src/operations/find-run.js';
-import { Journal, recordedRuns } from '../../src/operations/journal.js';
-import type { Plan } from '../../src/operations/plan.js';
+import type { RunEvent } from '../../src/operations/engine/event.js';
+import { Journal, recordedRuns, unfinishedRun } from '../../src/operations/engine/journal.js';
+import type { Plan } from '../../src/operations/engine/plan.js';
 
 let state = '';
 beforeEach(() => {

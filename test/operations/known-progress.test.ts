@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { RecordedRun } from '../../src/operations/journal.js';
-import { withProgress } from '../../src/operations/known-progress.js';
-import type { LockRecord } from '../../src/operations/lock-record.js';
-import type { Plan } from '../../src/operations/plan.js';
+import type { LockRecord } from '../../src/cluster/lock/lock-record.js';
+import type { RecordedRun } from '../../src/operations/engine/journal.js';
+import { withProgress } from '../../src/operations/engine/node-progress.js';
+import type { Plan } from '../../src/operations/engine/plan.js';
 
 const names = ['a', 'b', 'c', 'd'];
 const plan = {

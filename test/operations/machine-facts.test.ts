@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { machineFacts } from '../../src/operations/machine-facts.js';
+import { machineFacts } from '../../src/operations/engine/take-survey.js';
 import type { Member } from '../../src/operations/member.js';
 
 const home = mkdtempSync(join(tmpdir(), 'rabbitctl-facts-'));

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { Locked } from '../../src/errors.js';
-import { MachineLock } from '../../src/operations/machine-lock.js';
+import { MachineLock } from '../../src/operations/engine/machine-lock.js';
 
 let state = '';
 beforeEach(() => {

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import type { Engine } from '../../src/operations/engine.js';
+import type { Engine } from '../../src/operations/engine/engine.js';
+import { nodeContext } from '../../src/operations/engine/node-context.js';
+import { inspectNode, isReplaced } from '../../src/operations/engine/node-facts.js';
+import type { NodePlan } from '../../src/operations/engine/plan.js';
 import type { Member } from '../../src/operations/member.js';
-import { nodeContext } from '../../src/operations/node-context.js';
-import { inspectNode, isReplaced } from '../../src/operations/node-facts.js';
-import type { NodePlan } from '../../src/operations/plan.js';
 import type { BrokerProbe } from '../../src/ssh/broker-service.js';
 import type { JobState } from '../../src/ssh/launcher.js';
 import type { InstalledPackages } from '../../src/ssh/packages/package-manager.js';

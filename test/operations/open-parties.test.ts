@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { fullName } from '../../src/operations/open-parties.js';
+import { fullName } from '../../src/operations/engine/open-run-nodes.js';
 
 test.each([
   ['mq4', ['rabbit@mq1', 'rabbit@mq2'], 'rabbit@mq4'],

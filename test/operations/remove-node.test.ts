@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { RunOptions } from '../../src/operations/run-options.js';
-import type { StateName } from '../../src/operations/state-name.js';
+import type { StateName } from '../../src/cluster/lock/state-name.js';
+import type { RunOptions } from '../../src/operations/engine/run-options.js';
 import { expectRefused } from './simulation/expect-refused.js';
 import { killedAtAnyStep } from './simulation/killed-at-any-step.js';
 import { powerOff } from './simulation/machine.js';
@@ -8,12 +8,12 @@ import { endedOf, openScene, type Scene, statesOf } from './simulation/scene.js'
 import { type SimulatedNode, serves } from './simulation/world.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/operations/open-members.js', async () => {
+vi.mock('../../src/operations/engine/open-members.js', async () => {
   const cluster = await import('./simulation/simulated-cluster.js');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/operations/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/operations/lock-record.js')>()),
+vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/lock/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

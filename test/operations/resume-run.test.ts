@@ -1,17 +1,17 @@
 import { afterEach, expect, it, vi } from 'vitest';
+import { lockParameter } from '../../src/cluster/lock/lock-record.js';
 import { CheckFailed, Locked } from '../../src/errors.js';
-import { recordedRuns } from '../../src/operations/journal.js';
-import { lockParameter } from '../../src/operations/lock-record.js';
-import { leftoverHoldWarnings } from '../../src/operations/unfinished.js';
+import { recordedRuns } from '../../src/operations/engine/journal.js';
+import { leftoverHoldWarnings } from '../../src/operations/engine/start-run.js';
 import { useTool } from './simulation/operator.js';
 import { openScene, type Scene, type SceneOptions } from './simulation/scene.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/operations/open-members.js', async () => ({
+vi.mock('../../src/operations/engine/open-members.js', async () => ({
   openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../src/operations/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/operations/lock-record.js')>()),
+vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/lock/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

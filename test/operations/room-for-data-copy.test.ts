@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { systemClock } from '../../src/operations/clock.js';
-import { createDataCopy } from '../../src/operations/data-copy.js';
-import type { NodeContext } from '../../src/operations/node-context.js';
-import type { Override } from '../../src/operations/run-options.js';
-import { Stopwatch } from '../../src/operations/stopwatch.js';
+import { systemClock } from '../../src/clock.js';
+import type { NodeContext } from '../../src/operations/engine/node-context.js';
+import { Stopwatch } from '../../src/operations/engine/open-engine.js';
+import type { Override } from '../../src/operations/engine/run-options.js';
+import { createDataCopy } from '../../src/operations/steps/data-copy.js';
 import { BrokerHome } from './broker-home.js';
 
 /** Data of 1000 kB on a disk that says to have so many free. */

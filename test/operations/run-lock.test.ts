@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
+import { lockParameter, mayStartDuringRun, planParameter } from '../../src/cluster/lock/lock-record.js';
 import { Locked, Unavailable } from '../../src/errors.js';
-import { lockParameter, mayStartDuringRun, planParameter } from '../../src/operations/lock-record.js';
-import type { Plan } from '../../src/operations/plan.js';
-import { RunLock } from '../../src/operations/run-lock.js';
+import type { Plan } from '../../src/operations/engine/plan.js';
+import { RunLock } from '../../src/operations/engine/run-lock.js';
 import { handClock, membersWith } from './parameter-store.js';
 
 const names = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'];

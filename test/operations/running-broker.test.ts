@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ManagementApi } from '../../src/api/management-api.js';
 import { Unavailable } from '../../src/errors.js';
-import { runningBroker } from '../../src/operations/running-broker.js';
+import { runningBroker } from '../../src/operations/engine/open-members.js';
 
 const name = 'rabbit@mq2';
 const withStatistics = {

@@ -1,17 +1,17 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { RunOptions } from '../../src/operations/run-options.js';
-import type { StateName } from '../../src/operations/state-name.js';
+import type { StateName } from '../../src/cluster/lock/state-name.js';
+import type { RunOptions } from '../../src/operations/engine/run-options.js';
 import { powerOff } from './simulation/machine.js';
 import { endedOf, openScene, type Scene, type SceneOptions } from './simulation/scene.js';
 import { serves } from './simulation/world.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/operations/open-members.js', async () => {
+vi.mock('../../src/operations/engine/open-members.js', async () => {
   const cluster = await import('./simulation/simulated-cluster.js');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/operations/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/operations/lock-record.js')>()),
+vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/lock/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

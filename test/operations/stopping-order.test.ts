@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { type StoppedNode, startOrder } from '../../src/operations/stopping/start-order.js';
-import { parseStopRecord, type StopRecord } from '../../src/operations/stopping/stop-record.js';
-import { readStoppedMachine } from '../../src/operations/stopping/stopped-machine.js';
+import { type StoppedNode, startOrder } from '../../src/operations/start-cluster/start-order.js';
+import { parseStopRecord, readStoppedMachine, type StopRecord } from '../../src/operations/stopping/stopped-machine.js';
 import { member } from './preflight/surveys.js';
 
 const [mq1, mq2, mq3] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'] as const;

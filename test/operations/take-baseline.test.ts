@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Cluster } from '../../src/cluster/cluster.js';
-import type { Baseline } from '../../src/operations/baseline.js';
+import type { Baseline } from '../../src/operations/engine/baseline.js';
+import { compareBaseline, takeBaseline } from '../../src/operations/engine/baseline.js';
 import type { Member } from '../../src/operations/member.js';
-import { compareBaseline, takeBaseline } from '../../src/operations/take-baseline.js';
 import { api, verdictLines } from './preflight/surveys.js';
 
 const durable = { durable: true, auto_delete: false, exclusive: false, type: 'classic', state: 'running' };

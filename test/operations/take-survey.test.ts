@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Cluster } from '../../src/cluster/cluster.js';
 import { CheckFailed, DataError, NotFound, NotPermitted, Unavailable } from '../../src/errors.js';
+import { takeSurvey } from '../../src/operations/engine/take-survey.js';
 import type { Member } from '../../src/operations/member.js';
-import { takeSurvey } from '../../src/operations/take-survey.js';
 import { type Answers, api, restart, upgradeTo } from './preflight/surveys.js';
 
 const mark = '\u0001rabbitctl\u0001\n';

@@ -1,14 +1,14 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { recordedRuns } from '../../src/operations/journal.js';
+import { recordedRuns } from '../../src/operations/engine/journal.js';
 import type { Fate } from './simulation/life.js';
 import { endedOf, openScene, type Scene } from './simulation/scene.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/operations/open-members.js', async () => ({
+vi.mock('../../src/operations/engine/open-members.js', async () => ({
   openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../src/operations/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/operations/lock-record.js')>()),
+vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/lock/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { NoTokenNow } from '../../src/api/errors.js';
 import { NotPermitted, TimedOut, Unavailable } from '../../src/errors.js';
-import { waitUntil } from '../../src/operations/wait-until.js';
+import { waitUntil } from '../../src/operations/engine/wait-until.js';
 import { handClock } from './parameter-store.js';
 
 function waiting(more: object = {}) {

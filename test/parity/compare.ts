@@ -1,5 +1,5 @@
-import { parseErlang } from '../../src/format/erlang-parse.js';
-import { printErlang } from '../../src/format/erlang-text.js';
+import { parseErlang } from '../../src/format/erlang/parse.js';
+import { printErlang } from '../../src/format/erlang/print.js';
 import type { Answer } from './answers.js';
 import type { Mask } from './masks.js';
 

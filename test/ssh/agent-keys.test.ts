@@ -5,8 +5,8 @@ import { connect, createServer, type Server } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { Interrupted } from '../../src/errors.js';
 import { listAgentKeys } from '../../src/ssh/agent-keys.js';
+import type { SshSettings } from '../../src/ssh/host.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
-import type { SshSettings } from '../../src/ssh/ssh-settings.js';
 import { eventually, me, noSshd, Scratch, type Sshd } from './sshd.js';
 
 describe.skipIf(noSshd)(`an agent${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {

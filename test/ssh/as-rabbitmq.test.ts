@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
-import { runAsRabbitmq } from '../../src/ssh/as-rabbitmq.js';
-import { becomeRabbitmq } from '../../src/ssh/become-rabbitmq.js';
+import { becomeRabbitmq, runAsRabbitmq } from '../../src/ssh/sudo.js';
 import { bareMachine } from './bare-machine.js';
 
 const { machine, program } = bareMachine();

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { NotPermitted, Unavailable } from '../../src/errors.js';
-import { asRootArgv, runAsRoot } from '../../src/ssh/as-root.js';
+import { asRootArgv, runAsRoot } from '../../src/ssh/sudo.js';
 import { bareMachine } from './bare-machine.js';
 
 const { machine, program } = bareMachine();

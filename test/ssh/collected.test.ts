@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { Unavailable } from '../../src/errors.js';
-import { keptStderrBytes, maxStdoutBytes, StderrCollector, StdoutCollector } from '../../src/ssh/collected.js';
+import { keptStderrBytes, maxStdoutBytes, StderrCollector, StdoutCollector } from '../../src/ssh/follow.js';
 
 it('output comes together as it was', () => {
   const output = new StdoutCollector('x');

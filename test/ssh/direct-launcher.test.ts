@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { Unavailable } from '../../src/errors.js';
-import { directLauncher } from '../../src/ssh/direct-launcher.js';
 import type { Host } from '../../src/ssh/host.js';
 import type { Launcher } from '../../src/ssh/launcher.js';
+import { directLauncher } from '../../src/ssh/launcher.js';
 import { localHost } from '../../src/ssh/local.js';
 
 async function ended(launcher: Launcher, name: string) {

@@ -6,9 +6,8 @@ import { join } from 'node:path';
 import ssh2 from 'ssh2';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { NotPermitted, TimedOut, Unavailable } from '../../src/errors.js';
-import type { Host } from '../../src/ssh/host.js';
+import type { Host, SshSettings } from '../../src/ssh/host.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
-import type { SshSettings } from '../../src/ssh/ssh-settings.js';
 import { begin } from './begin.js';
 
 const { privateKey } = generateKeyPairSync('rsa', {

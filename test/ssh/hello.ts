@@ -1,5 +1,5 @@
+import type { SshSettings } from '../../src/ssh/host.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
-import type { SshSettings } from '../../src/ssh/ssh-settings.js';
 import { me, type Scratch, type Sshd } from './sshd.js';
 
 let count = 0;

@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { NotPermitted } from '../../src/errors.js';
+import type { SshSettings } from '../../src/ssh/host.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
-import type { SshSettings } from '../../src/ssh/ssh-settings.js';
 import { sayHello } from './hello.js';
 import { me, noSshd, Scratch, type Sshd } from './sshd.js';
 

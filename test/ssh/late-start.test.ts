@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 import { Interrupted, TimedOut, Unavailable } from '../../src/errors.js';
-import { StartWatchdog } from '../../src/ssh/late-start.js';
-import { CommandLimits } from '../../src/ssh/limits.js';
+import { CommandLimits, StartWatchdog } from '../../src/ssh/limits.js';
 
 const never = () => new Promise<never>(() => {});
 const soon = { note: 20, end: 60 };

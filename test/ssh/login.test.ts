@@ -4,8 +4,8 @@ import { userInfo } from 'node:os';
 import { relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ConfigError, Unavailable } from '../../src/errors.js';
+import type { SshSettings } from '../../src/ssh/host.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
-import type { SshSettings } from '../../src/ssh/ssh-settings.js';
 import { sayHello } from './hello.js';
 import { freePort, me, noSshd, Scratch, type Sshd } from './sshd.js';
 

@@ -2,10 +2,9 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { needsOpenSsh } from '../../src/ssh/needs-openssh.js';
+import type { SshSettings } from '../../src/ssh/host.js';
 import { resolveHost } from '../../src/ssh/ssh-config.js';
-import { openHost } from '../../src/ssh/ssh-host.js';
-import type { SshSettings } from '../../src/ssh/ssh-settings.js';
+import { needsOpenSsh, openHost } from '../../src/ssh/ssh-host.js';
 import { eventually, me, noSshd, Scratch, type Sshd } from './sshd.js';
 
 describe.skipIf(noSshd)(`what only the system’s ssh can enter${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {

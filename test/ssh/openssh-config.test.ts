@@ -3,11 +3,10 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import type { Host } from '../../src/ssh/host.js';
+import type { Host, SshSettings } from '../../src/ssh/host.js';
 import { OpenSshHost } from '../../src/ssh/openssh.js';
-import { sshOptions } from '../../src/ssh/openssh-options.js';
+import { sshOptions } from '../../src/ssh/openssh-cli.js';
 import { resolveHost } from '../../src/ssh/ssh-config.js';
-import type { SshSettings } from '../../src/ssh/ssh-settings.js';
 import { me, noSshd, Scratch, type Sshd } from './sshd.js';
 
 describe.skipIf(noSshd)(`what ssh_config has for a person’s sessions${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {

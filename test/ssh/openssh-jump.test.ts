@@ -1,10 +1,9 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { Interrupted, Unavailable } from '../../src/errors.js';
-import type { Host } from '../../src/ssh/host.js';
+import type { Host, SshSettings } from '../../src/ssh/host.js';
 import { OpenSshHost } from '../../src/ssh/openssh.js';
 import { resolveHost } from '../../src/ssh/ssh-config.js';
-import type { SshSettings } from '../../src/ssh/ssh-settings.js';
 import { eventually, me, noSshd, processesWith, Scratch, type Sshd } from './sshd.js';
 
 describe.skipIf(noSshd)(`the system’s ssh over jump hosts${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {

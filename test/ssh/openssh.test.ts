@@ -6,11 +6,10 @@ import { tmpdir } from 'node:os';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { Interrupted, NotPermitted, TimedOut, Unavailable } from '../../src/errors.js';
-import type { Host } from '../../src/ssh/host.js';
+import type { Host, SshSettings } from '../../src/ssh/host.js';
 import { OpenSshHost } from '../../src/ssh/openssh.js';
 import { resolveHost } from '../../src/ssh/ssh-config.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
-import type { SshSettings } from '../../src/ssh/ssh-settings.js';
 import { awkwardArguments } from './awkward.js';
 import { eventually, freePort, me, noSshd, processesWith, Scratch, type Sshd } from './sshd.js';
 

@@ -3,9 +3,8 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import ssh2 from 'ssh2';
-import type { Host } from '../../src/ssh/host.js';
+import type { Host, SshSettings } from '../../src/ssh/host.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
-import type { SshSettings } from '../../src/ssh/ssh-settings.js';
 import { begin } from './begin.js';
 
 /** What one of our servers does; what is not given lets in with a key, and runs nothing. */

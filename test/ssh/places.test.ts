@@ -5,11 +5,10 @@ import { join } from 'node:path';
 import ssh2 from 'ssh2';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { Interrupted, NotPermitted, TimedOut } from '../../src/errors.js';
-import type { Host } from '../../src/ssh/host.js';
+import type { Host, SshSettings } from '../../src/ssh/host.js';
 import { OpenSshHost } from '../../src/ssh/openssh.js';
 import { resolveHost } from '../../src/ssh/ssh-config.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
-import type { SshSettings } from '../../src/ssh/ssh-settings.js';
 import { begin } from './begin.js';
 
 /** Twenty processes on a busy machine take their time. */

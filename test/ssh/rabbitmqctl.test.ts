@@ -6,8 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { CliError } from '../../src/errors.js';
 import type { Host, RunOptions } from '../../src/ssh/host.js';
 import { localHost } from '../../src/ssh/local.js';
-import { passTool, runTool, toolArgv, toolJson } from '../../src/ssh/rabbitmqctl.js';
-import { parseToolJson } from '../../src/ssh/tool-json.js';
+import { parseToolJson, passTool, runTool, toolArgv, toolJson } from '../../src/ssh/rabbitmqctl.js';
 
 type Piece = readonly ['stdout' | 'stderr', string];
 

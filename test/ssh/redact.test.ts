@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { asRootArgv } from '../../src/ssh/as-root.js';
 import { toolArgv } from '../../src/ssh/rabbitmqctl.js';
 import { commandName, redactedLine } from '../../src/ssh/redact.js';
+import { asRootArgv } from '../../src/ssh/sudo.js';
 
 describe('a redacted line', () => {
   it.each([

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Host, RunOptions } from '../../src/ssh/host.js';
-import { runPastSudo } from '../../src/ssh/sudo-output.js';
+import { runPastSudo } from '../../src/ssh/sudo.js';
 
 const mark = 'rabbitctl-sudo-mark-12-34';
 

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { CheckFailed, Unavailable } from '../../src/errors.js';
+import { nodeBroker } from '../../src/ssh/broker-service.js';
 import type { Host, Output } from '../../src/ssh/host.js';
-import { nodeBroker } from '../../src/ssh/node-broker.js';
-import { systemdLauncher } from '../../src/ssh/systemd-launcher.js';
+import { systemdLauncher } from '../../src/ssh/launcher.js';
 
 /** A machine that answers every program alike, and remembers what it was asked. */
 function machine(output: Partial<Output>) {

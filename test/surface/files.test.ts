@@ -51,11 +51,11 @@ it('an exported function or class of the inner folders has a doc comment', () =>
 /** What the name and the types say already. */
 const clearByName: readonly string[] = [
   'src/api/errors.ts ApiUnavailable',
-  'src/api/exchange-errors.ts truncatedError',
+  'src/api/transport-errors.ts truncatedError',
   'src/api/users.ts tagsOf',
   'src/config/node-settings.ts firstSetting',
-  'src/config/url.ts withPort',
-  'src/format/erlang-leaves.ts codePoint',
+  'src/config/addresses.ts withPort',
+  'src/format/erlang/print-leaves.ts codePoint',
   'src/format/term.ts Atom',
   'src/format/term.ts Dictionary',
   'src/format/term.ts Float',

@@ -130,7 +130,7 @@ it('node tools are called through node.tool(), except for discovery and streamed
     outsideSsh.filter((file) => sources.get(file)?.some(({ target }) => target === wanted));
   expect(importers('src/ssh/rabbitmqctl.ts')).toEqual(['src/cluster/tool-call.ts']);
   expect(new Set(importers('src/cluster/tool-call.ts'))).toEqual(
-    new Set(['src/cluster/broker-node.ts', 'src/cluster/own-facts.ts', 'src/cli/passed-tool.ts']),
+    new Set(['src/cluster/broker-node.ts', 'src/cluster/node-tool-queries.ts', 'src/cli/node-tool.ts']),
   );
   const addLongnames = outsideSsh.filter((file) => readFileSync(file, 'utf8').includes("'--longnames'"));
   expect(addLongnames).toEqual(['src/cluster/tool-call.ts']);

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { globalFlags } from '../../src/cli/global-flags.js';
+import { allFlags } from '../../src/cli/command-syntax.js';
+import { globalFlags } from '../../src/cli/flags/global.js';
 import { type Flag, flag, option } from '../../src/cli/input.js';
 import { parseInput } from '../../src/cli/parse.js';
-import { allFlags } from '../../src/cli/specs.js';
 import { sampleCommand } from '../cli/sample-command.js';
 import { inventory, type Known, type KnownOption } from './inventory.js';
 import { commands } from './snapshot.js';

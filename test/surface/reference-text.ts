@@ -1,7 +1,6 @@
-import { RabbitHelp } from '../../src/cli/help.js';
-import { type HelpPage, helpPage } from '../../src/cli/help-page.js';
-import { sections } from '../../src/cli/sections.js';
-import type { CommandTable } from '../../src/cli/table-of-commands.js';
+import type { CommandTable } from '../../src/cli/command-table.js';
+import { sections } from '../../src/cli/help/guides.js';
+import { type HelpPage, helpPage, RabbitHelp } from '../../src/cli/help/help.js';
 import { examples } from '../hosts/example-story.js';
 
 /** docs/reference/: the name of each page and its text, made from the declarations: one a section, and what leads to them. */

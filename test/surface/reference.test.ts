@@ -2,7 +2,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { createCommandTable } from '../../src/cli/table-of-commands.js';
+import { createCommandTable } from '../../src/cli/command-table.js';
 import { sourceConfig } from '../sources.js';
 import { differencesText } from './differences-text.js';
 import { parityText } from './parity-text.js';

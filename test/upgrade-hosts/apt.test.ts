@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { Unavailable } from '../../src/errors.js';
+import { nodeBroker } from '../../src/ssh/broker-service.js';
 import type { Host } from '../../src/ssh/host.js';
 import type { JobState, Launcher } from '../../src/ssh/launcher.js';
-import { nodeBroker } from '../../src/ssh/node-broker.js';
+import { systemdLauncher } from '../../src/ssh/launcher.js';
 import { aptPackages } from '../../src/ssh/packages/apt.js';
-import { detectPackageManager } from '../../src/ssh/packages/detect.js';
 import type { Package, PackageManager } from '../../src/ssh/packages/package-manager.js';
+import { detectPackageManager } from '../../src/ssh/packages/package-manager.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
-import { systemdLauncher } from '../../src/ssh/systemd-launcher.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { packagesOf, patchedPackages, presentPackages } from '../lab/packages.js';
 import { publish } from '../lab/repository.js';

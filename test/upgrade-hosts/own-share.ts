@@ -1,4 +1,4 @@
-import type { RunEvent } from '../../src/operations/event.js';
+import type { RunEvent } from '../../src/operations/engine/event.js';
 
 /**
  * The benchmark of a run: how much of it was our own, and how much the nodes' stopping, installing, starting and catching

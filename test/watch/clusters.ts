@@ -1,6 +1,6 @@
 import { ApiUnavailable } from '../../src/api/errors.js';
+import type { Clock } from '../../src/clock.js';
 import type { Cluster, Node } from '../../src/cluster/cluster.js';
-import type { Clock } from '../../src/operations/clock.js';
 import type { WatchRecord } from '../../src/watch/record.js';
 import { Sampler, type SamplerOptions } from '../../src/watch/sampler.js';
 import { type Answers, fakeApi, type Seen } from '../commands/fakes.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { eventsBetween, mergeLastKnown, type WatchSample } from '../../src/watch/events-between.js';
+import { eventsBetween, mergeLastKnown, type WatchSample } from '../../src/watch/events.js';
 import type { NodeRecord, WatchRecord } from '../../src/watch/record.js';
 import { nodeRecord, record } from './records.js';
 

@@ -1,6 +1,5 @@
-import { History } from '../../src/watch/history.js';
 import { type NodeRecord, type QueueRecord, rateNames, type WatchRecord } from '../../src/watch/record.js';
-import { initialView, type ScreenState } from '../../src/watch/screen-state.js';
+import { History, initialView, type ScreenState } from '../../src/watch/screen-state.js';
 
 export const noon = Date.parse('2026-11-30T12:00:00.000Z');
 

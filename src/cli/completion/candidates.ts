@@ -1,4 +1,12 @@
+import { liveNames } from '../../cluster/live-names.js';
+import { type Config, readConfig } from '../../config/config-file.js';
+import type { SettingsFlags } from '../../config/flags-and-env.js';
+import { thisMachine } from '../../config/node-name.js';
+import { resolveSettings } from '../../config/settings.js';
 import { visible } from '../../format/visible.js';
+import type { CliProcess } from '../process.js';
+import type { PartialLine } from './complete.js';
+import type { CompletionSource } from './sources.js';
 
 /** A completion candidate: the whole word, including the typed prefix. */
 export interface Candidate {
@@ -20,3 +28,94 @@ export const matchPrefix = (typed: string, words: Iterable<string>): Candidates 
     .filter((word) => word.startsWith(typed) && visible(word) === word)
     .map((word) => ({ word })),
 });
+
+interface CompletionContext {
+  readonly parsed: PartialLine;
+  readonly proc: CliProcess;
+  /** List items that are already on the command line. */
+  readonly taken: readonly string[];
+}
+
+/** Returns a source's candidates that start with `typed`. In a comma-separated list, completes the last item. */
+export async function findCandidates(
+  source: CompletionSource,
+  typed: string,
+  context: CompletionContext,
+): Promise<Candidates> {
+  if (source.from === 'nowhere') return noCandidates;
+  if (source.from === 'names') return matchPrefix(typed, await namesFor(source.kind, typed, context));
+  if (source.from === 'directories') return { found: [], files: source.from };
+  if (source.from === 'files') {
+    // A broken config file must not prevent file completion.
+    const names = source.or === undefined ? [] : await namesFor(source.or, typed, context).catch(() => []);
+    return { ...matchPrefix(typed, names), files: source.from };
+  }
+  const comma = typed.lastIndexOf(',') + 1;
+  const earlier = typed.slice(0, comma);
+  const unused = source.words.filter((word) => !context.taken.includes(word));
+  return matchPrefix(
+    typed,
+    unused.map((word) => `${earlier}${word}`),
+  );
+}
+
+async function namesFor(
+  kind: Extract<CompletionSource, { from: 'names' }>['kind'],
+  typed: string,
+  { parsed, proc: outside }: CompletionContext,
+): Promise<readonly string[]> {
+  const flags = settingsFlags(parsed.flags);
+  const config = await readConfig(flags, outside.env);
+  if (kind === 'cluster') return [...config.clusters.keys()];
+  const comma = kind === 'node' ? typed.lastIndexOf(',') + 1 : 0;
+  const wanted = { kind, vhost: parsed.flags.get('vhost') ?? '/', beginning: typed.slice(comma) };
+  // Do not query the node whose name is being completed.
+  const { node: _, ...others } = flags;
+  const settings = resolveSettings({
+    flags: kind === 'node' ? others : flags,
+    env: outside.env,
+    config,
+    machine: outside.machine ?? (await thisMachine(false)),
+  });
+  const live = await liveNames(wanted, settings, outside.env, () => refreshInBackground(outside.env));
+  if (kind !== 'node') return live;
+  return [...configuredNodes(config, flags), ...live].map((node) => `${typed.slice(0, comma)}${node}`);
+}
+
+/** Returns the configured nodes of the named cluster, or else of all clusters. */
+function configuredNodes({ clusters }: Config, { cluster }: SettingsFlags): readonly string[] {
+  const entries = [...clusters.values()].filter(({ name }) => cluster === undefined || name === cluster);
+  return entries.flatMap(({ nodes }) => nodes);
+}
+
+function settingsFlags(flags: ReadonlyMap<string, string>): SettingsFlags {
+  const values = ['node', 'cluster', 'config', 'url', 'username', 'password-file', 'token-file', 'ssh', 'ca', 'cert'];
+  const entries = [...values, 'key', 'server-name'].flatMap((name) => {
+    const value = flags.get(name);
+    return value === undefined || value === '' ? [] : [[name, value.replace(/^~(?=\/)/, process.env.HOME ?? '~')]];
+  });
+  return { ...Object.fromEntries(entries), ...(flags.has('tunnel') && { tunnel: true }) };
+}
+
+/**
+ * Reruns this completion in a detached process, under the same name and with more time. It caches its results for the
+ * next TAB.
+ */
+export async function refreshInBackground(env: CliProcess['env']): Promise<void> {
+  // Set only in a real rabbitctl process; tests run many completions in one process.
+  if (env.RABBITCTL_PROGRAM === undefined) return;
+  const { spawn } = await import('node:child_process');
+  const { argv, argv0, execArgv, execPath, versions } = process;
+  const [script = '', command = '', ...line] = argv.slice(1);
+  // The command line may contain passwords. All users can see a process's arguments, but only its owner can see its
+  // environment.
+  const childEnv = { RABBITCTL_PATIENT: '1', RABBITCTL_LINE: JSON.stringify(line) };
+  const words = versions.bun === undefined ? [...execArgv, script, command] : [command];
+  spawn(execPath, words, { argv0, detached: true, stdio: 'ignore', env: { ...env, ...childEnv } })
+    .on('error', () => {})
+    .unref();
+}
+
+/** Returns the `__complete` arguments passed by `refreshInBackground`; empty if it did not start this process. */
+export const inheritedArguments = ({ RABBITCTL_LINE: line = '[]' }: CliProcess['env']): readonly string[] =>
+  JSON.parse(line);

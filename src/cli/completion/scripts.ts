@@ -1,4 +1,4 @@
-import { tools } from '../tools.js';
+import { tools } from '../program.js';
 
 const linkNames = tools.join(' ');
 

@@ -3,9 +3,8 @@ import type { ManagementApi } from '../../api/management-api.js';
 import type { Result } from '../../format/result.js';
 import type { Term } from '../../format/term.js';
 import { visibleJson, visibleLines } from '../../format/visible.js';
-import { collectText, fetchDefinitions } from './definitions-of.js';
-import { importPreviewJson, importPreviewText, previewImport } from './import-outlook.js';
-import { readDefinitions } from './read-definitions.js';
+import { importPreviewJson, importPreviewText, previewImport } from './import-preview.js';
+import { collectText, fetchDefinitions, readDefinitions } from './read-definitions.js';
 
 interface DryRunImportOptions {
   readonly signal: AbortSignal;

@@ -1,4 +1,6 @@
+import { exportDefinitions } from '../../api/definitions.js';
 import { parseJson, printJson } from '../../api/json.js';
+import type { ManagementApi, RequestOptions } from '../../api/management-api.js';
 import { asRecord } from '../../api/shapes.js';
 import { DataError } from '../../errors.js';
 import { kindSpecs, type ObjectKind, objectKinds } from './object-kinds.js';
@@ -106,4 +108,21 @@ function sortKeys(value: unknown): unknown {
   if (typeof value !== 'object' || value === null || Object.getPrototypeOf(value) !== Object.prototype) return value;
   const entries = Object.entries(value).toSorted(([one], [other]) => (one < other ? -1 : 1));
   return Object.fromEntries(entries.map(([key, member]) => [key, sortKeys(member)]));
+}
+
+/** Fetches a cluster's current definitions. Propagates export errors. */
+export async function fetchDefinitions(
+  api: ManagementApi,
+  name: string,
+  options: Pick<RequestOptions, 'signal' | 'deadline'> = {},
+  readOptions: ReadDefinitionsOptions = {},
+): Promise<DefinedObjects> {
+  return readDefinitions(await collectText(exportDefinitions(api, undefined, options)), name, readOptions);
+}
+
+/** Concatenates all chunks into a string. */
+export async function collectText(chunks: AsyncIterable<Uint8Array>): Promise<string> {
+  const received: Uint8Array[] = [];
+  for await (const chunk of chunks) received.push(chunk);
+  return Buffer.concat(received).toString();
 }

@@ -1,4 +1,11 @@
-import type { FeatureFlag } from '../../api/feature-flags.js';
+import { type FeatureFlag, listFeatureFlags } from '../../api/feature-flags.js';
+import type { ManagementApi } from '../../api/management-api.js';
+import { type ClusterNode, listNodes } from '../../api/nodes.js';
+import { getFullOverview, getOverview, identityColumns, type Overview } from '../../api/overview.js';
+import { CliError, Unavailable } from '../../errors.js';
+import { hasFeature } from '../capabilities.js';
+import type { Cluster, Node } from '../cluster.js';
+import { getAlarms } from './alarms.js';
 
 /** The data of `cluster_status`, gathered over HTTP and printed in three formats. */
 export interface ClusterStatus {
@@ -39,3 +46,114 @@ export interface Alarm {
   readonly node: string;
   readonly resource: 'memory' | 'disk' | 'file_descriptors';
 }
+
+/**
+ * Fetches the node's view of the cluster, and node-local facts from the other running members. A member that does not
+ * answer (drained, or its port is blocked) leaves a gap. Propagates errors from the node's own API.
+ */
+export async function gatherClusterStatus(node: Node, cluster: Cluster): Promise<ClusterStatus> {
+  const { api, overview } = await fetchNodeOverview(node);
+  // Query configured nodes early if they have listeners, and so are running. A tunnel to any other would be wasted.
+  const alive = new Set(overview.listeners?.map((listener) => listener.node));
+  const reportsAllVersions =
+    isPlainProduct(overview) && hasFeature(overview.rabbitmq_version ?? '', 'erlang_release_of_members');
+  const early = reportsAllVersions ? [] : cluster.nodes.filter(({ name }) => alive.has(name) && name !== node.name);
+  const pending = new Map(early.map((peer) => [peer.name, queryPeer(peer.name, async () => peer)]));
+  for (const replies of pending.values()) replies.catch(() => {});
+  const [nodes, featureFlags, alarms] = await Promise.all([
+    listNodes(api, columns),
+    listFeatureFlags(api),
+    getAlarms(api),
+  ]);
+  const running = nodes.filter((member) => member.running === true);
+  const others = running.filter((member) => nameOf(member) !== node.name);
+  const peerNamed = async (name: string) => (await cluster.named([name]))[0];
+  const replies = await Promise.all(
+    others.map((member): ReturnType<typeof queryPeer> | PeerReply => {
+      const name = nameOf(member);
+      // A member on an older version must be queried directly.
+      if (reportsAllVersions && member.erlang_version !== undefined) return [name, member];
+      return pending.get(name) ?? queryPeer(name, () => peerNamed(name));
+    }),
+  );
+  const overviews = new Map<string, PeerReply[1]>([[node.name, overview], ...replies]);
+  const members = running.map((member) => memberStatus(member, overview, overviews.get(nameOf(member))));
+  return {
+    clusterName: overview.cluster_name ?? '',
+    clusterTags: overview.cluster_tags ?? {},
+    discNodes: nodes.filter((member) => member.type !== 'ram').map(nameOf),
+    ramNodes: nodes.filter((member) => member.type === 'ram').map(nameOf),
+    runningNodes: running.map(nameOf),
+    nodes: members,
+    alarms,
+    partitions: running
+      .filter(({ partitions = [] }) => partitions.length > 0)
+      .map((member) => [nameOf(member), member.partitions ?? []]),
+    featureFlags,
+    rabbitmqVersion: overview.rabbitmq_version ?? '',
+    gaps: [
+      ...replies.flatMap(([name, answer]) =>
+        answer instanceof CliError ? [`${name} does not answer over HTTP (${answer.message})`] : [],
+      ),
+      ...members
+        .filter(({ cpuCores }) => cpuCores === undefined)
+        .map(({ name }) => `HTTP has no statistics for ${name} yet`),
+    ],
+  };
+}
+
+/** The printed columns of /api/nodes. The full response has 70 numbers per node. */
+const columns = 'name type running being_drained processors partitions erlang_version rabbitmq_version'.split(' ');
+
+/** False for a distribution with its own product name or version, which each node reports only for itself. */
+const isPlainProduct = ({ product_name, product_version, rabbitmq_version }: Overview): boolean =>
+  product_name === 'RabbitMQ' && product_version === rabbitmq_version;
+
+type PeerReply = readonly [name: string, answer: Pick<Overview, VersionField> | CliError];
+type VersionField = 'product_name' | 'product_version' | 'rabbitmq_version' | 'erlang_version';
+
+/**
+ * Fetches the overview first. It names the answering node, which saves an identity check, and a wrong password causes
+ * only one failed login.
+ */
+async function fetchNodeOverview(node: Node): Promise<{ readonly api: ManagementApi; readonly overview: Overview }> {
+  const overview = await getFullOverview(node.address);
+  if (overview.node === node.name) return { api: node.address, overview };
+  return { api: node.api, overview: await getFullOverview(node.api) };
+}
+
+/** Queries a peer directly: before 4.3, each node reports only its own Erlang release. */
+async function queryPeer(name: string, find: () => Promise<Node | undefined>): Promise<PeerReply> {
+  try {
+    const peer = await find();
+    if (peer === undefined) throw new Unavailable('it is no longer a member');
+    const answer = await getOverview(peer.address, [...identityColumns, 'product_name', 'product_version']);
+    return [name, answer.node === name ? answer : await getOverview(peer.api)];
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    return [name, error];
+  }
+}
+
+function memberStatus(member: ClusterNode, view: Overview, answer: PeerReply[1] | undefined): MemberStatus {
+  const name = nameOf(member);
+  const versions = answer instanceof CliError ? undefined : answer;
+  return {
+    name,
+    productName: versions?.product_name ?? 'RabbitMQ',
+    rabbitmqVersion: versions?.product_version ?? versions?.rabbitmq_version,
+    erlangRelease: versions?.erlang_version,
+    // A node that has just joined has no statistics for a few seconds; zero cores would be wrong.
+    cpuCores: member.processors || undefined,
+    // A drained node suspends its HTTP listener, so a node that answered is in service. 4.x also reports this
+    // explicitly.
+    underMaintenance: member.being_drained === true,
+    listeners: (view.listeners ?? []).flatMap(({ node, protocol, ip_address, port }) =>
+      node === name && protocol !== undefined && port !== undefined
+        ? [{ node, protocol, address: ip_address ?? '', port }]
+        : [],
+    ),
+  };
+}
+
+const nameOf = (member: ClusterNode): string => member.name ?? '';

@@ -1,5 +1,6 @@
-import { healthCheckIfSupported } from '../../api/health.js';
-import type { Path } from '../../api/management-api.js';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type HealthCheckResponse, healthCheckIfSupported } from '../../api/health.js';
+import type { ManagementApi, Path } from '../../api/management-api.js';
 import { CheckFailed, NotOverHttp } from '../../errors.js';
 import { nothing, type Result, value } from '../../format/result.js';
 import type { Node } from '../cluster.js';
@@ -25,4 +26,45 @@ export async function runNodeCheck(
   }
   if (json) return value({ result: 'ok' });
   return silent ? nothing : value(well);
+}
+
+/** `seconds` is the timeout; `lacks` completes "HTTP has no …". */
+export interface HealthPollOptions {
+  readonly check: Path;
+  readonly seconds: number;
+  readonly signal: AbortSignal;
+  readonly lacks: string;
+}
+
+/**
+ * Polls a health check until it passes. Throws CheckFailed with the server's reason on timeout, and NotOverHttp if this
+ * version lacks the check.
+ */
+export async function pollHealthCheck(
+  api: ManagementApi,
+  { check, seconds, signal, lacks }: HealthPollOptions,
+): Promise<HealthCheckResponse> {
+  const end = Date.now() + seconds * 1000;
+  for (;;) {
+    const verdict = await healthCheckIfSupported(api, check);
+    if (verdict === undefined) throw new NotOverHttp(`before 3.8.10 HTTP has no ${lacks}`);
+    if (verdict.ok) return verdict;
+    if (Date.now() >= end) {
+      throw new CheckFailed('time is up', { hint: `After ${seconds} s: ${String(verdict.answer.reason ?? '')}` });
+    }
+    await sleep(Math.min(500, Math.max(0, end - Date.now())), undefined, { signal });
+  }
+}
+
+/** Why a check of a node's importance to its peers does not apply, in the node tool's text and JSON wording. */
+export interface CheckExemption {
+  readonly text: string;
+  readonly json: string;
+}
+
+/** The server gives a reason only for a single-node cluster (rabbit_mgmt_wm_health_check_node_is_quorum_critical). */
+export function singleNodeExemption(reason: string, node: string): CheckExemption | undefined {
+  if (reason !== 'single node cluster') return undefined;
+  const end = 'seems to be the only one in a single node cluster, the check does not apply';
+  return { text: `Node ${node} ${end}`, json: `Target node ${end}` };
 }

@@ -1,5 +1,5 @@
-import { balancerFlags } from '../../cli/balancer-options.js';
 import { BaseCommand } from '../../cli/base-command.js';
+import { balancerFlags } from '../../cli/flags/balancer.js';
 import type { Result } from '../../format/result.js';
 
 export default class GenerateNginx extends BaseCommand<typeof GenerateNginx> {

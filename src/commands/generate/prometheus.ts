@@ -1,6 +1,5 @@
 import { BaseCommand } from '../../cli/base-command.js';
-import { duration } from '../../cli/duration-input.js';
-import { flag, option, rabbitctlOnly, withDefault } from '../../cli/input.js';
+import { duration, flag, option, rabbitctlOnly, withDefault } from '../../cli/input.js';
 import type { Result } from '../../format/result.js';
 
 const setting = (description: string, value: string) =>
@@ -22,6 +21,6 @@ export default class GeneratePrometheus extends BaseCommand<typeof GenerateProme
   ];
 
   async run(): Promise<Result> {
-    return (await import('../../generate/run-prometheus.js')).runPrometheus(this.context);
+    return (await import('../../generate/prometheus.js')).runPrometheus(this.context);
   }
 }

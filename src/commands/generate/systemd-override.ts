@@ -1,5 +1,5 @@
-import { parsePositiveInteger } from '../../cli/balancer-options.js';
 import { BaseCommand } from '../../cli/base-command.js';
+import { parsePositiveInteger } from '../../cli/flags/balancer.js';
 import { flag, oneOf, parsedOption, rabbitctlOnly, withDefault } from '../../cli/input.js';
 import { UsageError } from '../../errors.js';
 import type { Result } from '../../format/result.js';
@@ -36,6 +36,6 @@ export default class GenerateSystemdOverride extends BaseCommand<typeof Generate
   ];
 
   async run(): Promise<Result> {
-    return (await import('../../generate/run-override.js')).runOverride(this.context);
+    return (await import('../../generate/systemd-override.js')).runOverride(this.context);
   }
 }

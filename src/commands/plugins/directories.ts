@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../../cli/base-command.js';
-import { checkOnlineOffline, readModeFlags } from '../../cli/plugins-input.js';
+import { checkOnlineOffline, readModeFlags } from '../../cli/flags/plugins.js';
 
 export default class PluginsDirectories extends NodeToolCommand<typeof PluginsDirectories> {
   static override readonly section = 'observability_and_health_checks';

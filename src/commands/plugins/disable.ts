@@ -1,6 +1,6 @@
 import { NodeToolCommand } from '../../cli/base-command.js';
+import { changeModeFlags, checkOnlineOffline, checkPluginSelection } from '../../cli/flags/plugins.js';
 import { flag, words } from '../../cli/input.js';
-import { changeModeFlags, checkOnlineOffline, checkPluginSelection } from '../../cli/plugins-input.js';
 
 export default class PluginsDisable extends NodeToolCommand<typeof PluginsDisable> {
   static override readonly section = 'plugin_management';

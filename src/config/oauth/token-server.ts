@@ -1,14 +1,11 @@
 import { basicAuthHeader } from '../../api/authorization.js';
 import { NoTokenNow } from '../../api/errors.js';
-import { sendWebRequest, type WebResponse } from '../../api/web-exchange.js';
-import { NotPermitted } from '../../errors.js';
+import { sendWebRequest, type WebResponse } from '../../api/web-request.js';
+import { type ErrorFacts, NotPermitted } from '../../errors.js';
 import { environmentProxy } from '../environment-proxy.js';
 import type { OAuthClient } from '../layer.js';
-import { readSecretFromSource } from '../outside-secret.js';
-import type { ProcessContext } from '../surroundings.js';
-import { isToken } from '../tokens.js';
-import type { TokenGrant } from './granted.js';
-import { OAuthRefused } from './oauth-refused.js';
+import type { ProcessContext } from '../process-context.js';
+import { isToken, readSecretFromSource } from '../secrets.js';
 
 type Form = Readonly<Record<string, string>>;
 
@@ -109,3 +106,25 @@ const isTemporaryFailure = (status: number): boolean => status >= 500 || status 
 const isSecure = (url: string): boolean => new URL(url).protocol === 'https:';
 
 const formEncoded = (text: string): string => new URLSearchParams({ text }).toString().slice('text='.length);
+
+/** The tokens from a login. */
+export interface TokenGrant {
+  readonly accessToken: string;
+  /** Epoch time in ms. Undefined if the server gives no expiry; the token is then used until a node refuses it. */
+  readonly expiresAt?: number;
+  readonly refreshToken?: string;
+}
+
+/** The token server refused to issue a token. */
+export class OAuthRefused extends NotPermitted {
+  /**
+   * OAuth error code, such as `invalid_client` or `authorization_pending` (RFC 6749, RFC 8628); empty if the server
+   * sent none.
+   */
+  readonly error: string;
+
+  constructor(message: string, facts: ErrorFacts & { readonly error: string }) {
+    super(message, facts);
+    this.error = facts.error;
+  }
+}

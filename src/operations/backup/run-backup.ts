@@ -6,7 +6,7 @@ import {
   backupOptions,
   parseBackupArguments,
   restoreOptions,
-} from './asked-backup.js';
+} from './options.js';
 
 /** The input of the `backup` and `restore` commands. */
 export type BackupCommandInput = Omit<OperationInput, 'args' | 'flags'> &
@@ -30,7 +30,7 @@ export function runRestore(input: BackupCommandInput): Result {
   if (input.flags.data !== true || (action !== 'run' && action !== 'plan'))
     return operation('restore', withArguments(input, { action, run }), () => restoreOptions(input));
   return runWithConsole(input, 'restore', async (console, json) => {
-    const { restoreData } = await import('./restore-data.js');
+    const { restoreData } = await import('../restore/restore-data.js');
     return restoreData(console, restoreOptions(input), { planOnly: action === 'plan', json });
   });
 }

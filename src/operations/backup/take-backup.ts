@@ -1,15 +1,14 @@
 import { join } from 'node:path';
-import { writeDefinitions } from '../before-nodes.js';
-import type { RunConsole } from '../console.js';
-import { readClusterLock } from '../lock-seen.js';
-import { openMembers } from '../open-members.js';
-import { lockedBy } from '../run-lock.js';
-import type { RunOptions } from '../run-options.js';
-import { backUpConfiguration } from './back-up-configuration.js';
-import { assertEmptyDirectory, makeBackupDirectory, removeFailedBackup } from './backup-directory.js';
-import { backupText } from './backup-text.js';
-import { listConfigurationFiles } from './configuration-files.js';
-import { definitionsFile, writeManifest } from './manifest.js';
+import { counted } from '../../format/prose.js';
+import type { RunConsole } from '../engine/engine.js';
+import { openMembers } from '../engine/open-members.js';
+import { readClusterLock } from '../engine/read-lock.js';
+import { lockedBy } from '../engine/run-lock.js';
+import type { RunOptions } from '../engine/run-options.js';
+import { writeDefinitions } from '../steps/before-nodes.js';
+import { backUpConfiguration, listConfigurationFiles } from './configuration.js';
+import { assertEmptyDirectory, makeBackupDirectory, removeFailedBackup } from './directory.js';
+import { definitionsFile, type Manifest, writeManifest } from './manifest.js';
 
 /**
  * Backs up definitions and configuration without prompting or changing any node. Resolves to 0. Throws Locked if a run
@@ -59,3 +58,19 @@ export async function planBackup(console: RunConsole, options: RunOptions, json:
   );
   return 0;
 }
+
+/** Returns a human-readable summary of a backup, ending with a newline. */
+export function backupText(directory: string, { definitions, nodes }: Manifest): string {
+  const rows = nodes.map((node) => {
+    const parts = [
+      `${node.name}: ${counted(node.files.length, 'file')}`,
+      ...(node.data === undefined ? [] : [`data (${formatSize(node.data.bytes)})`]),
+      ...(node.leftOut.length === 0 ? [] : [`excluding ${node.leftOut.join(', ')}`]),
+    ];
+    return `  ${parts.join(', ')}`;
+  });
+  return [`Backup in ${directory}`, `  definitions: ${formatSize(definitions.bytes)}`, ...rows, ''].join('\n');
+}
+
+const formatSize = (bytes: number): string =>
+  bytes < 1024 ** 2 ? `${Math.ceil(bytes / 1024)} kB` : `${Math.ceil(bytes / 1024 ** 2)} MB`;

@@ -1,8 +1,8 @@
 import { CliError } from '../../errors.js';
+import type { NodeContext } from '../engine/node-context.js';
 import type { Member } from '../member.js';
-import type { NodeContext } from '../node-context.js';
 import type { QueueCopies } from './replicas.js';
-import { runStepTool } from './tell.js';
+import { runStepTool } from './run-step-tool.js';
 
 /** A failed replica change, with the node tool's message. */
 export interface ReplicaChangeFailure {

@@ -1,15 +1,14 @@
 import { isDrained, viewFrom } from '../../checks/views.js';
 import { CheckFailed, TimedOut, Unavailable } from '../../errors.js';
-import { runJob } from '../job.js';
-import type { NodeContext } from '../node-context.js';
-import { Paused } from '../paused.js';
-import type { Step } from '../step.js';
-import { becomesDrained, canDrain, runMaintenanceCommand } from '../steps/drain.js';
-import { checkPeersHealthy } from '../steps/others-are-well.js';
-import { verifyDrain } from '../steps/verify-drain.js';
+import { runJob } from '../engine/job.js';
+import type { NodeContext } from '../engine/node-context.js';
+import type { Step } from '../engine/node-turn.js';
+import { Paused } from '../engine/paused.js';
+import { becomesDrained, canDrain, runMaintenanceCommand, verifyDrain } from '../steps/drain.js';
+import { checkPeersHealthy } from '../steps/peer-health.js';
 import { changeReplicas, type ReplicaChangeFailure } from './change-replicas.js';
 import { isReplicated, listCopiesOn, majorityOf, type QueueCopies, queueTitle } from './replicas.js';
-import { runStepTool } from './tell.js';
+import { runStepTool } from './run-step-tool.js';
 
 /** A leaving node's progress, as its peers see it. */
 export interface LeaveFacts {

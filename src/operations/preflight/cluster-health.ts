@@ -6,8 +6,8 @@ import { queueNames } from '../../checks/message-parts.js';
 import { checkMetadataStore, metadataGroupProblem, metadataStoreFinding } from '../../checks/metadata-store.js';
 import { initialSyncPending } from '../../checks/quorum.js';
 import { checkVhosts } from '../../checks/vhosts.js';
-import { getAlarms } from '../../cluster/status/get-alarms.js';
-import type { MemberSurvey, Survey } from '../survey.js';
+import { getAlarms } from '../../cluster/status/alarms.js';
+import type { MemberSurvey, Survey } from '../engine/survey.js';
 import {
   answeringMembers,
   asBlocker,

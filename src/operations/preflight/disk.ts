@@ -1,9 +1,9 @@
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { pendingMembers } from '../node-standing.js';
-import type { RunOptions } from '../run-options.js';
-import type { MemberSurvey } from '../survey.js';
-import { seriesOf } from '../tables/upgrade-path.js';
+import { seriesOf } from '../../checks/tables/upgrade-path.js';
+import { pendingMembers } from '../engine/node-progress.js';
+import type { RunOptions } from '../engine/run-options.js';
+import type { MemberSurvey } from '../engine/survey.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 import { targetVersion } from './versions.js';
 

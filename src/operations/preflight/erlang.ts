@@ -1,7 +1,7 @@
+import { erlangRange, isErlangSupported } from '../../checks/tables/erlang-ranges.js';
 import { compareVersions } from '../../cluster/capabilities.js';
-import { pendingMembers } from '../node-standing.js';
-import type { MemberSurvey } from '../survey.js';
-import { erlangRange, isErlangSupported } from '../tables/erlang-ranges.js';
+import { pendingMembers } from '../engine/node-progress.js';
+import type { MemberSurvey } from '../engine/survey.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 import { sourceVersion, targetVersion } from './versions.js';
 

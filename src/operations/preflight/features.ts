@@ -3,11 +3,10 @@ import type { FeatureFlag } from '../../api/feature-flags.js';
 import { checkDeprecatedFeatures } from '../../checks/deprecated-features.js';
 import { checkStableFlags, enableFlagsText } from '../../checks/feature-flags.js';
 import type { HealthFinding } from '../../checks/finding.js';
+import { settingsOf } from '../../checks/tables/config-settings.js';
+import { deniedSince, flagsRequiredBefore } from '../../checks/tables/features.js';
 import { compareVersions } from '../../cluster/capabilities.js';
-import type { Survey } from '../survey.js';
-import { deniedSince } from '../tables/denied-features.js';
-import { flagsRequiredBefore } from '../tables/required-flags.js';
-import { settingsOf } from '../tables/settings-of-files.js';
+import type { Survey } from '../engine/survey.js';
 import {
   answeringMembers,
   asBlocker,

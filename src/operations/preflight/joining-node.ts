@@ -1,9 +1,9 @@
 import { commandToType } from '../../advice.js';
 import { errorWithHint, joinNames, queueName } from '../../checks/message-parts.js';
-import type { JoiningNode } from '../membership/newcomer.js';
-import type { RunOptions } from '../run-options.js';
+import { seriesOf } from '../../checks/tables/upgrade-path.js';
+import type { RunOptions } from '../engine/run-options.js';
+import type { JoiningNode } from '../membership/join-survey.js';
 import { isDown } from '../stopping/is-down.js';
-import { seriesOf } from '../tables/upgrade-path.js';
 import { brokerFindings } from './reach.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 import { runningVersions } from './versions.js';

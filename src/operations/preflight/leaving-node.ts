@@ -1,9 +1,9 @@
 import { commandToType } from '../../advice.js';
 import { errorWithHint, joinNames, queueName } from '../../checks/message-parts.js';
 import { maxAdvisedCommands, replicaCommand } from '../../checks/replica-commands.js';
-import type { LeavingNode } from '../membership/leaver.js';
+import type { MemberSurvey } from '../engine/survey.js';
+import type { LeavingNode } from '../membership/leave-survey.js';
 import { isReplicated, majorityOf, type QueueCopies } from '../membership/replicas.js';
-import type { MemberSurvey } from '../survey.js';
 import { type Check, membersBefore, type RunFinding, toVerdicts } from './verdict.js';
 
 /** Checks for a leaving node and its queues. */

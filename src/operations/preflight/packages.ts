@@ -1,5 +1,5 @@
 import { errorWithHint, joinNames } from '../../checks/message-parts.js';
-import { pendingMembers } from '../node-standing.js';
+import { pendingMembers } from '../engine/node-progress.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 
 /** P18: checks that every host can install the same package from its repository. */

@@ -1,7 +1,7 @@
 import { errorWithHint } from '../../checks/message-parts.js';
 import { CliError } from '../../errors.js';
-import type { RunOptions } from '../run-options.js';
-import type { Survey } from '../survey.js';
+import type { RunOptions } from '../engine/run-options.js';
+import type { Survey } from '../engine/survey.js';
 import { capacity, shape } from './capacity.js';
 import { alarms, initialSync, leaders, membership, metadataStore, vhosts } from './cluster-health.js';
 import { disk } from './disk.js';

@@ -1,10 +1,10 @@
 import { commandToType } from '../../advice.js';
 import { tagHint } from '../../api/errors.js';
 import { errorWithHint } from '../../checks/message-parts.js';
+import { changesMembers } from '../../cluster/lock/run-kind.js';
 import type { BrokerProbe } from '../../ssh/broker-service.js';
-import { changesMembers } from '../run-kind.js';
-import type { RunOptions } from '../run-options.js';
-import type { MemberSurvey, MemberTopic, Survey, SurveyProblem } from '../survey.js';
+import type { RunOptions } from '../engine/run-options.js';
+import type { MemberSurvey, MemberTopic, Survey, SurveyProblem } from '../engine/survey.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 
 /** P1: checks HTTP and SSH access to every node, root on the correct machine, and the permissions that a run needs. */

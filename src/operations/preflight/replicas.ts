@@ -4,11 +4,11 @@ import { joinNames, queueName, queueNames } from '../../checks/message-parts.js'
 import { mirrorCritical, syncsAutomatically } from '../../checks/mirrors.js';
 import { type CriticalQueue, checkQuorum } from '../../checks/quorum.js';
 import { maxAdvisedCommands, replicaAdvice } from '../../checks/replica-commands.js';
-import { type MembershipChange, queuesWithoutSpare } from '../membership/afterwards.js';
+import { defaultTimeouts } from '../../cluster/lock/state-name.js';
+import { pendingMembers } from '../engine/node-progress.js';
+import type { Survey } from '../engine/survey.js';
+import { type MembershipChange, queuesWithoutSpare } from '../membership/fault-tolerance.js';
 import { copiesIn, queueTitle } from '../membership/replicas.js';
-import { pendingMembers } from '../node-standing.js';
-import { defaultTimeouts } from '../state-name.js';
-import type { Survey } from '../survey.js';
 import { asBlocker, type Check, eachMember, membersBefore, type RunFinding, toVerdicts } from './verdict.js';
 
 /** P9: checks that no node's turn breaks a majority. Separates structural problems from those that waiting resolves. */

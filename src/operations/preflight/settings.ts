@@ -1,10 +1,10 @@
 import { commandToType } from '../../advice.js';
+import { configFindings } from '../../checks/tables/config-rules.js';
+import { type Setting, settingsOf } from '../../checks/tables/config-settings.js';
+import { pluginFindings, pluginsOf } from '../../checks/tables/plugins.js';
 import { compareVersions } from '../../cluster/capabilities.js';
-import { pendingMembers } from '../node-standing.js';
-import type { MemberSurvey, Survey } from '../survey.js';
-import { configFindings } from '../tables/config-blockers.js';
-import { pluginFindings, pluginsOf } from '../tables/plugins.js';
-import { type Setting, settingsOf } from '../tables/settings-of-files.js';
+import { pendingMembers } from '../engine/node-progress.js';
+import type { MemberSurvey, Survey } from '../engine/survey.js';
 import { type Check, type RunFinding, toVerdicts, type Verdict } from './verdict.js';
 import { sourceVersion, targetVersion } from './versions.js';
 

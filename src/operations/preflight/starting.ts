@@ -1,8 +1,7 @@
 import { errorWithHint } from '../../checks/message-parts.js';
-import type { RunOptions } from '../run-options.js';
-import type { StartOrder } from '../stopping/start-order.js';
-import { forceBootWarning } from '../stopping/start-steps.js';
-import type { StartingNode } from '../stopping/start-survey.js';
+import type { RunOptions } from '../engine/run-options.js';
+import type { StartingNode, StartOrder } from '../start-cluster/start-order.js';
+import { forceBootWarning } from '../start-cluster/steps.js';
 import { brokerFindings } from './reach.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 

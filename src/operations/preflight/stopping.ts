@@ -1,9 +1,9 @@
 import { tagHint } from '../../api/errors.js';
 import { compareViews } from '../../checks/membership.js';
 import { errorWithHint, joinNames, queueName } from '../../checks/message-parts.js';
-import type { RunOptions } from '../run-options.js';
+import type { RunOptions } from '../engine/run-options.js';
+import type { MemberSurvey, Survey } from '../engine/survey.js';
 import { isDown } from '../stopping/is-down.js';
-import type { MemberSurvey, Survey } from '../survey.js';
 import { brokerFindings } from './reach.js';
 import { type Check, missingDataBlockers, type RunFinding, toVerdicts } from './verdict.js';
 

@@ -2,8 +2,8 @@ import { askEach } from '../../checks/each-node.js';
 import type { Finding, HealthFinding } from '../../checks/finding.js';
 import { errorWithHint } from '../../checks/message-parts.js';
 import { compareVersions } from '../../cluster/capabilities.js';
-import type { Override, RunOptions } from '../run-options.js';
-import type { MemberSurvey, Survey } from '../survey.js';
+import type { Override, RunOptions } from '../engine/run-options.js';
+import type { MemberSurvey, Survey } from '../engine/survey.js';
 
 /** A finding before a run; its message includes the advice. A blocker stops the run before it changes anything. */
 export interface RunFinding extends Omit<Finding<'ok' | 'warning' | 'blocker'>, 'advice' | 'value' | 'names'> {

@@ -1,11 +1,10 @@
 import { commandToType } from '../../advice.js';
+import { checkUpgradePath, type PathFacts, pathWarnings } from '../../checks/tables/upgrade-path.js';
 import { compareVersions } from '../../cluster/capabilities.js';
-import { comparePackageVersions } from '../../ssh/packages/compare-versions.js';
-import { rabbitVersion } from '../../ssh/packages/package-version.js';
-import { pendingMembers } from '../node-standing.js';
-import type { RunOptions } from '../run-options.js';
-import type { MemberSurvey, Survey } from '../survey.js';
-import { checkUpgradePath, type PathFacts, pathWarnings } from '../tables/upgrade-path.js';
+import { comparePackageVersions, rabbitVersion } from '../../ssh/packages/package-version.js';
+import { pendingMembers } from '../engine/node-progress.js';
+import type { RunOptions } from '../engine/run-options.js';
+import type { MemberSurvey, Survey } from '../engine/survey.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 
 /** P3: all members run one version or, in a half-done upgrade, the source and target versions. */

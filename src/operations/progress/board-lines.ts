@@ -1,9 +1,9 @@
 import type { Paint } from '../../format/colours.js';
-import type { RunOutcome } from '../event.js';
+import { stopwatch } from '../../format/time-text.js';
+import type { RunOutcome } from '../engine/event.js';
 import type { Activity, Board, NodeRow } from './board.js';
 import type { Tone } from './event-text.js';
 import type { DisplayStyle } from './renderer.js';
-import { stopwatch } from './time-text.js';
 import { runTitle, stateDescriptions } from './words.js';
 
 export interface Frame {

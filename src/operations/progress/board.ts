@@ -1,6 +1,6 @@
+import { clusterStates, type StateName } from '../../cluster/lock/state-name.js';
 import type { Package } from '../../ssh/packages/package-manager.js';
-import type { RunEvent } from '../event.js';
-import { clusterStates, type StateName } from '../state-name.js';
+import type { RunEvent } from '../engine/event.js';
 
 /** The current activity of a node or the whole cluster. */
 export interface Activity {

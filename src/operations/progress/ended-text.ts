@@ -1,9 +1,9 @@
+import type { StateName } from '../../cluster/lock/state-name.js';
 import { paragraph, wrapped } from '../../format/prose.js';
-import type { NodeProgress, RunEvent } from '../event.js';
-import type { StateName } from '../state-name.js';
-import { afterwardsText } from './afterwards-text.js';
+import { duration } from '../../format/time-text.js';
+import type { NodeProgress, RunEvent } from '../engine/event.js';
+import { afterwardsText } from './membership-text.js';
 import type { RunCommands } from './renderer.js';
-import { duration } from './time-text.js';
 
 export type RunEndedEvent = Extract<RunEvent, { event: 'ended' }>;
 

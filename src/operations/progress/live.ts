@@ -1,10 +1,10 @@
+import type { Clock } from '../../clock.js';
 import { type Paint, painter } from '../../format/colours.js';
-import type { Clock } from '../clock.js';
-import type { RunEvent } from '../event.js';
+import type { RunEvent } from '../engine/event.js';
 import { Board } from './board.js';
 import { boardLines } from './board-lines.js';
 import { endedTextBelowNodes } from './ended-text.js';
-import { eventLines, safeLines } from './event-lines.js';
+import { eventLines, safeLines } from './event-text.js';
 import type { DisplayStyle, Renderer, Screen } from './renderer.js';
 
 /** Minimum time in ms between frames, and the maximum while a running timer is shown. */

@@ -1,14 +1,13 @@
+import { changesMembers, mayBeStopped, targetsOneNode } from '../../cluster/lock/run-kind.js';
+import { type Grouped, groupByMessage } from '../../format/grouped.js';
 import { counted, paragraph } from '../../format/prose.js';
-import { nothingToDo } from '../nothing-to-do.js';
-import type { NodePlan, Plan } from '../plan.js';
+import { type NodePlan, nothingToDo, type Plan } from '../engine/plan.js';
+import { overrides, type RunOptions, replacedNode } from '../engine/run-options.js';
 import type { Verdict } from '../preflight/verdict.js';
-import { changesMembers, mayBeStopped, targetsOneNode } from '../run-kind.js';
-import { type RunOptions, replacedNode } from '../run-options.js';
-import { afterwardsText } from './afterwards-text.js';
-import { runTextsOf } from './course-text.js';
+import { afterwardsText } from './membership-text.js';
 import { changesText } from './package-text.js';
 import { type Json, plainJson } from './plain-json.js';
-import { verdictsText } from './verdict-text.js';
+import { runTextsOf } from './run-texts.js';
 import { runTitle } from './words.js';
 
 /**
@@ -95,3 +94,50 @@ function changesOf({ nodes }: Plan): string {
   const lines = [...groups].map(([text, names]) => `${groups.size === 1 ? 'Packages' : names.join(', ')}: ${text}`);
   return lines.join('\n');
 }
+
+/** Lists the blockers, each with its override if it has one, then the warnings, then the count of passed checks. */
+export function verdictsText(verdicts: readonly Verdict[]): string {
+  const withLevel = (level: Verdict['level']) => verdicts.filter((verdict) => verdict.level === level);
+  const blockers = blockersIn(verdicts);
+  const warnings = groupByMessage(withLevel('warning'), verdictKey);
+  const passed = [...new Set(withLevel('ok').map(({ check }) => check))];
+  const sections = [
+    ...(blockers.length > 0
+      ? [
+          [
+            `${counted(blockers.length, 'blocker')}: nothing is changed while a blocker remains`,
+            ...blockers.flatMap(verdictLines),
+          ],
+        ]
+      : []),
+    ...(warnings.length > 0 ? [[counted(warnings.length, 'warning'), ...warnings.flatMap(verdictLines)]] : []),
+    ...(passed.length > 0 ? [[paragraph(`${counted(passed.length, 'check')} passed: ${passed.join(', ')}`)]] : []),
+  ];
+  return sections.map((section) => section.join('\n')).join('\n\n');
+}
+
+/** Merges identical blockers across nodes. The plan and the final summary both count them this way. */
+export const blockersIn = (verdicts: readonly Verdict[]): readonly Grouped<Verdict>[] =>
+  groupByMessage(
+    verdicts.filter(({ level }) => level === 'blocker'),
+    verdictKey,
+  );
+
+const verdictKey = ({ check, message }: Verdict) => [check, message];
+
+function verdictLines({ said, nodes }: Grouped<Verdict>): readonly string[] {
+  const { check, message, lasting, override, level } = said;
+  const mark = level === 'blocker' ? '✗' : '!';
+  const [first = '', ...more] = message.split('\n');
+  return [
+    `  ${mark} ${[check, nodes.join(', ')].filter(Boolean).join(' ')}: ${first}`,
+    ...more.map((line) => `      ${line}`),
+    ...(lasting === undefined ? [] : [`      ${waitingHints[lasting]}`]),
+    ...(level === 'blocker' && override !== undefined ? [`      --allow-${override}: ${overrides[override]}`] : []),
+  ];
+}
+
+const waitingHints = {
+  structural: 'Waiting does not help: the cause is the layout of the cluster.',
+  transient: 'Waiting may help.',
+} as const;

@@ -1,13 +1,13 @@
+import type { LockRecord } from '../../cluster/lock/lock-record.js';
+import type { RunKind } from '../../cluster/lock/run-kind.js';
+import type { StateName } from '../../cluster/lock/state-name.js';
+import { duration, localTime } from '../../format/time-text.js';
 import type { BrokerProbe } from '../../ssh/broker-service.js';
 import { quoteWords } from '../../ssh/quote.js';
-import type { Claim } from '../claim.js';
-import type { NodeProgress } from '../event.js';
-import type { LockRecord } from '../lock-record.js';
-import type { RunKind } from '../run-kind.js';
-import type { StateName } from '../state-name.js';
+import type { Claim } from '../engine/claim.js';
+import type { NodeProgress } from '../engine/event.js';
 import { type Json, plainJson } from './plain-json.js';
 import type { RunCommands } from './renderer.js';
-import { duration, localTime } from './time-text.js';
 import { runTitle } from './words.js';
 
 /** The status of a run, from its journal, the cluster lock and the nodes. */

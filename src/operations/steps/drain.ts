@@ -1,14 +1,18 @@
 import { listFeatureFlags } from '../../api/feature-flags.js';
-import { runningVersion } from '../../checks/node-queries.js';
-import { isDrained } from '../../checks/views.js';
+import { path } from '../../api/management-api.js';
+import { listQueues, type Queue } from '../../api/queues.js';
+import { expectList } from '../../api/shapes.js';
+import { askNodeTool, runningVersion, runsAtLeast } from '../../checks/node-queries.js';
+import { drainedNodes, isDrained } from '../../checks/views.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { TimedOut, Unavailable } from '../../errors.js';
-import type { NodeContext } from '../node-context.js';
-import { hasReachedPhase } from '../node-facts.js';
-import { Paused } from '../paused.js';
-import type { Step } from '../step.js';
-import { checkQuorumSafe } from './await-quorum.js';
-import { checkPeersHealthy } from './others-are-well.js';
+import type { NodeContext } from '../engine/node-context.js';
+import { hasReachedPhase } from '../engine/node-facts.js';
+import type { Step } from '../engine/node-turn.js';
+import { Paused } from '../engine/paused.js';
+import type { Member } from '../member.js';
+import { checkQuorumSafe } from './await-replicas.js';
+import { checkPeersHealthy } from './peer-health.js';
 
 /**
  * Puts the node into maintenance mode: clients and leaders move to other nodes. The state that its peers see decides
@@ -88,4 +92,84 @@ export async function becomesDrained(context: NodeContext, seconds: number): Pro
     if (error instanceof TimedOut) return false;
     throw error;
   }
+}
+
+/** Waits until a peer sees the node in maintenance mode, without clients and leading no quorum queue that has other members. */
+export const verifyDrain: Step = {
+  state: 'verify-drain',
+  applies: canDrain,
+  isDone: (facts) => hasReachedPhase(facts, 'stopping'),
+  perform: (context) =>
+    context.wait(() => context.engine.fromPeers(context.member, (peer) => checkDrainFromPeer(peer, context))),
+};
+
+interface Connection {
+  readonly node?: string;
+  readonly type?: string;
+  readonly client_properties?: Readonly<Record<string, unknown>>;
+}
+
+/**
+ * Drain keeps the internal connections of shovels and federation: direct or marked ones
+ * (rabbit_networking:local_connections/0).
+ */
+const isClosedByDrain = ({ type, client_properties }: Connection): boolean =>
+  type !== 'direct' && client_properties?.['ignore-maintenance'] !== true;
+
+async function checkDrainFromPeer(peer: Member, { member }: NodeContext): Promise<true | string> {
+  const [drained, connections, queues] = await Promise.all([
+    drainedNodes(peer),
+    peer.node.api.request('GET', path`connections`, { query: { columns: 'node,type,client_properties' } }),
+    listQueues(peer.node.api, undefined, ['type', 'node', 'members']),
+  ]);
+  if (!drained.has(member.name)) return `${peer.name} does not see it drained`;
+  const left = expectList<Connection>(peer.node.api, connections).filter(
+    (connection) => connection.node === member.name && isClosedByDrain(connection),
+  );
+  if (left.length > 0) return `${left.length} connection${left.length === 1 ? '' : 's'} to close`;
+  const led = queues.filter(
+    ({ type, node, members = [] }) => type === 'quorum' && node === member.name && members.length > 1,
+  );
+  return led.length === 0
+    ? true
+    : `${led.length} quorum queue${led.length === 1 ? ' is' : 's are'} still led by this node`;
+}
+
+/**
+ * Moves stream leaders to other nodes: in all releases, drain moves quorum queue leaders but not these (facts §1.8). A
+ * leader that stays interrupts its clients only briefly, so it only causes a warning.
+ */
+export const moveLeaders: Step = {
+  state: 'move-leaders',
+  isDone: (facts) => hasReachedPhase(facts, 'drained'),
+  perform: async (context) => {
+    const { member, engine } = context;
+    const queues = await engine.fromPeers(member, (peer) =>
+      listQueues(peer.node.api, undefined, ['type', 'leader', 'members']),
+    );
+    const streams = queues.filter(({ type, leader }) => type === 'stream' && leader === member.name);
+    // restart_stream came with 3.12.
+    if (streams.length === 0 || !(await runsAtLeast(member, '3.12.0'))) return;
+    const end = engine.clock.now() + context.timeout * 1000;
+    for (const stream of streams) {
+      engine.signal.throwIfAborted();
+      if (engine.clock.now() >= end) {
+        context.warn(
+          `not all stream leaders were moved within ${context.timeout} s: the rest move when the node stops`,
+        );
+        return;
+      }
+      await moveStreamLeader(context, stream);
+    }
+  },
+};
+
+async function moveStreamLeader(context: NodeContext, { name = '', vhost = '/', members = [] }: Queue): Promise<void> {
+  const target = members.find((other) => other !== context.member.name);
+  if (target === undefined) return;
+  const words = [name, '--vhost', vhost, '--preferred-leader-node', target];
+  const { code, stderr } = await context.engine.stopwatch.waiting(() =>
+    askNodeTool(context.member, 'rabbitmq-streams', 'restart_stream', ...words),
+  );
+  if (code !== 0) context.warn(`the leader of stream ${name} could not be moved: ${stderr.split('\n').at(-1)}`);
 }

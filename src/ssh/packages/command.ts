@@ -1,6 +1,6 @@
 import { CheckFailed } from '../../errors.js';
-import type { Output } from '../host.js';
-import { fillTemplate, type TemplateTarget } from './command-templates.js';
+import type { BrokerProbe, BrokerService } from '../broker-service.js';
+import type { Host, Output } from '../host.js';
 import type { PackageManager } from './package-manager.js';
 import { rabbitVersion } from './package-version.js';
 
@@ -51,4 +51,88 @@ export function commandPackages({ runner, node, templates }: TemplateTarget): Pa
     wayBack: ([old]) => [install(old?.version ?? ''), fillTemplate(templates.start, node)],
     hold: async () => {},
   };
+}
+
+/** A running broker as the HTTP API reports it. */
+export interface RunningBroker {
+  /** Seconds since 1970. May be off by a few seconds, because statistics lag. */
+  readonly startedAt: number;
+  readonly version: string;
+  /** The pid in the broker's namespace. In a container it may be the same after every start. */
+  readonly pid: string;
+}
+
+/**
+ * A broker that the operator's own commands stop and start. `lookUp` asks the cluster, which also sees a drained node,
+ * and returns undefined if the broker is down. Leftover processes are checked on its machine, if known. Instances
+ * differ by pid and approximate start time.
+ */
+export function commandBroker(
+  { node, templates, machine }: TemplateTarget,
+  lookUp: () => Promise<RunningBroker | undefined>,
+): BrokerService {
+  return {
+    probe: async (): Promise<BrokerProbe> => {
+      const [running, leftovers] = await Promise.all([lookUp(), findLeftovers(machine, node)]);
+      return {
+        service: running === undefined ? 'inactive' : 'active',
+        instance: running && `${node} ${running.version} ${running.pid} ~${running.startedAt}`,
+        startedAt: running?.startedAt,
+        ...(running !== undefined && { version: running.version }),
+        ...leftovers,
+      };
+    },
+    stopArgv: fillTemplate(templates.stop, node),
+    startArgv: fillTemplate(templates.start, node),
+  };
+}
+
+type LeftoverProcesses = Pick<BrokerProbe, 'processes' | 'registered'>;
+
+async function findLeftovers(machine: Host | undefined, node: string): Promise<LeftoverProcesses> {
+  if (machine === undefined) return { processes: 0, registered: false };
+  const { stdout } = await machine.run(['sh', '-c', leftoversScript], { deadline: 60_000 });
+  const [count = '', ...names] = stdout.trim().split('\n');
+  const registered = names.includes(node.split('@')[0] ?? '');
+  // A process does not show its node, so subtract the other nodes registered with epmd.
+  const others = names.filter((name) => name !== node.split('@')[0] && !name.startsWith('rabbitmqcli')).length;
+  return { processes: Math.max(Number(count) - others, registered ? 1 : 0), registered };
+}
+
+/** Prints the number of running brokers and the registered names, if pgrep and epmd are available. */
+const leftoversScript = `
+PATH=$PATH:/usr/lib/erlang/bin:/usr/local/lib/erlang/bin:/usr/lib64/erlang/bin
+pgrep -c -f -- 'beam.* -s (rabbit|rabbit_prelaunch) (boot|start)' || [ $? = 1 ] || echo 0
+epmd -names 2>/dev/null | sed -n 's/^name \\([^ ]*\\) at port .*/\\1/p'
+`;
+
+/** The operator's commands for tarballs, containers and other installations: argv templates with {node}, {host}, {version}. */
+export interface CommandTemplates {
+  /** Not set for a restart. */
+  readonly install?: readonly string[];
+  readonly stop: readonly string[];
+  readonly start: readonly string[];
+  /** Prints the version that is installed, and nothing else. */
+  readonly version: readonly string[];
+  /** Downloads what `install` needs. */
+  readonly stage?: readonly string[];
+  /** Run locally or on each node's machine. Commands that need root must call sudo themselves. */
+  readonly where: 'local' | 'node';
+}
+
+/** Substitutes the placeholders in each argument of a template. */
+export function fillTemplate(argv: readonly string[], node: string, version = ''): string[] {
+  const host = node.replace(/^[^@]*@/, '');
+  return argv.map((word) =>
+    word.replaceAll('{node}', node).replaceAll('{host}', host).replaceAll('{version}', version),
+  );
+}
+
+export interface TemplateTarget {
+  /** Where the templates run. */
+  readonly runner: Host;
+  /** The broker's machine; undefined if the templates run locally and the node is remote. */
+  readonly machine?: Host;
+  readonly node: string;
+  readonly templates: CommandTemplates;
 }

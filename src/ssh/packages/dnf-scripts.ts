@@ -1,4 +1,4 @@
-import { preventStart } from './nothing-starts.js';
+import { preventStart } from './prevent-start.js';
 
 /** Prints the version locks. dnf 4's plugin stores one per line, dnf 5 uses TOML; both files are world-readable. */
 const locksFunction = `

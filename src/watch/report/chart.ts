@@ -1,4 +1,4 @@
-import { escapeHtml, formatUtc } from './markup.js';
+import { visible } from '../../format/visible.js';
 
 export interface ChartLine {
   readonly label: string;
@@ -95,3 +95,18 @@ function niceTop(value: number): number {
   const power = 10 ** Math.floor(Math.log10(value));
   return [1, 2, 5, 10].map((times) => times * power).find((candidate) => candidate >= value * 0.9999) ?? value;
 }
+
+/** Escapes untrusted text for HTML content and attributes, including control characters. */
+export const escapeHtml = (text: string): string =>
+  visible(text).replaceAll(/[&<>"']/g, (character) => entities[character] ?? character);
+
+const entities: Readonly<Record<string, string>> = {
+  '&': '&amp;',
+  '<': '&lt;',
+  '>': '&gt;',
+  '"': '&quot;',
+  "'": '&#39;',
+};
+
+/** Formats a time as `2026-11-30 12:03:41`, in UTC because the reader may be in another time zone. */
+export const formatUtc = (time: number): string => new Date(time).toISOString().slice(0, 19).replace('T', ' ');

@@ -1,8 +1,9 @@
-import { writeFile } from 'node:fs/promises';
-import { ConfigError } from '../../errors.js';
-import { percentUsed } from '../amounts.js';
-import { queueKey } from '../history.js';
+import { open, stat, writeFile } from 'node:fs/promises';
+import { ConfigError, UsageError } from '../../errors.js';
+import { fileError } from '../../file-error.js';
+import { percentUsed } from '../format-numbers.js';
 import { type EventRecord, rateNames, type WatchRecord } from '../record.js';
+import { queueKey } from '../screen-state.js';
 import { reportPage } from './report-page.js';
 import { Slots } from './slots.js';
 
@@ -78,4 +79,29 @@ export class ReportWriter {
     const shortest = queues.toSorted((a, b) => (peaks.get(b) ?? 0) - (peaks.get(a) ?? 0)).slice(maxQueues);
     for (const name of shortest) slots.forget(name);
   }
+}
+
+/**
+ * Checks up front that the --report path is writable, and returns it. The report overwrites its file, so the path must
+ * not lead to a recording, even through links or `./`. Throws UsageError, FileError.
+ */
+export async function checkReportPath(
+  path: string,
+  { record, replay }: { readonly record: string | undefined; readonly replay: string | undefined },
+): Promise<string> {
+  for (const [name, recording] of Object.entries({ record, replay }))
+    if (recording !== undefined && (await isSameFile(path, recording)))
+      throw new UsageError(`--report would overwrite the --${name} file`);
+  try {
+    await (await open(path, 'a')).close();
+    return path;
+  } catch (error) {
+    throw fileError(error, path, 'write');
+  }
+}
+
+/** False if either path is missing or a device, because no data can be lost then. */
+async function isSameFile(one: string, other: string): Promise<boolean> {
+  const [a, b] = await Promise.all([one, other].map((path) => stat(path, { bigint: true }).catch(() => undefined)));
+  return a?.isFile() === true && a.dev === b?.dev && a.ino === b.ino;
 }

@@ -4,7 +4,7 @@ import {
   importPreviewJson,
   importPreviewText,
   previewImport,
-} from '../../../src/cluster/definitions/import-outlook.js';
+} from '../../../src/cluster/definitions/import-preview.js';
 import { readDefinitions } from '../../../src/cluster/definitions/read-definitions.js';
 
 const read = (definitions: object) => readDefinitions(JSON.stringify(definitions), 'file');

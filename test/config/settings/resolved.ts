@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { parseConfig } from '../../../src/config/config-text.js';
+import { parseConfig } from '../../../src/config/config-parser.js';
 import type { PasswordSource } from '../../../src/config/layer.js';
 import { type Environment, resolveSettings, type Settings, type SettingsFlags } from '../../../src/config/settings.js';
 

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { dataFile } from '../../../src/operations/backup/manifest.js';
-import type { NodeContext } from '../../../src/operations/node-context.js';
-import { backup } from '../../../src/operations/steps/backup.js';
+import type { NodeContext } from '../../../src/operations/engine/node-context.js';
+import { backup } from '../../../src/operations/rolling/backup-step.js';
 import type { RunOptions } from '../../../src/ssh/host.js';
 
 const node = 'rabbit@mq1';

@@ -6,7 +6,7 @@ import {
   assertEmptyDirectory,
   makeBackupDirectory,
   removeFailedBackup,
-} from '../../../src/operations/backup/backup-directory.js';
+} from '../../../src/operations/backup/directory.js';
 import {
   findDamagedFiles,
   hashBackupFile,

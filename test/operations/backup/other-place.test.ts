@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { findCustomDataLocation } from '../../../src/operations/backup/put-data.js';
+import { findCustomDataLocation } from '../../../src/operations/backup/node-data.js';
 import { member } from '../preflight/surveys.js';
 
 const placeBy = (stdout: string) =>

@@ -13,7 +13,7 @@ import {
   verifyConfigurationArchive,
   verifyDataArchive,
   verifyDefinitionsText,
-} from '../../../src/operations/backup/proof.js';
+} from '../../../src/operations/backup/verify.js';
 
 const seed = Number(process.env.RABBITCTL_SEED ?? 1);
 let place = '';

@@ -19,7 +19,7 @@ import {
   dataLocationScript,
   isRestoredScript,
   replaceDataScript,
-} from '../../../src/operations/backup/put-data-scripts.js';
+} from '../../../src/operations/backup/node-data-scripts.js';
 
 /** The scripts themselves, with a systemd and a list of processes that say what the test wants, and nobody else to become. */
 let [place, home, archive, sum] = ['', '', Buffer.alloc(0), ''];

@@ -2,11 +2,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { newMemberVerdicts } from '../../../src/operations/backup/data-survey.js';
-import { restoreProgressText } from '../../../src/operations/backup/restore-data.js';
-import { unfinishedRun } from '../../../src/operations/find-run.js';
-import { Journal } from '../../../src/operations/journal.js';
-import type { Plan } from '../../../src/operations/plan.js';
+import { Journal, unfinishedRun } from '../../../src/operations/engine/journal.js';
+import type { Plan } from '../../../src/operations/engine/plan.js';
+import { newMemberVerdicts } from '../../../src/operations/restore/data-survey.js';
+import { restoreProgressText } from '../../../src/operations/restore/restore-data.js';
 
 it('says which nodes have which data, and that none may be started', () => {
   const said = restoreProgressText(

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { Cluster } from '../../../src/cluster/cluster.js';
-import { previewImport } from '../../../src/cluster/definitions/import-outlook.js';
+import { previewImport } from '../../../src/cluster/definitions/import-preview.js';
 import { readDefinitions } from '../../../src/cluster/definitions/read-definitions.js';
-import { importPreviewLines, lockoutVerdicts } from '../../../src/operations/backup/restore-survey.js';
+import { importPreviewLines, lockoutVerdicts } from '../../../src/operations/restore/survey.js';
 
 const boss = { name: 'boss', password_hash: 'one', tags: ['administrator'] };
 const other = { name: 'other', password_hash: 'one', tags: ['administrator'] };

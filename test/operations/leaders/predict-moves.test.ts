@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { QueueWithLeader } from '../../../src/operations/leaders/leader-map.js';
-import { outcomeText, previewText } from '../../../src/operations/leaders/leaders-text.js';
-import { movesBetween, predictMoves } from '../../../src/operations/leaders/predict-moves.js';
-import { assertBalanced } from '../../../src/operations/leaders/rebalance-leaders.js';
+import type { QueueWithLeader } from '../../../src/operations/rebalance-leaders/leaders.js';
+import { movesBetween, predictMoves } from '../../../src/operations/rebalance-leaders/leaders.js';
+import { outcomeText, previewText } from '../../../src/operations/rebalance-leaders/output.js';
+import { assertBalanced } from '../../../src/operations/rebalance-leaders/procedure.js';
 
 const nodes = ['a', 'b', 'c'];
 const queue = (name: string, leader: string | undefined, replicas = nodes, messages = 0): QueueWithLeader => ({

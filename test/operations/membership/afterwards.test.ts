@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { computeFaultTolerance, type MembershipChange } from '../../../src/operations/membership/afterwards.js';
+import type { Survey } from '../../../src/operations/engine/survey.js';
+import { computeFaultTolerance, type MembershipChange } from '../../../src/operations/membership/fault-tolerance.js';
 import type { QueueCopies } from '../../../src/operations/membership/replicas.js';
 import { redundancy } from '../../../src/operations/preflight/replicas.js';
-import { afterwardsText } from '../../../src/operations/progress/afterwards-text.js';
-import type { Survey } from '../../../src/operations/survey.js';
+import { afterwardsText } from '../../../src/operations/progress/membership-text.js';
 import { restart } from '../preflight/surveys.js';
 
 const three = ['a', 'b', 'c'];

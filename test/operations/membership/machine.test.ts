@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { createServer, type Server } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Member } from '../../../src/operations/member.js';
-import { inspectMachine } from '../../../src/operations/membership/machine.js';
+import { inspectMachine } from '../../../src/operations/membership/join-survey.js';
 
 let server: Server;
 let port = 0;

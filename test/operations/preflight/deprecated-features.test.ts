@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { deniedSince } from '../../../src/checks/tables/features.js';
 import { deprecatedFeatures } from '../../../src/operations/preflight/features.js';
-import { deniedSince } from '../../../src/operations/tables/denied-features.js';
 import { member, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
 
 const uses = (name: string) => ({ answers: { 'deprecated-features/used': [{ name }] } });

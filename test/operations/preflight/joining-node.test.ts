@@ -1,11 +1,10 @@
 import { expect, test } from 'vitest';
 import { Unavailable } from '../../../src/errors.js';
+import type { RunOptions } from '../../../src/operations/engine/run-options.js';
+import type { Survey } from '../../../src/operations/engine/survey.js';
 import type { Member } from '../../../src/operations/member.js';
-import type { MachineView } from '../../../src/operations/membership/machine.js';
-import type { JoiningNode } from '../../../src/operations/membership/newcomer.js';
+import type { JoiningNode, MachineView } from '../../../src/operations/membership/join-survey.js';
 import { newcomerChecks } from '../../../src/operations/preflight/joining-node.js';
-import type { RunOptions } from '../../../src/operations/run-options.js';
-import type { Survey } from '../../../src/operations/survey.js';
 import type { BrokerProbe } from '../../../src/ssh/broker-service.js';
 import { restart } from './surveys.js';
 

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { Unavailable } from '../../../src/errors.js';
+import type { Survey } from '../../../src/operations/engine/survey.js';
 import type { Member } from '../../../src/operations/member.js';
-import type { LeavingNode } from '../../../src/operations/membership/leaver.js';
+import type { LeavingNode } from '../../../src/operations/membership/leave-survey.js';
 import type { QueueCopies } from '../../../src/operations/membership/replicas.js';
 import { leaverChecks } from '../../../src/operations/preflight/leaving-node.js';
-import type { Survey } from '../../../src/operations/survey.js';
 import { restart } from './surveys.js';
 
 const mq4 = 'rabbit@mq4';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Queue } from '../../../src/api/queues.js';
+import type { RunOptions } from '../../../src/operations/engine/run-options.js';
 import { mirrorSync } from '../../../src/operations/preflight/replicas.js';
-import type { RunOptions } from '../../../src/operations/run-options.js';
 import { restart, three, verdictLines } from './surveys.js';
 
 const everywhere = {

@@ -1,10 +1,10 @@
 import { ApiRefused } from '../../../src/api/errors.js';
 import type { ManagementApi } from '../../../src/api/management-api.js';
 import { CheckFailed, type CliError, NotFound } from '../../../src/errors.js';
+import type { RunOptions } from '../../../src/operations/engine/run-options.js';
+import type { MemberSurvey, MemberTopic, Survey } from '../../../src/operations/engine/survey.js';
 import type { Member } from '../../../src/operations/member.js';
 import type { Verdict } from '../../../src/operations/preflight/verdict.js';
-import type { RunOptions } from '../../../src/operations/run-options.js';
-import type { MemberSurvey, MemberTopic, Survey } from '../../../src/operations/survey.js';
 import { withTool } from '../../cluster/with-tool.js';
 import { itemsByRequest } from '../../items-by-request.js';
 

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
-import type { RecordedRun } from '../../../src/operations/journal.js';
-import { historyRows } from '../../../src/operations/progress/history-text.js';
-import { runReport, runReportJson, runReportText } from '../../../src/operations/progress/report-text.js';
+import type { RecordedRun } from '../../../src/operations/engine/journal.js';
+import { historyRows, runReport, runReportJson, runReportText } from '../../../src/operations/progress/history-text.js';
 import { pausedRun, Script, three, wholeRun } from './recorded-run.js';
 
 const recorded = (events: RecordedRun['events']): RecordedRun => ({

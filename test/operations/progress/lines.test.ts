@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { systemClock } from '../../../src/operations/clock.js';
-import type { RunEvent } from '../../../src/operations/event.js';
+import { systemClock } from '../../../src/clock.js';
+import type { RunEvent } from '../../../src/operations/engine/event.js';
 import { openRenderer, type RendererKind } from '../../../src/operations/progress/renderer.js';
 import { colourLook, commands, plainLook } from './look.js';
 import { pausedRun, Script, three, wholeRun } from './recorded-run.js';

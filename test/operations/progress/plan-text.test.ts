@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { NodePlan, Plan } from '../../../src/operations/plan.js';
+import type { NodePlan, Plan } from '../../../src/operations/engine/plan.js';
+import type { RunOptions } from '../../../src/operations/engine/run-options.js';
 import type { Verdict } from '../../../src/operations/preflight/verdict.js';
 import { planJson, planText } from '../../../src/operations/progress/plan-text.js';
-import type { RunOptions } from '../../../src/operations/run-options.js';
 
 const options: RunOptions = {
   ...{ kind: 'upgrade', target: '4.0.9', soak: 0, parallelStage: 5, timeouts: {}, packages: 'auto', hold: false },

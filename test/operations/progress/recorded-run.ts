@@ -1,5 +1,5 @@
-import type { NodeProgress, RunEvent, RunEventBody } from '../../../src/operations/event.js';
-import { type NodeState, nodeStates } from '../../../src/operations/state-name.js';
+import { type NodeState, nodeStates } from '../../../src/cluster/lock/state-name.js';
+import type { NodeProgress, RunEvent, RunEventBody } from '../../../src/operations/engine/event.js';
 
 /** Noon, in whatever zone the test runs. */
 export const noon = new Date(2026, 10, 25, 12, 0, 0).getTime();

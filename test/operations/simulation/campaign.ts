@@ -1,8 +1,8 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { recordedRuns } from '../../../src/operations/journal.js';
-import { lockParameter, lockRecordOf } from '../../../src/operations/lock-record.js';
-import type { RunOptions } from '../../../src/operations/run-options.js';
+import { lockParameter, lockRecordOf } from '../../../src/cluster/lock/lock-record.js';
+import { recordedRuns } from '../../../src/operations/engine/journal.js';
+import type { RunOptions } from '../../../src/operations/engine/run-options.js';
 import { keepWatch, scheduleFaults } from './faults.js';
 import { checkAborted, checkDone, checkTruth, type Held } from './final-checks.js';
 import type { Fate } from './life.js';

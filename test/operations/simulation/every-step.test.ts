@@ -3,11 +3,11 @@ import { checkAborted, checkDone } from './final-checks.js';
 import { openScene, patch, type Scene, type SceneOptions, series } from './scene.js';
 
 vi.mock('node:fs/promises', () => import('./files-at-once.js'));
-vi.mock('../../../src/operations/open-members.js', async () => ({
+vi.mock('../../../src/operations/engine/open-members.js', async () => ({
   openMembers: (await import('./simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../../src/operations/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/operations/lock-record.js')>()),
+vi.mock('../../../src/cluster/lock/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/lock/lock-record.js')>()),
   thisOwner: (await import('./owner.js')).thisSimulatedOwner,
 }));
 

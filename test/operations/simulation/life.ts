@@ -1,8 +1,8 @@
+import type { Clock } from '../../../src/clock.js';
+import type { LockRecord } from '../../../src/cluster/lock/lock-record.js';
+import type { StateName } from '../../../src/cluster/lock/state-name.js';
 import { Unavailable } from '../../../src/errors.js';
-import type { ChangedOptions } from '../../../src/operations/changed-options.js';
-import type { Clock } from '../../../src/operations/clock.js';
-import type { LockRecord } from '../../../src/operations/lock-record.js';
-import type { StateName } from '../../../src/operations/state-name.js';
+import type { ChangedOptions } from '../../../src/operations/engine/resume-run.js';
 import type { Random } from './random.js';
 import type { Timeline } from './timeline.js';
 

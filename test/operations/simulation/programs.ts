@@ -1,9 +1,8 @@
 import { createHash } from 'node:crypto';
-import { asRabbitmqScript } from '../../../src/ssh/as-rabbitmq.js';
-import { asRootScript } from '../../../src/ssh/as-root.js';
 import { probeScript, stopScript } from '../../../src/ssh/broker-scripts.js';
 import type { Output } from '../../../src/ssh/host.js';
 import { rabbitVersion } from '../../../src/ssh/packages/package-version.js';
+import { asRabbitmqScript, asRootScript } from '../../../src/ssh/sudo.js';
 import { toolScript } from '../../../src/ssh/tool-script.js';
 import { toolStops } from './invariants.js';
 import { beginJob, installer } from './jobs.js';

@@ -6,15 +6,15 @@ import { campaign } from './campaign.js';
 
 vi.mock('node:fs/promises', () => import('./files-at-once.js'));
 // Reading an archive back takes real time, in which the simulated one would pass; test/operations/backup has the real thing.
-vi.mock('../../../src/operations/backup/proof.js', async (original) => ({
-  ...(await original<typeof import('../../../src/operations/backup/proof.js')>()),
+vi.mock('../../../src/operations/backup/verify.js', async (original) => ({
+  ...(await original<typeof import('../../../src/operations/backup/verify.js')>()),
   readData: async () => true,
 }));
-vi.mock('../../../src/operations/open-members.js', async () => ({
+vi.mock('../../../src/operations/engine/open-members.js', async () => ({
   openMembers: (await import('./simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../../src/operations/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/operations/lock-record.js')>()),
+vi.mock('../../../src/cluster/lock/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/lock/lock-record.js')>()),
   thisOwner: (await import('./owner.js')).thisSimulatedOwner,
 }));
 

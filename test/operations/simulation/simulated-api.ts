@@ -1,6 +1,6 @@
-import { explainRefusal } from '../../../src/api/answer-errors.js';
 import { ApiUnavailable } from '../../../src/api/errors.js';
 import type { ManagementApi, RequestOptions } from '../../../src/api/management-api.js';
+import { explainRefusal } from '../../../src/api/status-errors.js';
 import { TimedOut } from '../../../src/errors.js';
 import { itemsByRequest } from '../../items-by-request.js';
 import { answerOf } from './answers.js';

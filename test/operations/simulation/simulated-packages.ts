@@ -1,7 +1,7 @@
 import { CheckFailed } from '../../../src/errors.js';
-import { runAsRoot } from '../../../src/ssh/as-root.js';
 import type { Host } from '../../../src/ssh/host.js';
 import type { InstalledPackages, PackageManager } from '../../../src/ssh/packages/package-manager.js';
+import { runAsRoot } from '../../../src/ssh/sudo.js';
 import { installer } from './jobs.js';
 import type { SimulatedNode } from './world.js';
 

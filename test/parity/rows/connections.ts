@@ -1,5 +1,5 @@
-import { channelColumns } from '../../../src/cluster/channel-columns.js';
-import { connectionColumns } from '../../../src/cluster/connection-columns.js';
+import { channelColumns } from '../../../src/cluster/columns/channels-and-consumers.js';
+import { connectionColumns } from '../../../src/cluster/columns/connections.js';
 import { masks } from '../masks.js';
 import type { Row } from '../row.js';
 

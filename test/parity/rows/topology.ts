@@ -1,5 +1,4 @@
-import { bindingColumns } from '../../../src/cluster/binding-columns.js';
-import { exchangeColumns } from '../../../src/cluster/exchange-columns.js';
+import { bindingColumns, exchangeColumns } from '../../../src/cluster/columns/exchanges-and-bindings.js';
 import { awkward } from '../fixture-definitions.js';
 import type { Row } from '../row.js';
 

@@ -2,9 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { CheckFailed } from '../../../src/errors.js';
 import type { Host } from '../../../src/ssh/host.js';
 import { localHost } from '../../../src/ssh/local.js';
-import { commandPackages } from '../../../src/ssh/packages/command.js';
-import { commandBroker } from '../../../src/ssh/packages/command-broker.js';
-import type { CommandTemplates } from '../../../src/ssh/packages/command-templates.js';
+import type { CommandTemplates } from '../../../src/ssh/packages/command.js';
+import { commandBroker, commandPackages } from '../../../src/ssh/packages/command.js';
 import { answeringHost } from './answering-host.js';
 
 const templates: CommandTemplates = {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { comparePackageVersions } from '../../../src/ssh/packages/compare-versions.js';
+import { comparePackageVersions } from '../../../src/ssh/packages/package-version.js';
 
 // As `dpkg --compare-versions` says.
 test.each([

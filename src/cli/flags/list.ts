@@ -1,0 +1,147 @@
+import { UsageError } from '../../errors.js';
+import type { Result, Row, Rows } from '../../format/result.js';
+import { isNumber, tableCell } from '../../format/table-cell.js';
+import { Float, type Term } from '../../format/term.js';
+import { collectItems } from '../../items.js';
+import { nearest } from '../../nearest.js';
+import { type Flag, option, parsedOption, rabbitctlOnly } from '../input.js';
+
+export interface RowFilter {
+  readonly column: string;
+  readonly matches: (cell: Term) => boolean;
+}
+
+export interface ListOptions {
+  readonly sort?: string | undefined;
+  readonly filter?: RowFilter | undefined;
+  readonly limit?: number | undefined;
+}
+
+/** Options of every command that returns rows. */
+export const listFlags: Readonly<Record<keyof ListOptions, Flag>> = {
+  sort: rabbitctlOnly({ ...option('column to sort by; -COLUMN for descending order'), dashed: true }),
+  filter: rabbitctlOnly(
+    parsedOption(
+      "only rows that match a condition such as 'messages>1000': = != > >= < <=, and ~ for a regular expression",
+      parseFilter,
+    ),
+  ),
+  limit: rabbitctlOnly(parsedOption('maximum number of rows', parseLimit)),
+};
+
+/**
+ * Filters, sorts and limits the rows, in that order. Throws UsageError for an unlisted column or a result that is not
+ * rows, such as a node tool's output.
+ */
+export async function applyListOptions(result: Result, options: ListOptions): Promise<Result> {
+  const used = usedListOptions(options);
+  if (used.length === 0) return result;
+  if (result.kind === 'passed') throw listOptionsError(used, undefined);
+  if (result.kind !== 'rows')
+    throw new UsageError(`${used.join(', ')}: this result is not a list of rows`, { hint: 'Omit the option.' });
+  const rows = Symbol.asyncIterator in result.rows ? await collectItems(result.rows) : [...result.rows];
+  return { ...result, rows: limitRows(sortRows(filterRows(rows, result, options), result, options), options) };
+}
+
+/** Throws UsageError if list options are given: they cannot be applied to a node tool's output. */
+export function rejectListOptions(options: ListOptions, reason: string): void {
+  const used = usedListOptions(options);
+  if (used.length > 0) throw listOptionsError(used, reason);
+}
+
+const usedListOptions = (options: ListOptions): readonly string[] =>
+  (['sort', 'filter', 'limit'] as const).filter((name) => options[name] !== undefined).map((name) => `--${name}`);
+
+const listOptionsError = (used: readonly string[], reason: string | undefined): UsageError =>
+  new UsageError(`${used.join(', ')} cannot be applied to the node tool's output`, {
+    hint: `${reason === undefined ? '' : `Only the node tool can answer this: ${reason}.\n`}Omit the option, or select columns that HTTP provides.`,
+  });
+
+function filterRows(rows: readonly Row[], { columns }: Rows, { filter }: ListOptions): readonly Row[] {
+  if (filter === undefined) return rows;
+  const at = columnIndex(filter.column, columns, '--filter');
+  return rows.filter((row) => filter.matches(row[at] ?? ''));
+}
+
+function sortRows(rows: readonly Row[], { columns }: Rows, { sort }: ListOptions): readonly Row[] {
+  if (sort === undefined) return rows;
+  const descending = sort.startsWith('-');
+  const at = columnIndex(descending ? sort.slice(1) : sort, columns, '--sort');
+  return rows.toSorted((one, other) => compare(one[at] ?? '', other[at] ?? '', descending ? -1 : 1));
+}
+
+const limitRows = (rows: readonly Row[], { limit }: ListOptions): readonly Row[] => rows.slice(0, limit);
+
+function columnIndex(column: string, columns: readonly string[], option: string): number {
+  const at = columns.indexOf(column);
+  if (at !== -1) return at;
+  const suggestion = nearest(column, columns);
+  throw new UsageError(`${option}: column "${column}" is not in the output`, {
+    hint: `${suggestion === undefined ? '' : `Did you mean ${suggestion}? `}Output columns: ${columns.join(', ')}.`,
+  });
+}
+
+/** Orders numbers before text. Empty cells come last in either direction. */
+function compare(one: Term, other: Term, direction: 1 | -1): number {
+  const [left, right] = [tableCell(one), tableCell(other)];
+  if (left === '' || right === '') return Number(left === '') - Number(right === '');
+  if (isNumber(one) && isNumber(other)) return direction * (numberOf(one) - numberOf(other));
+  if (isNumber(one) !== isNumber(other)) return direction * (isNumber(one) ? -1 : 1);
+  return direction * order(left, right);
+}
+
+const order = (left: string, right: string): number => Number(left > right) - Number(left < right);
+
+const numberOf = (term: number | bigint | Float): number => Number(term instanceof Float ? term.value : term);
+
+const comparisons: Readonly<Record<string, (order: number) => boolean>> = {
+  '=': (difference) => difference === 0,
+  '==': (difference) => difference === 0,
+  '!=': (difference) => difference !== 0,
+  '>': (difference) => difference > 0,
+  '>=': (difference) => difference >= 0,
+  '<': (difference) => difference < 0,
+  '<=': (difference) => difference <= 0,
+};
+
+/** Parses `messages>1000` into a cell predicate. Throws UsageError. */
+export function parseFilter(text: string): RowFilter {
+  const [, column = '', operator = '', operand = ''] =
+    /^\s*([\w-]+)\s*(==?|!=|>=?|<=?|~)\s*(.*?)\s*$/s.exec(text) ?? [];
+  if (column === '')
+    throw new UsageError(`--filter takes a column, one of = != > >= < <= ~ and a value, not "${text}"`, {
+      hint: "Example: --filter 'messages>1000'. Use quotes, or the shell treats > as a redirection.",
+    });
+  if (operator === '~') {
+    const pattern = regularExpression(operand);
+    return { column, matches: (cell) => pattern.test(tableCell(cell)) };
+  }
+  const comparison = comparisons[operator];
+  return { column, matches: (cell) => comparison?.(difference(cell, operand, column, operator)) === true };
+}
+
+/** Compares a cell with the filter value. Returns NaN for an empty cell with an ordering operator, so it never matches. */
+function difference(cell: Term, operand: string, column: string, operator: string): number {
+  if (isNumber(cell)) {
+    const wanted = Number(operand);
+    if (operand === '' || Number.isNaN(wanted))
+      throw new UsageError(`--filter: ${column} is numeric, but "${operand}" is not a number`);
+    return numberOf(cell) - wanted;
+  }
+  const text = tableCell(cell);
+  return text === '' && !/^[!=]/.test(operator) ? Number.NaN : order(text, operand);
+}
+
+function regularExpression(text: string): RegExp {
+  try {
+    return new RegExp(text, 'u');
+  } catch (cause) {
+    throw new UsageError(`--filter: "${text}" is not a valid regular expression`, { cause });
+  }
+}
+
+/** The value of --limit. Throws UsageError. */
+export function parseLimit(word: string): number {
+  if (!/^\d+$/.test(word)) throw new UsageError(`--limit takes a number of rows, not "${word}"`);
+  return Number(word);
+}

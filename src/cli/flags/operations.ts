@@ -1,0 +1,117 @@
+import { flag, oneOf, option, rabbitctlOnly, words } from '../input.js';
+import { rollingArguments, rollingFlags } from './rolling.js';
+
+/** `drain-node NODE`, `drain-node plan NODE`, `drain-node status`. */
+export const nodeArguments = {
+  node: words('the node; or plan NODE; or status, resume, abort, history [RUN]'),
+} as const;
+
+const { nodes: _, canary: __, ...singleNodeFlags } = rollingFlags;
+
+/** Options of `restart-node`: those of a rolling restart, except the multi-node ones. */
+export const restartNodeFlags = singleNodeFlags;
+
+/** Options of every operation on one node. */
+export const nodeFlags = {
+  'state-timeout': rollingFlags['state-timeout'],
+  'take-over': rollingFlags['take-over'],
+  'detailed-exit-codes': rollingFlags['detailed-exit-codes'],
+  'allow-unreached-node': rollingFlags['allow-unreached-node'],
+  'allow-missing-queues': rollingFlags['allow-missing-queues'],
+} as const;
+
+/** Custom commands to stop and start a broker when the method cannot be detected, such as for a container's main process. */
+export const customCommandFlags = {
+  'stop-command': rollingFlags['stop-command'],
+  'start-command': rollingFlags['start-command'],
+  'version-command': rollingFlags['version-command'],
+  'commands-on': rollingFlags['commands-on'],
+} as const;
+
+const syncCookie = rabbitctlOnly(flag("copy the cluster's Erlang cookie to the joining node and restart it"));
+
+const joinFlags = {
+  'allow-data-loss': rabbitctlOnly(flag('continue even if queues on the node will be deleted')),
+  'allow-version-skew': rabbitctlOnly(flag('continue even if the node runs a different RabbitMQ series')),
+  ...nodeFlags,
+  ...customCommandFlags,
+} as const;
+
+/** Options of `add-node`. */
+export const addNodeFlags = {
+  'sync-cookie': syncCookie,
+  'with-replicas': rabbitctlOnly(
+    flag('give the node a replica of each quorum queue and stream; a terminal prompts for this'),
+  ),
+  ...joinFlags,
+} as const;
+
+/** Options of `create-cluster`. */
+export const createClusterFlags = {
+  'sync-cookie': syncCookie,
+  name: rabbitctlOnly(option('name of the new cluster')),
+  definitions: rabbitctlOnly(option('local definitions file to import')),
+  admin: rabbitctlOnly(
+    option('administrator to create; the password is read from a prompt or the first line of stdin'),
+  ),
+  'admin-password-file': rabbitctlOnly(option('local file with the administrator password')),
+  guest: rabbitctlOnly(oneOf('what to do with the user guest', ['keep', 'delete', 'change-password'], 'keep')),
+  'guest-password-file': rabbitctlOnly(option("local file with guest's new password; prompts if omitted")),
+  ...joinFlags,
+} as const;
+
+/** `create-cluster NODE NODE`, `create-cluster status`. */
+export const clusterArguments = {
+  node: words('the nodes (the others join the first); or plan NODE…; or status, resume, abort, history [RUN]'),
+} as const;
+
+/** Options of `remove-node`. */
+export const removeNodeFlags = {
+  ...nodeFlags,
+  'allow-queue-loss': rabbitctlOnly(flag('continue even if queues hosted only on this node will be lost')),
+  'allow-unreached-node': rabbitctlOnly(flag('continue even if the node is unreachable and may still be running')),
+  'allow-missing-queues': rollingFlags['allow-missing-queues'],
+  ...customCommandFlags,
+} as const;
+
+/** `replace-node OLD NEW`, `replace-node plan OLD NEW`, `replace-node status`. */
+export const replaceArguments = {
+  node: words('the old node and the new one; or plan OLD NEW; or status, resume, abort, history [RUN]'),
+} as const;
+
+/** Options of `replace-node`. */
+export const replaceNodeFlags = {
+  'sync-cookie': syncCookie,
+  ...joinFlags,
+  ...removeNodeFlags,
+} as const;
+
+/** Options of `drain-node`. */
+export const drainNodeFlags = {
+  'allow-unavailable-queues': rollingFlags['allow-unavailable-queues'],
+  'allow-low-capacity': rollingFlags['allow-low-capacity'],
+  ...nodeFlags,
+} as const;
+
+/** `stop-cluster [plan|run|status|resume|abort|history] [RUN]`. */
+export const stopArguments = rollingArguments;
+
+/** Options of `stop-cluster`. */
+export const stopFlags = {
+  'state-timeout': rollingFlags['state-timeout'],
+  'take-over': rollingFlags['take-over'],
+  'detailed-exit-codes': rollingFlags['detailed-exit-codes'],
+  ...customCommandFlags,
+  'backup-dir': rabbitctlOnly(rollingFlags['backup-dir']),
+  'allow-unreached-node': rollingFlags['allow-unreached-node'],
+  'allow-missing-queues': rollingFlags['allow-missing-queues'],
+} as const;
+
+const { 'backup-dir': _backupDir, ...flagsWithoutBackup } = stopFlags;
+
+/** Options of `start-cluster`. */
+export const startFlags = {
+  ...flagsWithoutBackup,
+  'allow-unreached-node': rabbitctlOnly(flag('start the other nodes even if a machine is unreachable')),
+  'allow-missing-queues': rollingFlags['allow-missing-queues'],
+} as const;

@@ -1,0 +1,152 @@
+import { UsageError } from '../../errors.js';
+import {
+  type Arg,
+  argument,
+  flag,
+  type OptionFlag,
+  oneOf,
+  option,
+  optional,
+  parsedOption,
+  parseInteger,
+  rabbitctlOnly,
+  text,
+  withDefault,
+} from '../input.js';
+
+/** The subcommands of a rolling operation. */
+export const operationActions = ['plan', 'run', 'status', 'resume', 'abort', 'history'] as const;
+export type OperationAction = (typeof operationActions)[number];
+
+/** `rolling-upgrade [plan|run|status|resume|abort|history] [RUN]`. */
+export const rollingArguments = {
+  action: optional(actionArgument()),
+  run: optional(text('with history: a run id')),
+} as const;
+
+const nameListOption = (description: string): OptionFlag<readonly string[] | undefined> =>
+  parsedOption(description, (word): readonly string[] =>
+    word
+      .split(',')
+      .map((name) => name.trim())
+      .filter((name) => name !== ''),
+  );
+
+const integerOption = (description: string, minimum: number): OptionFlag<number | undefined> =>
+  parsedOption(description, (word, name) => {
+    const value = parseInteger(word, name);
+    if (value < minimum) throw new UsageError(`--${name} must be at least ${minimum}, not ${word}`);
+    return value;
+  });
+
+/** A program and its arguments: a JSON array of strings, or space-separated with ' or " quoting. No shell is used. */
+const commandOption = (description: string): OptionFlag<readonly string[] | undefined> =>
+  parsedOption(description, parseCommand);
+
+/** Options of both rolling operations, in help order: most used first. */
+export const rollingFlags = {
+  nodes: rabbitctlOnly(nameListOption('only these nodes, comma-separated')),
+  canary: rabbitctlOnly(integerOption('ask for confirmation after this many nodes', 1)),
+  soak: rabbitctlOnly(integerOption('seconds to watch each node before the next', 0)),
+  'backup-dir': rabbitctlOnly(option('directory for saved definitions and --cold-backup data')),
+  'cold-backup': rabbitctlOnly(flag("also back up each stopped node's data directory")),
+  'hook-before': rabbitctlOnly(
+    commandOption('program to run before each node; NODE and CLUSTER are set, a non-zero exit pauses the run'),
+  ),
+  'hook-after': rabbitctlOnly(commandOption('like --hook-before, but after each node')),
+  'hook-on': rabbitctlOnly(oneOf('where hooks run', ['local', 'node'], 'local')),
+  'sync-mirrors': rabbitctlOnly(
+    flag('up to 3.13: sync mirrors that do not sync automatically; blocks their queues meanwhile'),
+  ),
+  'detailed-exit-codes': rabbitctlOnly(flag('exit with 2 if there was nothing to do')),
+  'take-over': rabbitctlOnly(flag("with resume or abort: take over another machine's abandoned run")),
+  'state-timeout': rabbitctlOnly(stateTimeouts()),
+  'stop-command': rabbitctlOnly(commandOption('command to stop {node} if rabbitctl cannot, as in a container')),
+  'start-command': rabbitctlOnly(commandOption('command to start {node}')),
+  'version-command': rabbitctlOnly(commandOption('command to print the installed version')),
+  'commands-on': rabbitctlOnly(oneOf('where custom commands run', ['node', 'local'], 'node')),
+  'allow-unavailable-queues': rabbitctlOnly(
+    flag('continue even if queues with one or two replicas are temporarily unavailable'),
+  ),
+  'allow-unsupported-erlang': rabbitctlOnly(flag('continue even if RabbitMQ does not support the Erlang version')),
+  'allow-low-capacity': rabbitctlOnly(flag('continue even if the other nodes may be too small for the load')),
+  'allow-small-disk': rabbitctlOnly(flag('continue even if disk space appears too low')),
+  'allow-node-cleanup': rabbitctlOnly(flag('continue even if peer discovery may remove a stopped node')),
+  'allow-unreached-node': rabbitctlOnly(flag('with abort: skip a node whose machine is unreachable')),
+  'allow-missing-queues': rabbitctlOnly(flag('finish even if queues have disappeared during the run')),
+} as const;
+
+/** Options specific to `rolling-upgrade`. */
+export const upgradeFlags = {
+  to: rabbitctlOnly(option("RabbitMQ version, or the package's exact version")),
+  packages: rabbitctlOnly(oneOf('package manager', ['auto', 'apt', 'dnf', 'command'], 'auto')),
+  'install-command': rabbitctlOnly(commandOption('with --packages command: installs {version} on {host}')),
+  'stage-command': rabbitctlOnly(commandOption('command to download the packages in advance')),
+  hold: rabbitctlOnly(flag('leave the package on hold afterwards')),
+  'parallel-stage': rabbitctlOnly(withDefault(integerOption('how many hosts download at a time', 1), 5)),
+  'feature-flags': rabbitctlOnly(
+    oneOf('what to do with disabled feature flags afterwards', ['ask', 'enable', 'leave'], 'ask'),
+  ),
+  khepri: rabbitctlOnly(flag('also enable khepri_db; this cannot be undone')),
+  'allow-unsupported-path': rabbitctlOnly(flag('continue even if RabbitMQ does not support this upgrade path')),
+  'allow-flags-off': rabbitctlOnly(flag('continue even if the target version needs feature flags that are disabled')),
+  'allow-config-blockers': rabbitctlOnly(
+    flag('continue even if settings or plugins are known to break the target version'),
+  ),
+  'allow-deprecated-features': rabbitctlOnly(
+    flag('continue even if the target version denies features that are in use'),
+  ),
+  'allow-no-way-back': rabbitctlOnly(flag('continue even if node data cannot be saved for a rollback')),
+  'allow-ram-nodes': rabbitctlOnly(flag('continue even if the cluster has RAM nodes')),
+} as const;
+
+function actionArgument(): Arg<OperationAction> {
+  return argument(
+    operationActions.join(', '),
+    (word) => {
+      const found = operationActions.find((action) => action === word);
+      if (found !== undefined) return found;
+      throw new UsageError(`unknown action ${word}`, { hint: `Available actions: ${operationActions.join(', ')}.` });
+    },
+    operationActions,
+  );
+}
+
+/** Parses `install=900,await-boot=1800`. The operation validates the state names. */
+function stateTimeouts(): OptionFlag<Readonly<Record<string, number>>> {
+  return withDefault(
+    parsedOption('timeouts in seconds per state: install=900,await-boot=1800', (word, name) =>
+      Object.fromEntries(
+        word.split(',').map((pair) => {
+          const [state = '', seconds = ''] = pair.split('=');
+          if (!/^\d+$/.test(seconds)) throw new UsageError(`--${name} takes STATE=SECONDS, not "${pair}"`);
+          return [state.trim(), Number(seconds)];
+        }),
+      ),
+    ),
+    {},
+  );
+}
+
+function parseCommand(text: string, name: string): readonly string[] {
+  const invalid = (why: string) =>
+    new UsageError(`--${name}: ${why}`, {
+      hint: 'Specify a program and its arguments: \'/opt/check node\' or \'["/opt/check","node"]\'.',
+    });
+  if (text.trimStart().startsWith('[')) {
+    let parsed: unknown;
+    try {
+      parsed = JSON.parse(text);
+    } catch {
+      throw invalid('not a valid JSON array');
+    }
+    if (Array.isArray(parsed) && parsed.length > 0 && parsed.every((word) => typeof word === 'string'))
+      return parsed as string[];
+    throw invalid('expected a non-empty array of strings');
+  }
+  const wordPattern = /(?:[^\s'"]+|'[^']*'|"[^"]*")+/g;
+  if (text.replaceAll(wordPattern, '').trim() !== '') throw invalid('a quote is not closed');
+  const words = [...text.matchAll(wordPattern)].map(([word]) => word.replaceAll(/'([^']*)'|"([^"]*)"/g, '$1$2'));
+  if (words.length === 0) throw invalid('no program specified');
+  return words;
+}

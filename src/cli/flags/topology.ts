@@ -1,0 +1,72 @@
+import { DataError, UsageError } from '../../errors.js';
+import { flag, type OptionFlag, oneOf, option, parsedOption, rabbitctlOnly, vhost } from '../input.js';
+import { type JsonText, jsonText } from '../json-text.js';
+
+/** JSON given by an option, parsed when it is used. */
+export const jsonOption = (description: string): OptionFlag<JsonText | undefined> =>
+  parsedOption(description, jsonText);
+
+/** Options for declaring queues and exchanges. */
+export const declareFlags = {
+  durable: rabbitctlOnly({ ...flag('does not survive a node restart'), default: true }),
+  'auto-delete': rabbitctlOnly(flag('delete it when its last consumer or binding is gone')),
+  arguments: rabbitctlOnly(jsonOption('arguments, as JSON')),
+} as const;
+
+/** A regular expression to search for in names. */
+export const pattern: OptionFlag<RegExp | undefined> = parsedOption('regular expression', (word, name) => {
+  // An unset shell variable must not match every name.
+  if (word === '') throw new UsageError(`--${name} is empty`, { hint: `To match all names, use --${name} '.*'` });
+  try {
+    return new RegExp(word, 'u');
+  } catch (cause) {
+    throw new UsageError(`--${name} is not a valid regular expression: ${word}`, { cause });
+  }
+});
+
+export const idempotently = rabbitctlOnly(flag('succeed even if there is nothing to delete'));
+
+/** Validates a new name. The server would silently strip line breaks and create a different object. Throws DataError. */
+export function checkNewName(name: string): void {
+  if (name === '') throw new DataError('a name must not be empty');
+  if (name.startsWith('name=')) {
+    throw new UsageError(
+      `pass the name without a prefix: ${JSON.stringify(name.slice(5))}, not ${JSON.stringify(name)}`,
+    );
+  }
+  if (/[\r\n]/.test(name)) {
+    throw new DataError('a name with a line break cannot be declared: the server would remove the line break');
+  }
+  if (Buffer.byteLength(name) > 255) throw new DataError('a name must not exceed 255 bytes');
+}
+
+/** Options that identify a binding. */
+export const bindingFlags = {
+  vhost,
+  source: rabbitctlOnly(option('source exchange')),
+  destination: rabbitctlOnly(option('destination queue or exchange')),
+  'destination-type': rabbitctlOnly(oneOf('destination type', ['queue', 'exchange'], 'queue')),
+  'routing-key': rabbitctlOnly({ ...option('routing key; empty by default') }),
+  arguments: rabbitctlOnly(jsonOption('binding arguments, as JSON')),
+} as const;
+
+interface BindingInput {
+  readonly source: string | undefined;
+  readonly destination: string | undefined;
+}
+
+/** Throws UsageError if the source or destination is missing, or the source is the default exchange. */
+export function requireSourceAndDestination({ source, destination }: BindingInput): void {
+  const missing = [
+    ...(source === undefined ? ['--source'] : []),
+    ...(destination === undefined ? ['--destination'] : []),
+  ];
+  if (missing.length > 0) throw new UsageError(`${missing.join(' and ')} must be given`);
+  refuseDefaultExchange(source);
+}
+
+/** Every queue is bound to the default exchange by its name, and nothing else ever is. */
+export function refuseDefaultExchange(source: string | undefined): void {
+  if (source === '' || source === 'amq.default')
+    throw new UsageError('the default exchange cannot be bound or unbound');
+}

@@ -1,0 +1,154 @@
+import { type Command, CommandHelp, type Config, Help } from '@oclif/core';
+import type { CommandClass } from '../base-command.js';
+import { displayedFlagName, ownFlags, usageLine } from '../command-syntax.js';
+import type { CommandSummary, CommandTable } from '../command-table.js';
+import { globalFlags } from '../flags/global.js';
+import type { Flag } from '../input.js';
+import { displayedCommandName, programName } from '../program.js';
+import { guideOf, locateGuide, sections } from './guides.js';
+import { commandRequirements } from './requirements.js';
+
+/** oclif's help, with commands grouped by section. Each method returns plain text that fits the stream's width. */
+export class RabbitHelp extends Help {
+  protected override CommandHelpClass = RabbitCommandHelp;
+  readonly #onTerminal: boolean;
+
+  constructor(
+    config: Config,
+    { isTTY = false, columns }: { readonly isTTY?: boolean; readonly columns?: number } = {},
+  ) {
+    super(config, { maxWidth: Math.min(Math.max(columns || 80, 30), 120), stripAnsi: true });
+    this.#onTerminal = isTTY;
+  }
+
+  commandHelp(name: string, command: CommandClass): string {
+    const page = helpPage(name, command);
+    const cached = this.config.findCommand(command.id, { must: true });
+    // In a pipe an example is one line.
+    const examples = page.examples.map((line) => (this.#onTerminal ? wrapExample(line, this.opts.maxWidth - 2) : line));
+    const footer = `${programName()} help options lists the global options.`;
+    return paragraphs(
+      this.wrap(page.summary, 0),
+      this.formatCommand({ ...cached, page: { ...page, examples } }),
+      this.wrap(footer, 0),
+    );
+  }
+
+  overview(table: CommandTable): string {
+    const program = programName();
+    const commands = table.names.flatMap((name) => table.describe(name) ?? []);
+    return paragraphs(
+      this.section('USAGE', this.wrap(`${program} [--node NODE] [--cluster CLUSTER] COMMAND …`)),
+      ...Object.entries(sections).map(([key, title]) =>
+        this.#commands(
+          `${title}:`,
+          commands.filter(({ section }) => section === key),
+        ),
+      ),
+      this.wrap(`${program} help COMMAND describes a command; ${program} help options lists the global options.`, 0),
+    );
+  }
+
+  /** Lists the commands of a topic such as `plugins`. */
+  topicHelp(topic: string, table: CommandTable): string {
+    const names = table.names.filter((name) => name.startsWith(`${topic} `));
+    return paragraphs(
+      this.section('USAGE', this.wrap(`${programName()} ${topic} COMMAND …`)),
+      this.#commands(
+        'COMMANDS',
+        names.flatMap((name) => table.describe(name) ?? []),
+      ),
+      this.wrap(`${programName()} help ${topic} COMMAND describes a command.`, 0),
+    );
+  }
+
+  globalOptionsHelp(): string {
+    const shown = Object.entries<Flag>(globalFlags).filter(([, flag]) => !flag.hidden);
+    return paragraphs(this.section('GLOBAL OPTIONS', renderColumns(this, this.opts.maxWidth, shown.map(optionLine))));
+  }
+
+  /** In a pipe a command is one line, for grep. */
+  #commands(title: string, commands: readonly CommandSummary[]): string {
+    if (commands.length === 0) return '';
+    const maxWidth = this.#onTerminal ? this.opts.maxWidth : Number.POSITIVE_INFINITY;
+    const rows = commands.map(({ name, summary }) => [name, summary] as const);
+    return this.section(this.wrap(title, 0), renderColumns(new Help(this.config, { maxWidth }), maxWidth, rows));
+  }
+}
+
+/** The sections of a HelpPage, from which the manual page and the reference are made, too. */
+class RabbitCommandHelp extends CommandHelp {
+  protected override sections(): ReturnType<CommandHelp['sections']> {
+    const { page } = this.command as Command.Loadable & { readonly page: HelpPage };
+    return Object.entries({
+      USAGE: this.wrap(page.usage.replace('Usage: ', '')),
+      ARGUMENTS: renderColumns(this, this.opts.maxWidth, page.arguments),
+      OPTIONS: renderColumns(this, this.opts.maxWidth, page.options),
+      NEEDS: page.needs.map((need) => this.wrap(need, 4).replaceAll('\n', '\n  ')).join('\n'),
+      EXAMPLES: page.examples.join('\n'),
+      GUIDE: locateGuide(page.guide),
+    }).map(([header, body]) => ({ header, generate: () => body }));
+  }
+}
+
+const paragraphs = (...texts: readonly string[]): string => `${texts.filter((text) => text !== '').join('\n\n')}\n`;
+
+/** Renders two columns, or each description below its name if the names are too wide. */
+function renderColumns(help: Pick<Help, 'renderList'>, width: number, rows: HelpPage['options']): string {
+  const multiline = rows.some(([name]) => name.length + 20 > width);
+  return help.renderList(
+    rows.map(([name, text]) => [name.trim(), text]),
+    { indentation: 4, multiline },
+  );
+}
+
+/** Breaks a wide example between words, so that a shell still reads it as one command. */
+function wrapExample(example: string, width: number): string {
+  if (example.length <= width) return example;
+  const lines: string[] = [];
+  for (const word of example.match(/(?:[^\s'"]+|'[^']*'|"[^"]*")+/g) ?? []) {
+    const last = lines.at(-1);
+    if (last !== undefined && last.length + word.length + 5 <= width) lines[lines.length - 1] = `${last} ${word}`;
+    else lines.push(word);
+  }
+  return lines.join(' \\\n  ');
+}
+
+export interface HelpPage {
+  readonly summary: string;
+  readonly usage: string;
+  readonly arguments: readonly (readonly [string, string])[];
+  readonly options: readonly (readonly [string, string])[];
+  readonly needs: readonly string[];
+  readonly examples: readonly string[];
+  /** A URL or a file in docs/. */
+  readonly guide: string;
+}
+
+/** Collects a command's help for the terminal, the manual page and docs/reference. */
+export function helpPage(name: string, command: CommandClass): HelpPage {
+  return {
+    summary: command.summary,
+    usage: usageLine(name, command),
+    arguments: Object.entries(command.args).map(([key, spec]) => [key.toUpperCase(), spec.description ?? '']),
+    options: Object.entries(ownFlags(command)).map(optionLine),
+    needs: commandRequirements(name, command),
+    examples: command.examples.map((line) =>
+      line.replaceAll(/\brabbitctl /g, `${programName()} `).replace(` ${name}`, ` ${displayedCommandName(name)}`),
+    ),
+    guide: guideOf(name, command.section),
+  };
+}
+
+/** Returns an option's syntax (`-p, --vhost VALUE`) and description. */
+export function optionLine([name, spec]: readonly [string, Flag]): readonly [string, string] {
+  const letter = spec.char === undefined ? '    ' : `-${spec.char}, `;
+  const preset =
+    (typeof spec.default !== 'string' && typeof spec.default !== 'number') || spec.description?.includes('default')
+      ? ''
+      : ` (default ${spec.default})`;
+  return [
+    `${letter}--${displayedFlagName(name, spec)}${spec.type === 'option' ? ' VALUE' : ''}`,
+    `${spec.description}${preset}`,
+  ];
+}

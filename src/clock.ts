@@ -1,0 +1,30 @@
+import { setTimeout as wait } from 'node:timers/promises';
+import { allowManyListeners } from './on-abort.js';
+
+/** The engine's time source; simulated clusters supply their own. */
+export interface Clock {
+  /** ms since 1970, on this machine. */
+  now(): number;
+  /** Resolves after that many ms, or rejects as soon as the signal is aborted. */
+  sleep(ms: number, signal?: AbortSignal): Promise<void>;
+  /** Repeats `work` without keeping the process alive. Returns a function that cancels it. */
+  every(ms: number, work: () => void): () => void;
+}
+
+/**
+ * Returns by how many ms a sleep of `ms` from `startedAt` overran, if the overrun is large: the machine or the process was
+ * suspended. Otherwise 0.
+ */
+export function suspendedMs(clock: Clock, startedAt: number, ms: number): number {
+  const overrun = clock.now() - startedAt - ms;
+  return overrun > 10_000 ? overrun : 0;
+}
+
+export const systemClock: Clock = {
+  now: () => Date.now(),
+  sleep: (ms, signal) => wait(ms, undefined, signal && { signal: allowManyListeners(signal) }),
+  every: (ms, work) => {
+    const timer = setInterval(work, ms).unref();
+    return () => clearInterval(timer);
+  },
+};

@@ -1,0 +1,83 @@
+import { hostname, userInfo } from 'node:os';
+import { asRecord } from '../../api/shapes.js';
+import { changesMembers, mayBeStopped, type RunKind } from './run-kind.js';
+import type { StateName } from './state-name.js';
+
+/** The value of the global parameter `rabbitctl_lock`: the run, its owner and its progress. Holds no secrets. */
+export interface LockRecord {
+  readonly run: string;
+  readonly kind: RunKind;
+  readonly target?: string;
+  /** Identifies the cluster: a lock imported with another cluster's definitions is ignored. */
+  readonly members: readonly string[];
+  readonly owner: { readonly user: string; readonly host: string; readonly pid: number };
+  readonly started: string;
+  /** Increases while the owner is alive, independently of any clock. */
+  readonly beat: number;
+  /** Time of the last beat, by the owner's clock. */
+  readonly heartbeat: string;
+  readonly paused: boolean;
+  /** Nodes that have booted the new version. A process that takes over must not roll them back. */
+  readonly up?: readonly string[];
+  readonly node?: string;
+  readonly state?: StateName;
+}
+
+/** Heartbeat interval in ms. */
+export const heartbeatIntervalMs = 10_000;
+
+export const lockParameter = 'rabbitctl_lock';
+export const planParameter = 'rabbitctl_plan';
+
+/** Returns the user, host and id of this process. */
+export function thisOwner(): LockRecord['owner'] {
+  return { user: userInfo().username, host: hostname(), pid: process.pid };
+}
+
+/** Parses a lock parameter. Returns undefined unless it belongs to this cluster. */
+export function lockRecordOf(value: unknown, members: readonly string[]): LockRecord | undefined {
+  const record = asRecord(value) as Partial<LockRecord>;
+  if (typeof record.run !== 'string' || !Array.isArray(record.members)) return undefined;
+  return record.members.some((name) => members.includes(name)) ? (record as LockRecord) : undefined;
+}
+
+/** `deploy on bastion (process 4711), since 12:03:41, last seen 12:05:02, at rabbit@mq2: drain`. */
+export function describeLockHolder(record: LockRecord): string {
+  const { owner, started, heartbeat, node, state, paused } = record;
+  const place = node === undefined ? (state ?? 'the beginning') : `${node}: ${state}`;
+  return `${owner.user} on ${owner.host} (process ${owner.pid}), since ${started}, last seen ${heartbeat}, ${paused ? 'paused' : 'running'} at ${place}`;
+}
+
+/** Where a run is, as its lock shows it. */
+interface RunPosition {
+  readonly kind: RunKind;
+  readonly node?: string | undefined;
+  readonly state?: string | undefined;
+}
+
+/**
+ * True if a node that is down may be started during the run. A run working on one node waits for the others, and its
+ * final steps need all nodes. Before the first turn, the lock does not show which node an earlier attempt left
+ * half-done.
+ */
+export function mayStartDuringRun({ kind, node, state = '' }: RunPosition, name: string): boolean {
+  if (mayBeStopped(kind) || kind === 'restore') return false;
+  return node === undefined ? !changesMembers(kind) && statesNeedingAllNodes.has(state) : node !== name;
+}
+
+const statesNeedingAllNodes: ReadonlySet<string> = new Set<StateName>(['flags', 'rebalance', 'verify']);
+
+/** True if the owner ran on this machine and its process has exited. */
+export function isDeadHere({ owner }: LockRecord): boolean {
+  return owner.host === hostname() && isDead(owner.pid);
+}
+
+/** True if no local process has this id. */
+export function isDead(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'ESRCH';
+  }
+}

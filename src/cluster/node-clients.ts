@@ -1,0 +1,166 @@
+import type { ApiSettings } from '../api/api-settings.js';
+import type { ManagementApi, Method, Path, RequestOptions } from '../api/management-api.js';
+import type { NodeSettings, NodeSshSettings } from '../config/node-settings.js';
+import type { ProcessContext } from '../config/process-context.js';
+import type { Passwords, Tokens } from '../config/secrets.js';
+import { Interrupted } from '../errors.js';
+import type { Host, SshSettings } from '../ssh/host.js';
+
+// Both clients load on first use, so an HTTP command never loads SSH and vice versa.
+
+/** A node's machine: this one, one over SSH, or a container in either. Connects on first use. */
+export function createNodeHost(settings: NodeSettings, options: ProcessContext): Host {
+  const { host, exec } = settings.ssh;
+  return lazyHost(hostName(settings.ssh), options.signal, async () => {
+    if (options.openHost) return options.openHost(settings);
+    const machine =
+      host.value === undefined
+        ? (await import('../ssh/local.js')).localHost(options.debug)
+        : (await import('../ssh/ssh-host.js')).openHost(sshSettings(host.value, settings.ssh, options));
+    if (exec.value === undefined) return machine;
+    return (await import('../ssh/prefixed-host.js')).prefixedHost(machine, exec.value, options.debug);
+  });
+}
+
+/** Credentials shared by all nodes of an invocation. */
+export interface SharedCredentials {
+  readonly passwords: Passwords;
+  readonly tokens: Tokens;
+}
+
+/** Returns a factory for APIs with one node's login, at any address. `timeout` limits each request, in seconds. */
+export function createApiFactory(
+  { api }: NodeSettings,
+  host: Host,
+  options: ProcessContext,
+  { timeout, passwords, tokens }: SharedCredentials & { readonly timeout: number | undefined },
+): (url: string) => ManagementApi {
+  const { value: source, origin } = api.token;
+  return (url) =>
+    lazyApi(url, options.signal, async () => {
+      const open = options.openApi ?? (await import('../api/client.js')).openApi;
+      return open({
+        url,
+        username: api.username.value,
+        password: () => passwords.fetch(api.password, api.username.value),
+        credentialsGiven: api.credentialsGiven,
+        ...(source && { token: (refused?: string) => tokens.fetch({ value: source, origin }, refused) }),
+        ...omitUndefined({
+          ca: api.ca.value,
+          cert: api.cert.value,
+          key: api.key.value,
+          serverName: api.serverName.value,
+        }),
+        ...omitUndefined({ tlsMinVersion: api.tlsMinVersion.value, proxy: api.proxy.value }),
+        // Use the broker's loopback, so its management port need not be exposed.
+        ...(api.tunnel.value && { connect: (_: string, port: number) => host.connect('localhost', port) }),
+        ...omitUndefined({ deadline: timeoutInMs(timeout), debug: options.debug }),
+      } satisfies ApiSettings);
+    });
+}
+
+function sshSettings(host: string, ssh: NodeSshSettings, { askSecret, debug, warn }: ProcessContext): SshSettings {
+  return {
+    host,
+    acceptNewHostKeys: ssh.acceptNewHostKeys.value,
+    ...omitUndefined({
+      port: ssh.port.value,
+      user: ssh.user.value,
+      jump: ssh.jump.value,
+      identity: ssh.identity.value,
+      knownHosts: ssh.knownHosts.value,
+      configFile: ssh.configFile.value,
+      askSecret,
+      debug,
+      warn,
+    }),
+  };
+}
+
+function hostName({ host, user, port, exec }: NodeSshSettings): string {
+  const machine =
+    host.value === undefined
+      ? 'this machine'
+      : `${user.value ? `${user.value}@` : ''}${host.value}${port.value ? `:${port.value}` : ''}`;
+  return exec.value === undefined ? machine : `${exec.value.join(' ')} on ${machine}`;
+}
+
+/** Converts a timeout from seconds; 0 means no limit. */
+export const timeoutInMs = (seconds: number | undefined): number | undefined => (seconds ? seconds * 1000 : undefined);
+
+type WithoutUndefined<T> = { [K in keyof T]?: Exclude<T[K], undefined> };
+
+/** Drops undefined fields: optional settings must be either set or absent. */
+function omitUndefined<T extends object>(fields: T): WithoutUndefined<T> {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as WithoutUndefined<T>;
+}
+
+/** Returns an API that loads and creates its client on the first request. `signal` aborts all requests. */
+export function lazyApi(
+  url: string,
+  signal: AbortSignal | undefined,
+  open: () => Promise<ManagementApi>,
+): ManagementApi {
+  const limits = signal === undefined ? {} : { signal };
+  const api = lazyResource(url, open);
+  return {
+    url,
+    request: async (method, path, options) => (await api.get()).request(method, path, { ...limits, ...options }),
+    async *stream(method: Method, path: Path, options?: RequestOptions) {
+      yield* (await api.get()).stream(method, path, { ...limits, ...options });
+    },
+    async *items(path: Path, options?: RequestOptions) {
+      yield* (await api.get()).items(path, { ...limits, ...options });
+    },
+    close: () => api.close(),
+  };
+}
+
+/**
+ * Returns a Host that loads and creates its implementation (SSH, local, container) on first use. `signal` aborts its
+ * programs.
+ */
+export function lazyHost(name: string, signal: AbortSignal | undefined, open: () => Promise<Host>): Host {
+  const limits = signal === undefined ? {} : { signal };
+  const host = lazyResource(`the connection to ${name}`, open);
+  return {
+    name,
+    run: async (argv, options) => (await host.get()).run(argv, { ...limits, ...options }),
+    connect: async (address, port) => (await host.get()).connect(address, port),
+    close: () => host.close(),
+  };
+}
+
+/** A resource that is opened once, on first use. */
+export interface LazyResource<T> {
+  /** Throws Interrupted after `close`, and propagates errors from opening. */
+  get(): Promise<T>;
+  close(): Promise<void>;
+}
+
+/**
+ * Opens a resource lazily, but never after `close`. A task still running after a failure could otherwise open it too
+ * late to be closed, and the process would never exit.
+ */
+export function lazyResource<T extends { close(): Promise<void> }>(
+  name: string,
+  open: () => Promise<T>,
+): LazyResource<T> {
+  let opening: Promise<T> | undefined;
+  let closed = false;
+  return {
+    async get() {
+      if (closed) throw new Interrupted(`${name} was closed`);
+      opening ??= open();
+      return opening;
+    },
+    async close() {
+      closed = true;
+      // A failed open leaves nothing to close, and its caller has reported the error.
+      await opening?.then(
+        (opened) => opened.close(),
+        () => undefined,
+      );
+    },
+  };
+}

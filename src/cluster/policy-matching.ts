@@ -1,0 +1,141 @@
+import type { Policy } from '../api/policies.js';
+import { NotOverHttp } from '../errors.js';
+import { type Feature, hasFeature } from './capabilities.js';
+
+/** A queue of that type (`classic`), or an exchange. */
+export interface PolicyTarget {
+  readonly name: string;
+  readonly queueType?: string;
+}
+
+/**
+ * Returns the virtual host's policies that match the object, highest priority first (rabbit_policy:match_all). Throws
+ * NotOverHttp if only the broker can decide a match.
+ */
+export function policiesThatMatch(
+  policies: readonly Policy[],
+  target: PolicyTarget,
+  rabbitmq: string,
+): readonly Policy[] {
+  return policies
+    .filter((policy) => {
+      const verdicts = [
+        appliesTo(policy['apply-to'] ?? 'all', target),
+        patternMatches(policy.pattern ?? '', target.name),
+        target.queueType === undefined ||
+          supportsPolicyKeys(target.queueType, Object.keys(policy.definition ?? {}), rabbitmq),
+      ];
+      if (verdicts.includes(false)) return false;
+      if (verdicts.includes(undefined)) throw new NotOverHttp(`only the broker knows whether "${policy.name}" matches`);
+      return true;
+    })
+    .toSorted((one, other) => (other.priority ?? 0) - (one.priority ?? 0));
+}
+
+function appliesTo(applyTo: string, { queueType }: PolicyTarget): boolean | undefined {
+  if (applyTo === 'all') return true;
+  if (queueType === undefined) return applyTo === 'exchanges';
+  if (applyTo === 'queues') return true;
+  const kind = applyToByQueueType[queueType];
+  return kind === undefined ? undefined : applyTo === kind;
+}
+
+const applyToByQueueType: Readonly<Record<string, string>> = {
+  classic: 'classic_queues',
+  quorum: 'quorum_queues',
+  stream: 'streams',
+};
+
+/**
+ * Matches a name bytewise, like the broker's PCRE. Returns undefined if JavaScript might interpret the pattern
+ * differently or be slow.
+ */
+export function patternMatches(pattern: string, name: string): boolean | undefined {
+  const [bytes, subject] = [pattern, name].map((text) => Buffer.from(text, 'utf8').toString('latin1')) as [
+    string,
+    string,
+  ];
+  if (/[\0-\x1f\x7f]/.test(bytes + subject)) return undefined;
+  const tokens = [...bytes.matchAll(tokenPattern)].map(([found]) => found);
+  if (tokens.join('') !== bytes) return undefined;
+  // Whether a non-ASCII byte is a letter depends on character tables.
+  if (/[\x80-\xff]/.test(bytes + subject) && /\\[wW]/.test(bytes)) return undefined;
+  // Nested repetition can cause catastrophic backtracking.
+  const unbounded = tokens.filter((part) => /^[*+{]/.test(part)).length;
+  if (unbounded > 3 || (unbounded > 1 && /\)[*+{]/.test(bytes)) || /\(\?[=!].*\)[*+?{]/.test(bytes)) return undefined;
+  try {
+    return new RegExp(bytes).test(subject);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Syntax common to PCRE and JavaScript: escaped punctuation, \d, \w, plain classes, groups, quantifiers and literals. */
+const tokenPattern =
+  /\\[^A-Za-z0-9]|\\[dDwW]|\[\^?(?!\])(?:\\[^A-Za-z0-9]|\\[dDwW]|[^\]\\[])+\]|\((?:\?[:=!]|(?![?*]))|[|)^$.]|(?:[*+?]|\{\d{1,3}(?:,\d{0,3})?\})\??|[^\\[\](){}*+?|^$.]/g;
+
+/**
+ * Whether a policy with these keys applies to the queue type (rabbit_queue_type:is_policy_applicable). One unsupported
+ * key rules it out. Returns undefined for an unknown key or type.
+ */
+export function supportsPolicyKeys(type: string, keys: readonly string[], rabbitmq: string): boolean | undefined {
+  const typeKeys = keysByQueueType[type];
+  if (typeKeys === undefined || keys.some((key) => !knownKeys.has(key))) return undefined;
+  return keys.every((key) => {
+    const requirement = typeKeys[key] ?? commonKeys[key];
+    return requirement === true || (requirement !== undefined && hasFeature(rabbitmq, requirement));
+  });
+}
+
+/** Supported keys: true for all versions, or the feature that the key requires. */
+type SupportedKeys = Readonly<Record<string, true | Feature>>;
+
+const supported = (...keys: readonly string[]): SupportedKeys => Object.fromEntries(keys.map((key) => [key, true]));
+
+/** Keys that appear in no queue type's `unsupported_policies`. */
+const commonKeys: SupportedKeys = {
+  ...supported('max-length-bytes', 'stream-filter-size-bytes', 'queue-version', 'alternate-exchange'),
+  ...supported('federation-upstream', 'federation-upstream-set', 'federation-upstream-pattern'),
+  ...supported('consumer-timeout', 'consumer-disconnected-timeout', 'shards-per-node', 'routing-key'),
+};
+const limitKeys = [
+  'expires',
+  'message-ttl',
+  'dead-letter-exchange',
+  'dead-letter-routing-key',
+  'max-length',
+  'overflow',
+];
+const mirroringKeys = ['ha-mode', 'ha-params', 'ha-sync-mode', 'ha-promote-on-shutdown', 'ha-promote-on-failure'];
+const inMemoryKeys = ['max-in-memory-length', 'max-in-memory-bytes'];
+
+/**
+ * Further keys per queue type. Source: unsupported_policies of rabbit_classic_queue, rabbit_quorum_queue and
+ * rabbit_stream_queue, 3.12.9 to 4.3.5.
+ */
+const keysByQueueType: Readonly<Record<string, SupportedKeys>> = {
+  classic: {
+    ...supported(
+      ...limitKeys,
+      ...mirroringKeys,
+      'max-priority',
+      'queue-mode',
+      'queue-master-locator',
+      'single-active-consumer',
+    ),
+    'queue-leader-locator': 'leader_locator_of_classic_queue',
+  },
+  quorum: {
+    ...supported(...limitKeys, ...inMemoryKeys, 'delivery-limit', 'dead-letter-strategy', 'target-group-size'),
+    ...supported('queue-leader-locator'),
+    'single-active-consumer': 'single_active_consumer_of_any_queue',
+  },
+  stream: {
+    ...supported('max-age', 'stream-max-segment-size-bytes', 'initial-cluster-size', 'queue-leader-locator'),
+    'single-active-consumer': 'single_active_consumer_of_any_queue',
+  },
+};
+
+const knownKeys: ReadonlySet<string> = new Set(
+  [commonKeys, ...Object.values(keysByQueueType)].flatMap((keys) => Object.keys(keys)),
+);

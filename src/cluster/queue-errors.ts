@@ -1,0 +1,38 @@
+import { ApiRefused } from '../api/errors.js';
+import { CheckFailed, DataError, NotFound, NotOverHttp } from '../errors.js';
+import { hasFeature } from './capabilities.js';
+import type { Cluster } from './cluster.js';
+
+/** rabbitmqctl's error for a missing queue in the given version. */
+export const noSuchQueue = (queue: string, vhost: string, rabbitmq: string): DataError =>
+  new DataError(`queue '${queue}' was not found in virtual host '${vhost}'`, {
+    exitCode: hasFeature(rabbitmq, 'not_found_is_data_error') ? 65 : 69,
+  });
+
+/**
+ * Translates a refused quorum queue request into rabbitmqctl's error. Throws NotOverHttp if the endpoint itself is
+ * forbidden.
+ */
+export async function explainQuorumRefusal<T>(
+  request: Promise<T>,
+  { queue, vhost, version }: { readonly queue: string; readonly vhost: string; readonly version: Cluster['version'] },
+): Promise<T> {
+  try {
+    return await request;
+  } catch (error) {
+    const refused = error instanceof ApiRefused;
+    const isGone = error instanceof NotFound || (refused && error.message === 'not_found');
+    if (isGone) throw noSuchQueue(queue, vhost, (await version()).rabbitmq);
+    if (!refused) throw error;
+    if (error.status === 405) throw new NotOverHttp('membership changes are not allowed over HTTP', { cause: error });
+    throw new CheckFailed(refusalMessages[error.message] ?? error.message, { cause: error });
+  }
+}
+
+const refusalMessages: Readonly<Record<string, string>> = {
+  classic_queue_not_supported: 'this is a classic queue, which has no members',
+  stream_queue_not_supported: 'this is a stream, not a quorum queue',
+  not_quorum_queue: 'this is not a quorum queue',
+  node_not_running: 'the node is not running',
+  last_node: 'the last member cannot be removed',
+};

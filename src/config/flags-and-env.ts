@@ -1,0 +1,166 @@
+import { type TlsVersion, tlsVersions } from '../api/api-settings.js';
+import { ConfigError, UsageError } from '../errors.js';
+import { parseSshTarget, passwordIn, splitUrl } from './addresses.js';
+import { type Layer, maxTimeoutSeconds, type PasswordSource, type TokenSource, withOrigins } from './layer.js';
+
+/** The global flags that provide settings, as given on the command line. */
+export interface SettingsFlags {
+  readonly node?: string | undefined;
+  /** The names from --nodes. They select the cluster if nothing else does. */
+  readonly nodes?: readonly string[] | undefined;
+  readonly cluster?: string | undefined;
+  readonly config?: string | undefined;
+  readonly url?: string | undefined;
+  readonly username?: string | undefined;
+  readonly 'password-file'?: string | undefined;
+  readonly 'password-stdin'?: boolean | undefined;
+  readonly 'token-file'?: string | undefined;
+  /** `[user@]host[:port]`. */
+  readonly ssh?: string | undefined;
+  readonly tunnel?: boolean | undefined;
+  readonly ca?: string | undefined;
+  readonly cert?: string | undefined;
+  readonly key?: string | undefined;
+  readonly 'server-name'?: string | undefined;
+  readonly 'accept-new-host-keys'?: boolean | undefined;
+  readonly 'api-only'?: boolean | undefined;
+  /** Seconds. */
+  readonly timeout?: number | undefined;
+  readonly longnames?: boolean | undefined;
+}
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+/** Reads settings from the command line. Throws UsageError for invalid values. */
+export function flagLayer(flags: SettingsFlags): Layer {
+  if (flags['password-stdin'] && flags['password-file'] !== undefined) {
+    throw new UsageError('--password-file and --password-stdin cannot be combined');
+  }
+  const url = flags.url === undefined ? undefined : splitUrl(flags.url, errorFactory(UsageError, '--url'));
+  const tokenFile = flags['token-file'];
+  const file = flags['password-file'];
+  const password: PasswordSource | undefined = flags['password-stdin']
+    ? { from: 'stdin' }
+    : file !== undefined
+      ? { from: 'file', file }
+      : passwordIn(url, flags.username);
+  if (tokenFile !== undefined && (flags.username ?? url?.username ?? password) !== undefined) {
+    throw new UsageError('--token-file cannot be combined with a username or password');
+  }
+  const ssh = flags.ssh === undefined ? undefined : parseSshTarget(flags.ssh, errorFactory(UsageError, '--ssh'));
+  const names: Readonly<Record<string, string>> = {
+    password: flags['password-stdin'] ? 'password-stdin' : file === undefined ? 'url' : 'password-file',
+    username: flags.username === undefined ? 'url' : 'username',
+    token: 'token-file',
+    serverName: 'server-name',
+    acceptNewHostKeys: 'accept-new-host-keys',
+    apiOnly: 'api-only',
+  };
+  const origin = (key: string): string => `flag --${names[key] ?? key}`;
+  const { ca, cert, key, tunnel, timeout, longnames } = flags;
+  if (timeout !== undefined && timeout < 0) throw new UsageError('--timeout must be a number of seconds, 0 or more');
+  if (timeout !== undefined && timeout > maxTimeoutSeconds)
+    throw new UsageError(timeoutTooLongMessage('--timeout', timeout));
+  return {
+    api: withOrigins(origin, {
+      url: url?.url,
+      username: flags.username ?? url?.username,
+      password,
+      token: tokenFile === undefined ? undefined : { from: 'file', file: tokenFile },
+      ca,
+      cert,
+      key,
+      serverName: flags['server-name'],
+      tunnel,
+    }),
+    ssh: {
+      ...withOrigins(() => 'flag --ssh', ssh ?? {}),
+      ...withOrigins(origin, { acceptNewHostKeys: flags['accept-new-host-keys'] }),
+    },
+    general: withOrigins(origin, { timeout, apiOnly: flags['api-only'], longnames }),
+  };
+}
+
+/** Reads settings from RABBITCTL_* and RabbitMQ's own variables. Throws ConfigError for invalid values. */
+export function environmentLayer(env: Environment): Layer {
+  const text = (name: string): string | undefined => env[name] || undefined;
+  const rawUrl = text('RABBITCTL_URL');
+  const rawSsh = text('RABBITCTL_SSH');
+  const url = rawUrl === undefined ? undefined : splitUrl(rawUrl, errorFactory(ConfigError, 'RABBITCTL_URL'));
+  const ssh = rawSsh === undefined ? undefined : parseSshTarget(rawSsh, errorFactory(ConfigError, 'RABBITCTL_SSH'));
+  const file = text('RABBITCTL_PASSWORD_FILE');
+  const username = text('RABBITCTL_USERNAME');
+  const [password, passwordName] = ((): [PasswordSource | undefined, string] => {
+    if (text('RABBITCTL_PASSWORD')) return [{ from: 'environment', variable: 'RABBITCTL_PASSWORD' }, 'PASSWORD'];
+    if (file !== undefined) return [{ from: 'file', file }, 'PASSWORD_FILE'];
+    return [passwordIn(url, username), 'URL'];
+  })();
+  const [token, tokenName] = readTokenSource(text);
+  const originOf = (name: string) => () => `environment RABBITCTL_${name}`;
+  const longnames = readBoolean(env, 'RABBITMQ_USE_LONGNAME');
+  return {
+    api: {
+      ...withOrigins(originOf('URL'), { url: url?.url }),
+      ...withOrigins(originOf(username === undefined ? 'URL' : 'USERNAME'), { username: username ?? url?.username }),
+      ...withOrigins(originOf(passwordName), { password }),
+      ...withOrigins(originOf(tokenName), { token }),
+      ...withOrigins(originOf('TLS_MIN_VERSION'), {
+        tlsMinVersion: parseTlsVersion(text('RABBITCTL_TLS_MIN_VERSION')),
+      }),
+      ...withOrigins(originOf('CA'), { ca: text('RABBITCTL_CA') }),
+      ...withOrigins(originOf('CERT'), { cert: text('RABBITCTL_CERT') }),
+      ...withOrigins(originOf('KEY'), { key: text('RABBITCTL_KEY') }),
+      ...withOrigins(originOf('SERVER_NAME'), { serverName: text('RABBITCTL_SERVER_NAME') }),
+      ...withOrigins(originOf('TUNNEL'), { tunnel: readBoolean(env, 'RABBITCTL_TUNNEL') }),
+    },
+    ssh: {
+      ...withOrigins(originOf('SSH'), ssh ?? {}),
+      ...withOrigins(originOf('ACCEPT_NEW_HOST_KEYS'), {
+        acceptNewHostKeys: readBoolean(env, 'RABBITCTL_ACCEPT_NEW_HOST_KEYS'),
+      }),
+    },
+    general: {
+      ...withOrigins(originOf('TIMEOUT'), { timeout: readSeconds(env, 'RABBITCTL_TIMEOUT') }),
+      ...withOrigins(originOf('API_ONLY'), { apiOnly: readBoolean(env, 'RABBITCTL_API_ONLY') }),
+      ...withOrigins(() => 'environment RABBITMQ_USE_LONGNAME', { longnames }),
+    },
+  };
+}
+
+function readTokenSource(text: (name: string) => string | undefined): [TokenSource | undefined, string] {
+  if (text('RABBITCTL_TOKEN')) return [{ from: 'environment', variable: 'RABBITCTL_TOKEN' }, 'TOKEN'];
+  const file = text('RABBITCTL_TOKEN_FILE');
+  return [file === undefined ? undefined : { from: 'file', file }, 'TOKEN_FILE'];
+}
+
+function parseTlsVersion(text: string | undefined): TlsVersion | undefined {
+  const version = tlsVersions.find((known) => known === text);
+  if (text !== undefined && version === undefined) {
+    throw new ConfigError(`RABBITCTL_TLS_MIN_VERSION must be ${tlsVersions.join(' or ')}, not '${text}'`);
+  }
+  return version;
+}
+
+function readBoolean(env: Environment, name: string): boolean | undefined {
+  const text = env[name]?.toLowerCase();
+  if (text === undefined || text === '') return undefined;
+  if (['1', 'true', 'yes', 'on'].includes(text)) return true;
+  if (['0', 'false', 'no', 'off'].includes(text)) return false;
+  throw new ConfigError(`${name} must be true or false, not '${env[name]}'`);
+}
+
+function readSeconds(env: Environment, name: string): number | undefined {
+  const text = env[name];
+  if (text === undefined || text === '') return undefined;
+  // 0 would mean no timeout over HTTP, but an immediate timeout for the node tool.
+  if (!/^0*[1-9]\d*$/.test(text))
+    throw new ConfigError(`${name} must be a number of seconds, 1 or more, not '${text}'`);
+  if (Number(text) > maxTimeoutSeconds) throw new ConfigError(timeoutTooLongMessage(name, Number(text)));
+  return Number(text);
+}
+
+const timeoutTooLongMessage = (name: string, seconds: number): string =>
+  `${name} must be at most ${maxTimeoutSeconds} seconds, not ${seconds}`;
+
+const errorFactory = (Kind: typeof UsageError | typeof ConfigError, name: string) => (why: string) =>
+  new Kind(`${name}: ${why}`);

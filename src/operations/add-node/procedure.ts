@@ -1,0 +1,127 @@
+import { takeBaseline } from '../engine/baseline.js';
+import { runClusterState } from '../engine/cluster-state.js';
+import type { NodeProgress } from '../engine/event.js';
+import type { Step } from '../engine/node-turn.js';
+import { nodeConditions, type Turn, turnRunner } from '../engine/node-turn.js';
+import type { NodePlan } from '../engine/plan.js';
+import type { Procedure } from '../engine/procedure.js';
+import type { RunOptions } from '../engine/run-options.js';
+import type { Survey } from '../engine/survey.js';
+import { takeSurvey } from '../engine/take-survey.js';
+import { withTimeLimit } from '../engine/wait-until.js';
+import { awaitSeenByAll, withoutNodes } from '../membership/agreement.js';
+import { predictFaultTolerance, recordMembershipSummary, replicasMissingOn } from '../membership/fault-tolerance.js';
+import { growSteps } from '../membership/grow-steps.js';
+import { joinEnd, joiningNodeContext, joinRollback, joinStatus } from '../membership/join-rollback.js';
+import { type JoinFacts, joinSteps, readJoinFacts } from '../membership/join-steps.js';
+import { type JoiningNode, surveyJoiningNodes } from '../membership/join-survey.js';
+import { copiesIn, isReplicated } from '../membership/replicas.js';
+import { membership, metadataStore, vhosts } from '../preflight/cluster-health.js';
+import { newcomerChecks } from '../preflight/joining-node.js';
+import { preflight } from '../preflight/preflight.js';
+import { reach } from '../preflight/reach.js';
+import { type Check, missingDataBlockers, toVerdicts } from '../preflight/verdict.js';
+import { versions } from '../preflight/versions.js';
+import { replicasQuestion } from '../progress/membership-text.js';
+import { release } from '../steps/after-nodes.js';
+import { saveInitialDefinitions } from '../steps/before-nodes.js';
+import { verify } from '../steps/verify.js';
+
+/** Adds unclustered nodes to the cluster, one at a time. */
+export const addNode: Procedure = {
+  plan: async (cluster, { members, outsiders }, requested) => {
+    const seed = requested.kind === 'create-cluster' ? members.map(({ name }) => name).slice(0, 1) : [];
+    const options: RunOptions = { ...requested, nodes: [...seed, ...outsiders.map(({ name }) => name)] };
+    const survey = await takeSurvey(cluster, members, options);
+    const joined = outsiders.map(({ name }) => name).filter((name) => joinProgress(name, survey) === 'done');
+    const notJoined = outsiders.filter(({ name }) => !joined.includes(name));
+    const copies = copiesIn(survey.queues ?? []);
+    const missing = outsiders.map(({ name }) => replicasMissingOn(name, copies).length);
+    // A node that has joined may still lack its replicas.
+    const progressOf = (name: string, index: number): NodeProgress =>
+      joined.includes(name) && options.withReplicas === true && missing[index] !== 0
+        ? 'half-way'
+        : joinProgress(name, survey);
+    const [joiningNodes, baseline] = await Promise.all([
+      surveyJoiningNodes(notJoined, members),
+      // If the baseline is unavailable, the checks report the cause.
+      takeBaseline(cluster, members).catch(() => undefined),
+    ]);
+    const nodes = outsiders.map(({ name }, index) => joiningNodePlan(name, progressOf(name, index), joiningNodes));
+    const nothingToDo = nodes.every(({ standing }) => standing === 'done');
+    // If the queues could not be listed, replicas may be missing: do not report "nothing to do".
+    const unlisted =
+      options.withReplicas === true ? toVerdicts('replicas', missingDataBlockers(survey, 'queues'), '', false) : [];
+    const verdicts = nothingToDo ? unlisted : await preflight(survey, options, checksOf(joiningNodes, joined));
+    const names = members.map(({ name }) => name);
+    const all = [...names, ...outsiders.map(({ name }) => name)];
+    const afterwards = predictFaultTolerance(survey, {
+      ...{ before: [...names, ...joined], after: all },
+      addedReplicas: (queue) =>
+        options.withReplicas === true && isReplicated(queue) ? outsiders.map(({ name }) => name) : [],
+    });
+    const plan = {
+      ...{ cluster: cluster.name, options, nodes, members: names, afterwards, replicasMissing: Math.max(...missing) },
+      ...(baseline !== undefined && { baseline }),
+    };
+    return { plan, verdicts };
+  },
+  // Asked before the run, so that it can run unattended and `resume` knows the answer.
+  choose: async (plan, confirm) => {
+    const { options, replicasMissing = 0 } = plan;
+    if (options.kind !== 'add-node' || options.withReplicas === true || replicasMissing === 0) return plan;
+    if (!(await confirm(replicasQuestion(plan)))) return plan;
+    return { ...plan, options: { ...options, withReplicas: true } };
+  },
+  before: saveInitialDefinitions,
+  takeTurn: turnRunner(joinTurn()),
+  after: async (engine) => {
+    await runClusterState(engine, 'verify', async (timeout) => {
+      for (const node of engine.plan.nodes) await awaitSeenByAll(joiningNodeContext(engine, node), true);
+      await verify(engine, timeout);
+      await recordMembershipSummary(engine);
+    });
+    await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine)));
+  },
+  nodeStatus: joinStatus,
+  planRollback: joinRollback,
+  stateAfterAbort: joinEnd,
+};
+
+const checksOf = (
+  joiningNodes: readonly JoiningNode[],
+  joined: readonly string[],
+): Readonly<Record<string, Check>> => ({
+  reach,
+  // A node that has already joined does not count as a disagreement.
+  membership: (survey, options) => membership(withoutNodes(survey, joined), options),
+  ...{ versions, vhosts, 'metadata-store': metadataStore },
+  ...newcomerChecks(joiningNodes),
+});
+
+/** Returns a joining node's progress: done when all members see it running. */
+export function joinProgress(name: string, { members }: Survey): NodeProgress {
+  const views = members.map(({ view }) => view?.find((node) => node.name === name));
+  if (views.every((view) => view?.running === true)) return 'done';
+  return views.some((view) => view !== undefined) ? 'half-way' : 'to-do';
+}
+
+/** Returns the plan for a joining node. */
+export function joiningNodePlan(name: string, standing: NodeProgress, joiningNodes: readonly JoiningNode[]): NodePlan {
+  const from = joiningNodes.find(({ member }) => member.name === name)?.view?.running[name] ?? '';
+  return { name, standing, from, installed: '', changes: [], leaders: 0, packages: [], held: false };
+}
+
+function onlyWithReplicas(step: Step<JoinFacts>): Step<JoinFacts> {
+  return { ...step, applies: ({ engine }) => engine.plan.options.withReplicas === true };
+}
+
+function joinTurn(): Turn<JoinFacts> {
+  return {
+    steps: [...joinSteps, ...growSteps(() => () => true).map(onlyWithReplicas)],
+    look: readJoinFacts,
+    isBegun: ({ isMember: listed }) => listed,
+    touchesIn: 'reset',
+    stopped: async ({ context }) => nodeConditions[context.state],
+  };
+}

@@ -1,0 +1,178 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { listNodes } from '../../api/nodes.js';
+import { getOverview, identityColumns } from '../../api/overview.js';
+import { CheckFailed } from '../../errors.js';
+import { writingFile } from '../../file-error.js';
+import { makePrivateDirectory } from '../../make-folder.js';
+import { asRootArgv, runAsRoot, runPastSudo } from '../../ssh/sudo.js';
+import type { QueryableMember } from '../member.js';
+import {
+  type BackedUpNode,
+  type ConfigurationFile,
+  definitionsFile,
+  hashBackupFile,
+  type Manifest,
+  nodeDirectory,
+} from './manifest.js';
+import { rethrowAsDamagedCopy, verifyConfigurationArchive } from './verify.js';
+
+/** The source and destination of a backup. */
+export interface BackupSource {
+  readonly cluster: string;
+  readonly members: readonly QueryableMember[];
+  readonly directory: string;
+  readonly withSecrets: boolean;
+}
+
+/**
+ * Backs up the configuration of all nodes in parallel and returns the manifest. The definitions must already be saved.
+ * Throws if any node or machine fails: a partial backup is not valid.
+ */
+export async function backUpConfiguration({
+  cluster,
+  members,
+  directory,
+  withSecrets,
+}: BackupSource): Promise<Manifest> {
+  return {
+    ...{ format: 'rabbitctl-backup', version: 1, cluster, created: new Date().toISOString(), withSecrets },
+    definitions: await hashBackupFile(directory, definitionsFile),
+    nodes: await Promise.all(members.map((member) => backUpNode(member, directory, withSecrets))),
+  };
+}
+
+async function backUpNode(member: QueryableMember, directory: string, withSecrets: boolean): Promise<BackedUpNode> {
+  const { name, node } = member;
+  const [overview, view] = await Promise.all([
+    getOverview(node.api, identityColumns),
+    listNodes(node.api, ['name', 'config_files']),
+  ]);
+  const configPaths = view.find((entry) => entry.name === name)?.config_files ?? [];
+  const { files, leftOut } = await listConfigurationFiles(member, { withSecrets, read: configPaths });
+  const path = join('nodes', name, 'configuration.tar.gz');
+  const archive =
+    files.length === 0
+      ? emptyArchive
+      : await archiveFiles(
+          member,
+          files.map((file) => file.path),
+        );
+  await writingFile(join(directory, path), async () => {
+    makePrivateDirectory(nodeDirectory(directory, name));
+    await writeFile(join(directory, path), archive, { mode: 0o600, flush: true });
+  });
+  await verifyConfigurationArchive(join(directory, path), files).catch(rethrowAsDamagedCopy(name));
+  return {
+    ...{ name, rabbitmq: overview.rabbitmq_version ?? '', erlang: overview.erlang_version ?? '' },
+    ...{ configuration: await hashBackupFile(directory, path), files, leftOut },
+  };
+}
+
+/** The archive for a node without configuration files. */
+const emptyArchive = gzipSync(Buffer.alloc(10_240));
+
+/** The files that configure one node, as they are on its machine. */
+export interface NodeFiles {
+  readonly files: readonly ConfigurationFile[];
+  /** Private keys and certificates, which are not read. */
+  readonly leftOut: readonly string[];
+}
+
+/**
+ * Lists the files in /etc/rabbitmq and any other config files that the broker reports. With `paths`, lists only those
+ * of them that exist. Throws CheckFailed and the errors of `runAsRoot`.
+ */
+export async function listConfigurationFiles(
+  { node, name }: QueryableMember,
+  { withSecrets, read = [], paths }: { withSecrets: boolean; read?: readonly string[]; paths?: readonly string[] },
+): Promise<NodeFiles> {
+  const argv = ['sh', '-c', listScript, 'rabbitctl', paths === undefined ? 'all' : 'these', ...(paths ?? read)];
+  const { stdout, stderr, code } = await runAsRoot(node.host, argv, { deadline: 60_000 });
+  if (code !== 0)
+    throw new CheckFailed(`the configuration of ${name} cannot be read`, { node: name, hint: stderr.trim() });
+  const found = stdout.split('\n').flatMap((line) => {
+    const [, kind, sha256, path] = /^(plain|key) ([0-9a-f]{64}) [ *](.*)$/.exec(line) ?? [];
+    return sha256 === undefined || path === undefined ? [] : [{ isKey: kind === 'key', path, sha256 }];
+  });
+  const included = found.filter(({ isKey }) => withSecrets || !isKey);
+  return {
+    files: included.map(({ path, sha256 }) => ({ path, sha256 })),
+    leftOut: found.filter((file) => !included.includes(file)).map(({ path }) => path),
+  };
+}
+
+/** Returns the files as a gzipped tar with owners and modes. Throws CheckFailed and the errors of Host.run. */
+export async function archiveFiles({ node, name }: QueryableMember, paths: readonly string[]): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = [];
+  let stderr = '';
+  const argv = ['tar', '-C', '/', '-czhf', '-', '--', ...paths.map((path) => path.replace(/^\/+/, ''))];
+  const { code } = await runPastSudo(node.host, asRootArgv(argv), {
+    deadline: 120_000,
+    onOutput: (stream, chunk) => {
+      if (stream === 'stdout') chunks.push(Buffer.from(chunk));
+      else stderr += Buffer.from(chunk).toString();
+    },
+  });
+  if (code === 0) return Buffer.concat(chunks);
+  throw new CheckFailed(`the configuration of ${name} cannot be copied: tar exited with code ${code}`, {
+    node: name,
+    hint: stderr.trim(),
+  });
+}
+
+/** Unpacks an archive from `archiveFiles` over the existing files. Throws CheckFailed and the errors of `runAsRoot`. */
+export async function restoreFiles({ node, name }: QueryableMember, archive: Uint8Array): Promise<void> {
+  const argv = ['sh', '-c', restoreScript];
+  const { code, stderr } = await runAsRoot(node.host, argv, { deadline: 120_000, input: archive });
+  if (code === 0) return;
+  throw new CheckFailed(`the configuration of ${name} cannot be written: tar exited with code ${code}`, {
+    node: name,
+    hint: stderr.trim(),
+  });
+}
+
+// $1 is `all` or `these`, the rest are paths. Keys are recognised by content or name. Certificates count as keys: an
+// old certificate with a new key breaks TLS at the next start.
+const listScript = `
+mode=$1; shift
+{
+  [ "$mode" = these ] || find -L /etc/rabbitmq -type f 2>/dev/null
+  for file; do if [ -f "$file" ]; then printf '%s\\n' "$file"; fi; done
+} | sort -u | while IFS= read -r file; do
+  kind=plain
+  case $file in *.key | *.crt | *.cer | *.der | *.p12 | *.pfx | *.jks) kind=key;; esac
+  if grep -q -e 'PRIVATE KEY-----' -e 'BEGIN CERTIFICATE-----' -- "$file"; then kind=key; fi
+  printf '%s ' "$kind"; sha256sum -- "$file" || exit
+done
+`;
+
+// Refuses to replace a symlink with a file, because later updates of its target would have no effect. On Debian the
+// user rabbitmq owns /etc/rabbitmq. So the script follows no symlink below a directory that non-root users can write,
+// and enters each directory so that it cannot be swapped.
+const restoreScript = `
+enter() {
+  cd / && rest=$1/ || return
+  while [ -n "$rest" ]; do
+    part=\${rest%%/*} rest=\${rest#*/}
+    [ -n "$part" ] || continue
+    here=$(pwd -P) ours=$(find . -prune -user 0 ! -perm /022)
+    [ -d "./$part" ] || mkdir "./$part" || return
+    cd -P "./$part" || return
+    [ -n "$ours" ] || [ "$(pwd -P)" = "\${here%/}/$part" ] || return
+  done
+}
+new=$(mktemp -d) || exit
+trap 'rm -rf -- "$new"' EXIT
+tar -C "$new" -xzpf - && files=$(cd "$new" && find . ! -type d) || exit
+links=$(printf '%s\\n' "$files" | while IFS= read -r file; do
+  file=\${file#.}
+  if [ -L "$file" ] || ! enter "\${file%/*}"; then echo "$file"; fi
+done)
+[ -z "$links" ] || { echo "nothing was written, because these paths are now symlinks or under a symlink: $links" >&2; exit 1; }
+printf '%s\\n' "$files" | while IFS= read -r file; do
+  file=\${file#.}
+  enter "\${file%/*}" && cp -T --remove-destination --preserve=mode,ownership,timestamps "$new$file" "./\${file##*/}" || exit
+done
+`;

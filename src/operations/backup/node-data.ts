@@ -1,0 +1,140 @@
+import { open, stat } from 'node:fs/promises';
+import type { Clock } from '../../clock.js';
+import { CheckFailed, TimedOut } from '../../errors.js';
+import { readingFile } from '../../file-error.js';
+import { runAsRoot } from '../../ssh/sudo.js';
+import type { Member } from '../member.js';
+import {
+  appendScript,
+  dataHome,
+  dataLocationScript,
+  isRestoredScript,
+  listPreviousDataScript,
+  replaceDataScript,
+  uploadedBytesScript,
+} from './node-data-scripts.js';
+
+/** A local archive of a node's data, and the checksum that the upload must have before it is unpacked. */
+export interface DataArchive {
+  readonly file: string;
+  readonly sha256: string;
+}
+
+/** Reports progress: `sent 512 of 2048 MB`, `unpacking and installing the data`. */
+export type ReportRestoreProgress = (progress: string) => void;
+
+/** Chunk size in bytes. Each chunk uses a separate remote command, so a dropped connection loses only one. */
+const chunkSize = 16 * 1024 ** 2;
+
+/** Timeout in ms for unpacking and moving the data. The job keeps running after it. */
+const unpackTimeout = 7_200_000;
+
+/**
+ * Uploads the archive, resuming an earlier upload, and replaces the node's data. The old data is kept. The remote
+ * script checks for a running broker just before the swap. Throws CheckFailed, TimedOut, FileError, and the errors of
+ * `runAsRoot` and the launcher.
+ */
+export async function replaceNodeData(
+  member: Member,
+  archive: DataArchive,
+  { clock, signal, report: told }: { clock: Clock; signal: AbortSignal; report: ReportRestoreProgress },
+): Promise<void> {
+  const { launcher, name: node } = member;
+  const { sha256 } = archive;
+  // Named after the archive, not the run, so that a retry finds an earlier job and waits for it.
+  const name = `rabbitctl-restore-${shortHash(sha256)}`;
+  if ((await launcher.state(name)).state !== 'running') {
+    await upload(member, archive, signal, told);
+    await launcher.begin(name, ['sh', '-c', replaceDataScript, 'rabbitctl', dataHome, shortHash(sha256), sha256, node]);
+  }
+  told('unpacking and installing the data');
+  const startedAt = clock.now();
+  let job = await launcher.state(name);
+  while (job.state === 'running') {
+    if (clock.now() - startedAt > unpackTimeout)
+      throw new TimedOut(`the data of ${node} is still being unpacked; this continues in the background`, { node });
+    await clock.sleep(1000, signal);
+    job = await launcher.state(name);
+  }
+  const output = job.code === 0 ? '' : (await launcher.output(name)).trim().split('\n').slice(-3).join('\n');
+  if (job.state !== 'absent') await launcher.clear(name);
+  // A reboot loses the job's exit code.
+  if (job.code === 0 || (await isDataRestored(member, archive))) return;
+  throw new CheckFailed(`the data of ${node} cannot be restored`, { node, hint: output });
+}
+
+/** True if the node's data came from this archive and no broker has changed it since. */
+export async function isDataRestored(member: Member, { sha256 }: Pick<DataArchive, 'sha256'>): Promise<boolean> {
+  return (await runRootScript(member, isRestoredScript, [sha256, member.name])).code === 0;
+}
+
+/** Returns the directories in which this and earlier attempts kept the old data. */
+export async function listPreviousData(
+  member: Member,
+  { sha256 }: Pick<DataArchive, 'sha256'>,
+): Promise<readonly string[]> {
+  const { stdout } = await runRootScript(member, listPreviousDataScript, [shortHash(sha256)]);
+  return stdout.split('\n').filter((line) => line !== '');
+}
+
+/** Returns why, according to its settings, the node's data is not in the packages' default location. Empty if it is. */
+export async function findCustomDataLocation(member: Member): Promise<string> {
+  const { stdout } = await runRootScript(member, dataLocationScript, [member.name]);
+  const defaults = [`MNESIA_BASE=${dataHome}/mnesia`, `MNESIA_DIR=${dataHome}/mnesia/${member.name}`];
+  const isDefault = (line: string) =>
+    defaults.some((end) => line.replaceAll(/["']/g, '').replace(/\/$/, '').endsWith(end));
+  return stdout
+    .trim()
+    .split('\n')
+    .filter((line) => line !== '' && !isDefault(line))
+    .join(', ');
+}
+
+async function upload(
+  member: Member,
+  { file, sha256 }: DataArchive,
+  signal: AbortSignal,
+  report: ReportRestoreProgress,
+): Promise<void> {
+  const { size } = await readingFile(file, () => stat(file));
+  const source = await readingFile(file, () => open(file, 'r'));
+  try {
+    let tenth = -1;
+    for (let sent = await uploadedBytes(member, sha256, size); sent < size; ) {
+      signal.throwIfAborted();
+      if (Math.floor((sent / size) * 10) > tenth) {
+        tenth = Math.floor((sent / size) * 10);
+        report(`sent ${megabytes(sent)} of ${megabytes(size)} MB`);
+      }
+      const chunk = Buffer.alloc(Math.min(chunkSize, size - sent));
+      await readingFile(file, () => source.read(chunk, 0, chunk.length, sent));
+      const { code, stderr } = await runRootScript(member, appendScript, [shortHash(sha256), String(sent)], chunk);
+      if (code !== 0) {
+        throw new CheckFailed(`the data cannot be sent to the machine of ${member.name}`, {
+          node: member.name,
+          hint: stderr.trim(),
+        });
+      }
+      sent += chunk.length;
+    }
+  } finally {
+    await source.close();
+  }
+}
+
+async function uploadedBytes(member: Member, sha256: string, size: number): Promise<number> {
+  const { stdout } = await runRootScript(member, uploadedBytesScript, [shortHash(sha256)]);
+  const sent = Number(stdout.trim());
+  return sent <= size ? sent : 0;
+}
+
+/** Short checksum for file names on the data disk. Backups skip names there that start with `rabbitctl-`. */
+const shortHash = (sha256: string): string => sha256.slice(0, 16);
+
+const megabytes = (bytes: number): number => Math.round(bytes / 1e6);
+
+const runRootScript = ({ node }: Member, script: string, args: readonly string[], input?: Uint8Array) =>
+  runAsRoot(node.host, ['sh', '-c', script, 'rabbitctl', dataHome, ...args], {
+    ...{ deadline: input === undefined ? 60_000 : 600_000 },
+    ...(input !== undefined && { input }),
+  });

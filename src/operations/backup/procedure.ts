@@ -1,0 +1,143 @@
+import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { CheckFailed, DataError, FileError } from '../../errors.js';
+import { writingFile } from '../../file-error.js';
+import { makePrivateDirectory } from '../../make-folder.js';
+import { runClusterState } from '../engine/cluster-state.js';
+import type { Engine } from '../engine/engine.js';
+import { makePlan } from '../engine/make-plan.js';
+import { inspectNode, type NodeFacts } from '../engine/node-facts.js';
+import { type Turn, turnRunner } from '../engine/node-turn.js';
+import { Paused } from '../engine/paused.js';
+import type { Procedure } from '../engine/procedure.js';
+import { rollingChecks } from '../preflight/preflight.js';
+import { type Check, type RunFinding, toVerdicts } from '../preflight/verdict.js';
+import { planRollingRollback, rollingStateAfterAbort } from '../rolling/rollback.js';
+import { halfWayFirst, rollingStatus } from '../rolling/status.js';
+import { rollingTurn } from '../rolling/turn.js';
+import { runFinalSteps } from '../steps/after-nodes.js';
+import { writeDefinitions } from '../steps/before-nodes.js';
+import { backUpConfiguration } from './configuration.js';
+import { assertEmptyDirectory } from './directory.js';
+import {
+  dataFile,
+  definitionsFile,
+  hashBackupFile,
+  type Manifest,
+  manifestFile,
+  readManifest,
+  unfinishedManifest,
+  writeManifest,
+} from './manifest.js';
+import { findCustomDataLocation } from './node-data.js';
+import { verifyDataArchive } from './verify.js';
+
+/** A cold backup: each node is stopped in its turn as for a restart, and its data is copied while it is down. */
+export const backup: Procedure = {
+  plan: (cluster, { members }, options) =>
+    makePlan(cluster, members, options, {
+      checks: { ...rollingChecks, directory: checkDirectory, place: checkDataLocation },
+    }),
+  inOrder: halfWayFirst,
+  before: (engine) => runClusterState(engine, 'export', (timeout) => backUpSettings(engine, timeout)),
+  takeTurn: turnRunner(coldTurn()),
+  after: async (engine) => {
+    await runClusterState(engine, 'manifest', () => finishManifest(engine));
+    await runFinalSteps(engine);
+  },
+  nodeStatus: rollingStatus,
+  planRollback: planRollingRollback,
+  stateAfterAbort: rollingStateAfterAbort,
+};
+
+const checkDirectory: Check = async (_, { backupDir = '' }) => {
+  try {
+    await assertEmptyDirectory(backupDir);
+    return [{ check: 'directory', level: 'ok', message: `${backupDir} is new or empty` }];
+  } catch (error) {
+    if (!(error instanceof DataError || error instanceof FileError)) throw error;
+    const { message, hint } = error;
+    return [{ check: 'directory', level: 'blocker', message: hint === undefined ? message : `${message}: ${hint}` }];
+  }
+};
+
+/** Only /var/lib/rabbitmq is copied. Without this check, data elsewhere would be noticed only after the node is stopped. */
+const checkDataLocation: Check = async ({ members }) => {
+  const found = await Promise.all(
+    members.map(async ({ member, probe }): Promise<readonly RunFinding[]> => {
+      // Another check reports an unreachable machine.
+      const customLocation = probe === undefined ? '' : await findCustomDataLocation(member);
+      // tar reads a mount point like any directory.
+      const missed = customLocation
+        .split(', ')
+        .filter((line) => line !== '' && !line.endsWith('is a file system of its own'));
+      const message = `its data is not in /var/lib/rabbitmq/mnesia and would not be copied: ${missed.join(', ')}. Take the backup without --cold`;
+      return missed.length === 0 ? [] : [{ level: 'blocker', node: member.name, message }];
+    }),
+  );
+  return toVerdicts('place', found.flat(), 'all data is in the default location');
+};
+
+/** Like a restart, except that a node restarted outside the run still needs its copy. */
+function coldTurn(): Turn<NodeFacts> {
+  return {
+    ...rollingTurn,
+    steps: rollingTurn.steps.filter(({ state }) => state !== 'install'),
+    look: async (context) => {
+      const facts = await inspectNode(context);
+      const { backupDir = '' } = context.engine.plan.options;
+      const isCopied = existsSync(dataFile(backupDir, context.member.name));
+      // A machine that rebooted during the copy starts the broker automatically. Pause; the run can resume once it is
+      // up.
+      if (facts.phase === 'starting' && !isCopied) {
+        const { name: node } = context.member;
+        throw new CheckFailed(`${node} is starting, but its data has not been copied yet`, {
+          node,
+          hint: 'Once it is up, resume the run: the node will be stopped again.',
+        });
+      }
+      return facts.phase === 'replaced' && !isCopied
+        ? { ...facts, phase: facts.drained ? 'drained' : 'untouched' }
+        : facts;
+    },
+  };
+}
+
+async function backUpSettings(engine: Engine, timeout: number): Promise<void> {
+  const { cluster, members, plan } = engine;
+  const { backupDir = '', withSecrets = false } = plan.options;
+  if ([manifestFile, unfinishedManifest].some((file) => existsSync(join(backupDir, file)))) return;
+  await writingFile(backupDir, async () => makePrivateDirectory(backupDir));
+  await writeDefinitions(engine, join(backupDir, definitionsFile), timeout);
+  const source = { cluster: cluster.name, members, directory: backupDir, withSecrets };
+  await writeManifest(backupDir, await backUpConfiguration(source), unfinishedManifest);
+}
+
+/** Verifies the data archives and writes the final manifest. Throws Paused if an archive is damaged or on another machine. */
+async function finishManifest({ plan }: Engine): Promise<void> {
+  const { backupDir = '' } = plan.options;
+  if (existsSync(join(backupDir, manifestFile))) return;
+  const manifest = await readManifest(backupDir, unfinishedManifest);
+  const nodes: Manifest['nodes'][number][] = [];
+  for (const node of manifest.nodes) {
+    if (!existsSync(dataFile(backupDir, node.name))) {
+      throw new Paused('manifest', `the data of ${node.name} is not in ${backupDir} on this machine`, {
+        node: node.name,
+        hint: 'It is on the machine that started this run. Copy it here and resume, or abort and start again.',
+      });
+    }
+    const data = await hashBackupFile(backupDir, join('nodes', node.name, 'data.tar.gz'));
+    // Verify after hashing: a checksum of damaged data would mark it as valid forever.
+    await verifyDataArchive(dataFile(backupDir, node.name)).catch((error: unknown) => {
+      if (!(error instanceof DataError)) throw error;
+      throw new Paused('manifest', error.message, {
+        node: node.name,
+        hint: 'It was intact when it was copied: check the disk of this machine. Then abort this run and take another backup.',
+      });
+    });
+    nodes.push({ ...node, data });
+  }
+  await writeManifest(backupDir, { ...manifest, nodes });
+  await rm(join(backupDir, unfinishedManifest), { force: true });
+}

@@ -1,0 +1,162 @@
+import { exportDefinitions } from '../../api/definitions.js';
+import { parseJson, printJson } from '../../api/json.js';
+import { isFound } from '../../api/not-found.js';
+import { getFullOverview, putClusterName } from '../../api/overview.js';
+import { getUser } from '../../api/users.js';
+import { getCurrentUser } from '../../api/who-am-i.js';
+import { joinNames } from '../../checks/message-parts.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import { importWithoutGrants } from '../../cluster/definitions/import.js';
+import type { ClusterState } from '../../cluster/lock/state-name.js';
+import { CheckFailed, CliError, NotFound, Unavailable } from '../../errors.js';
+import { addNode } from '../add-node/procedure.js';
+import { runClusterState } from '../engine/cluster-state.js';
+import type { Engine } from '../engine/engine.js';
+import type { Procedure } from '../engine/procedure.js';
+import type { RunOptions } from '../engine/run-options.js';
+import { withTimeLimit } from '../engine/wait-until.js';
+import type { QueryableMember } from '../member.js';
+import { awaitSeenByAll } from '../membership/agreement.js';
+import { recordMembershipSummary } from '../membership/fault-tolerance.js';
+import { joiningNodeContext } from '../membership/join-rollback.js';
+import type { Verdict } from '../preflight/verdict.js';
+import { release } from '../steps/after-nodes.js';
+import { verify } from '../steps/verify.js';
+import { changesPassword, findMissingDefinitions, readDefinitions } from './definitions.js';
+import {
+  applyGuestAction,
+  ensureAdministrator,
+  guestNeedsChange,
+  isAdministrator,
+  type NewPasswords,
+  newPasswords,
+} from './users.js';
+
+/** Joins all nodes to the first one, then applies the requested cluster setup. */
+export const createCluster: Procedure = {
+  ...addNode,
+  plan: async (cluster, parties, options) => {
+    const { plan, verdicts } = await addNode.plan(cluster, parties, options);
+    const [first] = parties.members;
+    const toDo = first === undefined ? [] : await pendingSetupSteps(cluster, first, plan.options);
+    const lockout = toDo.includes('import') ? await checkLockout(cluster, plan.options) : [];
+    return { plan: { ...plan, toDo }, verdicts: [...verdicts, ...lockout] };
+  },
+  before: async (engine) => {
+    // Prompt for passwords now, not in the middle of the run.
+    const { toDo = [], options } = engine.plan;
+    const { admin } = options;
+    if (admin !== undefined && !(await isFound(getUser(engine.cluster.api, admin)))) await passwordsOf(engine).admin();
+    if (toDo.includes('guest') && options.guest === 'change-password') await passwordsOf(engine).guest();
+    await addNode.before(engine);
+  },
+  after: async (engine) => {
+    const { clusterName, definitions, admin, guest = 'keep' } = engine.plan.options;
+    const { api } = engine.cluster;
+    if (clusterName !== undefined) await runClusterState(engine, 'name', () => putClusterName(api, clusterName));
+    if (definitions !== undefined) await runClusterState(engine, 'import', () => importAndVerify(engine, definitions));
+    if (admin !== undefined) {
+      await runClusterState(engine, 'admin', () => ensureAdministrator(api, admin, passwordsOf(engine).admin));
+    }
+    await runClusterState(engine, 'verify', async (timeout) => {
+      for (const node of engine.plan.nodes) await awaitSeenByAll(joiningNodeContext(engine, node), true);
+      await verify(engine, timeout);
+      await recordMembershipSummary(engine);
+    });
+    await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine)));
+    const [first] = engine.members;
+    // Runs last and through the node tool, because rabbitctl may be logged in as guest.
+    if (guest !== 'keep' && first !== undefined) {
+      await runClusterState(engine, 'guest', () => applyGuestAction(first, guest, passwordsOf(engine).guest), false);
+    }
+  },
+};
+
+/** Blocks definitions that change the current user's password: the run could not release its lock. */
+async function checkLockout({ api }: Cluster, { definitions = '' }: RunOptions): Promise<readonly Verdict[]> {
+  try {
+    const { name = '' } = await getCurrentUser(api);
+    const { password_hash: hash } = await getUser(api, name);
+    if (!changesPassword(await readDefinitions(definitions), name, hash)) return [];
+    const message = `${definitions} changes the password of the logged-in user ${name}: remove the user from the file, or log in as another administrator`;
+    return [{ check: 'definitions', level: 'blocker', message }];
+  } catch (error) {
+    // A user from another auth backend has no password here. The checks report an unreachable cluster.
+    if (error instanceof NotFound || error instanceof Unavailable) return [];
+    throw error;
+  }
+}
+
+const passwords = new WeakMap<Engine, NewPasswords>();
+
+function passwordsOf(engine: Engine): NewPasswords {
+  const known = passwords.get(engine) ?? newPasswords(engine);
+  passwords.set(engine, known);
+  return known;
+}
+
+/**
+ * Imports the definitions and verifies them, because the server stops at an object that it rejects and skips existing
+ * ones. Throws CheckFailed with the objects that differ from the file.
+ */
+async function importAndVerify({ cluster, emit }: Engine, file: string): Promise<void> {
+  const wanted = await readDefinitions(file);
+  if (findMissingDefinitions(wanted, await fetchCurrentDefinitions(cluster)).length === 0) return;
+  const text = printJson(wanted);
+  const chunks = async function* () {
+    yield Buffer.from(text);
+  };
+  const warn = (message: string) => emit({ event: 'warning', message });
+  await importWithoutGrants(cluster.api, { chunks, text: () => text, warn });
+  const missing = findMissingDefinitions(wanted, await fetchCurrentDefinitions(cluster));
+  if (missing.length === 0) return;
+  throw new CheckFailed(`definitions from ${file} are missing or different in the cluster: ${joinNames(missing)}`, {
+    hint: 'The server does not change an existing object with different properties: delete it, or remove it from the file.',
+  });
+}
+
+/**
+ * Returns the setup steps still needed once all nodes have joined. Changes nothing. Throws DataError for an invalid
+ * definitions file.
+ */
+export async function pendingSetupSteps(
+  cluster: Cluster,
+  first: QueryableMember,
+  options: RunOptions,
+): Promise<readonly ClusterState[]> {
+  const { clusterName, definitions, admin, guest = 'keep' } = options;
+  const wanted = definitions === undefined ? undefined : await readDefinitions(definitions);
+  const steps: readonly (readonly [ClusterState, boolean, () => Promise<boolean>])[] = [
+    ['name', clusterName !== undefined, async () => (await getFullOverview(cluster.api)).cluster_name !== clusterName],
+    [
+      'import',
+      wanted !== undefined,
+      async () => findMissingDefinitions(wanted ?? {}, await fetchCurrentDefinitions(cluster)).length > 0,
+    ],
+    ['admin', admin !== undefined, async () => !(await isAdministrator(cluster.api, admin ?? ''))],
+    ['guest', guest !== 'keep', () => guestNeedsChange(first, guest)],
+  ];
+  const found = await Promise.all(
+    steps.map(async ([state, isRequested, isPending]) =>
+      isRequested && (await pendingOnError(isPending)) ? [state] : [],
+    ),
+  );
+  return found.flat();
+}
+
+/** Returns the current definitions. Throws API errors. */
+export async function fetchCurrentDefinitions({ api }: Cluster): Promise<Readonly<Record<string, unknown>>> {
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of exportDefinitions(api)) chunks.push(chunk);
+  return parseJson(Buffer.concat(chunks).toString(), true) as Readonly<Record<string, unknown>>;
+}
+
+/** Treats the step as pending if the query fails; the checks report the cause. */
+async function pendingOnError(isPending: () => Promise<boolean>): Promise<boolean> {
+  try {
+    return await isPending();
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    return true;
+  }
+}

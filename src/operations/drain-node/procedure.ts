@@ -1,0 +1,102 @@
+import { getOverview, identityColumns } from '../../api/overview.js';
+import { drainedNodes, isDrained } from '../../checks/views.js';
+import { CliError } from '../../errors.js';
+import { runClusterState } from '../engine/cluster-state.js';
+import type { Engine } from '../engine/engine.js';
+import { makePlan } from '../engine/make-plan.js';
+import { turnRunner } from '../engine/node-turn.js';
+import type { Procedure } from '../engine/procedure.js';
+import type { RunOptions } from '../engine/run-options.js';
+import type { MemberSurvey, Survey } from '../engine/survey.js';
+import { waitUntil, withTimeLimit } from '../engine/wait-until.js';
+import { capacity, maintenance, shape } from '../preflight/capacity.js';
+import { alarms, initialSync, leaders, membership, metadataStore } from '../preflight/cluster-health.js';
+import { reach } from '../preflight/reach.js';
+import { mirrors, quorum } from '../preflight/replicas.js';
+import type { Check } from '../preflight/verdict.js';
+import { planRollingRollback, rollingStateAfterAbort } from '../rolling/rollback.js';
+import { release } from '../steps/after-nodes.js';
+import { drainTurn } from './turn.js';
+
+/** Drains one node and leaves it drained. */
+export const drainNode: Procedure = {
+  plan: async (cluster, { members }, options) => {
+    const planned = await makePlan(cluster, members, options, { checks, standing: drainProgress });
+    // An already drained node must not block its own drain.
+    const nothingToDo = planned.plan.nodes.every((node) => node.standing === 'done');
+    return nothingToDo ? { ...planned, verdicts: [] } : planned;
+  },
+  before: async () => {},
+  takeTurn: turnRunner(drainTurn),
+  after: async (engine) => {
+    await runClusterState(engine, 'verify', (timeout) => awaitSeenAsDrained(engine, timeout));
+    await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine)));
+  },
+  nodeStatus: async ({ node, member, drained }) => {
+    const overview = await getOverview(member.node.api, identityColumns).catch(ignoreCliError);
+    const inMaintenance = drained?.has(node.name);
+    return {
+      ...{ name: node.name, standing: inMaintenance ? 'half-way' : 'to-do' },
+      ...(overview?.rabbitmq_version !== undefined && { running: overview.rabbitmq_version }),
+      ...(inMaintenance !== undefined && { drained: inMaintenance }),
+    };
+  },
+  planRollback: planRollingRollback,
+  stateAfterAbort: rollingStateAfterAbort,
+};
+
+/** Only the node's own machine matters, and an alarm may be the reason for the drain. */
+const checks: Readonly<Record<string, Check>> = {
+  reach: async (survey, options) => {
+    const members = survey.members.map((entry) => ({
+      ...entry,
+      probe: undefined,
+      problems: relevantProblems(entry, options),
+    }));
+    const okMessage = 'every node answers over HTTP, and the node to drain also over SSH';
+    return (await reach({ ...survey, members }, options)).map((entry) =>
+      entry.level === 'ok' ? { ...entry, message: okMessage } : entry,
+    );
+  },
+  ...{ membership, shape, maintenance },
+  alarms: async (survey, options) =>
+    (await alarms(survey, options)).map((entry) =>
+      entry.level === 'blocker' ? { ...entry, level: 'warning' } : entry,
+    ),
+  ...{ leaders, quorum, mirrors },
+  ...{ 'initial-sync': initialSync, 'metadata-store': metadataStore, capacity },
+};
+
+const relevantProblems = ({ name, problems }: MemberSurvey, { nodes = [] }: RunOptions): MemberSurvey['problems'] =>
+  problems.filter(({ what }) => what === 'http' || (nodes.includes(name) && (what === 'ssh' || what === 'sudo')));
+
+/** Asks the peers, because a drained node does not answer. */
+async function drainProgress({ member }: MemberSurvey, _: unknown, { members }: Survey): Promise<'done' | 'to-do'> {
+  const peers = members.filter((other) => other.member !== member && other.view !== undefined);
+  if (peers.length === 0) return 'to-do';
+  const drained = await isDrained(
+    member,
+    peers.map((peer) => peer.member),
+  );
+  return drained ? 'done' : 'to-do';
+}
+
+function ignoreCliError(error: unknown): undefined {
+  if (!(error instanceof CliError)) throw error;
+}
+
+/** Waits until every other node reports the node as drained. */
+async function awaitSeenAsDrained(engine: Engine, timeout: number): Promise<void> {
+  const { clock, signal, members, plan, stopwatch } = engine;
+  const names = plan.nodes.map(({ name }) => name);
+  const poll = async () => {
+    for (const peer of members.filter(({ name }) => !names.includes(name))) {
+      const drained = await drainedNodes(peer);
+      const missed = names.find((name) => !drained.has(name));
+      if (missed !== undefined) return `${peer.name} does not see ${missed} drained`;
+    }
+    return true;
+  };
+  const report = (reason: string) => engine.emit({ event: 'waiting', state: 'verify', reason });
+  await stopwatch.waiting(() => waitUntil(poll, { clock, signal, timeout, report }));
+}

@@ -1,0 +1,99 @@
+import { commandToType } from '../../advice.js';
+import { commandOf, type RunKind } from '../../cluster/lock/run-kind.js';
+import { Interrupted, TimedOut, Unavailable } from '../../errors.js';
+import { maySkipNode, release } from '../steps/after-nodes.js';
+import type { Engine, RunConsole } from './engine.js';
+import { exitCodeOf } from './execute.js';
+import { openEngine } from './open-engine.js';
+import { openRunNodes } from './open-run-nodes.js';
+import type { NodePlan } from './plan.js';
+import type { NodeAfterAbort, Rollback } from './procedure.js';
+import { procedureOf } from './procedures.js';
+import { findResumableRun, lockMachine, nothingChanged } from './resume-run.js';
+
+/**
+ * Aborts a run: returns half-done nodes to service as they were, leaves finished nodes alone and releases the lock.
+ * Resolves to the exit code. Throws the errors of `resumeRun` and of a rollback; the run then remains open.
+ */
+export async function abortRun(
+  console: RunConsole,
+  kind: RunKind,
+  takeOver: boolean,
+  changed = nothingChanged,
+): Promise<number> {
+  const machineLock = await lockMachine(console, kind);
+  try {
+    const { run, plan } = await findResumableRun(console, kind, takeOver, changed);
+    const engine = openEngine(console, run, plan, await openRunNodes(console.cluster, plan.options));
+    try {
+      const { planRollback: retreat, rollsBackInReverse: retreatsFromTheEnd } = procedureOf(kind);
+      const nodes = retreatsFromTheEnd === true ? plan.nodes.toReversed() : plan.nodes;
+      const rollbacks = await Promise.all(
+        nodes.map((node) => retreat(engine, node).catch((error) => skipUnreachableNode(engine, node, error, takeOver))),
+      );
+      if (!(await console.confirm(abortQuestion(rollbacks)))) {
+        console.print('Nothing was changed: the run is still open.\n');
+        return exitCodeOf({ outcome: 'paused' }, false);
+      }
+      await engine.lock.take(plan);
+      return await rollBackAndRelease(engine, rollbacks);
+    } finally {
+      engine.close();
+    }
+  } finally {
+    machineLock.release();
+  }
+}
+
+async function rollBackAndRelease(engine: Engine, rollbacks: readonly Rollback[]): Promise<number> {
+  const { plan, stopwatch } = engine;
+  try {
+    for (const rollback of rollbacks) await rollback.go();
+    const { stateAfterAbort: endOf } = procedureOf(plan.options.kind);
+    const ends = await Promise.all(
+      plan.nodes.map(async (node) => ({
+        name: node.name,
+        ...(await endOf(engine, node).catch((error: unknown): NodeAfterAbort => {
+          if (!maySkipNode(engine, error)) throw error;
+          return { standing: 'half-way', inService: false };
+        })),
+      })),
+    );
+    engine.emit({ event: 'state', state: 'release' });
+    await release(engine);
+    const { seconds, waited } = stopwatch;
+    const nodes = Object.fromEntries(ends.map(({ name, standing }) => [name, standing]));
+    const outOfService = ends.filter(({ inService }) => !inService).map(({ name }) => name);
+    const message = `the run was aborted; ${outOfService.length === 0 ? 'every node is in service' : `not in service: ${outOfService.join(', ')}`}`;
+    engine.emit({ event: 'ended', outcome: 'aborted', message, nodes, seconds, waited });
+    return exitCodeOf({ outcome: 'aborted' }, false);
+  } catch (error) {
+    await engine.lock.pause().catch(() => engine.lock.drop());
+    if (engine.signal.aborted) throw new Interrupted('interrupted: the run is still open', { cause: error });
+    throw error;
+  }
+}
+
+/**
+ * With --allow-unreached-node, skips an unreachable node: its machine may be permanently gone. Otherwise throws,
+ * suggesting that option.
+ */
+function skipUnreachableNode(engine: Engine, { name }: NodePlan, error: unknown, takeOver: boolean): Rollback {
+  if (maySkipNode(engine, error)) {
+    return { words: `${name} is unreachable and will be left as it is: ${error.message}`, go: async () => {} };
+  }
+  if (!(error instanceof Unavailable || error instanceof TimedOut)) throw error;
+  const command = commandToType(commandOf[engine.plan.options.kind], ['abort'], {
+    'take-over': takeOver,
+    'allow-unreached-node': true,
+  });
+  const abortHint = `If it does not come back, abort the run and leave ${name} as it is: ${command}`;
+  throw new Unavailable(`${name} could not be checked: ${error.message}`, {
+    ...{ node: name, cause: error, hint: error.hint === undefined ? abortHint : `${error.hint}\n${abortHint}` },
+  });
+}
+
+function abortQuestion(rollbacks: readonly Rollback[]): string {
+  const lines = rollbacks.flatMap(({ words }) => words ?? []);
+  return [...lines, 'Nodes that are done stay as they are.', 'Abort this run?'].join('\n');
+}

@@ -1,0 +1,93 @@
+import { headOf } from '../../config/node-name.js';
+import { CheckFailed, CliError, TimedOut, Unavailable } from '../../errors.js';
+import type { Engine } from './engine.js';
+import type { NodeContext } from './node-context.js';
+import { Paused } from './paused.js';
+
+/** A step that runs as a transient unit, which outlives the connection. */
+export type Job = 'stop' | 'install' | 'start' | 'way-back';
+
+/**
+ * Includes the node name, so that brokers on one machine have separate jobs. Omits it for nodes called `rabbit` and in
+ * runs started by 0.1.0.
+ */
+export function jobName({ run, plan }: Pick<Engine, 'run' | 'plan'>, job: Job, node: string): string {
+  const head = plan.jobsByNode === true ? headOf(node).replace(/[^A-Za-z0-9.-]/g, '_') : 'rabbit';
+  return `rabbitctl-${run}-${head === 'rabbit' ? '' : `${head}-`}${job}`;
+}
+
+/** Resolves to true if a job may start now, otherwise to the reason. */
+export type JobPrecondition = (context: NodeContext) => Promise<true | string>;
+
+/**
+ * Starts a job, or finds the one from an earlier attempt, and waits for it to end. Calls `mayBegin` just before
+ * starting, because the machine or its peers may have changed while it was unreachable. `isRunning` means that the job
+ * was just seen running, so its result counts. Throws Paused if `mayBegin` refuses, CheckFailed with the last output
+ * lines if the job fails, and TimedOut if it takes too long; the job then keeps running.
+ */
+export async function runJob(
+  context: NodeContext,
+  job: Job,
+  argv: readonly string[],
+  mayBegin: JobPrecondition = async () => true,
+  isRunning = false,
+): Promise<void> {
+  const { member, engine } = context;
+  const name = jobName(engine, job, member.name);
+  const begin = jobStarter(context, name, argv, mayBegin, isRunning);
+  let code: number | undefined;
+  await context.wait(
+    async () => {
+      await begin();
+      const now = await member.launcher.state(name);
+      code = now.state === 'absent' ? 1 : now.code;
+      return now.state === 'running' ? `${job} is in progress` : true;
+    },
+    { every: 1000, helps: (error) => error instanceof Unavailable || error instanceof TimedOut },
+  );
+  if (code === 0) return;
+  const output = await member.launcher.output(name);
+  throw new CheckFailed(`${job} failed on ${member.name} with code ${code ?? 1}`, {
+    node: member.name,
+    ...(output !== '' && { hint: output }),
+  });
+}
+
+/**
+ * Returns a function that starts the job at most once. It asks the machine, because a dropped connection does not show
+ * whether the job started.
+ */
+function jobStarter(
+  context: NodeContext,
+  name: string,
+  argv: readonly string[],
+  mayBegin: JobPrecondition,
+  isRunning: boolean,
+) {
+  const { launcher } = context.member;
+  let [tried, sent, begun] = [false, isRunning, false];
+  return async (): Promise<void> => {
+    if (begun) return;
+    const isRetry = tried;
+    tried = true;
+    const { state } = await launcher.state(name);
+    if (state !== 'running' && !(sent && state !== 'absent')) {
+      // A finished job belongs to an earlier attempt and must not be mistaken for this one.
+      if (state !== 'absent') await launcher.clear(name);
+      if (isRetry) await context.engine.lock.check();
+      await assertPrecondition(context, mayBegin);
+      sent = true;
+      await launcher.begin(name, argv);
+    }
+    begun = true;
+  };
+}
+
+async function assertPrecondition(context: NodeContext, mayBegin: JobPrecondition): Promise<void> {
+  const { member, state } = context;
+  const answer = await mayBegin(context).catch((error: unknown) => {
+    if (error instanceof CliError) return error.message;
+    throw error;
+  });
+  if (answer !== true) throw new Paused(state, `not started, because ${answer}`, { node: member.name });
+}

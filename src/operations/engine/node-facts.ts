@@ -1,0 +1,98 @@
+import { isDrained } from '../../checks/views.js';
+import { type BrokerProbe, isSameInstance } from '../../ssh/broker-service.js';
+import type { JobState } from '../../ssh/launcher.js';
+import type { InstalledPackages } from '../../ssh/packages/package-manager.js';
+import { jobName } from './job.js';
+import type { NodeContext } from './node-context.js';
+
+/**
+ * A node's observed progress. A resumed run relies on this, never on the journal.
+ * - `untouched`: the old process runs
+ * - `drained`: it runs under maintenance
+ * - `stopping`: a stop was requested
+ * - `down`: no process runs
+ * - `starting`: a start was requested
+ * - `replaced`: the new process runs
+ */
+export type Phase = 'untouched' | 'drained' | 'stopping' | 'down' | 'starting' | 'replaced';
+
+export interface NodeFacts {
+  readonly phase: Phase;
+  /** The target package is fully installed and no installation is running. Always true for a restart. */
+  readonly onTarget: boolean;
+  /** The node runs under maintenance, with either the old or the new process. */
+  readonly drained: boolean;
+  /** The states of this run's jobs on the machine. A reboot clears them. */
+  readonly jobs: Jobs;
+}
+
+export type Jobs = Readonly<Record<'stop' | 'install' | 'start', JobState>>;
+
+const phaseOrder: readonly Phase[] = ['untouched', 'drained', 'stopping', 'down', 'starting', 'replaced'];
+
+/** True if the node has reached or passed this phase. */
+export const hasReachedPhase = ({ phase }: NodeFacts, wanted: Phase): boolean =>
+  phaseOrder.indexOf(phase) >= phaseOrder.indexOf(wanted);
+
+/** Inspects the node's machine and asks a peer for the remaining facts. Throws if either fails. */
+export async function inspectNode(context: NodeContext): Promise<NodeFacts> {
+  const { member, plan, engine } = context;
+  const job = (state: 'stop' | 'install' | 'start') => member.launcher.state(jobName(engine, state, member.name));
+  const [probe, stop, install, start, installed] = await Promise.all([
+    member.service.probe(),
+    job('stop'),
+    job('install'),
+    job('start'),
+    engine.plan.options.kind === 'upgrade' ? member.packages.installed() : undefined,
+  ]);
+  const onTarget = installed === undefined || isOnTarget(installed, plan.candidate, install);
+  const replaced =
+    isReplaced(probe, plan.instance, installed, plan.candidate) ||
+    (onTarget && start.state === 'succeeded' && isNewInstance(probe, plan.instance));
+  const jobs = { stop, install, start };
+  // systemd will start the installed version.
+  const willStart = start.state !== 'absent' || (installed !== undefined && onTarget);
+  const phase = phaseOf(probe, jobs, replaced, willStart);
+  const isRunning = phase === 'untouched' || phase === 'replaced';
+  const drained = isRunning && context.peers.length > 0 && (await isDrained(member, context.peers));
+  return { phase: drained && phase === 'untouched' ? 'drained' : phase, drained, onTarget, jobs };
+}
+
+/**
+ * Detects a process started by this run without timestamps: if the clock was set back, the start looks older than the
+ * installation.
+ */
+const isNewInstance = ({ instance }: BrokerProbe, before: string | undefined): boolean =>
+  instance !== undefined && before !== undefined && !isSameInstance(instance, before);
+
+/** True if the target package is installed and its install job is neither running nor failed. */
+function isOnTarget(installed: InstalledPackages, candidate: string | undefined, install: JobState): boolean {
+  return installed.version === candidate && install.state !== 'running' && install.state !== 'failed';
+}
+
+/** True if the broker started after the target package was installed or, in a restart, is a new process. */
+export function isReplaced(
+  probe: BrokerProbe,
+  instance: string | undefined,
+  installed: InstalledPackages | undefined,
+  candidate: string | undefined,
+): boolean {
+  if (probe.instance === undefined) return false;
+  if (installed === undefined) return instance === undefined || !isSameInstance(probe.instance, instance);
+  if (probe.version !== undefined && probe.version !== installed.rabbitmq) return false;
+  // Both times come from that machine's clock, in whole seconds.
+  return installed.version === candidate && (probe.startedAt ?? 0) >= installed.installedAt - 1;
+}
+
+function phaseOf(probe: BrokerProbe, jobs: Jobs, replaced: boolean, willStart: boolean): Phase {
+  const activating = probe.service === 'activating';
+  // No process exists between two start attempts of systemd.
+  if (jobs.start.state === 'running' || (activating && (replaced || (willStart && probe.instance === undefined)))) {
+    return 'starting';
+  }
+  if (replaced && probe.service !== 'deactivating') return 'replaced';
+  if (jobs.stop.state === 'running' || probe.service === 'deactivating') return 'stopping';
+  const isRunning =
+    probe.service === 'active' || activating || (probe.service === 'unknown' && probe.instance !== undefined);
+  return isRunning ? 'untouched' : 'down';
+}

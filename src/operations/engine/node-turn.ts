@@ -1,0 +1,149 @@
+import type { NodeState } from '../../cluster/lock/state-name.js';
+import { CliError, Interrupted, Locked } from '../../errors.js';
+import type { Engine } from './engine.js';
+import type { NodeProgress } from './event.js';
+import { type NodeContext, nodeContext } from './node-context.js';
+import type { NodeFacts } from './node-facts.js';
+import { Paused } from './paused.js';
+import type { TakeTurn } from './procedure.js';
+
+/** One state of a node. A step must be safe to repeat: it checks the actual state before any action that is not idempotent. */
+export interface Step<Facts = NodeFacts> {
+  readonly state: NodeState;
+  /** False where this version, kind of run or cluster has no such state. */
+  readonly applies?: (context: NodeContext) => boolean | Promise<boolean>;
+  /** Whether the facts show that the node is past this step. */
+  readonly isDone: (facts: Facts) => boolean;
+  readonly perform: (context: NodeContext) => Promise<void>;
+}
+
+/** The ordered steps for a node, and how to detect its progress. */
+export interface Turn<Facts> {
+  readonly steps: readonly Step<Facts>[];
+  /** Inspects the node's actual progress. */
+  readonly look: (context: NodeContext) => Promise<Facts>;
+  /** True if the node has already been changed. */
+  readonly isBegun: (facts: Facts) => boolean;
+  /** The first state that changes the node. */
+  readonly touchesIn: NodeState;
+  /** Before the first step. */
+  readonly prepare?: (facts: Facts, contextIn: (state: NodeState) => NodeContext) => Promise<void>;
+  /** Called when the turn stops in a state. Undoes any immediately reversible change and describes the resulting state. */
+  readonly stopped: (stop: TurnFailure<Facts>) => Promise<string>;
+}
+
+export interface TurnFailure<Facts> {
+  readonly error: CliError;
+  /** Undefined if `look` failed. */
+  readonly facts: Facts | undefined;
+  readonly context: NodeContext;
+  readonly mark: (progress: NodeProgress) => void;
+}
+
+/**
+ * Takes a node from its current state to done. Inspects the node once at the start, so a killed run continues where it
+ * stopped. Throws Paused, Locked or Interrupted, describing the current state.
+ */
+export function turnRunner<Facts>(turn: Turn<Facts>): TakeTurn {
+  return async (engine, member, plan, mark) => {
+    const startedAt = engine.clock.now();
+    const contextIn = (state: NodeState) => nodeContext(engine, member, plan, state);
+    let facts: Facts | undefined;
+    let currentState: NodeState = 'gate';
+    try {
+      facts = await turn.look(contextIn('gate'));
+      if (turn.isBegun(facts)) mark('half-way');
+      await turn.prepare?.(facts, contextIn);
+      for (const step of turn.steps) {
+        engine.signal.throwIfAborted();
+        currentState = step.state;
+        if (currentState === turn.touchesIn) mark('half-way');
+        await runStep(turn, step, facts, contextIn(currentState));
+      }
+    } catch (error) {
+      throw await toPauseError(turn, error, facts, contextIn(currentState), mark);
+    }
+    mark('done');
+    engine.emit({ event: 'node-done', node: member.name, seconds: (engine.clock.now() - startedAt) / 1000 });
+  };
+}
+
+async function runStep<Facts>(turn: Turn<Facts>, step: Step<Facts>, facts: Facts, context: NodeContext): Promise<void> {
+  const { engine, member } = context;
+  const { state } = step;
+  const seconds = startTimer(engine);
+  if (step.isDone(facts)) {
+    const already = { seconds: 0, waited: 0, already: true } as const;
+    if (turn.isBegun(facts)) engine.emit({ event: 'state-done', node: member.name, state, ...already });
+    return;
+  }
+  if (step.applies !== undefined && !(await step.applies(context))) return;
+  engine.emit({ event: 'state', node: member.name, state });
+  const lockProblem = await engine.lock.announce(member.name, state);
+  if (lockProblem !== undefined) context.warn(`the cluster lock could not be updated: ${lockProblem}`);
+  await step.perform(context);
+  engine.emit({ event: 'state-done', node: member.name, state, ...seconds() });
+}
+
+function startTimer({ clock, stopwatch }: Engine): () => { readonly seconds: number; readonly waited: number } {
+  const [startedAt, waited] = [clock.now(), stopwatch.waited];
+  return () => ({ seconds: (clock.now() - startedAt) / 1000, waited: stopwatch.waited - waited });
+}
+
+async function toPauseError<Facts>(
+  turn: Turn<Facts>,
+  error: unknown,
+  facts: Facts | undefined,
+  context: NodeContext,
+  mark: (progress: NodeProgress) => void,
+): Promise<unknown> {
+  const { state, member, engine } = context;
+  const node = member.name;
+  if (engine.signal.aborted)
+    return new Interrupted(`interrupted in ${state} of ${node}: ${nodeConditions[state]}`, { node, cause: error });
+  // The lock's new owner is working on this node.
+  if (!(error instanceof CliError) || (error instanceof Locked && error.details.owner !== undefined)) return error;
+  const condition = await turn.stopped({ error, facts, context, mark });
+  if (error instanceof Locked) return error;
+  return new Paused(state, error.message, {
+    node,
+    hint: [error.hint, `Current state: ${condition}.`].filter((line) => line !== undefined).join('\n'),
+    cause: error,
+  });
+}
+
+/** The condition of a node whose turn stopped in each state. Helps the operator decide the next step. */
+export const nodeConditions: Readonly<Record<NodeState, string>> = {
+  gate: 'the node was not changed',
+  'hook-before': 'the node was not changed, except by the hook',
+  'await-quorum': 'the node was not changed',
+  'await-mirrors': 'the node was not changed',
+  'move-leaders': 'the node is in service; stream leaders may have moved',
+  drain: 'the node is running and may be drained: if so, clients cannot connect until the run is resumed or aborted',
+  'verify-drain': 'the node is running and drained: clients cannot connect until the run is resumed or aborted',
+  stop: 'the node is being stopped; this continues in the background',
+  'prove-down': 'the node is stopped',
+  backup: 'the node is stopped, with its previous package',
+  install: 'the node is stopped; any running installation continues in the background',
+  start: 'the node is being started; this continues in the background',
+  'await-boot': 'the node was started, but may not be up yet',
+  'await-rejoin': 'the node is up, but may not have rejoined the cluster yet',
+  'await-catchup': 'the node is up and in the cluster; its replicas may not have caught up yet',
+  'hook-after': 'the node is done except for the hook',
+  soak: 'the node is done and was being monitored',
+  'sync-cookie':
+    'the node is not a member, and may be stopped or already have the cluster cookie; its data is unchanged',
+  reset: 'the node is not a member; it is stopped, and may have lost its data',
+  join: 'the node is reset and stopped; it may or may not have joined the cluster',
+  'start-app': 'the node is a member, but may not be running',
+  grow: 'the new node is a member, and has some of the replicas; the old node still has all of its replicas',
+  'await-sync':
+    'the new node is a member, and its replicas are synchronising in the background; the old node still has all of its replicas',
+  shrink: 'the node is a member and in service; some replicas may have been removed from it',
+  'stop-app': 'the node is a member, and drained or stopped; replicas were removed from it',
+  leave: 'the node is stopped, and may have left the cluster and been reset',
+  import: 'the cluster is in service; some of the definitions may have been imported',
+  'put-files': 'the node is in service with its old settings; some of its files may have been restored',
+  'put-data': 'the node is stopped; its data is either unchanged or restored from the backup',
+  forget: 'the node is stopped; the other nodes may still list it as a member',
+};

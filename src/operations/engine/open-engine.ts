@@ -1,0 +1,190 @@
+import { join } from 'node:path';
+import { type Clock, suspendedMs } from '../../clock.js';
+import { thisOwner } from '../../cluster/lock/lock-record.js';
+import { mayBeStopped } from '../../cluster/lock/run-kind.js';
+import { CliError, FileError } from '../../errors.js';
+import type { Member, RunNodes } from '../member.js';
+import { openRenderer, type Renderer } from '../progress/renderer.js';
+import { isRestoredLock, lockWhileUp } from '../stopping/lock.js';
+import type { Engine, RunConsole } from './engine.js';
+import type { RunEvent, RunEventBody } from './event.js';
+import { Journal } from './journal.js';
+import type { Plan } from './plan.js';
+import { RunLock } from './run-lock.js';
+
+/** An engine that writes the run's journal and shows it; `close` when the run has ended. The lock is not taken yet. */
+export interface OpenEngine extends Engine {
+  close(): void;
+}
+
+export function openEngine(console: RunConsole, run: string, plan: Plan, { members, outsiders }: RunNodes): OpenEngine {
+  const { cluster, signal, person } = console;
+  const stopwatch = new Stopwatch(console.clock);
+  const clock = stopwatch.watchedClock;
+  // Opened on the first event: there is no run to record until the lock is held.
+  let openedJournal: Journal | undefined;
+  const journal = () => {
+    openedJournal ??= new Journal(console.stateDirectory, run, plan);
+    return openedJournal;
+  };
+  const display = new Display(openRenderer(console.renderer, console.screen, clock, console.look));
+  const emit = (body: RunEventBody) => {
+    const event: RunEvent = { version: 1, time: new Date(clock.now()).toISOString(), run, ...body };
+    if (event.event !== 'waiting') {
+      const warning = writeOrWarn(() => journal().write(event), event);
+      if (warning !== undefined) display.show({ ...event, event: 'warning', message: warning });
+    }
+    display.show(event);
+  };
+  const { kind, target } = plan.options;
+  const record = {
+    ...{ run, kind, members: plan.members, owner: thisOwner(), started: new Date(clock.now()).toISOString() },
+    ...(target !== undefined && { target }),
+    up: plan.nodes.filter(({ wasUp }) => wasUp).map(({ name }) => name),
+  };
+  const lock = new RunLock(members, record, clock);
+  return {
+    ...{ run, plan, cluster, members, outsiders, clock, signal, person, emit },
+    stopwatch,
+    lock: mayBeStopped(kind)
+      ? lockWhileUp(lock, async (held) => kind === 'start-cluster' && (await isRestoredLock(held, members)))
+      : lock,
+    confirm: (question) => withRendererSuspended(display.renderer, () => console.confirm(question)),
+    readSecret: (prompt) => withRendererSuspended(display.renderer, () => console.readSecret(prompt)),
+    file: (name) => join(journal().directory, name),
+    fromPeers: (subject, ask) => firstAnswer(members, subject, ask),
+    close: () => {
+      openedJournal?.close();
+      display.close();
+    },
+  };
+}
+
+/**
+ * An action must be journaled before it starts, so a failed write throws FileError. Warnings, notes and the end of the
+ * run are shown even if the disk is full. Returns an extra warning to show, if any.
+ */
+function writeOrWarn(write: () => void, event: RunEvent): string | undefined {
+  try {
+    write();
+  } catch (error) {
+    if (!(error instanceof FileError) || !alwaysShownEvents.has(event.event)) throw error;
+    return event.event === 'ended' && !event.message.includes(error.message) ? error.message : undefined;
+  }
+  return undefined;
+}
+
+const alwaysShownEvents: ReadonlySet<RunEvent['event']> = new Set(['warning', 'note', 'ended']);
+
+/** Keeps the display from affecting the run: a renderer error is thrown only after the run has ended. */
+class Display {
+  readonly renderer: Renderer;
+  #defect: unknown;
+
+  constructor(renderer: Renderer) {
+    this.renderer = renderer;
+  }
+
+  show(event: RunEvent): void {
+    if (this.#defect !== undefined) return;
+    try {
+      this.renderer.event(event);
+    } catch (error) {
+      this.#defect = error;
+    }
+  }
+
+  close(): void {
+    this.renderer.close();
+    if (this.#defect !== undefined) throw this.#defect;
+  }
+}
+
+async function withRendererSuspended<T>(renderer: Renderer, ask: () => Promise<T>): Promise<T> {
+  renderer.suspend();
+  try {
+    return await ask();
+  } finally {
+    renderer.resume();
+  }
+}
+
+async function firstAnswer<T>(
+  members: readonly Member[],
+  subject: Member,
+  ask: (peer: Member) => Promise<T>,
+): Promise<T> {
+  let lastError: unknown;
+  const peers = members.filter((member) => member !== subject);
+  // A single-node cluster has no peer to ask.
+  for (const peer of peers.length === 0 ? [subject] : peers) {
+    try {
+      return await ask(peer);
+    } catch (error) {
+      if (!(error instanceof CliError)) throw error;
+      lastError = error;
+    }
+  }
+  throw lastError;
+}
+
+/** Measures a run's duration and the part spent waiting for the cluster. The rest is rabbitctl's overhead. */
+export class Stopwatch {
+  readonly #clock: Clock;
+  readonly #start: number;
+  #waited = 0;
+  #waiting = 0;
+  #since = 0;
+  #asleep = 0;
+  #awakeSince = 0;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#start = clock.now();
+  }
+
+  get seconds(): number {
+    return (this.#clock.now() - this.#start) / 1000;
+  }
+
+  /** Seconds in which this machine or process was suspended. They do not count as waiting. */
+  get asleep(): number {
+    return this.#asleep / 1000;
+  }
+
+  /** A clock that detects suspension of this machine by a sleep that takes far too long. */
+  get watchedClock(): Clock {
+    const clock = this.#clock;
+    return {
+      now: () => clock.now(),
+      every: (ms, work) => clock.every(ms, work),
+      sleep: async (ms, signal) => {
+        const begun = clock.now();
+        await clock.sleep(ms, signal);
+        // Count overlapping sleeps once.
+        const from = Math.max(begun + ms, this.#awakeSince);
+        if (suspendedMs(clock, begun, ms) > 0 && clock.now() > from) {
+          this.#asleep += clock.now() - from;
+          this.#since += clock.now() - from;
+          this.#awakeSince = clock.now();
+        }
+      },
+    };
+  }
+
+  /** Seconds spent waiting. Overlapping waits count once. */
+  get waited(): number {
+    return this.#waited / 1000;
+  }
+
+  async waiting<T>(work: () => Promise<T>): Promise<T> {
+    if (this.#waiting === 0) this.#since = this.#clock.now();
+    this.#waiting += 1;
+    try {
+      return await work();
+    } finally {
+      this.#waiting -= 1;
+      if (this.#waiting === 0) this.#waited += this.#clock.now() - this.#since;
+    }
+  }
+}

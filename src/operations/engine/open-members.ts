@@ -1,0 +1,186 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ManagementApi } from '../../api/management-api.js';
+import { type ClusterNode, listNodes } from '../../api/nodes.js';
+import type { Cluster, Node } from '../../cluster/cluster.js';
+import { hostOf, isThisMachine, thisMachine } from '../../config/node-name.js';
+import { Defect, Unavailable } from '../../errors.js';
+import { type BrokerService, nodeBroker } from '../../ssh/broker-service.js';
+import { directLauncher, machineLauncher } from '../../ssh/launcher.js';
+import { localHost } from '../../ssh/local.js';
+import { aptPackages } from '../../ssh/packages/apt.js';
+import {
+  type CommandTemplates,
+  commandBroker,
+  commandPackages,
+  fillTemplate,
+  type RunningBroker,
+  type TemplateTarget,
+} from '../../ssh/packages/command.js';
+import { dnfPackages } from '../../ssh/packages/dnf.js';
+import { detectPackageManager, type PackageManager } from '../../ssh/packages/package-manager.js';
+import type { Member } from '../member.js';
+import type { RunOptions } from './run-options.js';
+
+/**
+ * Returns all members with the interfaces to their machines. Only asks the cluster for the member names, and throws if
+ * that fails.
+ */
+export async function openMembers(cluster: Cluster, options: RunOptions): Promise<readonly Member[]> {
+  const { commands } = options;
+  const [nodes, localMachine] = await Promise.all([cluster.members(), thisMachine(false)]);
+  return nodes.map((node) =>
+    commands === undefined
+      ? packageMember(node, options)
+      : customCommandMember(node, commands, {
+          ...{ anyNode: cluster.api, alone: nodes.length === 1 },
+          here: isThisMachine(hostOf(node.name), localMachine),
+        }),
+  );
+}
+
+/** Like `openMembers` for named nodes, members or not. Sends no request. Throws DataError for an invalid name. */
+export async function openOutsiders(
+  cluster: Cluster,
+  names: readonly string[],
+  options: RunOptions,
+): Promise<readonly Member[]> {
+  const { commands } = options;
+  return (await cluster.named(names)).map((node) =>
+    commands === undefined
+      ? packageMember(node, options)
+      : {
+          ...customCommandMember(node, commands, { anyNode: node.api, alone: true, here: false }),
+          service: machineProbedService(node, commands),
+        },
+  );
+}
+
+/**
+ * A broker that custom commands stop and start. It is probed on its machine, because peers cannot report on a joining
+ * or leaving node or a stopped cluster. A stopped container is invisible to the probe.
+ */
+function machineProbedService({ host, name }: Node, templates: CommandTemplates): BrokerService {
+  return {
+    probe: async () => {
+      const seen = await nodeBroker(host, name).probe();
+      return seen.service === 'unknown' ? { ...seen, service: 'inactive' } : seen;
+    },
+    stopArgv: fillTemplate(templates.stop, name),
+    startArgv: fillTemplate(templates.start, name),
+  };
+}
+
+function packageMember(node: Node, { packages }: RunOptions): Member {
+  const { name, host } = node;
+  const find = async () => {
+    const manager = packages === 'apt' || packages === 'dnf' ? packages : await detectPackageManager(host);
+    return manager === 'apt' ? aptPackages(host) : dnfPackages(host);
+  };
+  return {
+    ...{ name, node },
+    service: nodeBroker(host, name),
+    launcher: machineLauncher(host),
+    packages: lazyPackages('apt', find),
+  };
+}
+
+interface MemberEnvironment {
+  readonly anyNode: ManagementApi;
+  /** The node is the only member: if no node answers, it is down. */
+  readonly alone: boolean;
+  /** The node runs on this machine. */
+  readonly here: boolean;
+}
+
+function customCommandMember(
+  node: Node,
+  templates: CommandTemplates,
+  { anyNode, alone, here }: MemberEnvironment,
+): Member {
+  const { name, host } = node;
+  const place: TemplateTarget =
+    templates.where === 'node'
+      ? { runner: host, machine: host, node: name, templates }
+      : { runner: localHost(), ...(here && { machine: localHost() }), node: name, templates };
+  return {
+    ...{ name, node },
+    service: commandBroker(place, () => runningBroker(anyNode, name, { alone })),
+    launcher: directLauncher(place.runner),
+    packages: commandPackages(place),
+  };
+}
+
+/** Detects the package manager on first use, so an unreachable machine fails only then. */
+export function lazyPackages(name: PackageManager['name'], find: () => Promise<PackageManager>): PackageManager {
+  let detected: PackageManager | undefined;
+  let detection: Promise<PackageManager> | undefined;
+  const manager = async (): Promise<PackageManager> => {
+    detection ??= find().catch((error: unknown) => {
+      detection = undefined;
+      throw error;
+    });
+    detected = await detection;
+    return detected;
+  };
+  const requireDetected = (): PackageManager => {
+    if (detected === undefined) throw new Defect('the package manager was used before it was detected');
+    return detected;
+  };
+  return {
+    get name() {
+      return detected?.name ?? name;
+    },
+    installed: async () => (await manager()).installed(),
+    candidate: async (target) => (await manager()).candidate(target),
+    changes: async (version) => (await manager()).changes(version),
+    stage: async (version, deadline) => (await manager()).stage(version, deadline),
+    hold: async (held) => (await manager()).hold(held),
+    installArgv: (version) => requireDetected().installArgv(version),
+    wayBack: (packages) => requireDetected().wayBack(packages),
+    restoreArgv: (packages) => requireDetected().restoreArgv(packages),
+  };
+}
+
+interface BrokerPollOptions {
+  /** True if the node is the only member, so no answer means that it is down. */
+  readonly alone: boolean;
+  /** Polling interval in ms. */
+  readonly pause?: number;
+}
+
+/**
+ * Returns a node's broker, or undefined if it is down. Asks any member, because a drained node has no listener. A newly
+ * started broker is listed up to 5 s before its statistics and pid (seen on 4.0.5). Waits for them, because they
+ * identify the process. Throws Unavailable if no node can report them.
+ */
+export async function runningBroker(
+  anyNode: ManagementApi,
+  name: string,
+  { alone, pause = 500 }: BrokerPollOptions,
+): Promise<RunningBroker | undefined> {
+  for (let attempt = 0; attempt < 60; attempt++) {
+    const node = await findNodeRow(anyNode, name, alone);
+    if (node?.running !== true) return undefined;
+    if (node.os_pid !== undefined) return toRunningBroker(node, node.os_pid);
+    await sleep(pause);
+  }
+  throw new Unavailable(`${name} is running, but the cluster reports no statistics or process id for it`, {
+    node: name,
+    hint: 'A run with custom commands needs statistics to detect a restart. Check whether they are disabled (management_agent.disable_metrics_collector).',
+  });
+}
+
+async function findNodeRow(anyNode: ManagementApi, name: string, alone: boolean): Promise<ClusterNode | undefined> {
+  try {
+    const nodes = await listNodes(anyNode, ['name', 'running', 'uptime', 'os_pid', 'applications']);
+    return nodes.find((node) => node.name === name);
+  } catch (error) {
+    if (alone && error instanceof Unavailable) return undefined;
+    throw error;
+  }
+}
+
+function toRunningBroker(node: ClusterNode, pid: string): RunningBroker {
+  const version = String(node.applications?.find((application) => application.name === 'rabbit')?.version ?? '');
+  return { version, startedAt: Math.floor((Date.now() - (node.uptime ?? 0)) / 1000), pid };
+}

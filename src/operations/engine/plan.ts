@@ -1,0 +1,60 @@
+import type { ClusterState } from '../../cluster/lock/state-name.js';
+import type { Package, PackageChange } from '../../ssh/packages/package-manager.js';
+import type { FaultTolerance } from '../membership/fault-tolerance.js';
+import type { Baseline } from './baseline.js';
+import type { NodeProgress } from './event.js';
+import type { RunOptions } from './run-options.js';
+
+/** The plan for one node. */
+export interface NodePlan {
+  readonly name: string;
+  readonly standing: NodeProgress;
+  /** The running RabbitMQ version, or the installed one if the node is down. */
+  readonly from: string;
+  /** The installed and the target package version. */
+  readonly installed: string;
+  readonly candidate?: string;
+  readonly changes: readonly PackageChange[];
+  /** Number of queue and stream leaders. */
+  readonly leaders: number;
+  /** Identifies the broker process at planning time. A restart is done when it changes. */
+  readonly instance?: string;
+  /** The packages that a rollback restores. */
+  readonly packages: readonly Package[];
+  readonly held: boolean;
+  /** The data is in a location where no rollback copy can be kept. */
+  readonly dataElsewhere?: boolean;
+  /** Bytes that must stay free on the data disk; below this RabbitMQ blocks publishers. */
+  readonly diskFreeLimit?: number;
+  /** The new version has booted on the node during this run, so its data has changed. */
+  readonly wasUp?: boolean;
+}
+
+/** The ordered work of a run, as data. Stored in the journal and, without the baseline, with the lock. */
+export interface Plan {
+  readonly cluster: string;
+  readonly options: RunOptions;
+  /** In processing order: most leaders last. */
+  readonly nodes: readonly NodePlan[];
+  /** Number of nodes at the target before the run. They do not count as canaries. */
+  readonly alreadyDone?: number;
+  /** Jobs on the machines are named after their nodes (`jobName`); runs that 0.1.0 began lack it. */
+  readonly jobsByNode?: true;
+  /** Every member's name. */
+  readonly members: readonly string[];
+  readonly baseline?: Baseline;
+  /** For start-cluster: the nodes wait for each other, so they start in parallel. */
+  readonly together?: boolean;
+  /** For create-cluster: the steps that remain after all nodes have joined. */
+  readonly toDo?: readonly ClusterState[];
+  /** For membership changes: the resulting members and fault tolerance. */
+  readonly afterwards?: FaultTolerance;
+  /** Number of quorum queues and streams without a replica on the joining node. */
+  readonly replicasMissing?: number;
+  /** Extra lines shown before the confirmation prompt. */
+  readonly details?: readonly string[];
+}
+
+/** True if all work in the plan is already done. */
+export const nothingToDo = ({ nodes, toDo = [] }: Plan): boolean =>
+  toDo.length === 0 && nodes.every(({ standing }) => standing === 'done');

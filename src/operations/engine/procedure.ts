@@ -1,0 +1,79 @@
+import type { NodeView } from '../../checks/views.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import type { Member, RunNodes } from '../member.js';
+import type { Verdict } from '../preflight/verdict.js';
+import type { NodeStatus } from '../progress/status-text.js';
+import type { Engine } from './engine.js';
+import type { NodeProgress } from './event.js';
+import type { NodePlan, Plan } from './plan.js';
+import type { RunOptions } from './run-options.js';
+
+/**
+ * The behaviour specific to one kind of run. The engine provides the rest: confirmation, lock, journal, node order,
+ * pauses, resume, abort, status and history.
+ */
+export interface Procedure {
+  /** Builds the plan and runs the preflight. Changes nothing. Throws UsageError for invalid nodes. */
+  readonly plan: (cluster: Cluster, parties: RunNodes, options: RunOptions) => Promise<PlanResult>;
+  /** Asks further questions after the run is confirmed. Skipped when non-interactive or with --yes. */
+  readonly choose?: (plan: Plan, confirm: (question: string) => Promise<boolean>) => Promise<Plan>;
+  /** Orders the nodes of a resumed run and updates `progress`. Defaults to the planned order. */
+  readonly inOrder?: (engine: Engine, progress: Map<string, NodeProgress>) => Promise<readonly NodePlan[]>;
+  /** Once, before the first node. */
+  readonly before: (engine: Engine) => Promise<void>;
+  /** Takes a node from its current state to done, reporting progress through `mark`. */
+  readonly takeTurn: TakeTurn;
+  /** Runs once after all nodes are done: verifies the result and releases the lock. */
+  readonly after: (engine: Engine) => Promise<void>;
+  /** Returns a node's status in an active or paused run. */
+  readonly nodeStatus: (input: NodeStatusInput) => Promise<NodeStatus>;
+  /**
+   * Plans a node's rollback for `abort`. Throws Paused while work is in progress on the node, and any error from
+   * inspecting it.
+   */
+  readonly planRollback: (engine: Engine, node: NodePlan) => Promise<Rollback>;
+  /** `abort` rolls the nodes back in reverse order. */
+  readonly rollsBackInReverse?: true;
+  /** Returns a node's state after an abort. */
+  readonly stateAfterAbort: (engine: Engine, node: NodePlan) => Promise<NodeAfterAbort>;
+}
+
+export type TakeTurn = (
+  engine: Engine,
+  member: Member,
+  node: NodePlan,
+  mark: (progress: NodeProgress) => void,
+) => Promise<void>;
+
+/** The facts known about a node before it is inspected. */
+export interface NodeStatusInput {
+  readonly plan: Plan;
+  readonly run: string;
+  readonly node: NodePlan;
+  readonly member: Member;
+  /** Done according to the journal. */
+  readonly done: boolean;
+  /** This node's turn has started but not finished. */
+  readonly current: boolean;
+  /** Undefined if no node reports it. */
+  readonly drained: ReadonlySet<string> | undefined;
+  /** All nodes as a member sees them; undefined where none answers. */
+  readonly seenBy: readonly NodeView[] | undefined;
+}
+
+export interface PlanResult {
+  readonly plan: Plan;
+  readonly verdicts: readonly Verdict[];
+}
+
+export interface Rollback {
+  /** `rabbit@mq2 is drained and will be revived`; undefined when there is nothing to be done. */
+  readonly words: string | undefined;
+  /** Performs the rollback. If the lock is lost, throws Locked before the next action. */
+  readonly go: () => Promise<void>;
+}
+
+export interface NodeAfterAbort {
+  readonly standing: NodeProgress;
+  readonly inService: boolean;
+}

@@ -1,0 +1,193 @@
+import { commandToType } from '../../advice.js';
+import { getGlobalParameter } from '../../api/parameters.js';
+import {
+  heartbeatIntervalMs,
+  isDeadHere,
+  type LockRecord,
+  lockParameter,
+  lockRecordOf,
+} from '../../cluster/lock/lock-record.js';
+import { commandOf, mayBeStopped, type RunKind } from '../../cluster/lock/run-kind.js';
+import { CheckFailed, Interrupted, Locked } from '../../errors.js';
+import { type OperationFlags, overridesOf, timeoutsOf } from '../operation-flags.js';
+import { withoutQueues } from './baseline.js';
+import { claimWithLock, claimWithoutLock } from './claim.js';
+import type { Engine, RunConsole } from './engine.js';
+import type { RunEvent } from './event.js';
+import { execute, exitCodeOf } from './execute.js';
+import { type RecordedRun, recordedRuns, throwNoRun, unfinishedRun } from './journal.js';
+import { MachineLock } from './machine-lock.js';
+import { withProgress } from './node-progress.js';
+import { openEngine } from './open-engine.js';
+import { openRunNodes } from './open-run-nodes.js';
+import type { Plan } from './plan.js';
+import { readClusterLock } from './read-lock.js';
+import { isPlanMissing, lockedBy, readStoredPlan } from './run-lock.js';
+import type { Override, RunOptions } from './run-options.js';
+
+export interface ResumableRun {
+  readonly run: string;
+  /** Includes the progress known to this machine. */
+  readonly plan: Plan;
+}
+
+/**
+ * Resumes a paused, interrupted or killed run from the cluster's actual state. With `takeOver`, also resumes another
+ * machine's run from the cluster lock. Resolves to the exit code. Throws CheckFailed if there is no run, Locked if its
+ * owner is alive.
+ */
+export async function resumeRun(
+  console: RunConsole,
+  kind: RunKind,
+  takeOver: boolean,
+  changed = nothingChanged,
+): Promise<number> {
+  const machineLock = await lockMachine(console, kind);
+  try {
+    const found = await findResumableRun(console, kind, takeOver, changed);
+    assertPlanStored(found, takeOver);
+    const { run, plan } = found;
+    const parties = await openRunNodes(console.cluster, plan.options);
+    const engine = openEngine(console, run, plan, parties);
+    try {
+      await engine.lock.take(plan);
+      journalChangedOptions(engine, changed);
+      return exitCodeOf(await execute(engine, true), console.detailedExitCodes);
+    } finally {
+      engine.close();
+    }
+  } finally {
+    machineLock.release();
+  }
+}
+
+/** Journals the changed options for later calls of `resume`. */
+function journalChangedOptions(engine: Engine, { timeouts, overrides }: ChangedOptions): void {
+  const limits = Object.entries(timeouts).map(([state, seconds]) => `${state}=${seconds}`);
+  if (limits.length > 0) {
+    engine.emit({ event: 'note', message: `--state-timeout ${limits.join(',')} was given to resume`, timeouts });
+  }
+  for (const override of overrides) {
+    engine.emit({ event: 'override', override, message: `--allow-${override} was given to resume` });
+  }
+}
+
+/** Locks the cluster against this user's other processes. Throws Locked, and errors from listing the members. */
+export async function lockMachine({ cluster, stateDirectory }: RunConsole, kind: RunKind): Promise<MachineLock> {
+  const { names } = await readClusterLock(cluster, kind);
+  return new MachineLock(stateDirectory, cluster.name, names);
+}
+
+/** Returns the run to resume, after ensuring that no other process owns it. Throws like `resumeRun`. */
+export async function findResumableRun(
+  console: RunConsole,
+  kind: RunKind,
+  takeOver: boolean,
+  changed = nothingChanged,
+): Promise<ResumableRun> {
+  const { cluster, stateDirectory } = console;
+  const { names, held } = await readClusterLock(cluster, kind);
+  const updatePlan = (plan: Plan, recorded: RecordedRun | undefined, lock: LockRecord | undefined) =>
+    withChangedOptions(withProgress(plan, recorded, lock), recorded?.events ?? [], changed);
+  if (held === undefined) {
+    const recorded = unfinishedRun(stateDirectory, kind, { cluster: cluster.name, members: names });
+    if (recorded === undefined) return throwNoRun(kind, noRunHint(kind));
+    if (!takeOver && (await claimWithoutLock(console, recorded)) === 'gone') throw missingLockError(recorded);
+    return { run: recorded.run, plan: updatePlan(recorded.plan, recorded, undefined) };
+  }
+  if (held.kind !== kind) throw lockedBy(held);
+  const recorded = recordedRuns(stateDirectory).find(({ run }) => run === held.run);
+  if (!takeOver && claimWithLock(held, recorded) !== 'ours') throw lockedBy(held);
+  if (takeOver) await assertOwnerGone(console, held, names);
+  return { run: held.run, plan: updatePlan(recorded?.plan ?? (await readStoredPlan(console, held)), recorded, held) };
+}
+
+/** The hint when there is no run to resume. A new run detects the work already done. */
+const noRunHint = (kind: RunKind): string =>
+  mayBeStopped(kind)
+    ? `While a cluster is stopped, only the machine that started a run has a record of it. Start a new run: ${commandToType(kind)}`
+    : kind === 'restore'
+      ? 'To continue an interrupted restore with --data, repeat the command instead of using resume. The history subcommand lists past runs.'
+      : 'The history subcommand lists past runs.';
+
+/** The local journal is stale: the cluster may have changed a lot since that run. */
+function missingLockError({ run, plan }: RecordedRun): CheckFailed {
+  return new CheckFailed(`the lock of run ${run} is gone from the cluster`, {
+    hint: `Another account or machine ended the run, or the lock was removed. Start a new run. Only if you are certain that the run is unfinished: ${commandToType(commandOf[plan.options.kind], ['resume'], { 'take-over': true })}`,
+  });
+}
+
+/** Throws CheckFailed if the run never wrote its plan: it can only be aborted. */
+function assertPlanStored({ run, plan }: ResumableRun, takeOver: boolean): void {
+  if (!isPlanMissing(plan)) return;
+  throw new CheckFailed(`run ${run} ended before it changed anything`, {
+    hint: `Abort it before you start a new run: ${commandToType(commandOf[plan.options.kind], ['abort'], { 'take-over': takeOver })}`,
+  });
+}
+
+/** Throws Locked if the owner's heartbeat counter still increases. This is independent of clock differences. */
+async function assertOwnerGone(
+  { cluster, clock, signal }: RunConsole,
+  held: LockRecord,
+  names: readonly string[],
+): Promise<void> {
+  if (held.paused || isDeadHere(held)) return;
+  await clock.sleep(heartbeatIntervalMs * 2.5, signal).catch((error: unknown) => {
+    throw signal.aborted ? new Interrupted('interrupted: nothing was changed', { cause: error }) : error;
+  });
+  const now = lockRecordOf(await getGlobalParameter(cluster.api, lockParameter), names);
+  if (now === undefined || now.beat === held.beat) return;
+  throw new Locked(`run ${held.run} is still active: ${held.owner.user} on ${held.owner.host} is running it`, {
+    hint: 'Stop that process first (it pauses at a resumable point), then take over.',
+  });
+}
+
+/** The run options that `resume` and `abort` may change. */
+export type ChangedOptions = Pick<RunOptions, 'timeouts' | 'overrides'>;
+
+export const nothingChanged: ChangedOptions = { timeouts: {}, overrides: [] };
+
+/** Reads the changed options from the flags. Throws UsageError for an unknown state. */
+export const changedOptionsOf = (flags: Partial<OperationFlags>): ChangedOptions => ({
+  timeouts: timeoutsOf(flags['state-timeout'] ?? {}),
+  overrides: overridesOf(flags),
+});
+
+/** Options that are fixed when a run is planned, with their defaults. */
+const fixedOptions: Partial<OperationFlags> = {
+  ...{ to: undefined, nodes: undefined, canary: undefined, soak: undefined, 'backup-dir': undefined },
+  ...{ 'cold-backup': false, 'hook-before': undefined, 'hook-after': undefined, 'hook-on': 'local' },
+  ...{ packages: 'auto', 'install-command': undefined, 'stage-command': undefined, 'stop-command': undefined },
+  ...{ 'start-command': undefined, 'version-command': undefined, 'commands-on': 'node', hold: false },
+  ...{ 'parallel-stage': 5, 'feature-flags': 'ask', khepri: false, 'sync-mirrors': false, 'with-replicas': false },
+};
+
+/** Returns the given options that have no effect on `resume` or `abort`, such as `--soak`. */
+export const fixedOptionsIn = (flags: Partial<OperationFlags>): readonly string[] =>
+  Object.entries(fixedOptions).flatMap(([name, defaultValue]) => {
+    const value = flags[name as keyof OperationFlags];
+    return value === undefined || value === defaultValue ? [] : [`--${name}`];
+  });
+
+/**
+ * Applies the option changes of earlier `resume` calls (from the journal) and of this call to the plan. Drops from the
+ * baseline the queues that the operator confirmed as deleted on purpose.
+ */
+export function withChangedOptions(plan: Plan, events: readonly RunEvent[], changed: ChangedOptions): Plan {
+  const { options } = plan;
+  const timeouts = events.map((event) => (event.event === 'note' ? event.timeouts : undefined));
+  const overrides = events.flatMap((event) =>
+    event.event === 'override' && event.queues === undefined ? [event.override as Override] : [],
+  );
+  const accepted = events.flatMap((event) => (event.event === 'override' ? (event.queues ?? []) : []));
+  const gone = accepted.map(({ vhost, name }) => `${vhost}\0${name}`);
+  return {
+    ...plan,
+    ...(plan.baseline !== undefined && { baseline: withoutQueues(plan.baseline, gone) }),
+    options: {
+      ...options,
+      timeouts: Object.assign({}, options.timeouts, ...timeouts, changed.timeouts) as RunOptions['timeouts'],
+      overrides: [...new Set([...options.overrides, ...overrides, ...changed.overrides])],
+    },
+  };
+}

@@ -1,0 +1,139 @@
+import type { LockRecord } from '../../cluster/lock/lock-record.js';
+import { counted } from '../../format/prose.js';
+import type { Verdict } from '../preflight/verdict.js';
+import { blockersIn, planJson, planText } from '../progress/plan-text.js';
+import { openRenderer } from '../progress/renderer.js';
+import { runTextsOf } from '../progress/run-texts.js';
+import { checkReplacementIsNew } from '../replace-node/check-replacement.js';
+import type { RunConsole } from './engine.js';
+import type { RunEvent } from './event.js';
+import { execute, exitCodeOf, type RunResult } from './execute.js';
+import { newRunId, unfinishedRun } from './journal.js';
+import { openEngine } from './open-engine.js';
+import { openRunNodes } from './open-run-nodes.js';
+import { nothingToDo, type Plan } from './plan.js';
+import { procedureOf } from './procedures.js';
+import { readClusterLock } from './read-lock.js';
+import { lockMachine } from './resume-run.js';
+import { lockedBy } from './run-lock.js';
+import type { RunOptions } from './run-options.js';
+
+/**
+ * Plans a run, prints the plan, asks for confirmation and executes it. Changes nothing if there is a blocker or the
+ * user declines. Resolves to the exit code. Throws Locked if another run holds the lock, UsageError if it cannot
+ * prompt, and any error of the survey.
+ */
+export async function startRun(console: RunConsole, options: RunOptions): Promise<number> {
+  const { cluster, stateDirectory, clock } = console;
+  const parties = await openRunNodes(cluster, options);
+  const machineLock = await lockMachine(console, options.kind);
+  try {
+    // Check the lock before the survey: a node that another run took out of service is not a fault to repair.
+    const { held } = await readClusterLock(cluster, options.kind);
+    if (held !== undefined) throw lockedBy(held);
+    const procedure = procedureOf(options.kind);
+    const { plan, verdicts: found } = await procedure.plan(cluster, parties, options);
+    const earlier = [
+      ...leftoverHoldWarnings(stateDirectory, plan),
+      ...(await checkReplacementIsNew(stateDirectory, cluster, plan)),
+    ];
+    const verdicts = [...earlier, ...found];
+    const run = newRunId(clock.now());
+    const early = earlyResult(plan, verdicts);
+    if (early !== undefined) return endWithoutRunning(console, run, plan, verdicts, early);
+    console.print(`${planText(plan, verdicts)}\n`);
+    if (!(await console.confirm(runTextsOf(options.kind).question(plan))))
+      return endWithoutRunning(console, run, plan, [], declined);
+    const chosen = console.person ? await procedure.choose?.(plan, (question) => console.confirm(question)) : undefined;
+    const engine = openEngine(console, run, { ...(chosen ?? plan), jobsByNode: true }, parties);
+    try {
+      await engine.lock.take(engine.plan);
+      for (const verdict of verdicts) engine.emit({ event: 'verdict', ...verdict });
+      for (const override of options.overrides) {
+        engine.emit({ event: 'override', override, message: `--allow-${override} was given` });
+      }
+      return exitCodeOf(await execute(engine, false), console.detailedExitCodes);
+    } finally {
+      engine.close();
+    }
+  } finally {
+    machineLock.release();
+  }
+}
+
+const declined: RunResult = { outcome: 'aborted', message: 'not confirmed, so nothing was changed' };
+
+/** Returns the outcome if the run is blocked or has nothing to do. */
+function earlyResult(plan: Plan, verdicts: readonly Verdict[]): RunResult | undefined {
+  const blockers = blockersIn(verdicts).length;
+  if (blockers > 0) {
+    return { outcome: 'blocked', message: `the checks found ${counted(blockers, 'blocker')}` };
+  }
+  if (nothingToDo(plan)) {
+    return { outcome: 'nothing-to-do', message: runTextsOf(plan.options.kind).nothing(plan) };
+  }
+  return undefined;
+}
+
+/** Prints the plan and the outcome of a run that never started. Writes no journal. */
+function endWithoutRunning(
+  console: RunConsole,
+  run: string,
+  plan: Plan,
+  verdicts: readonly Verdict[],
+  ended: RunResult,
+): number {
+  if (verdicts.length > 0) console.print(planText(plan, verdicts));
+  const renderer = openRenderer(console.renderer, console.screen, console.clock, console.look);
+  const stamp = () => ({ version: 1 as const, time: new Date(console.clock.now()).toISOString(), run });
+  const nodes = Object.fromEntries(plan.nodes.map(({ name, standing }) => [name, standing]));
+  const events: RunEvent[] = [
+    ...(console.renderer === 'ndjson'
+      ? verdicts.map((verdict) => ({ ...stamp(), event: 'verdict' as const, ...verdict }))
+      : []),
+    { ...stamp(), event: 'ended', ...ended, nodes, seconds: 0, waited: 0 },
+  ];
+  for (const event of events) renderer.event(event);
+  renderer.close();
+  return exitCodeOf(ended, console.detailedExitCodes);
+}
+
+/** Prints the plan and the preflight verdicts without changing anything. Resolves to 0, or 69 if there is a blocker. */
+export async function showPlan(console: RunConsole, options: RunOptions, json: boolean): Promise<number> {
+  const parties = await openRunNodes(console.cluster, options);
+  const [{ held }, { plan, verdicts: found }] = await Promise.all([
+    readClusterLock(console.cluster, options.kind),
+    procedureOf(options.kind).plan(console.cluster, parties, options),
+  ]);
+  const { stateDirectory, cluster } = console;
+  const before =
+    held === undefined
+      ? [...leftoverHoldWarnings(stateDirectory, plan), ...(await checkReplacementIsNew(stateDirectory, cluster, plan))]
+      : [lockVerdict(held)];
+  const verdicts = [...before, ...found];
+  if (json) console.printJson(planJson(plan, verdicts));
+  else console.print(planText(plan, verdicts));
+  if (verdicts.some(({ level }) => level === 'blocker')) return 69;
+  return nothingToDo(plan) && console.detailedExitCodes ? 2 : 0;
+}
+
+/** Reports a held lock as a blocker. A node that the holding run took out of service is not a fault to repair. */
+function lockVerdict(held: LockRecord): Verdict {
+  return { check: 'lock', level: 'blocker', message: lockedBy(held).message };
+}
+
+/**
+ * Warns if the local journal has an unfinished upgrade whose lock is gone but whose package holds remain. Other kinds
+ * of run leave nothing on a node that the checks would miss.
+ */
+export function leftoverHoldWarnings(stateDirectory: string, plan: Plan): readonly Verdict[] {
+  const { cluster, members, options, nodes } = plan;
+  if (options.kind !== 'upgrade') return [];
+  const before = unfinishedRun(stateDirectory, 'upgrade', { cluster, members });
+  if (before === undefined || before.plan.options.hold) return [];
+  const wasFree = new Set(before.plan.nodes.filter(({ held }) => !held).map(({ name }) => name));
+  const names = nodes.filter(({ name, held }) => held && wasFree.has(name)).map(({ name }) => name);
+  if (names.length === 0) return [];
+  const message = `run ${before.run} never finished and left rabbitmq-server held on ${names.join(', ')}. This run leaves it held, too. To release the hold, run there: apt-mark unhold rabbitmq-server, or dnf versionlock delete rabbitmq-server`;
+  return [{ check: 'lock', level: 'warning', message }];
+}

@@ -1,0 +1,118 @@
+import { commandToType } from '../../advice.js';
+import { drainedNodes, viewFrom } from '../../checks/views.js';
+import { heartbeatIntervalMs, isDeadHere, type LockRecord } from '../../cluster/lock/lock-record.js';
+import { commandOf, type RunKind } from '../../cluster/lock/run-kind.js';
+import { CliError } from '../../errors.js';
+import { type Member, memberNamed } from '../member.js';
+import { type NodeStatus, type RunStatus, statusJson, statusText } from '../progress/status-text.js';
+import { type Claim, claimWithLock, claimWithoutLock } from './claim.js';
+import type { RunConsole } from './engine.js';
+import { type RecordedRun, recordedRuns, unfinishedRun } from './journal.js';
+import { openRunNodes } from './open-run-nodes.js';
+import type { Plan } from './plan.js';
+import { procedureOf } from './procedures.js';
+import { readClusterLock } from './read-lock.js';
+import { lockedBy, readStoredPlan } from './run-lock.js';
+
+/**
+ * Prints the status of this cluster's run, regardless of its owner, from the journal, the lock and the nodes. Changes
+ * nothing. Resolves to 0.
+ */
+export async function showStatus(console: RunConsole, kind: RunKind, json: boolean): Promise<number> {
+  const { status, other } = await statusOf(console, kind);
+  if (json) console.printJson(status === undefined ? { version: 1, run: null } : statusJson(status));
+  else if (other !== undefined)
+    console.print(`${lockedBy(other).message}\nIts status: ${commandToType(commandOf[other.kind], ['status'])}\n`);
+  else if (status === undefined) console.print(`No ${commandOf[kind]} of ${console.cluster.name} is in progress.\n`);
+  else console.print(`${statusText(status, console.look.commands)}\n`);
+  return 0;
+}
+
+/** Returns the status of the run of this kind, or the lock record if a run of another kind holds the lock. */
+async function statusOf(
+  console: RunConsole,
+  kind: RunKind,
+): Promise<{ readonly status?: RunStatus; readonly other?: LockRecord }> {
+  const { cluster, stateDirectory } = console;
+  const { names, held } = await readClusterLock(cluster, kind);
+  if (held !== undefined && held.kind !== kind) return { other: held };
+  const recorded =
+    held === undefined
+      ? unfinishedRun(stateDirectory, kind, { cluster: cluster.name, members: names })
+      : recordedRuns(stateDirectory).find(({ run }) => run === held.run);
+  if (held !== undefined) {
+    const plan = recorded?.plan ?? (await readStoredPlan(console, held));
+    return { status: await buildStatus(console, plan, held, recorded, claimWithLock(held, recorded)) };
+  }
+  if (recorded === undefined) return {};
+  const claim = await claimWithoutLock(console, recorded);
+  return { status: await buildStatus(console, recorded.plan, undefined, recorded, claim) };
+}
+
+async function buildStatus(
+  console: RunConsole,
+  plan: Plan,
+  held: LockRecord | undefined,
+  recorded: RecordedRun | undefined,
+  claim: Claim,
+): Promise<RunStatus> {
+  const { cluster } = console;
+  const { kind } = plan.options;
+  const parties = await openRunNodes(cluster, plan.options);
+  const { drained, seenBy } = await firstAnswer(parties.members, async (member) => {
+    const views = await viewFrom(member);
+    return { drained: await drainedNodes(member, views), seenBy: views };
+  }).then((answer) => answer ?? { drained: undefined, seenBy: undefined });
+  const { nodeStatus } = procedureOf(kind);
+  const summary = summariseRun(console, plan, held, recorded, claim);
+  const nodes = plan.nodes.map(async (node): Promise<NodeStatus> => {
+    const { name } = node;
+    const member = memberNamed(parties, name);
+    if (member === undefined) return { name, standing: 'half-way', problem: 'is no longer a member' };
+    const done = recorded?.events.some((event) => event.event === 'node-done' && event.node === name) === true;
+    const current = claim !== 'gone' && summary.node === name;
+    return nodeStatus({ plan, run: held?.run ?? recorded?.run ?? '', node, member, done, current, drained, seenBy });
+  });
+  return { ...summary, nodes: await Promise.all(nodes) };
+}
+
+function summariseRun(
+  { clock }: RunConsole,
+  plan: Plan,
+  held: LockRecord | undefined,
+  recorded: RecordedRun | undefined,
+  claim: Claim,
+): Omit<RunStatus, 'nodes'> {
+  const ended = recorded?.events.findLast(({ event }) => event === 'ended');
+  const last = recorded?.events.findLast((event) => event.event === 'state');
+  const heartbeatAge = held && Math.max(0, (clock.now() - Date.parse(held.heartbeat)) / 1000);
+  const silent = held !== undefined && (isDeadHere(held) || (heartbeatAge ?? 0) * 1000 > heartbeatIntervalMs * 3);
+  const lastEnd = claim !== 'gone' && ended?.event === 'ended' && held?.paused !== false ? ended : undefined;
+  const place = held?.state === undefined && last?.event === 'state' ? last : held;
+  return {
+    ...{ run: held?.run ?? recorded?.run ?? '', kind: plan.options.kind, cluster: plan.cluster },
+    started: held?.started ?? recorded?.events[0]?.time ?? '',
+    standing: claim === 'gone' ? 'over' : held === undefined || held.paused ? 'paused' : silent ? 'silent' : 'at-work',
+    claim,
+    ...(plan.options.target !== undefined && { target: plan.options.target }),
+    ...(held !== undefined && { owner: held.owner }),
+    ...(heartbeatAge !== undefined && { heartbeatAge }),
+    ...(place?.node !== undefined && { node: place.node }),
+    ...(place?.state !== undefined && { state: place.state }),
+    ...(lastEnd !== undefined && {
+      message: lastEnd.message,
+      ...(lastEnd.hint !== undefined && { hint: lastEnd.hint }),
+    }),
+  };
+}
+
+async function firstAnswer<T>(members: readonly Member[], ask: (member: Member) => Promise<T>): Promise<T | undefined> {
+  for (const member of members) {
+    try {
+      return await ask(member);
+    } catch (error) {
+      if (!(error instanceof CliError)) throw error;
+    }
+  }
+  return undefined;
+}

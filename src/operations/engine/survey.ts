@@ -1,0 +1,68 @@
+import type { FeatureFlag } from '../../api/feature-flags.js';
+import type { ClusterNode } from '../../api/nodes.js';
+import type { Overview } from '../../api/overview.js';
+import type { Queue } from '../../api/queues.js';
+import type { CurrentUser } from '../../api/who-am-i.js';
+import type { CliError } from '../../errors.js';
+import type { BrokerProbe } from '../../ssh/broker-service.js';
+import type { InstalledPackages, PackageChange } from '../../ssh/packages/package-manager.js';
+import type { Member } from '../member.js';
+
+/** The facts about one member before any change. A field is undefined if it could not be fetched; `problems` says why. */
+export interface MemberSurvey {
+  readonly member: Member;
+  readonly name: string;
+  /** From its own listener. */
+  readonly overview: Overview | undefined;
+  /** All nodes as this one sees them. */
+  readonly view: readonly ClusterNode[] | undefined;
+  readonly probe: BrokerProbe | undefined;
+  readonly installed: InstalledPackages | undefined;
+  /** The exact package version that the target resolves to on this machine. Undefined for a restart. */
+  readonly candidate: string | undefined;
+  /** The package changes that installing the candidate would make. */
+  readonly changes: readonly PackageChange[] | undefined;
+  /** Contents of the node's configuration files. Never shown, because they may hold secrets. */
+  readonly files: Readonly<Record<'rabbitmq.conf' | 'advanced.config' | 'enabled_plugins', string>> | undefined;
+  readonly disk: Disk | undefined;
+  readonly problems: readonly SurveyProblem<MemberTopic>[];
+}
+
+/** In bytes. */
+export interface Disk {
+  /** Size of the data directory; undefined if it is missing or takes too long to measure. */
+  readonly data: number | undefined;
+  /** Free space on the data's file system. */
+  readonly free: number;
+  /** With less free space, RabbitMQ blocks publishers on all nodes. Undefined if the node does not report it. */
+  readonly freeLimit?: number;
+  /** Free space for downloading and unpacking packages. */
+  readonly freeForPackages: number;
+  /** Whether the data directory that the node reports exists here. If not, this is another node's machine. */
+  readonly isHere: boolean | undefined;
+  /**
+   * Whether the data can be kept for a rollback: it must be in the packages' default location, not behind a symlink or
+   * on its own disk.
+   */
+  readonly canBeKept: boolean;
+}
+
+/** In reporting order, root causes first: a failure of the machine also fails the package queries. */
+export const memberTopics = ['http', 'ssh', 'sudo', 'files', 'packages', 'candidate'] as const;
+export type MemberTopic = (typeof memberTopics)[number];
+export type ClusterTopic = 'flags' | 'queues' | 'user';
+
+export interface SurveyProblem<What> {
+  readonly what: What;
+  readonly error: CliError;
+}
+
+/** The input of the checks, collected from all members in parallel. */
+export interface Survey {
+  readonly members: readonly MemberSurvey[];
+  readonly flags: readonly FeatureFlag[] | undefined;
+  readonly queues: readonly Queue[] | undefined;
+  /** The authenticated user of the HTTP API. */
+  readonly user: CurrentUser | undefined;
+  readonly problems: readonly SurveyProblem<ClusterTopic>[];
+}

@@ -1,0 +1,108 @@
+import { type NodeView, viewFrom } from '../../checks/views.js';
+import { TimedOut } from '../../errors.js';
+import type { NodeContext } from '../engine/node-context.js';
+import { Paused } from '../engine/paused.js';
+import type { Survey } from '../engine/survey.js';
+import { isRetryableAfterStart } from '../engine/wait-until.js';
+import { readLocalView } from './local-view.js';
+import { listCopiesOn, queueTitle } from './replicas.js';
+
+/**
+ * Waits until the members and the joined node all see the same cluster, fully running and unpartitioned. Ignores other
+ * joining nodes unless `allJoined` is set.
+ */
+export async function awaitSeenByAll(context: NodeContext, allJoined = false): Promise<void> {
+  const { member, peers, engine } = context;
+  const others = engine.outsiders.filter((other) => other !== member).map(({ name }) => name);
+  const ignored = allJoined ? [] : others;
+  const expected = [...peers.map(({ name }) => name), member.name, ...(allJoined ? others : [])].toSorted();
+  const poll = async (): Promise<true | string> => {
+    const answers = await Promise.all(peers.map(async (peer) => ({ of: peer.name, views: await viewFrom(peer) })));
+    for (const { of, views } of answers) {
+      const relevant = views.filter(({ name }) => !ignored.includes(name));
+      const problem = findViewProblem(relevant, expected);
+      if (problem !== undefined) return `${of} ${problem}`;
+    }
+    const { members, running, partitioned } = await readLocalView(member);
+    if (members.filter((name) => !ignored.includes(name)).join() !== expected.join()) {
+      return `${member.name} lists ${members.join(', ')} as members`;
+    }
+    const down = expected.filter((name) => running[name] === undefined);
+    if (down.length > 0) return `${member.name} sees ${down.join(', ')} down`;
+    return partitioned.length === 0 || `${member.name} sees a partition`;
+  };
+  await context.wait(poll, { every: 1000, helps: isRetryableAfterStart });
+}
+
+function findViewProblem(views: readonly NodeView[], expected: readonly string[]): string | undefined {
+  const names = views.map(({ name }) => name).toSorted();
+  if (names.join() !== expected.join()) return `lists ${names.join(', ')} as members`;
+  const unhealthy = views.find(
+    ({ running, drained, partitions }) => !running || drained === true || partitions.length > 0,
+  );
+  if (unhealthy === undefined) return undefined;
+  return `sees ${unhealthy.name} ${!unhealthy.running ? 'down' : unhealthy.drained === true ? 'drained' : 'partitioned'}`;
+}
+
+/** The peers' remaining references to a removed node. */
+interface StaleReferences {
+  readonly text: string;
+  /** Streams that still list the node as a replica, if these are the only references. */
+  readonly streams: readonly string[];
+}
+
+/**
+ * Waits until no peer reports a reference to a forgotten node. Replica data over HTTP is up to 5 s old and differs by
+ * node, and RabbitMQ reconciles streams every 30 s. Warns about streams that keep the node; throws Paused for any other
+ * reference.
+ */
+export async function awaitForgotten(context: NodeContext): Promise<void> {
+  const { engine, member } = context;
+  const report = (reason: string) => engine.emit({ event: 'waiting', state: 'verify', node: member.name, reason });
+  let references: StaleReferences | undefined;
+  const poll = async (): Promise<true | string> => {
+    references = await findReferences(context);
+    return references?.text ?? true;
+  };
+  try {
+    await context.wait(poll, { timeout: 60, every: 1000, report });
+  } catch (error) {
+    if (!(error instanceof TimedOut)) throw error;
+    const streams = references?.streams ?? [];
+    if (streams.length === 0) throw new Paused('verify', error.message, { node: member.name, cause: error });
+    // Observed on 3.10.8: the stream coordinator asks the removed node to stop the replica every 10 s, forever.
+    context.warn(
+      `RabbitMQ lists it as a replica of ${streams.join(', ')} until a broker with its name answers; the other replicas are not affected`,
+    );
+  }
+}
+
+async function findReferences({ member, peers }: NodeContext): Promise<StaleReferences | undefined> {
+  const streams = new Set<string>();
+  let text: string | undefined;
+  for (const peer of peers) {
+    const [views, copies] = await Promise.all([viewFrom(peer), listCopiesOn(member.name, peer)]);
+    if (views.some(({ name }) => name === member.name))
+      return { text: `${peer.name} still lists it as a member`, streams: [] };
+    const queue = copies.find(({ type }) => type !== 'stream');
+    if (queue !== undefined) return { text: `${peer.name} still lists it as a replica of ${queue.name}`, streams: [] };
+    for (const stream of copies) streams.add(queueTitle(stream));
+    const [first] = copies;
+    if (first !== undefined) text ??= `${peer.name} still lists it as a replica of ${first.name}`;
+  }
+  return text === undefined ? undefined : { text, streams: [...streams] };
+}
+
+/** Removes these nodes from the members' views, so that a joining or leaving node does not count as a disagreement. */
+export function withoutNodes(survey: Survey, names: readonly string[]): Survey {
+  const members = survey.members.map(({ view, ...member }) => ({
+    ...member,
+    view: view
+      ?.filter(({ name = '' }) => !names.includes(name))
+      .map(({ partitions, ...node }) => ({
+        ...node,
+        ...(partitions !== undefined && { partitions: partitions.filter((other) => !names.includes(other)) }),
+      })),
+  }));
+  return { ...survey, members };
+}

@@ -1,0 +1,211 @@
+import { commandToType } from '../../advice.js';
+import { printJson } from '../../api/json.js';
+import { rebalanceLeaders } from '../../api/quorum-queues.js';
+import { askNodeToolOrThrow } from '../../checks/node-queries.js';
+import { drainedNodes, viewFrom } from '../../checks/views.js';
+import { type Clock, systemClock } from '../../clock.js';
+import { compareVersions } from '../../cluster/capabilities.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import { CheckFailed, TimedOut, UsageError } from '../../errors.js';
+import { counted } from '../../format/prose.js';
+import type { Result } from '../../format/result.js';
+import { visibleJson, visibleLines } from '../../format/visible.js';
+import { readClusterLock } from '../engine/read-lock.js';
+import { lockedBy } from '../engine/run-lock.js';
+import { waitUntil } from '../engine/wait-until.js';
+import {
+  leadersByNode,
+  listQueueLeaders,
+  movesBetween,
+  predictMoves,
+  type QueueWithLeader,
+  type RebalanceFilter,
+} from './leaders.js';
+import {
+  describeQueues,
+  moveJson,
+  outcomeText,
+  previewText,
+  queueJson,
+  type RebalanceOutcome,
+  type RebalancePreview,
+} from './output.js';
+
+/** The input of the `rebalance-leaders` command. */
+export interface RebalanceCommandInput {
+  readonly cluster: Cluster;
+  readonly args: { readonly action: 'plan' | 'run' | undefined };
+  readonly flags: RebalanceOptions;
+  readonly signal: AbortSignal;
+  readonly outputFormat: 'text' | 'json' | 'erlang';
+  note(line: string): void;
+  confirm(question: string): Promise<boolean>;
+}
+
+/** Shows the preview, prompts, rebalances and verifies. Resolves to 0 on success; throws CheckFailed if verification fails. */
+export function runRebalance(input: RebalanceCommandInput): Result {
+  const { cluster, args, flags, signal, outputFormat } = input;
+  return {
+    kind: 'passed',
+    verbatim: true,
+    start: async (sink) => {
+      const print = (text: string) => sink('stdout', Buffer.from(visibleLines(text)));
+      const writeJson = (value: object) => sink('stdout', Buffer.from(`${visibleJson(printJson(value))}\n`));
+      const preview = await previewRebalance(cluster, flags);
+      const planOnly = args.action === 'plan';
+      if (outputFormat !== 'json') await print(previewText(preview));
+      else if (planOnly || preview.moves.length === 0) await writeJson(previewJson(preview));
+      if (planOnly || preview.moves.length === 0) return 0;
+      if (!(await input.confirm(confirmationText(preview)))) {
+        input.note('Nothing was moved.');
+        return 76;
+      }
+      const report = (reason: string) => input.note(reason);
+      const outcome = await rebalance(cluster, flags, preview, {
+        clock: systemClock,
+        signal,
+        report: skipRepeats(report),
+      });
+      if (outputFormat === 'json') await writeJson(outcomeJson(outcome));
+      else await print(`\n${outcomeText(outcome)}`);
+      assertBalanced(outcome, preview);
+      return 0;
+    },
+  };
+}
+
+const confirmationText = ({ moves, cluster }: RebalancePreview): string =>
+  `Move about ${counted(moves.length, 'leader')} of ${cluster}? Clients of these queues will pause briefly.`;
+
+/** Reports a reason only when it changes. */
+function skipRepeats(report: (reason: string) => void): (reason: string) => void {
+  let last = '';
+  return (reason) => {
+    if (reason !== last) report(reason);
+    last = reason;
+  };
+}
+
+function previewJson({ cluster, queues, nodes, most, moves, stuck }: RebalancePreview): object {
+  return {
+    ...{ version: 1, cluster, most, decidedBy: 'server', nodes: countsOf(queues, nodes) },
+    ...{ moves: moves.map(moveJson), stuck: stuck.map(queueJson) },
+  };
+}
+
+function outcomeJson({ before, after, nodes, moved }: RebalanceOutcome): object {
+  return {
+    ...{ version: 1, before: countsOf(before, nodes), after: countsOf(after, nodes), moved: moved.map(moveJson) },
+    leaderless: after.filter(({ leader }) => leader === undefined).map(queueJson),
+  };
+}
+
+const countsOf = (queues: readonly QueueWithLeader[], nodes: readonly string[]): object =>
+  Object.fromEntries(leadersByNode(queues, nodes));
+
+/** The rebalancing options from the command line. */
+export interface RebalanceOptions {
+  readonly type: RebalanceFilter['type'];
+  readonly 'vhost-pattern': string | undefined;
+  readonly 'queue-pattern': string | undefined;
+  /** Seconds to wait for the moves. */
+  readonly wait: number;
+}
+
+/**
+ * Returns the current leaders and the expected moves. Changes nothing. Throws Locked if a run holds the cluster lock,
+ * and any query error.
+ */
+export async function previewRebalance(cluster: Cluster, options: RebalanceOptions): Promise<RebalancePreview> {
+  const { held } = await readClusterLock(cluster, 'restart');
+  if (held !== undefined) throw lockedBy(held);
+  const node = await cluster.answering();
+  const [views, queues] = await Promise.all([viewFrom({ name: node.name, node }), fetchLeaders(cluster, options)]);
+  const drained = await drainedNodes({ name: node.name, node }, views);
+  const nodes = views.filter(({ name, running }) => running && !drained.has(name)).map(({ name }) => name);
+  return { cluster: cluster.name, queues, nodes, ...predictMoves(queues, nodes) };
+}
+
+/**
+ * Triggers rebalancing, waits for the leaders to settle and returns the actual moves. Throws TimedOut if they do not
+ * settle, and any query error.
+ */
+export async function rebalance(
+  cluster: Cluster,
+  options: RebalanceOptions,
+  { queues: before, nodes, most }: RebalancePreview,
+  waiting: { readonly clock: Clock; readonly signal: AbortSignal; readonly report: (reason: string) => void },
+): Promise<RebalanceOutcome> {
+  await startRebalance(cluster, options);
+  let after = before;
+  let last = '';
+  let changedAt = waiting.clock.now();
+  const settled = async (): Promise<true | string> => {
+    after = await fetchLeaders(cluster, options);
+    const snapshot = JSON.stringify(after.map(({ vhost, name, leader }) => [vhost, name, leader]));
+    if (snapshot !== last) changedAt = waiting.clock.now();
+    last = snapshot;
+    const allHaveLeaders = after.every(({ leader }) => leader !== undefined);
+    const isBalanced = allHaveLeaders && Math.max(0, ...leadersByNode(after, nodes).values()) <= most;
+    return (
+      isBalanced ||
+      waiting.clock.now() - changedAt >= settleTime ||
+      `leaders are moving: ${movesBetween(before, after).length} so far`
+    );
+  };
+  await waitUntil(settled, { ...waiting, timeout: options.wait, every: 1000 }).catch((error: unknown) => {
+    if (!(error instanceof TimedOut)) throw error;
+    throw new TimedOut(`leaders are still moving after ${options.wait} s: the server continues in the background`, {
+      hint: `Check again: ${commandToType('rebalance-leaders', ['plan'])}`,
+      cause: error,
+    });
+  });
+  return { before, after, nodes, moved: movesBetween(before, after) };
+}
+
+/** Time in ms without a change after which leaders count as settled. Queue statistics are up to 5 s old. */
+const settleTime = 12_000;
+
+/** HTTP can only rebalance all queues; a subset needs the node tool. */
+async function startRebalance(cluster: Cluster, options: RebalanceOptions): Promise<void> {
+  const { type, 'vhost-pattern': vhosts, 'queue-pattern': queues } = options;
+  if (type === 'all' && vhosts === undefined && queues === undefined) return rebalanceLeaders(cluster.api);
+  const node = await cluster.answering();
+  const patterns = ['--vhost-pattern', vhosts ?? '.*', '--queue-pattern', queues ?? '.*'];
+  await askNodeToolOrThrow({ name: node.name, node }, 'rabbitmq-queues', 'rebalance', type, ...patterns);
+}
+
+async function fetchLeaders(cluster: Cluster, options: RebalanceOptions): Promise<readonly QueueWithLeader[]> {
+  const { rabbitmq } = await cluster.version();
+  const filter = {
+    type: options.type,
+    vhosts: parsePattern(options, 'vhost-pattern'),
+    queues: parsePattern(options, 'queue-pattern'),
+  };
+  // rabbit_amqqueue:filter_per_type/2 includes streams since 4.0.
+  return listQueueLeaders(cluster.api, filter, compareVersions(rabbitmq, '4.0.0') >= 0);
+}
+
+function parsePattern(options: RebalanceOptions, name: 'vhost-pattern' | 'queue-pattern'): RegExp {
+  try {
+    return new RegExp(options[name] ?? '', 'u');
+  } catch (cause) {
+    throw new UsageError(`--${name}: ${(cause as Error).message}`, { cause });
+  }
+}
+
+/** Throws CheckFailed if queues are leaderless or still unbalanced after the leaders have settled. */
+export function assertBalanced({ after, nodes }: RebalanceOutcome, { most }: RebalancePreview): void {
+  const leaderless = after.filter(({ leader }) => leader === undefined);
+  if (leaderless.length > 0) {
+    throw new CheckFailed(`these queues now have no leader: ${describeQueues(leaderless)}`, {
+      hint: `For details: ${commandToType('health')}`,
+    });
+  }
+  const { moves } = predictMoves(after, nodes);
+  if (moves.length === 0) return;
+  throw new CheckFailed(
+    `the server did not move ${moves.length} leader${moves.length === 1 ? '' : 's'} that it could have moved: ${describeQueues(moves.map(({ queue }) => queue))}`,
+    { hint: `The target was at most ${most} per node. See "Error migrating" in the node's log; a retry may help.` },
+  );
+}

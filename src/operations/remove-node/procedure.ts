@@ -1,0 +1,106 @@
+import type { Baseline } from '../engine/baseline.js';
+import { takeBaseline } from '../engine/baseline.js';
+import { runClusterState } from '../engine/cluster-state.js';
+import { nodeConditions, type Turn, turnRunner } from '../engine/node-turn.js';
+import type { NodePlan } from '../engine/plan.js';
+import type { Procedure } from '../engine/procedure.js';
+import type { RunOptions } from '../engine/run-options.js';
+import { takeSurvey } from '../engine/take-survey.js';
+import { withTimeLimit } from '../engine/wait-until.js';
+import { awaitForgotten, withoutNodes } from '../membership/agreement.js';
+import {
+  type MembershipChange,
+  predictFaultTolerance,
+  recordMembershipSummary,
+} from '../membership/fault-tolerance.js';
+import { leaveEnd, leaveRollback, leaveStatus, leavingNodeContext } from '../membership/leave-rollback.js';
+import { type LeaveFacts, leaveSteps, readLeaveFacts } from '../membership/leave-steps.js';
+import { type LeavingNode, surveyLeavingNode } from '../membership/leave-survey.js';
+import { membership, vhosts } from '../preflight/cluster-health.js';
+import { leaverChecks } from '../preflight/leaving-node.js';
+import { preflight } from '../preflight/preflight.js';
+import { reach } from '../preflight/reach.js';
+import { redundancy } from '../preflight/replicas.js';
+import type { Check } from '../preflight/verdict.js';
+import { release } from '../steps/after-nodes.js';
+import { saveInitialDefinitions } from '../steps/before-nodes.js';
+import { verify } from '../steps/verify.js';
+
+/** Makes a member leave, or makes its peers forget it if it is down. */
+export const removeNode: Procedure = {
+  plan: async (cluster, { members, outsiders }, requested) => {
+    const options: RunOptions = { ...requested, nodes: outsiders.map(({ name }) => name) };
+    const survey = await takeSurvey(cluster, members, options);
+    const [leavingNodes, baseline] = await Promise.all([
+      Promise.all(outsiders.map((member) => surveyLeavingNode(member, survey.members))),
+      // If the baseline is unavailable, the checks report the cause.
+      takeBaseline(cluster, members).catch(() => undefined),
+    ]);
+    const stillMembers = leavingNodes.filter(({ listed }) => listed);
+    const [leavingNode] = stillMembers;
+    const names = members.map(({ name }) => name);
+    const change = { before: [...names, ...stillMembers.map(({ member }) => member.name)], after: names };
+    const verdicts = leavingNode === undefined ? [] : await preflight(survey, options, checksOf(leavingNode, change));
+    const plan = {
+      ...{ cluster: cluster.name, options, nodes: leavingNodes.map(leavingNodePlan), members: names },
+      afterwards: predictFaultTolerance(survey, change),
+      ...(baseline !== undefined && { baseline: withoutLostQueues(baseline, stillMembers) }),
+    };
+    return { plan, verdicts };
+  },
+  before: saveInitialDefinitions,
+  takeTurn: turnRunner(leaveTurn()),
+  after: async (engine) => {
+    await runClusterState(engine, 'verify', async (timeout) => {
+      for (const node of engine.plan.nodes) await awaitForgotten(leavingNodeContext(engine, node, 'forget'));
+      await verify(engine, timeout);
+      await recordMembershipSummary(engine);
+    });
+    await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine)));
+  },
+  nodeStatus: leaveStatus,
+  planRollback: leaveRollback,
+  stateAfterAbort: leaveEnd,
+};
+
+function checksOf(leavingNode: LeavingNode, change: MembershipChange): Readonly<Record<string, Check>> {
+  return {
+    reach,
+    // The peers still list the leaving node, which is not a disagreement.
+    membership: async (survey, options) => {
+      const found = await membership(withoutNodes(survey, [leavingNode.member.name]), options);
+      return found.filter(({ node }) => node !== leavingNode.member.name);
+    },
+    vhosts,
+    ...leaverChecks(leavingNode),
+    redundancy: redundancy(leavingNode.member.name, change),
+  };
+}
+
+/** Returns the plan for a leaving node. */
+export const leavingNodePlan = ({ member, listed, copies = [] }: LeavingNode): NodePlan => ({
+  ...{ name: member.name, standing: listed ? 'to-do' : 'done', from: '', installed: '', changes: [] },
+  ...{ leaders: copies.length, packages: [], held: false },
+});
+
+/** Drops the queues whose loss the operator accepts, so that verification does not report them as missing. */
+export function withoutLostQueues(baseline: Baseline, leavingNodes: readonly LeavingNode[]): Baseline {
+  const lost = new Set(
+    leavingNodes.flatMap(({ member, copies = [] }) =>
+      copies
+        .filter(({ members }) => members.every((name) => name === member.name))
+        .map(({ vhost, name }) => `${vhost}\0${name}`),
+    ),
+  );
+  return { ...baseline, queues: baseline.queues.filter((queue) => !lost.has(queue)) };
+}
+
+function leaveTurn(): Turn<LeaveFacts> {
+  return {
+    steps: leaveSteps,
+    look: readLeaveFacts,
+    isBegun: ({ isMember: listed, drained }) => !listed || drained,
+    touchesIn: 'shrink',
+    stopped: async ({ context }) => nodeConditions[context.state],
+  };
+}

@@ -1,0 +1,170 @@
+import { commandToType } from '../../advice.js';
+import { viewFrom } from '../../checks/views.js';
+import { UsageError } from '../../errors.js';
+import { joiningNodePlan, joinProgress } from '../add-node/procedure.js';
+import { takeBaseline } from '../engine/baseline.js';
+import { runClusterState } from '../engine/cluster-state.js';
+import type { Engine } from '../engine/engine.js';
+import type { NodeContext } from '../engine/node-context.js';
+import { nodeConditions, type Step, type Turn, turnRunner } from '../engine/node-turn.js';
+import { Paused } from '../engine/paused.js';
+import type { NodePlan } from '../engine/plan.js';
+import type { Procedure } from '../engine/procedure.js';
+import { type RunOptions, replacedNode } from '../engine/run-options.js';
+import { takeSurvey } from '../engine/take-survey.js';
+import { withTimeLimit } from '../engine/wait-until.js';
+import { awaitForgotten, awaitSeenByAll, withoutNodes } from '../membership/agreement.js';
+import {
+  type MembershipChange,
+  predictFaultTolerance,
+  recordMembershipSummary,
+} from '../membership/fault-tolerance.js';
+import { addReplicas, awaitSync, findMissingReplicas, growSteps, hasReplicaOn } from '../membership/grow-steps.js';
+import { joinEnd, joiningNodeContext, joinRollback, joinStatus } from '../membership/join-rollback.js';
+import { type JoinFacts, joinSteps, readJoinFacts } from '../membership/join-steps.js';
+import { type JoiningNode, surveyJoiningNodes } from '../membership/join-survey.js';
+import { leaveEnd, leaveRollback, leaveStatus, leavingNodeContext } from '../membership/leave-rollback.js';
+import { type LeaveFacts, leaveSteps, readLeaveFacts } from '../membership/leave-steps.js';
+import { type LeavingNode, surveyLeavingNode } from '../membership/leave-survey.js';
+import { isReplicated } from '../membership/replicas.js';
+import { membership, metadataStore, vhosts } from '../preflight/cluster-health.js';
+import { newcomerChecks } from '../preflight/joining-node.js';
+import { replacedChecks } from '../preflight/leaving-node.js';
+import { preflight } from '../preflight/preflight.js';
+import { reach } from '../preflight/reach.js';
+import { redundancy } from '../preflight/replicas.js';
+import type { Check } from '../preflight/verdict.js';
+import { versions } from '../preflight/versions.js';
+import { leavingNodePlan, withoutLostQueues } from '../remove-node/procedure.js';
+import { release } from '../steps/after-nodes.js';
+import { saveInitialDefinitions } from '../steps/before-nodes.js';
+import { verify } from '../steps/verify.js';
+
+/** The new node joins and gets replicas of the leaving node's queues. */
+export const newNodeTurn = (): Turn<JoinFacts> => ({
+  steps: [...joinSteps, ...growSteps(({ plan }) => hasReplicaOn(replacedNode(plan.options) ?? ''))],
+  look: readJoinFacts,
+  isBegun: ({ isMember: listed }) => listed,
+  touchesIn: 'reset',
+  stopped: async ({ context }) => nodeConditions[context.state],
+});
+
+/** The old node leaves after a second check that the new node is running and has all its replicas. */
+export const oldNodeTurn = (): Turn<LeaveFacts> => ({
+  steps: [recheckReplacement, ...leaveSteps],
+  look: readLeaveFacts,
+  isBegun: ({ isMember: listed, drained }) => !listed || drained,
+  touchesIn: 'shrink',
+  stopped: async ({ context }) => nodeConditions[context.state],
+});
+
+/** Checks again: a queue may have been declared meanwhile, or the new node may be gone. */
+const recheckReplacement: Step<LeaveFacts> = {
+  state: 'grow',
+  isDone: ({ isMember: listed }) => !listed,
+  perform: async (context) => {
+    const { engine, member } = context;
+    const newNode = engine.plan.nodes.find(({ name }) => name !== member.name);
+    if (newNode === undefined) return;
+    await context.wait(() => checkNewNodeRunning(engine, context, newNode.name));
+    const newNodeContext = joiningNodeContext(engine, newNode, 'grow');
+    const wanted = hasReplicaOn(member.name);
+    if ((await findMissingReplicas(newNodeContext, wanted)).length === 0) return;
+    await addReplicas(newNodeContext, wanted);
+    await awaitSync(newNodeContext);
+  },
+};
+
+async function checkNewNodeRunning(engine: Engine, { member }: NodeContext, newNode: string): Promise<true | string> {
+  const views = await engine.fromPeers(member, viewFrom);
+  const seen = views.find(({ name }) => name === newNode);
+  if (seen === undefined) throw new Paused('grow', `${newNode} is no longer a member`, { node: newNode });
+  return seen.running || `its replacement ${newNode} is down`;
+}
+
+/** Replaces a member. The new node joins and gets all replicas before the old one leaves. */
+export const replaceNode: Procedure = {
+  plan: async (cluster, { members, outsiders }, requested) => {
+    const [oldNode, newNode] = outsiders;
+    if (oldNode === undefined || newNode === undefined || oldNode.name === newNode.name)
+      throw new UsageError('the old node and the new one are the same');
+    const options: RunOptions = { ...requested, nodes: [oldNode.name, newNode.name] };
+    const survey = await takeSurvey(cluster, members, options);
+    const newNodeProgress = joinProgress(newNode.name, survey);
+    const [joiningNodes, leavingNode, baseline] = await Promise.all([
+      surveyJoiningNodes(newNodeProgress === 'done' ? [] : [newNode], members),
+      surveyLeavingNode(oldNode, survey.members),
+      // If the baseline is unavailable, the checks report the cause.
+      takeBaseline(cluster, members).catch(() => undefined),
+    ]);
+    if (!leavingNode.listed && newNodeProgress !== 'done') {
+      throw new UsageError(`${oldNode.name} is not a member of ${cluster.name}`, {
+        hint: `To add ${newNode.name} without removing a node: ${commandToType('add-node', [newNode.name])}`,
+      });
+    }
+    // A node that has joined still needs its replicas.
+    const standing = newNodeProgress === 'done' && leavingNode.listed ? 'half-way' : newNodeProgress;
+    const nodes = [joiningNodePlan(newNode.name, standing, joiningNodes), leavingNodePlan(leavingNode)];
+    const names = members.map(({ name }) => name);
+    const change: MembershipChange = {
+      before: [
+        ...names,
+        ...(leavingNode.listed ? [oldNode.name] : []),
+        ...(newNodeProgress === 'to-do' ? [] : [newNode.name]),
+      ],
+      after: [...names, newNode.name],
+      addedReplicas: (queue) => (isReplicated(queue) && queue.members.includes(oldNode.name) ? [newNode.name] : []),
+    };
+    const checks = {
+      ...checksOf(leavingNode, joiningNodes, newNode.name),
+      redundancy: redundancy(oldNode.name, change),
+    };
+    const verdicts = leavingNode.listed ? await preflight(survey, options, checks) : [];
+    const plan = {
+      ...{ cluster: cluster.name, options, nodes, members: names, afterwards: predictFaultTolerance(survey, change) },
+      ...(baseline !== undefined && { baseline: withoutLostQueues(baseline, [leavingNode]) }),
+    };
+    return { plan, verdicts };
+  },
+  before: saveInitialDefinitions,
+  takeTurn: (engine, member, node, mark) =>
+    (isOldNode(engine.plan.options, node) ? takeLeaveTurn : takeJoinTurn)(engine, member, node, mark),
+  after: async (engine) => {
+    await runClusterState(engine, 'verify', async (timeout) => {
+      for (const node of engine.plan.nodes) {
+        if (isOldNode(engine.plan.options, node)) await awaitForgotten(leavingNodeContext(engine, node, 'forget'));
+        else await awaitSeenByAll(joiningNodeContext(engine, node));
+      }
+      await verify(engine, timeout);
+      await recordMembershipSummary(engine);
+    });
+    await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine)));
+  },
+  nodeStatus: (input) => (isOldNode(input.plan.options, input.node) ? leaveStatus : joinStatus)(input),
+  planRollback: (engine, node) => (isOldNode(engine.plan.options, node) ? leaveRollback : joinRollback)(engine, node),
+  stateAfterAbort: (engine, node) => (isOldNode(engine.plan.options, node) ? leaveEnd : joinEnd)(engine, node),
+};
+
+const takeJoinTurn = turnRunner(newNodeTurn());
+const takeLeaveTurn = turnRunner(oldNodeTurn());
+
+const isOldNode = (options: RunOptions, { name }: NodePlan): boolean => name === replacedNode(options);
+
+function checksOf(
+  leavingNode: LeavingNode,
+  joiningNodes: readonly JoiningNode[],
+  newNode: string,
+): Readonly<Record<string, Check>> {
+  const changingNodes = [leavingNode.member.name, newNode];
+  return {
+    reach,
+    // The peers may list the leaving or the joining node, which is not a disagreement.
+    membership: async (survey, options) => {
+      const found = await membership(withoutNodes(survey, changingNodes), options);
+      return found.filter(({ node }) => node === undefined || !changingNodes.includes(node));
+    },
+    ...{ versions, vhosts, 'metadata-store': metadataStore },
+    ...(joiningNodes.length > 0 && newcomerChecks(joiningNodes)),
+    ...replacedChecks(leavingNode),
+  };
+}

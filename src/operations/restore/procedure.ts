@@ -1,0 +1,160 @@
+import { CliError, UsageError } from '../../errors.js';
+import { type BackedUpNode, type Manifest, readManifest } from '../backup/manifest.js';
+import { runClusterState } from '../engine/cluster-state.js';
+import type { Engine } from '../engine/engine.js';
+import { nodeContext } from '../engine/node-context.js';
+import { turnRunner } from '../engine/node-turn.js';
+import { Paused } from '../engine/paused.js';
+import type { NodePlan } from '../engine/plan.js';
+import type { Procedure } from '../engine/procedure.js';
+import type { RunOptions } from '../engine/run-options.js';
+import { withTimeLimit } from '../engine/wait-until.js';
+import type { Member } from '../member.js';
+import { applyOverrides } from '../preflight/preflight.js';
+import type { Verdict } from '../preflight/verdict.js';
+import { saveInitialDefinitions } from '../steps/before-nodes.js';
+import { readRestoreFacts, restoreTurn } from './steps.js';
+import {
+  backupVerdicts,
+  definitionVerdicts,
+  findAddedFiles,
+  findChangedFiles,
+  importPreviewLines,
+  isImported,
+  keptObjectLines,
+  lockoutVerdicts,
+  previewRestoreImport,
+  readBackupDefinitions,
+} from './survey.js';
+
+/** Restores definitions and configuration files into a running cluster. Stops no node. */
+export const restore: Procedure = {
+  plan: async (cluster, { members }, options) => {
+    const { backupDir = '', restores = [] } = options;
+    const manifest = await readManifest(backupDir);
+    const selected = selectMembers(members, manifest, options);
+    const verdicts: Verdict[] = [...(await backupVerdicts(manifest, members, selected, options))];
+    const isDamaged = verdicts.some(
+      ({ check, level }) => (check === 'checksums' || check === 'archives') && level === 'blocker',
+    );
+    const details: string[] = [];
+    const todo = new Set<string>();
+    // A damaged backup already has a blocker, and may be unreadable.
+    if (restores.includes('definitions') && !isDamaged) {
+      const preview = await previewRestoreImport(cluster, await readBackupDefinitions(backupDir, manifest));
+      details.push(...importPreviewLines(preview));
+      verdicts.push(...definitionVerdicts(preview), ...(await lockoutVerdicts(cluster, preview)));
+      const [first] = members;
+      if (first !== undefined && !isImported(preview)) todo.add(first.name);
+    }
+    for (const { member, files, since } of restores.includes('configuration')
+      ? await filesToRestore(selected, manifest)
+      : []) {
+      if (files instanceof CliError) {
+        verdicts.push({ check: 'reach', level: 'blocker', node: member.name, message: files.message });
+        continue;
+      }
+      details.push(
+        `${member.name}: ${files.length === 0 ? 'its files match the backup' : `writes ${files.join(', ')}`}`,
+      );
+      if (files.length > 0) todo.add(member.name);
+      if (since.length > 0) verdicts.push(addedFilesWarning(member.name, since));
+    }
+    const nodes = members
+      .filter(({ name }, index) => selected.some((member) => member.name === name) || (index === 0 && todo.has(name)))
+      .map(({ name }) => nodePlan(name, todo.has(name), manifest));
+    const names = members.map(({ name }) => name);
+    return {
+      plan: { cluster: cluster.name, options: withNodes(options, selected), nodes, members: names, details },
+      verdicts: applyOverrides(verdicts, options),
+    };
+  },
+  before: saveInitialDefinitions,
+  takeTurn: turnRunner(restoreTurn),
+  after: async (engine) => {
+    await runClusterState(engine, 'verify', () => verifyRestored(engine));
+    // There are no job units to clear, and restoring only definitions logs in to no machine.
+    const release = async () => {
+      await engine.lock.check();
+      await engine.lock.release();
+    };
+    await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release()));
+  },
+  nodeStatus: async ({ node, done }) => ({ name: node.name, standing: done ? 'done' : node.standing }),
+  // No rollback: the changes stay, and the previous state is saved on this machine.
+  planRollback: async () => ({ words: undefined, go: async () => {} }),
+  stateAfterAbort: async (engine, node) => {
+    const member = engine.members.find(({ name }) => name === node.name);
+    if (member === undefined) return { standing: 'to-do', inService: false };
+    const { imported, changedFiles: others } = await readRestoreFacts(nodeContext(engine, member, node, 'gate'));
+    return { standing: imported && others.length === 0 ? 'done' : 'to-do', inService: true };
+  },
+};
+
+/** Members whose files are restored. Throws UsageError for a name that the backup or the cluster does not have. */
+function selectMembers(members: readonly Member[], { nodes }: Manifest, options: RunOptions): readonly Member[] {
+  if (options.restores?.includes('configuration') !== true) return [];
+  const backedUp = nodes.map(({ name }) => name);
+  const unknownNode = options.nodes?.find(
+    (name) => !backedUp.includes(name) || !members.some((member) => member.name === name),
+  );
+  if (unknownNode !== undefined) {
+    throw new UsageError(`${unknownNode} must be in both the backup and the cluster`, {
+      hint: `The backup has ${backedUp.join(', ')}; the cluster has ${members.map(({ name }) => name).join(', ')}.`,
+    });
+  }
+  return members.filter(({ name }) => backedUp.includes(name) && (options.nodes?.includes(name) ?? true));
+}
+
+const filesToRestore = (members: readonly Member[], { nodes }: Manifest) =>
+  Promise.all(
+    members.flatMap((member) => {
+      const node = nodes.find(({ name }) => name === member.name);
+      if (node === undefined) return [];
+      return [compareFiles(member, node)];
+    }),
+  );
+
+async function compareFiles(member: Member, node: BackedUpNode) {
+  try {
+    return { member, files: await findChangedFiles(member, node), since: await findAddedFiles(member, node) };
+  } catch (error) {
+    if (error instanceof CliError) return { member, files: error, since: [] };
+    throw error;
+  }
+}
+
+/** A file added since the backup also applies at the next start. */
+const addedFilesWarning = (node: string, files: readonly string[]): Verdict => ({
+  ...{ check: 'files', level: 'warning', node },
+  message: `files not in the backup are kept and apply at the next start: ${files.join(', ')}`,
+});
+
+const withNodes = (options: RunOptions, selected: readonly Member[]): RunOptions =>
+  options.restores?.includes('configuration') === true
+    ? { ...options, nodes: selected.map(({ name }) => name) }
+    : options;
+
+const nodePlan = (name: string, isToDo: boolean, { nodes }: Manifest): NodePlan => ({
+  ...{ name, standing: isToDo ? 'to-do' : 'done', from: nodes.find((node) => node.name === name)?.rabbitmq ?? '' },
+  ...{ installed: '', changes: [], leaders: 0, packages: [], held: false },
+});
+
+/** Verifies all nodes again, to catch changes that the server accepted but silently ignored. */
+async function verifyRestored(engine: Engine): Promise<void> {
+  for (const node of engine.plan.nodes) {
+    const member = engine.members.find(({ name }) => name === node.name);
+    if (member === undefined) continue;
+    const { imported, changedFiles: others } = await readRestoreFacts(nodeContext(engine, member, node, 'gate'));
+    if (!imported) throw new Paused('verify', 'some definitions still differ from the backup after the import');
+    if (others.length > 0)
+      throw new Paused('verify', `files differ from the backup: ${others.join(', ')}`, { node: node.name });
+  }
+  const { backupDir = '', restores = [] } = engine.plan.options;
+  if (!restores.includes('definitions')) return;
+  const preview = await previewRestoreImport(
+    engine.cluster,
+    await readBackupDefinitions(backupDir, await readManifest(backupDir)),
+  );
+  for (const message of keptObjectLines(preview)) engine.emit({ event: 'note', message });
+}

@@ -1,0 +1,125 @@
+import { existsSync } from 'node:fs';
+import { readFile, rename, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { importWithoutGrants } from '../../cluster/definitions/import.js';
+import { readingFile, writingFile } from '../../file-error.js';
+import { archiveFiles, listConfigurationFiles, restoreFiles } from '../backup/configuration.js';
+import { type BackedUpNode, readManifest } from '../backup/manifest.js';
+import { rethrowAsDamagedCopy, verifyConfigurationArchive } from '../backup/verify.js';
+import type { NodeContext } from '../engine/node-context.js';
+import type { Step, Turn } from '../engine/node-turn.js';
+import { nodeConditions } from '../engine/node-turn.js';
+import { Paused } from '../engine/paused.js';
+import type { RestorePart } from '../engine/run-options.js';
+import { findChangedFiles, isImported, previewRestoreImport, readBackupDefinitions } from './survey.js';
+
+export interface RestoreFacts {
+  /** True if this turn imports no definitions, or all are already imported. */
+  readonly imported: boolean;
+  /** Files that differ from the backup. */
+  readonly changedFiles: readonly string[];
+}
+
+/** The first node's turn imports the definitions; every turn restores its node's files. */
+export const restoreTurn: Turn<RestoreFacts> = {
+  steps: [gateStep(), importStep(), restoreFilesStep()],
+  look: readRestoreFacts,
+  isBegun: () => false,
+  touchesIn: 'import',
+  stopped: async ({ context }) => nodeConditions[context.state],
+};
+
+/** Queries the cluster and the node's machine. Throws if either fails. */
+export async function readRestoreFacts(context: NodeContext): Promise<RestoreFacts> {
+  const { engine, member } = context;
+  const { backupDir = '' } = engine.plan.options;
+  const manifest = await readManifest(backupDir);
+  const node = backedUpNodeFor(context, manifest.nodes);
+  return {
+    imported:
+      !isImporter(context) ||
+      isImported(await previewRestoreImport(engine.cluster, await readBackupDefinitions(backupDir, manifest))),
+    changedFiles: node === undefined ? [] : await findChangedFiles(member, node),
+  };
+}
+
+const restores = ({ engine }: NodeContext, part: RestorePart): boolean =>
+  engine.plan.options.restores?.includes(part) === true;
+
+const isImporter = (context: NodeContext): boolean =>
+  restores(context, 'definitions') && context.engine.plan.nodes[0]?.name === context.member.name;
+
+/** Returns undefined if no files are restored on this node. */
+function backedUpNodeFor(context: NodeContext, nodes: readonly BackedUpNode[]): BackedUpNode | undefined {
+  const { member, engine } = context;
+  const isSelected = engine.plan.options.nodes?.includes(member.name) ?? true;
+  return restores(context, 'configuration') && isSelected ? nodes.find(({ name }) => name === member.name) : undefined;
+}
+
+function gateStep(): Step<RestoreFacts> {
+  return { state: 'gate', isDone: () => false, perform: ({ engine }) => engine.lock.check() };
+}
+
+function importStep(): Step<RestoreFacts> {
+  return {
+    state: 'import',
+    isDone: ({ imported }) => imported,
+    perform: async ({ engine, timeout }) => {
+      const { backupDir = '' } = engine.plan.options;
+      const file = join(backupDir, (await readManifest(backupDir)).definitions.path);
+      const bytes = await readingFile(file, () => readFile(file));
+      const chunks = async function* () {
+        yield bytes;
+      };
+      const warn = (message: string) => engine.emit({ event: 'warning', message });
+      const importOptions = {
+        chunks,
+        text: () => bytes.toString(),
+        warn,
+        deadline: timeout * 1000,
+        signal: engine.signal,
+      };
+      await engine.stopwatch.waiting(() => importWithoutGrants(engine.cluster.api, importOptions));
+    },
+  };
+}
+
+function restoreFilesStep(): Step<RestoreFacts> {
+  return {
+    state: 'put-files',
+    isDone: ({ changedFiles: others }) => others.length === 0,
+    perform: async (context) => {
+      const { engine, member, state } = context;
+      const { backupDir = '' } = engine.plan.options;
+      const node = backedUpNodeFor(context, (await readManifest(backupDir)).nodes);
+      if (node === undefined) return;
+      await saveCurrentFiles(context);
+      await engine.lock.check();
+      const archive = join(backupDir, node.configuration.path);
+      await restoreFiles(member, await readingFile(archive, () => readFile(archive)));
+      const changedFiles = await findChangedFiles(member, node);
+      if (changedFiles.length === 0) return;
+      throw new Paused(state, `files were written but differ from the backup: ${changedFiles.join(', ')}`, {
+        node: member.name,
+      });
+    },
+  };
+}
+
+/** Saves the node's current files, only once: after an interrupted attempt they are no longer the originals. */
+async function saveCurrentFiles({ engine, member, note }: NodeContext): Promise<void> {
+  const file = engine.file(`configuration-${member.name}.tar.gz`);
+  if (existsSync(file)) return;
+  const { files } = await listConfigurationFiles(member, { withSecrets: true });
+  if (files.length === 0) return;
+  const archive = await archiveFiles(
+    member,
+    files.map(({ path }) => path),
+  );
+  await writingFile(file, async () => {
+    await writeFile(`${file}.unfinished`, archive, { mode: 0o600, flush: true });
+    await verifyConfigurationArchive(`${file}.unfinished`, files).catch(rethrowAsDamagedCopy(member.name));
+    await rename(`${file}.unfinished`, file);
+  });
+  note(`its previous files are saved in ${file}`);
+}

@@ -1,0 +1,180 @@
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { getOverview, identityColumns } from '../../api/overview.js';
+import { getCurrentUser } from '../../api/who-am-i.js';
+import { seriesOf } from '../../checks/tables/upgrade-path.js';
+import { compareVersions } from '../../cluster/capabilities.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import { isPassword } from '../../cluster/definitions/compare-definitions.js';
+import { fieldsText, objectText } from '../../cluster/definitions/difference-report.js';
+import { type ImportPreview, previewImport } from '../../cluster/definitions/import-preview.js';
+import { type DefinedObjects, fetchDefinitions, readDefinitions } from '../../cluster/definitions/read-definitions.js';
+import { lockParameter, planParameter } from '../../cluster/lock/lock-record.js';
+import { CliError } from '../../errors.js';
+import { readingFile } from '../../file-error.js';
+import { listConfigurationFiles } from '../backup/configuration.js';
+import type { BackedUpNode, Manifest } from '../backup/manifest.js';
+import { verifyBackupParts } from '../backup/verify.js';
+import type { RunOptions } from '../engine/run-options.js';
+import type { Member, QueryableMember } from '../member.js';
+import type { Verdict } from '../preflight/verdict.js';
+
+/** Checks that the backup is intact and matches the target nodes. */
+export async function backupVerdicts(
+  manifest: Manifest,
+  members: readonly Member[],
+  selected: readonly Member[],
+  { backupDir = '', restores = [] }: RunOptions,
+): Promise<readonly Verdict[]> {
+  const { nodes, definitions } = manifest;
+  const used = nodes.filter(({ name }) => selected.some((member) => member.name === name));
+  const fileVerdicts = await verifyBackupParts(backupDir, {
+    ...(restores.includes('definitions') && { definitions }),
+    ...(restores.includes('configuration') && { configuration: used }),
+  });
+  const missing = nodes.filter(({ name }) => !members.some((member) => member.name === name)).map(({ name }) => name);
+  const absent: Verdict = {
+    ...{ check: 'names', level: 'warning' },
+    message: `the backup has nodes that are not members: ${missing.join(', ')}`,
+  };
+  const ok = (check: string, message: string): Verdict => ({ check, level: 'ok', message });
+  return [
+    ...fileVerdicts,
+    ...(missing.length > 0 ? [absent] : [ok('names', 'every node in the backup is a member')]),
+    ...(await versionVerdicts(manifest, members, selected)),
+  ];
+}
+
+async function versionVerdicts(
+  { nodes }: Manifest,
+  members: readonly Member[],
+  selected: readonly Member[],
+): Promise<readonly Verdict[]> {
+  const check = 'versions';
+  const found = await Promise.all(
+    members.map(async ({ name, node }): Promise<readonly Verdict[]> => {
+      const backupVersion = (nodes.find((entry) => entry.name === name) ?? nodes[0])?.rabbitmq ?? '';
+      const runningVersion = await getOverview(node.api, identityColumns).then(
+        ({ rabbitmq_version: version }) => version ?? '',
+        (error: unknown) => {
+          if (error instanceof CliError) return error;
+          throw error;
+        },
+      );
+      if (runningVersion instanceof CliError)
+        return [{ check, level: 'blocker', node: name, message: runningVersion.message }];
+      if (backupVersion === '' || seriesOf(runningVersion) === seriesOf(backupVersion)) return [];
+      const mismatch = `runs ${runningVersion}, but the backup is from ${backupVersion}`;
+      if (selected.some((member) => member.name === name)) {
+        const message = `${mismatch}: settings from another release series may prevent it from starting`;
+        return [{ check, level: 'blocker', node: name, message, override: 'version-skew' }];
+      }
+      // Definitions from an older series are fine: an upgrade by migration to a new cluster imports them too.
+      return compareVersions(runningVersion, backupVersion) < 0
+        ? [{ check, level: 'warning', node: name, message: `${mismatch}: it may not support all of the definitions` }]
+        : [];
+    }),
+  );
+  const verdicts = found.flat();
+  return verdicts.length > 0
+    ? verdicts
+    : [{ check, level: 'ok', message: 'all node versions are compatible with the backup' }];
+}
+
+/** The run's lock does not count as a definition. */
+const readOptions = { without: new Set([lockParameter, planParameter]) };
+
+/** The definitions of a backup. Throws DataError, FileError. */
+export async function readBackupDefinitions(directory: string, { definitions }: Manifest): Promise<DefinedObjects> {
+  const file = join(directory, definitions.path);
+  return readDefinitions(await readingFile(file, () => readFile(file, 'utf8')), file, readOptions);
+}
+
+/** Predicts the effect of importing `wanted`. Throws if the export fails. */
+export async function previewRestoreImport(cluster: Cluster, wanted: DefinedObjects): Promise<ImportPreview> {
+  return previewImport(await fetchDefinitions(cluster.api, cluster.name, {}, readOptions), wanted);
+}
+
+/** True if nothing is left to import. */
+export const isImported = ({ added, changed }: ImportPreview): boolean => added.length === 0 && changed.length === 0;
+
+/** Returns the node's files that are missing or differ from the backup. Throws the errors of `listConfigurationFiles`. */
+export async function findChangedFiles(member: QueryableMember, { files }: BackedUpNode): Promise<readonly string[]> {
+  if (files.length === 0) return [];
+  const paths = files.map(({ path }) => path);
+  const current = await listConfigurationFiles(member, { withSecrets: true, paths });
+  const byPath = new Map(current.files.map(({ path, sha256 }) => [path, sha256]));
+  return files.filter(({ path, sha256 }) => byPath.get(path) !== sha256).map(({ path }) => path);
+}
+
+/**
+ * Returns the files in /etc/rabbitmq that the backup lacks; a restore keeps them. Ignores keys and certificates, which
+ * the backup may omit. Throws the errors of `listConfigurationFiles`.
+ */
+export async function findAddedFiles(
+  member: QueryableMember,
+  { files, leftOut }: BackedUpNode,
+): Promise<readonly string[]> {
+  const known = new Set([...files.map(({ path }) => path), ...leftOut]);
+  const current = await listConfigurationFiles(member, { withSecrets: false });
+  return current.files.map(({ path }) => path).filter((path) => !known.has(path));
+}
+
+/** Blocks an import that changes the current user's password or removes its administrator tag: the run could not finish. */
+export async function lockoutVerdicts({ api }: Cluster, { changed }: ImportPreview): Promise<readonly Verdict[]> {
+  const users = changed.filter(({ object }) => object.kind === 'users');
+  if (users.length === 0) return [];
+  const { name } = await getCurrentUser(api);
+  const currentUser = users.find(({ object }) => object.name === name);
+  if (currentUser === undefined) return [];
+  const tags = currentUser.object.fields.tags;
+  const losesTag = currentUser.object.written.has('tags') && !(Array.isArray(tags) && tags.includes('administrator'));
+  const losesPassword = currentUser.fields.some(({ field }) => isPassword(field));
+  if (!losesTag && !losesPassword) return [];
+  const change = losesTag ? 'no administrator tag' : 'a different password or salt';
+  const message = `the backup gives the logged-in user ${name} ${change}: the restore could not finish. Log in as another administrator with --username`;
+  return [{ check: 'definitions', level: 'blocker', message }];
+}
+
+/** Warns about objects that will still differ from the backup, and about passwords that the import resets. */
+export function definitionVerdicts({ changed, kept }: ImportPreview): readonly Verdict[] {
+  const check = 'definitions';
+  const users = changed.filter(
+    ({ object, fields }) => object.kind === 'users' && fieldsText(fields).includes('password'),
+  );
+  return [
+    ...kept.map(
+      ({ object, fields }): Verdict => ({
+        ...{ check, level: 'warning' },
+        message: `${objectText(object)} already exists and will not be changed: ${fieldsText(fields)}`,
+      }),
+    ),
+    ...(users.length === 0
+      ? []
+      : [
+          {
+            ...{ check, level: 'warning' as const },
+            message: `these users get their password from the backup: ${users.map(({ object }) => object.name).join(', ')}`,
+          },
+        ]),
+  ];
+}
+
+/** Describes the import: the counts and the first 30 objects. */
+export function importPreviewLines(outlook: ImportPreview): readonly string[] {
+  const { added, changed, kept, same } = outlook;
+  const all = [
+    ...added.map((object) => `  + ${objectText(object)}`),
+    ...changed.map(({ object, fields }) => `  ~ ${objectText(object)}: ${fieldsText(fields)}`),
+  ];
+  const more = all.length > 30 ? [`  and ${all.length - 30} more`] : [];
+  const counts = `${added.length} to add, ${changed.length} to change, ${same + kept.length} already present`;
+  return [`Definitions: ${counts}.`, ...all.slice(0, 30), ...more, ...keptObjectLines(outlook)];
+}
+
+/** Lists the first 20 objects, if any, that exist only in the cluster: a restore deletes nothing. */
+export function keptObjectLines({ stays }: Pick<ImportPreview, 'stays'>): readonly string[] {
+  if (stays.length === 0) return [];
+  const more = stays.length > 20 ? ` and ${stays.length - 20} more (diff-definitions lists all)` : '';
+  return [`Not in the backup, but kept in the cluster: ${stays.slice(0, 20).map(objectText).join(', ')}${more}.`];
+}

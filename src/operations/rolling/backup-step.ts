@@ -1,0 +1,134 @@
+import { open, rename } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { CheckFailed, DataError } from '../../errors.js';
+import { writingFile } from '../../file-error.js';
+import { makePrivateDirectory } from '../../make-folder.js';
+import { asRootArgv, runPastSudo } from '../../ssh/sudo.js';
+import { dataFile } from '../backup/manifest.js';
+import { belongsToNode } from '../backup/node-data-scripts.js';
+import { readData, rethrowAsDamagedCopy } from '../backup/verify.js';
+import type { NodeContext } from '../engine/node-context.js';
+import { hasReachedPhase } from '../engine/node-facts.js';
+import type { Step } from '../engine/node-turn.js';
+import type { RunOptions } from '../engine/run-options.js';
+import { createDataCopy, dropDataCopy, hasDataCopy, prepareDataCopy, wantsDataCopy } from '../steps/data-copy.js';
+import { checkBrokerDown } from './stop.js';
+
+/**
+ * Backs up a stopped node: copies its data on its own machine if a new series may convert it and, on request, downloads
+ * an archive of data and settings.
+ */
+export const backup: Step = {
+  state: 'backup',
+  applies: (context) => wantsDataCopy(context) || wantsArchive(context),
+  isDone: (facts) => hasReachedPhase(facts, 'starting'),
+  perform: async (context) => {
+    await assertStillDown(context);
+    if (wantsDataCopy(context)) {
+      const kept = await hasDataCopy(context);
+      if (!kept) await prepareDataCopy(context);
+      await createDataCopy(context);
+      await assertStillDown(context, async () => {
+        if (!kept) await dropDataCopy(context);
+      });
+    }
+    if (wantsArchive(context)) await createArchive(context);
+  },
+};
+
+/** Throws if the broker runs again. A reboot may start it during the copy, which makes the copy useless. */
+async function assertStillDown(context: NodeContext, undo = async () => {}): Promise<void> {
+  const gone = await checkBrokerDown(context);
+  if (gone === true) return;
+  await undo();
+  const node = context.member.name;
+  throw new CheckFailed(`${node} was started, but its data can only be copied while it is down: ${gone}`, { node });
+}
+
+const wantsArchive = ({ engine }: NodeContext): boolean =>
+  engine.plan.options.backupDir !== undefined && engine.plan.options.coldBackup;
+
+/** Returns the archive's path. A backup names its files by node, an upgrade by run. */
+const archivePath = ({ member, engine }: NodeContext): string =>
+  engine.plan.options.kind === 'backup'
+    ? dataFile(engine.plan.options.backupDir ?? '', member.name)
+    : join(engine.plan.options.backupDir ?? '', `${engine.run}-${member.name}.tar.gz`);
+
+/** Returns the arguments for tar. Excludes the redundant copy kept beside the data. A backup stores the settings separately. */
+function tarArguments({ kind, withSecrets = false }: RunOptions): readonly string[] {
+  const excludeCopies = '--exclude=var/lib/rabbitmq/rabbitctl-*';
+  if (kind !== 'backup') return ['-C', '/', excludeCopies, '-czf', '-', 'var/lib/rabbitmq', 'etc/rabbitmq'];
+  const cookie = withSecrets ? [] : ['--exclude=.erlang.cookie'];
+  return ['-C', '/', excludeCopies, ...cookie, '-czf', '-', 'var/lib/rabbitmq'];
+}
+
+// $1 is the node. Excludes the data of other nodes on the machine, which may be running.
+const tarScript = `${belongsToNode}
+node=$1; shift
+for path in /var/lib/rabbitmq/mnesia/*@*; do
+  [ ! -e "$path" ] || belongs_to_node "$path" || set -- "--exclude=\${path#/}" "$@"
+done
+exec tar "$@"
+`;
+
+/** Downloads the data and verifies the whole archive before giving it its final name. Retries once if it is damaged. */
+async function createArchive(context: NodeContext): Promise<void> {
+  const { member, engine } = context;
+  const file = archivePath(context);
+  const verify = () => engine.stopwatch.waiting(() => verifyArchive(context, `${file}.unfinished`));
+  await copyTo(file, context);
+  try {
+    await verify();
+  } catch (error) {
+    if (!(error instanceof DataError)) throw error;
+    context.warn(`${error.message}; copying again`);
+    await copyTo(file, context);
+    await verify().catch(rethrowAsDamagedCopy(member.name));
+  }
+  await writingFile(file, () => rename(`${file}.unfinished`, file));
+  context.note(`its data and settings are in ${file}`);
+}
+
+/** Verifies the archive. If the node keeps its data elsewhere, a backup fails, but a rolling operation only warns. */
+async function verifyArchive({ engine, member, warn }: NodeContext, file: string): Promise<void> {
+  const hasData = await readData(file, engine.signal);
+  if (hasData) return;
+  const message = `${file} contains no RabbitMQ data: ${member.name} keeps its data outside /var/lib/rabbitmq`;
+  if (engine.plan.options.kind === 'backup') throw new CheckFailed(message, { node: member.name });
+  warn(message);
+}
+
+async function copyTo(file: string, context: NodeContext): Promise<void> {
+  const { member, engine, timeout } = context;
+  // The file is private because it holds the Erlang cookie. After a takeover, the directory may not exist yet.
+  const target = await writingFile(file, async () => {
+    makePrivateDirectory(dirname(file));
+    return open(`${file}.unfinished`, 'w', 0o600);
+  });
+  let stderr = '';
+  try {
+    const { code } = await engine.stopwatch.waiting(() =>
+      runPastSudo(
+        member.node.host,
+        asRootArgv(['sh', '-c', tarScript, 'rabbitctl', member.name, ...tarArguments(engine.plan.options)]),
+        {
+          deadline: timeout * 1000,
+          signal: engine.signal,
+          onOutput: async (stream, chunk) => {
+            if (stream === 'stdout') await writingFile(file, () => target.appendFile(chunk));
+            else stderr += Buffer.from(chunk).toString();
+          },
+        },
+      ),
+    );
+    if (code !== 0)
+      throw new CheckFailed(`the backup of ${member.name} failed with code ${code}`, {
+        node: member.name,
+        hint: stderr.trim(),
+      });
+    await assertStillDown(context);
+    await writingFile(file, () => target.sync());
+  } finally {
+    await target.close();
+  }
+}

@@ -1,0 +1,24 @@
+import { makePlan } from '../engine/make-plan.js';
+import { turnRunner } from '../engine/node-turn.js';
+import type { Procedure } from '../engine/procedure.js';
+import { runFinalSteps } from '../steps/after-nodes.js';
+import { holdPackages, saveInitialDefinitions, stagePackages } from '../steps/before-nodes.js';
+import { planRollingRollback, rollingStateAfterAbort } from './rollback.js';
+import { halfWayFirst, rollingStatus } from './status.js';
+import { rollingTurn } from './turn.js';
+
+/** Upgrades or restarts nodes, one after the other. */
+export const rolling: Procedure = {
+  plan: (cluster, { members }, options) => makePlan(cluster, members, options),
+  inOrder: halfWayFirst,
+  before: async (engine) => {
+    await stagePackages(engine);
+    await saveInitialDefinitions(engine);
+    await holdPackages(engine);
+  },
+  takeTurn: turnRunner(rollingTurn),
+  after: runFinalSteps,
+  nodeStatus: rollingStatus,
+  planRollback: planRollingRollback,
+  stateAfterAbort: rollingStateAfterAbort,
+};

@@ -1,0 +1,219 @@
+import { defaultTimeouts, type NodeState } from '../../cluster/lock/state-name.js';
+import { TimedOut } from '../../errors.js';
+import { runAsRoot } from '../../ssh/sudo.js';
+import type { Engine } from '../engine/engine.js';
+import type { NodeProgress } from '../engine/event.js';
+import { jobName, runJob } from '../engine/job.js';
+import { type NodeContext, nodeContext } from '../engine/node-context.js';
+import { inspectNode, type NodeFacts } from '../engine/node-facts.js';
+import { Paused } from '../engine/paused.js';
+import type { NodePlan } from '../engine/plan.js';
+import type { NodeAfterAbort, Rollback } from '../engine/procedure.js';
+import type { RunOptions } from '../engine/run-options.js';
+import { type Member, memberNamed } from '../member.js';
+import { changesSeries, hasDataCopy, isDataKept, restoreData, restoreDataLines } from '../steps/data-copy.js';
+import { revive } from '../steps/drain.js';
+import { awaitRejoin } from './await-rejoin.js';
+import { awaitBoot, start } from './start.js';
+import { checkBrokerDown } from './stop.js';
+
+/** Plans the rollback that returns a half-done node to service as it was. */
+export async function planRollingRollback(engine: Engine, node: NodePlan): Promise<Rollback> {
+  if (memberNamed(engine, node.name) === undefined) {
+    return { words: `${node.name} is no longer a member and will be left as it is`, go: async () => {} };
+  }
+  const action = await chooseRollback(engine, node);
+  return { words: describeRollback(node, action), go: () => rollBack(engine, node, action) };
+}
+
+function describeRollback({ name, packages }: NodePlan, action: RollbackAction): string | undefined {
+  if (action === 'nothing') return undefined;
+  if (action === 'revive') return `${name} is drained and will be revived`;
+  if (action === 'start') return `${name} is down and will be started as it is`;
+  const broker = packages.find((pack) => pack.name.includes('rabbitmq')) ?? packages[0];
+  return `${name} is down: its previous packages will be restored (${broker?.name} ${broker?.version} and ${packages.length - 1} more), and it will be started`;
+}
+
+/**
+ * Returns a node's state after an abort. A finished node stays done, but is reported as out of service if it has failed
+ * since.
+ */
+export async function rollingStateAfterAbort(engine: Engine, node: NodePlan): Promise<NodeAfterAbort> {
+  const member = memberNamed(engine, node.name);
+  if (member === undefined) return { standing: 'to-do', inService: false };
+  const facts = await inspectNode(nodeContext(engine, member, node, 'gate'));
+  const { phase, drained } = facts;
+  return {
+    standing: progressAfterAbort(node, facts),
+    inService: (phase === 'replaced' || phase === 'untouched') && !drained,
+  };
+}
+
+function progressAfterAbort(
+  { wasUp, standing, installed, candidate }: NodePlan,
+  { phase, onTarget }: NodeFacts,
+): NodeProgress {
+  if (phase === 'replaced' || wasUp || standing === 'done') return 'done';
+  // The only trace of a restart is a new process.
+  const isChanged =
+    candidate === undefined ? phase === 'down' || phase === 'starting' : onTarget && installed !== candidate;
+  return isChanged ? 'half-way' : 'to-do';
+}
+
+/**
+ * The action that returns a half-finished node to service. `restore` puts back its old packages and any data copy, then
+ * starts it.
+ */
+export type RollbackAction = 'nothing' | 'revive' | 'start' | 'restore';
+
+type ThisRun = Pick<Engine, 'run' | 'plan'>;
+
+/**
+ * Chooses the rollback action from the node's state once no job runs there. Throws Paused if that takes too long. Probe
+ * errors propagate.
+ */
+export async function chooseRollback(engine: Engine, node: NodePlan): Promise<RollbackAction> {
+  const context = contextOf(engine, node, 'gate');
+  const facts = await awaitIdle(context);
+  if (facts.drained) return 'revive';
+  if (facts.phase === 'untouched' || facts.phase === 'replaced') return 'nothing';
+  if (engine.plan.options.kind !== 'upgrade' || node.standing === 'done') return 'start';
+  if (node.wasUp) return 'start';
+  // If a data copy exists, the old packages may come from a half-finished rollback.
+  if ((await hasOldPackages(context)) && !(await hasDataCopy(context))) return 'start';
+  await assertOldDataIntact(context);
+  return 'restore';
+}
+
+/** Waits for a running stop, installation or start to finish, within that state's timeout. */
+async function awaitIdle(context: NodeContext): Promise<NodeFacts> {
+  const { member, engine } = context;
+  const { options } = engine.plan;
+  let facts = await inspectNode(context);
+  const busy = actionInProgress(facts, options);
+  if (busy === undefined) return facts;
+  const timeout = options.timeouts[busy.state] ?? defaultTimeouts[busy.state];
+  const ask = async () => {
+    facts = await inspectNode(context);
+    return actionInProgress(facts, options)?.what ?? true;
+  };
+  await context.wait(ask, { timeout, every: 1000 }).catch((error: unknown) => {
+    if (!(error instanceof TimedOut)) throw error;
+    throw new Paused('gate', `${member.name}: ${busy.what} right now`, {
+      node: member.name,
+      hint: 'Wait until that has finished, then abort again.',
+    });
+  });
+  return facts;
+}
+
+/** Returns the action in progress, if it will finish. A failed start will not: systemd retries it forever. */
+function actionInProgress(
+  { phase, jobs }: NodeFacts,
+  { kind }: RunOptions,
+): { readonly what: string; readonly state: NodeState } | undefined {
+  if (kind === 'upgrade' && jobs.install.state === 'running')
+    return { what: 'packages are being installed', state: 'install' };
+  if (phase === 'stopping') return { what: 'it is being stopped', state: 'stop' };
+  if (phase !== 'starting' || jobs.start.state === 'failed') return undefined;
+  return { what: 'it is being started', state: 'start' };
+}
+
+/** Throws Paused if a rollback is impossible. */
+async function assertOldDataIntact({ member, engine, plan }: NodeContext): Promise<void> {
+  if (await isOldDataIntact(member, plan, engine)) return;
+  throw new Paused(
+    'start',
+    `${member.name} may have run the new version, and there is no usable copy of its old data`,
+    {
+      node: member.name,
+      hint: 'It can only be rolled back from a backup of its data. Find out why it is down, start it, and resume.',
+    },
+  );
+}
+
+/**
+ * Whether the old packages would find the data as they left it. Once the new version has been up, a rollback is
+ * impossible: the other nodes have built on its writes. A reboot erases the job states that show this, and starts the
+ * broker. The only proof then is the data copy, which is kept until the node is up, or an incomplete installation.
+ */
+async function isOldDataIntact(member: Member, node: NodePlan, engine: ThisRun): Promise<boolean> {
+  const { options } = engine.plan;
+  const [start, install, { service }, { version }] = await Promise.all([
+    member.launcher.state(jobName(engine, 'start', member.name)),
+    member.launcher.state(jobName(engine, 'install', member.name)),
+    member.service.probe(),
+    member.packages.installed(),
+  ]);
+  if (node.wasUp || start.state === 'succeeded') return false;
+  // A machine that has just booted is about to start the broker, so the outcome is not known yet.
+  const comesUp = version === node.candidate && install.state === 'absent' && service === 'inactive';
+  if (await isDataKept(member, node, engine.run)) return !comesUp;
+  if (version !== node.candidate || options.packages === 'command') return true;
+  return !changesSeries(node, options) && install.state !== 'absent';
+}
+
+/** Returns the commands for a manual rollback on a stopped node's machine, or undefined if that is unsafe. */
+export async function rollbackCommands(
+  member: Member,
+  node: NodePlan,
+  engine: ThisRun,
+): Promise<readonly (readonly string[])[] | undefined> {
+  if (!(await isOldDataIntact(member, node, engine))) return undefined;
+  const lines = member.packages.wayBack(node.packages);
+  if (!(await isDataKept(member, node, engine.run))) return lines;
+  // Restore the data before the last command, which starts the broker.
+  return [...lines.slice(0, -1), ...restoreDataLines(engine.run, member.name), ...lines.slice(-1)];
+}
+
+/** Performs the rollback. Throws Locked before the next action if the lock is lost. */
+export async function rollBack(engine: Engine, node: NodePlan, action: RollbackAction): Promise<void> {
+  if (action === 'nothing') return;
+  if (action === 'revive') {
+    await engine.lock.check();
+    return revive(contextOf(engine, node, 'drain'));
+  }
+  if (action === 'restore') {
+    const context = await enterState(engine, node, 'install');
+    await stopRestartLoop(context);
+    await runJob(context, 'way-back', context.member.packages.restoreArgv(node.packages), checkBrokerDown);
+    await engine.lock.check();
+    if (await hasDataCopy(context)) await restoreData(context);
+    const { packages } = await context.member.packages.installed();
+    engine.emit({ event: 'packages', node: node.name, when: 'after', packages });
+  }
+  for (const step of [start, awaitBoot, awaitRejoin]) {
+    await step.perform(await enterState(engine, node, step.state));
+  }
+}
+
+/**
+ * Enters a state. Naming the node in the lock makes lock requests prefer other nodes: a newly booted node may return
+ * stale data.
+ */
+async function enterState(engine: Engine, node: NodePlan, state: NodeState): Promise<NodeContext> {
+  engine.emit({ event: 'state', node: node.name, state });
+  await engine.lock.announce(node.name, state);
+  await engine.lock.check();
+  return contextOf(engine, node, state);
+}
+
+/** Stops systemd's restart loop for a broker that fails to boot. */
+async function stopRestartLoop({ member, state }: NodeContext): Promise<void> {
+  const { service } = await member.service.probe();
+  if (service === 'active')
+    throw new Paused(state, `${member.name} has started in the meantime`, { node: member.name });
+  if (service === 'activating') await runAsRoot(member.node.host, member.service.stopArgv, { deadline: 120_000 });
+}
+
+async function hasOldPackages({ member, plan }: NodeContext): Promise<boolean> {
+  const { packages } = await member.packages.installed();
+  const versions = new Map(packages.map(({ name, version }) => [name, version]));
+  return plan.packages.every(({ name, version }) => versions.get(name) === version);
+}
+
+function contextOf(engine: Engine, node: NodePlan, state: NodeState): NodeContext {
+  const member = memberNamed(engine, node.name);
+  if (member === undefined) throw new Paused(state, `${node.name} is no longer a member`, { node: node.name });
+  return nodeContext(engine, member, node, state);
+}

@@ -1,0 +1,183 @@
+import { commandToType } from '../../advice.js';
+import { getOverview, identityColumns } from '../../api/overview.js';
+import { readLogTail } from '../../checks/machine-inspection.js';
+import { reasonInLog } from '../../checks/tables/boot-failures.js';
+import { viewFrom } from '../../checks/views.js';
+import { CheckFailed, CliError, NotPermitted, Unavailable } from '../../errors.js';
+import { runAsRoot } from '../../ssh/sudo.js';
+import { jobName, runJob } from '../engine/job.js';
+import type { NodeContext } from '../engine/node-context.js';
+import { hasReachedPhase } from '../engine/node-facts.js';
+import { stateProvingBoot } from '../engine/node-progress.js';
+import type { Step } from '../engine/node-turn.js';
+import { Paused } from '../engine/paused.js';
+import { isRetryableAfterStart } from '../engine/wait-until.js';
+import type { Member } from '../member.js';
+import { isApplicationRunning, readLocalView } from '../membership/local-view.js';
+import { dropDataCopy, wantsDataCopy } from '../steps/data-copy.js';
+import { ifUnreachable } from '../stopping/unreachable.js';
+
+/** Starts the broker. On failure, stops the service to end systemd's restart loop and reports the reason from the log. */
+export const start: Step = {
+  state: 'start',
+  isDone: (facts) => hasReachedPhase(facts, 'replaced'),
+  perform: async (context) => {
+    try {
+      await runJob(context, 'start', context.member.service.startArgv);
+    } catch (error) {
+      if (!(error instanceof CheckFailed)) throw error;
+      const failure = await handleFailedStart(context, error);
+      if (failure !== undefined) throw failure;
+    }
+    if (stateProvingBoot(context.engine.plan.options) === 'start') await noteUp(context);
+  },
+};
+
+/**
+ * Waits until the node's own listener answers with the installed version. A rollback is then impossible, so the data
+ * copy is dropped.
+ */
+export const awaitBoot: Step = {
+  state: 'await-boot',
+  isDone: () => false,
+  perform: async (context) => {
+    await context.wait(
+      withEmptyNodeCheck(context, () => hasBooted(context)),
+      { every: 1000, helps: isRetryableAfterStart },
+    );
+    if ((await noteUp(context)) && wantsDataCopy(context)) await dropDataCopy(context);
+  },
+};
+
+async function hasBooted({ member, engine, peers }: NodeContext): Promise<true | string> {
+  const answer = await getOverview(member.node.api, identityColumns).catch(async (error: unknown) => {
+    if (error instanceof Unavailable && (await isSeenDrained(member, peers))) return undefined;
+    throw error;
+  });
+  if (answer === undefined)
+    return `it has been drained; to revive it: ${commandToType('revive', [], { node: member.name })}`;
+  const { node, rabbitmq_version: version } = answer;
+  if (node !== member.name) return `${node} answers instead`;
+  // A node that booted without its data does not count as up: the data copy still allows a rollback.
+  if (peers.length > 0 && (await viewFrom(member)).length === 1) return 'it lists no other member';
+  if (engine.plan.options.kind !== 'upgrade' || version === undefined) return true;
+  const { rabbitmq } = await member.packages.installed();
+  return version === rabbitmq ? true : `it still runs ${version}`;
+}
+
+/** Whether a peer sees the node as drained. A drained node has no listener, so it appears to be down. */
+async function isSeenDrained(member: Member, peers: readonly Member[]): Promise<boolean> {
+  const [peer] = peers;
+  if (peer === undefined) return false;
+  const views = await viewFrom(peer).catch((error: unknown) => {
+    // The caller still reports that the node does not answer.
+    if (error instanceof CliError) return [];
+    throw error;
+  });
+  return views.some(({ name, drained }) => name === member.name && drained === true);
+}
+
+/**
+ * Records that the node runs the new version. Returns false for a restart, or if an aborted run rolled back to the old
+ * version.
+ */
+async function noteUp({ member, plan, engine }: NodeContext): Promise<boolean> {
+  if (engine.plan.options.kind !== 'upgrade') return false;
+  if ((await member.packages.installed()).version !== plan.candidate) return false;
+  engine.lock.noteUp(member.name);
+  return true;
+}
+
+/**
+ * Stops the service and returns the error to report. Returns undefined if the broker is up after all, started by a
+ * systemd retry or by a process that took over the run while this one was disconnected.
+ */
+async function handleFailedStart(context: NodeContext, error: CheckFailed): Promise<CheckFailed | undefined> {
+  const { member, engine } = context;
+  if (await startsAfterReboot(context)) return undefined;
+  const log = await readLogTail(member.node);
+  await engine.lock.check().catch(ifUnreachable(undefined));
+  if ((await member.service.probe()).service === 'active') return undefined;
+  await runAsRoot(member.node.host, [...member.service.stopArgv], { deadline: 120_000 });
+  const reason = reasonInLog(log);
+  return new CheckFailed(`the broker of ${member.name} failed to start${reason === undefined ? '' : `: ${reason}`}`, {
+    node: member.name,
+    cause: error,
+    hint: `${log.trim().split('\n').slice(-12).join('\n')}\nIt is stopped now. The new version may have changed its data; an upgrade to a new series keeps a copy of the old data.`,
+  });
+}
+
+/** After a reboot, the job's unit is gone and the machine starts the broker automatically. */
+async function startsAfterReboot(context: NodeContext): Promise<boolean> {
+  const { member, engine } = context;
+  if ((await member.launcher.state(jobName(engine, 'start', member.name))).state !== 'absent') return false;
+  let service = '';
+  const settled = async () => {
+    service = (await member.service.probe()).service;
+    return service === 'activating' ? 'its machine was rebooted and is starting it' : true;
+  };
+  await context.wait(settled, { every: 1000, helps: (error) => error instanceof Unavailable });
+  return service === 'active';
+}
+
+/** A member started as a cluster of its own, because its data is lost or on an unmounted disk. The run has stopped it. */
+export class CameBackEmpty extends Paused {}
+
+/** Polling interval in ms. Each poll starts two node tools on a node that may be booting. */
+const pollIntervalMs = 10_000;
+
+/** Time in ms that is enough for a slow node to join. */
+const joinGraceMs = 60_000;
+
+/**
+ * Wraps `ask` for a newly started node: until it returns true, also checks the node's member list. A node with its data
+ * lists the other members, running or not. Throws CameBackEmpty if it keeps listing only itself: waiting does not help,
+ * and clients would use an empty broker meanwhile.
+ */
+export function withEmptyNodeCheck(
+  context: NodeContext,
+  ask: () => Promise<true | string>,
+): () => Promise<true | string> {
+  const { clock } = context.engine;
+  let lookedAt = clock.now();
+  let aloneSince: number | undefined;
+  const look = async () => {
+    const now = clock.now();
+    if (now - lookedAt < pollIntervalMs) return;
+    lookedAt = now;
+    aloneSince = (await isAlone(context)) ? (aloneSince ?? now) : undefined;
+    if (aloneSince !== undefined && now - aloneSince >= joinGraceMs) throw await stopEmptyNode(context);
+  };
+  return async () => {
+    try {
+      const answer = await ask();
+      if (answer !== true) await look();
+      return answer;
+    } catch (error) {
+      // An empty node has lost its users too. A node that does not answer at all is not up yet.
+      if (error instanceof NotPermitted) await look();
+      throw error;
+    }
+  };
+}
+
+/** Whether the node lists only itself. False until RabbitMQ runs, because peer discovery may join it during the boot. */
+async function isAlone({ engine, member }: NodeContext): Promise<boolean> {
+  if (engine.members.length === 1) return false;
+  try {
+    return (await isApplicationRunning(member)) && (await readLocalView(member)).members.join() === member.name;
+  } catch (error) {
+    if (error instanceof CliError) return false;
+    throw error;
+  }
+}
+
+async function stopEmptyNode({ engine, member }: NodeContext): Promise<CameBackEmpty> {
+  const { name: node, service } = member;
+  await engine.lock.check();
+  await runAsRoot(member.node.host, [...service.stopArgv], { deadline: 120_000 });
+  return new CameBackEmpty('await-boot', `${node} came back without its data: it started, but lists no other member`, {
+    node,
+    hint: `It was stopped again so that no client uses an empty broker. Check that its data disk is mounted. Once the data is back, resume the run.\nIf the data is lost, the other nodes still have their replicas. Abort the run, then: ${commandToType('remove-node', [node])}\nand after that: ${commandToType('add-node', [node])}`,
+  });
+}

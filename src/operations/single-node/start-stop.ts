@@ -1,0 +1,219 @@
+import { commandToType } from '../../advice.js';
+import { printJson } from '../../api/json.js';
+import { readLogTail } from '../../checks/machine-inspection.js';
+import { joinNames, queueName } from '../../checks/message-parts.js';
+import { quorumCriticalByTool } from '../../checks/quorum.js';
+import { reasonInLog } from '../../checks/tables/boot-failures.js';
+import { systemClock } from '../../clock.js';
+import type { Cluster, Node } from '../../cluster/cluster.js';
+import { mayStartDuringRun } from '../../cluster/lock/lock-record.js';
+import { CheckFailed, Interrupted, NotPermitted, TimedOut, Unavailable } from '../../errors.js';
+import type { Result } from '../../format/result.js';
+import type { BrokerProbe } from '../../ssh/broker-service.js';
+import { openOutsiders } from '../engine/open-members.js';
+import { fullName } from '../engine/open-run-nodes.js';
+import { readClusterLock } from '../engine/read-lock.js';
+import { lockedBy } from '../engine/run-lock.js';
+import type { Member } from '../member.js';
+import { isApplicationRunning } from '../membership/local-view.js';
+import { defaultOperationFlags, type OperationFlags, runOptionsOf } from '../operation-flags.js';
+import { brokerFindings } from '../preflight/reach.js';
+import { isDown } from '../stopping/is-down.js';
+
+/** The input of the `start-node` and `stop-node` commands. */
+export interface BrokerCommandInput {
+  readonly cluster: Cluster;
+  readonly args: { readonly node: string };
+  readonly flags: Pick<OperationFlags, 'start-command' | 'stop-command' | 'commands-on'> & {
+    readonly wait: number;
+    readonly 'allow-unavailable-queues'?: boolean;
+  };
+  readonly signal: AbortSignal;
+  readonly outputFormat: 'text' | 'json' | 'erlang';
+  note(line: string): void;
+  confirm(question: string): Promise<boolean>;
+}
+
+/** Starts the broker of one node, a member or not. Throws CheckFailed with the end of its log when it does not come up. */
+export async function startNode(input: BrokerCommandInput): Promise<Result> {
+  const { member, probe } = await findBroker(input, 'start');
+  if (!isDown(probe)) {
+    if (await isApplicationRunning(member)) return brokerResult(input, member, probe, 'runs', 'already running');
+    throw new CheckFailed(
+      `the runtime of ${member.name} is running, but the RabbitMQ application is stopped or starting`,
+      {
+        node: member.name,
+        hint: `If it was stopped: ${commandToType('start_app', [], { node: member.name })}`,
+      },
+    );
+  }
+  try {
+    await runBrokerJob(input, member, 'start', member.service.startArgv);
+  } catch (error) {
+    if (!(error instanceof CheckFailed)) throw error;
+    const log = await readLogTail(member.node);
+    const reason = reasonInLog(log);
+    throw new CheckFailed(`the broker of ${member.name} failed to start${reason === undefined ? '' : `: ${reason}`}`, {
+      ...{ node: member.name, cause: error },
+      hint: [error.hint, ...log.trim().split('\n').slice(-12)].filter(Boolean).join('\n'),
+    });
+  }
+  return brokerResult(input, member, await member.service.probe(), 'runs', 'started');
+}
+
+/** Stops the broker of one node, member or not. Other brokers on its machine keep running. */
+export async function stopNode(input: BrokerCommandInput): Promise<Result> {
+  const { member, probe } = await findBroker(input, 'stop');
+  if (isDown(probe)) return brokerResult(input, member, probe, 'stopped', 'already stopped');
+  if (input.flags['allow-unavailable-queues'] !== true) await assertNotQuorumCritical(member);
+  if (!(await input.confirm(`Stop ${member.name}, ${runnerOf(probe)} on ${member.node.host.name}?`))) {
+    throw new Interrupted('not confirmed: nothing was stopped');
+  }
+  await runBrokerJob(input, member, 'stop', member.service.stopArgv);
+  const now = await member.service.probe();
+  if (now.processes > 0)
+    throw new CheckFailed(`${member.name} is running again`, {
+      node: member.name,
+      hint: 'Something on its machine restarted it.',
+    });
+  return brokerResult(input, member, { ...probe, ...now }, 'stopped', 'stopped');
+}
+
+/**
+ * Finds the broker on its machine. Throws Locked if a run holds the cluster lock and does not allow this start, and
+ * CheckFailed if the process cannot be identified.
+ */
+async function findBroker(
+  { cluster, args, flags, note }: BrokerCommandInput,
+  action: 'start' | 'stop',
+): Promise<{ member: Member; probe: BrokerProbe }> {
+  const name = fullName(
+    args.node,
+    cluster.nodes.map((node: Node) => node.name),
+  );
+  const command = flags[`${action}-command`];
+  const where = flags['commands-on'] ?? 'node';
+  // A restart needs three commands. Only the given one runs here.
+  const unused = { 'start-command': [], 'stop-command': [], 'version-command': [] };
+  const commands = command && { ...unused, [`${action}-command`]: command, 'commands-on': where };
+  const options = runOptionsOf('restart-node', { ...defaultOperationFlags, nodes: [name], ...commands });
+  const [member] = await openOutsiders(cluster, [name], options);
+  if (member === undefined) throw new CheckFailed(`${name} was not found`);
+  // A stopped cluster or an unclustered node shows no lock.
+  const held = await readClusterLock(cluster, 'stop-cluster').then(
+    (seen) => seen.held,
+    (error: unknown) => {
+      if (error instanceof Unavailable) return undefined;
+      if (!(error instanceof NotPermitted)) throw error;
+      note(`Could not check whether an operation is running on the cluster: ${error.message}`);
+      return undefined;
+    },
+  );
+  if (held !== undefined && !(action === 'start' && mayStartDuringRun(held, name))) throw lockedBy(held);
+  const probe = await member.service.probe();
+  const hint = `Specify the command that ${action}s it: ${action === 'start' ? commandToType('start-node', [name], { 'start-command': 'COMMAND' }) : commandToType('stop-node', [name], { 'stop-command': 'COMMAND' })}`;
+  const blocker = brokerFindings({ name, machine: member.node.host.name, probe }, options, hint).find(
+    ({ level }) => level === 'blocker',
+  );
+  if (blocker !== undefined) throw new CheckFailed(`${name}: ${blocker.message.trim()}`, { node: name });
+  return { member, probe };
+}
+
+/** Throws if stopping the node would break a majority. Skipped if RabbitMQ is not running there. */
+async function assertNotQuorumCritical(member: Member): Promise<void> {
+  if (!(await isApplicationRunning(member))) return;
+  const critical = await quorumCriticalByTool(member);
+  if (critical.length === 0) return;
+  const names = joinNames(critical.map(({ vhost, name }) => queueName(vhost, name)));
+  throw new CheckFailed(`these would be unavailable without ${member.name}: ${names}`, {
+    node: member.name,
+    hint: `Wait until their other replicas are back, or stop it anyway: ${commandToType('stop-node', [member.name], { 'allow-unavailable-queues': true })}`,
+  });
+}
+
+/** Runs the start or stop job. Unless it is a custom command, it continues on the machine after this process exits. */
+async function runBrokerJob(
+  { flags, signal, note }: BrokerCommandInput,
+  member: Member,
+  action: 'start' | 'stop',
+  argv: readonly string[],
+): Promise<void> {
+  const { launcher, name } = member;
+  const isCustomCommand = flags[`${action}-command`] !== undefined;
+  const unit = `rabbitctl-${action}-node-${name.replace(/[^A-Za-z0-9.-]/g, '_')}`;
+  const deadline = systemClock.now() + flags.wait * 1000;
+  if ((await launcher.state(unit)).state !== 'running') {
+    await launcher.clear(unit);
+    await launcher.begin(unit, argv);
+  }
+  note(`${name} is being ${action === 'start' ? 'started' : 'stopped'}`);
+  let now = await launcher.state(unit);
+  const isReached = action === 'start' ? startWatcher(member) : async () => isDown(await member.service.probe());
+  // The operator's command may return early, as `rabbitmq-server -detached` does.
+  while (now.state === 'running' || (isCustomCommand && now.code === 0 && !(await isReached()))) {
+    if (systemClock.now() > deadline) {
+      throw new TimedOut(`${name} is still being ${action === 'start' ? 'started' : 'stopped'} after ${flags.wait} s`, {
+        node: name,
+        hint:
+          isCustomCommand && now.state === 'running'
+            ? `The --${action}-command has not returned. It must not stay in the foreground.`
+            : `This continues in the background.${action === 'start' ? ` It may be waiting for other members: ${commandToType('start-cluster')}` : ''}`,
+      });
+    }
+    await systemClock.sleep(500, signal).catch((error: unknown) => {
+      throw signal.aborted
+        ? new Interrupted(`interrupted: the ${action} of ${name} continues in the background`, { cause: error })
+        : error;
+    });
+    now = await launcher.state(unit);
+  }
+  const hint = now.code === 0 ? '' : await launcher.output(unit);
+  await launcher.clear(unit);
+  if (now.code !== 0)
+    throw new CheckFailed(`${name} could not be ${action === 'start' ? 'started' : 'stopped'}`, { node: name, hint });
+}
+
+/** How long a machine may show no broker after the start command has returned, in ms. */
+const longestAbsence = 30_000;
+
+/** Returns a check of whether RabbitMQ is up. The check throws CheckFailed when the broker's process stays absent. */
+function startWatcher(member: Member): () => Promise<boolean> {
+  let absentSince: number | undefined;
+  return async () => {
+    if (!isDown(await member.service.probe())) {
+      absentSince = undefined;
+      return isApplicationRunning(member);
+    }
+    absentSince ??= systemClock.now();
+    if (systemClock.now() - absentSince < longestAbsence) return false;
+    throw new CheckFailed(`${member.name} could not be started`, {
+      node: member.name,
+      hint: 'The --start-command succeeded, but no broker with this name is running.',
+    });
+  };
+}
+
+const runnerOf = ({ unit }: BrokerProbe): string => unit ?? 'which is not run by systemd,';
+
+function brokerResult(
+  { outputFormat }: BrokerCommandInput,
+  { name }: Member,
+  probe: BrokerProbe,
+  state: 'runs' | 'stopped',
+  message: string,
+): Result {
+  const { unit, runner } = probe;
+  if (outputFormat === 'json')
+    return textResult(
+      `${printJson({ version: 1, node: name, state, ...(runner && { runner }), ...(unit && { unit }) })}\n`,
+    );
+  return textResult(`${name}: ${message}${unit === undefined ? '' : ` (${unit})`}\n`);
+}
+
+const textResult = (line: string): Result => ({
+  kind: 'passed',
+  start: async (sink) => {
+    await sink('stdout', Buffer.from(line));
+    return 0;
+  },
+});

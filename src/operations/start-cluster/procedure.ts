@@ -1,0 +1,120 @@
+import { deleteGlobalParameter } from '../../api/parameters.js';
+import { lockParameter, planParameter } from '../../cluster/lock/lock-record.js';
+import { CliError } from '../../errors.js';
+import { runClusterState } from '../engine/cluster-state.js';
+import type { Engine } from '../engine/engine.js';
+import { turnRunner } from '../engine/node-turn.js';
+import { Paused } from '../engine/paused.js';
+import type { NodePlan, Plan } from '../engine/plan.js';
+import type { Procedure } from '../engine/procedure.js';
+import { lockedBy } from '../engine/run-lock.js';
+import { waitUntil, withTimeLimit } from '../engine/wait-until.js';
+import { preflight } from '../preflight/preflight.js';
+import { startChecks } from '../preflight/starting.js';
+import { release } from '../steps/after-nodes.js';
+import { verify } from '../steps/verify.js';
+import { isRestoredLock } from '../stopping/lock.js';
+import { launchStartJobs, startRollback, stopEnd, stopStatus } from '../stopping/rollback.js';
+import { deleteRestoreMarkers, deleteStopRecord } from '../stopping/stopped-machine.js';
+import { type StartingNode, startOrder, surveyStartingNode } from './start-order.js';
+import { checkViewsAgree, startTurn } from './steps.js';
+
+/** Starts all stopped nodes: the last to stop first, or all in parallel if they wait for each other. */
+export const startCluster: Procedure = {
+  plan: async (cluster, { members }, options) => {
+    const starting = await Promise.all(members.map(surveyStartingNode));
+    const order = startOrder(starting);
+    const nodes = order.order.flatMap((name) => nodePlan(starting.find((node) => node.name === name)));
+    const nothingToDo =
+      nodes.every(({ standing }) => standing === 'done') && starting.every(({ problem }) => problem === undefined);
+    const survey = { members: [], flags: undefined, queues: undefined, user: undefined, problems: [] };
+    const verdicts = nothingToDo ? [] : await preflight(survey, options, startChecks(starting, order));
+    const { record } = order;
+    // The baseline is invalid if any part of the cluster has run since the stop.
+    const allShareRecord = starting.every(({ machine }) => machine?.record?.run === record?.run);
+    const plan: Plan = {
+      ...{ cluster: cluster.name, options, nodes, members: members.map(({ name }) => name), together: order.together },
+      ...(record?.baseline !== undefined && allShareRecord && { baseline: record.baseline }),
+    };
+    return { plan, verdicts };
+  },
+  before: async (engine) => {
+    if (engine.plan.together) await runClusterState(engine, 'start-all', () => launchStartJobs(engine));
+  },
+  takeTurn: turnRunner(startTurn),
+  after: async (engine) => {
+    await runClusterState(engine, 'verify', (timeout) => verifyAll(engine, timeout));
+    await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, cleanUp(engine)));
+  },
+  nodeStatus: stopStatus,
+  planRollback: startRollback,
+  stateAfterAbort: stopEnd,
+};
+
+/** An unreachable node is left out of the plan. */
+function nodePlan(node: StartingNode | undefined): readonly NodePlan[] {
+  if (node === undefined || node.problem !== undefined) return [];
+  const { name, runs, version } = node;
+  const defaults = { installed: '', changes: [], leaders: 0, packages: [], held: false };
+  return [{ name, standing: runs ? 'done' : 'to-do', from: version, ...defaults }];
+}
+
+/** Waits until each started node sees all the others. Then compares with the baseline if a node answers over HTTP. */
+async function verifyAll(engine: Engine, timeout: number): Promise<void> {
+  const { clock, signal, members, plan } = engine;
+  const started = plan.nodes.map(({ name }) => name);
+  const report = (reason: string) => engine.emit({ event: 'waiting', state: 'verify', reason });
+  await engine.stopwatch.waiting(() =>
+    waitUntil(() => checkViewsAgree(members, started), { clock, signal, timeout, report, every: 1000 }),
+  );
+  const notStarted = members.map(({ name }) => name).filter((name) => !started.includes(name));
+  if (notStarted.length > 0) {
+    engine.emit({
+      event: 'warning',
+      message: `${notStarted.join(', ')} ${notStarted.length === 1 ? 'was' : 'were'} unreachable and not started`,
+    });
+    return;
+  }
+  try {
+    await verify(engine, timeout);
+  } catch (error) {
+    if (error instanceof Paused || !(error instanceof CliError)) throw error;
+    engine.emit({
+      event: 'warning',
+      message: `the cluster could not be compared with its state before the stop: ${error.message}`,
+    });
+  }
+}
+
+/** Cleans up after the stop: removes its record and any lock that it could not release. */
+async function cleanUp(engine: Engine): Promise<void> {
+  const { plan, members } = engine;
+  await release(engine);
+  await removeStaleLock(engine);
+  const started = plan.nodes.map(({ name }) => name);
+  const startedMembers = members.filter(({ name }) => started.includes(name));
+  await Promise.all(startedMembers.map(deleteStopRecord));
+  await Promise.all(startedMembers.map(deleteRestoreMarkers));
+}
+
+/**
+ * Removes the lock that an interrupted stop-cluster left in the data. The cluster runs again, so that run cannot be
+ * resumed. Warns on failure.
+ */
+export async function removeStaleLock({ run, lock, cluster, members, emit }: Engine): Promise<void> {
+  try {
+    const held = await lock.read();
+    // It may also be this run's lock, if the cluster stored it but could not confirm the write.
+    if (held === undefined) return;
+    if (held.kind !== 'stop-cluster' && held.run !== run && !(await isRestoredLock(held, members))) return;
+    await deleteGlobalParameter(cluster.api, lockParameter);
+    await deleteGlobalParameter(cluster.api, planParameter);
+    emit({ event: 'note', message: `removed a stale lock: ${lockedBy(held).message}` });
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    emit({
+      event: 'warning',
+      message: `the cluster could not be checked for a stale lock: ${error.message}`,
+    });
+  }
+}

@@ -1,0 +1,162 @@
+import { commandToType } from '../../advice.js';
+import { enableFeatureFlag, listFeatureFlags } from '../../api/feature-flags.js';
+import { path } from '../../api/management-api.js';
+import { listQueues } from '../../api/queues.js';
+import { TimedOut, Unavailable } from '../../errors.js';
+import { runClusterState } from '../engine/cluster-state.js';
+import type { Engine } from '../engine/engine.js';
+import { jobName } from '../engine/job.js';
+import { nodeContext } from '../engine/node-context.js';
+import type { NodePlan } from '../engine/plan.js';
+import { waitUntil, withTimeLimit } from '../engine/wait-until.js';
+import { type Member, memberNamed } from '../member.js';
+import { dropDataCopy, findDataCopy, wantsDataCopy } from './data-copy.js';
+import { verify } from './verify.js';
+
+/** Runs the final steps after all nodes are done: feature flags, rebalancing, comparison with the baseline, release. */
+export async function runFinalSteps(engine: Engine): Promise<void> {
+  if (engine.plan.options.kind === 'upgrade')
+    await runClusterState(engine, 'flags', (timeout) => enableFlags(engine, timeout));
+  await runClusterState(engine, 'rebalance', (timeout) => rebalance(engine, timeout));
+  await runClusterState(engine, 'verify', (timeout) => verify(engine, timeout));
+  await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine)));
+}
+
+/**
+ * Rebalances the leaders, which moved off the stopped nodes. The server does it in the background and reports nothing
+ * (facts: hard fact 14).
+ */
+async function rebalance(engine: Engine, timeout: number): Promise<void> {
+  const { clock, signal, cluster } = engine;
+  const before = await leadersByNode(engine);
+  if (before.size === 0) return;
+  await cluster.api.request('POST', path`rebalance/queues`, { body: {} });
+  let last = '';
+  const settled = async () => {
+    const now = JSON.stringify([...(await leadersByNode(engine))].toSorted());
+    const same = now === last;
+    last = now;
+    return same || 'leaders are moving';
+  };
+  const report = (reason: string) => engine.emit({ event: 'waiting', state: 'rebalance', reason });
+  try {
+    await engine.stopwatch.waiting(() => waitUntil(settled, { clock, signal, timeout, report, every: 1000, times: 2 }));
+  } catch (error) {
+    if (!(error instanceof TimedOut)) throw error;
+    engine.emit({ event: 'warning', message: 'leaders are still moving' });
+  }
+}
+
+async function leadersByNode({ cluster }: Engine): Promise<ReadonlyMap<string, number>> {
+  const leaders = new Map<string, number>();
+  for (const { type, node } of await listQueues(cluster.api, undefined, ['type', 'node'])) {
+    if (type === 'classic' || node === undefined) continue;
+    leaders.set(node, (leaders.get(node) ?? 0) + 1);
+  }
+  return leaders;
+}
+
+/** Restores the package holds, clears the job units and releases the lock. */
+export async function release(engine: Engine): Promise<void> {
+  const { plan } = engine;
+  // If another process has taken over this run, the packages must stay as they are.
+  await engine.lock.check();
+  await Promise.all(
+    plan.nodes.map(async (node) => {
+      const member = memberNamed(engine, node.name);
+      if (member === undefined) return;
+      await cleanUpNode(engine, member, node).catch((error: unknown) => {
+        if (!maySkipNode(engine, error)) throw error;
+        engine.emit({ event: 'warning', node: node.name, message: `left as it is: ${error.message}` });
+      });
+    }),
+  );
+  await engine.lock.release();
+}
+
+async function cleanUpNode(engine: Engine, member: Member, node: NodePlan): Promise<void> {
+  const { kind, hold } = engine.plan.options;
+  // Renew existing holds too: dnf locks the exact installed version.
+  if (kind === 'upgrade') await member.packages.hold(node.held || hold);
+  await dropUnusedCopy(engine, member, node);
+  await clearJobUnits(member, engine).catch((error: unknown) => {
+    // The machine of a former member may be permanently gone.
+    if (!isUnreachable(error) || !engine.outsiders.includes(member)) throw error;
+  });
+}
+
+const isUnreachable = (error: unknown): error is Unavailable | TimedOut =>
+  error instanceof Unavailable || error instanceof TimedOut;
+
+/** True if the node's machine is unreachable and the operator allows skipping it. */
+export const maySkipNode = ({ plan }: Engine, error: unknown): error is Unavailable | TimedOut =>
+  isUnreachable(error) && plan.options.overrides.includes('unreached-node');
+
+/** Removes the unused rollback copy of a running node. A node that is down keeps its copy, with a warning. */
+async function dropUnusedCopy(engine: Engine, member: Member, node: NodePlan): Promise<void> {
+  const context = nodeContext(engine, member, node, 'backup');
+  if (!wantsDataCopy(context)) return;
+  if ((await member.service.probe()).service === 'active') return dropDataCopy(context);
+  const copyPath = await findDataCopy(context);
+  if (copyPath !== undefined)
+    context.warn(`the node is down; a copy of its data remains in ${copyPath}: remove it once the node is up`);
+}
+
+async function clearJobUnits({ launcher, name }: Member, engine: Engine): Promise<void> {
+  for (const job of ['stop', 'install', 'start', 'way-back'] as const) await launcher.clear(jobName(engine, job, name));
+}
+
+/**
+ * Enables the disabled stable flags one by one, after a prompt that lists them. khepri_db always has its own prompt,
+ * because it irreversibly migrates all metadata. Reports the flags that stay disabled.
+ */
+export async function enableFlags(engine: Engine, timeout: number): Promise<void> {
+  const { options } = engine.plan;
+  const disabled = await listDisabledFlags(engine);
+  const stable = disabled
+    .filter(({ name, stability }) => stability === 'stable' && name !== 'khepri_db')
+    .map(({ name }) => name);
+  if (stable.length > 0 && (await shouldEnable(engine, stable))) {
+    for (const name of stable) await enable(engine, name, timeout);
+  }
+  const khepri = disabled.find(({ name }) => name === 'khepri_db');
+  if (khepri === undefined || (khepri.stability !== 'stable' && !options.khepri)) return;
+  if (options.khepri || (options.featureFlags === 'ask' && engine.person && (await engine.confirm(khepriQuestion)))) {
+    await enable(engine, 'khepri_db', timeout);
+  } else warnLeftDisabled(engine, ['khepri_db']);
+}
+
+const khepriQuestion =
+  'khepri_db moves all metadata from Mnesia to Khepri, cannot be undone, and needs every node. Back up first. Enable it now?';
+
+async function shouldEnable(engine: Engine, names: readonly string[]): Promise<boolean> {
+  const { featureFlags } = engine.plan.options;
+  if (featureFlags === 'enable') return true;
+  const question = `These feature flags are disabled, and enabling them cannot be undone:\n  ${names.join('\n  ')}\nEnable them?`;
+  if (featureFlags === 'ask' && (await engine.confirm(question))) return true;
+  warnLeftDisabled(engine, names);
+  return false;
+}
+
+function warnLeftDisabled(engine: Engine, names: readonly string[]): void {
+  const message = `feature flags left disabled: ${names.join(', ')}. To enable one later: ${commandToType('enable_feature_flag', ['NAME'])}`;
+  engine.emit({ event: 'warning', message });
+}
+
+async function listDisabledFlags({ cluster }: Engine) {
+  return (await listFeatureFlags(cluster.api)).flatMap(({ name, state, stability }) =>
+    name !== undefined && state === 'disabled' ? [{ name, stability }] : [],
+  );
+}
+
+async function enable(engine: Engine, name: string, timeout: number): Promise<void> {
+  const { clock, signal, cluster, emit } = engine;
+  await engine.stopwatch.waiting(() => enableFeatureFlag(cluster.api, name, { signal, deadline: timeout * 1000 }));
+  const isOn = async () => {
+    const flag = (await listFeatureFlags(cluster.api)).find((candidate) => candidate.name === name);
+    return flag?.state === 'enabled' || `${name} is ${flag?.state ?? 'unknown'}`;
+  };
+  const report = (reason: string) => emit({ event: 'waiting', state: 'flags', reason });
+  await engine.stopwatch.waiting(() => waitUntil(isOn, { clock, signal, timeout, report, every: 1000 }));
+  emit({ event: 'note', message: `feature flag ${name} is enabled` });
+}

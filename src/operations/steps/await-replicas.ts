@@ -1,0 +1,97 @@
+import { commandToType } from '../../advice.js';
+import { synchroniseQueue } from '../../api/queues.js';
+import { joinNames, queueName } from '../../checks/message-parts.js';
+import { listSyncingQueues, mirrorCritical } from '../../checks/mirrors.js';
+import { type CriticalQueue, findUnderReplicated, quorumCritical } from '../../checks/quorum.js';
+import { compareVersions } from '../../cluster/capabilities.js';
+import type { NodeContext } from '../engine/node-context.js';
+import { hasReachedPhase } from '../engine/node-facts.js';
+import type { Step } from '../engine/node-turn.js';
+import type { Member } from '../member.js';
+
+/** Waits until nothing would lose its majority without this node. */
+export const awaitQuorum: Step = {
+  state: 'await-quorum',
+  // A drained node is always reported as critical (facts §1.6). The check ran before the drain.
+  isDone: (facts) => hasReachedPhase(facts, 'drained'),
+  perform: (context) => context.wait(() => checkQuorumSafe(context)),
+};
+
+/** Returns true if no queue would lose its majority, otherwise a message that names the queues. Request errors propagate. */
+export async function checkQuorumSafe(context: NodeContext): Promise<true | string> {
+  return describeCritical(await blockingQueues(context, context.member));
+}
+
+/**
+ * Returns a member's quorum-critical queues, except those that waiting cannot help and the operator allowed to be
+ * unavailable.
+ */
+async function blockingQueues(context: NodeContext, member: Member): Promise<readonly CriticalQueue[]> {
+  const critical = await quorumCritical(member);
+  if (critical.length === 0 || !context.engine.plan.options.overrides.includes('unavailable-queues')) return critical;
+  const names = context.engine.members.map(({ name }) => name);
+  const accepted = new Set(await findUnderReplicated(critical, member, names));
+  return critical.filter((queue) => !accepted.has(queue));
+}
+
+function describeCritical(queues: readonly CriticalQueue[]): true | string {
+  if (queues.length === 0) return true;
+  const names = queues
+    .slice(0, 3)
+    .map(({ name, vhost }) => (vhost === '' || vhost === '/' ? name : `${vhost} ${name}`));
+  const more = queues.length > names.length ? ` and ${queues.length - names.length} more` : '';
+  return `${names.join(', ')}${more} would lose their majority`;
+}
+
+/** Waits until every mirrored queue has a synchronised mirror on another node. */
+export const awaitMirrors: Step = {
+  state: 'await-mirrors',
+  // A drained node does not answer over HTTP, so this step precedes the drain and takes the version from the plan.
+  applies: ({ plan }) => compareVersions(plan.from, '4.0.0') < 0,
+  isDone: (facts) => hasReachedPhase(facts, 'drained'),
+  perform: (context) => {
+    const whyBehind = mirrorSynchroniser(context);
+    return context.wait(async () => whyBehind(await mirrorCritical(context.member)));
+  },
+};
+
+/** How many queues are synchronised at a time: each is blocked meanwhile, and all share the network between the nodes. */
+const maxParallelSyncs = 10;
+
+/** In ms. The queue state in the HTTP API may be five seconds old. */
+const queueStateLagMs = 10_000;
+
+/**
+ * Returns a function that explains why queues lack a synchronised mirror, or returns true if none does. Synchronising
+ * blocks a queue, so it happens only with `syncMirrors`, and once per queue: a user who cancels it needs the queue
+ * back.
+ */
+export function mirrorSynchroniser(context: NodeContext): (behind: readonly CriticalQueue[]) => Promise<true | string> {
+  const { engine, member } = context;
+  const startedAt = new Map<string, number>();
+  return async (behind) => {
+    if (behind.length === 0) return true;
+    const syncingKeys = await listSyncingQueues(member);
+    const isSyncing = (queue: CriticalQueue) =>
+      syncingKeys.has(keyOf(queue)) || engine.clock.now() - (startedAt.get(keyOf(queue)) ?? 0) < queueStateLagMs;
+    const waiting = behind.filter((queue) => !isSyncing(queue));
+    const next = waiting.filter((queue) => !startedAt.has(keyOf(queue)));
+    const room = Math.max(0, maxParallelSyncs - (behind.length - waiting.length));
+    const toSync = engine.plan.options.syncMirrors === true ? next.slice(0, room) : [];
+    if (toSync.length > 0) await engine.lock.check();
+    for (const queue of toSync) {
+      startedAt.set(keyOf(queue), engine.clock.now());
+      context.note(`synchronising the mirrors of ${namesOf([queue])}`);
+      await synchroniseQueue(member.node.api, queue.vhost, queue.name);
+    }
+    const syncing = behind.filter(isSyncing);
+    return syncing.length > 0
+      ? `mirrors of ${namesOf(syncing)} are synchronising: clients cannot use ${syncing.length === 1 ? 'it' : 'them'} meanwhile`
+      : `no mirror of ${namesOf(behind)} is synchronised. Wait until consumers have taken the existing messages, or synchronise each queue, which blocks it meanwhile: ${commandToType('sync_queue', ['NAME'])}`;
+  };
+}
+
+const keyOf = ({ vhost, name }: CriticalQueue): string => `${vhost}\0${name}`;
+
+const namesOf = (queues: readonly CriticalQueue[]): string =>
+  joinNames(queues.map(({ vhost, name }) => queueName(vhost, name)));

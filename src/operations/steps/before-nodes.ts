@@ -1,0 +1,127 @@
+import { existsSync } from 'node:fs';
+import { copyFile, open, rename } from 'node:fs/promises';
+import { join } from 'node:path';
+import { exportDefinitions } from '../../api/definitions.js';
+import { parseJson, printJson } from '../../api/json.js';
+import { asRecord } from '../../api/shapes.js';
+import { lockParameter, planParameter } from '../../cluster/lock/lock-record.js';
+import { CliError } from '../../errors.js';
+import { writingFile } from '../../file-error.js';
+import { makePrivateDirectory } from '../../make-folder.js';
+import { verifyDefinitionsText } from '../backup/verify.js';
+import { runClusterState } from '../engine/cluster-state.js';
+import type { Engine } from '../engine/engine.js';
+import type { NodeContext } from '../engine/node-context.js';
+import type { NodePlan } from '../engine/plan.js';
+import type { Member } from '../member.js';
+
+/** Downloads what the nodes still need, several at a time: a repository that is down stops the run before the first node stops. */
+export async function stagePackages(engine: Engine): Promise<void> {
+  const nodes = nodesToUpgrade(engine);
+  if (nodes.length === 0) return;
+  await runClusterState(engine, 'stage', (timeout) =>
+    engine.stopwatch.waiting(() =>
+      forEachLimited(nodes, engine.plan.options.parallelStage, async ({ member, node }) => {
+        await member.packages.stage(node.candidate ?? '', timeout * 1000);
+      }),
+    ),
+  );
+}
+
+/**
+ * Downloads the packages of a half-done node again, in case the cache was cleaned. A failure is only a warning: cached
+ * packages need no repository, and the installation reports missing ones.
+ */
+export async function stageAgain({ member, plan, engine, warn }: NodeContext): Promise<void> {
+  try {
+    await engine.stopwatch.waiting(() => member.packages.stage(plan.candidate ?? '', 120_000));
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    warn(`${error.message}; continuing with the packages already downloaded`);
+  }
+}
+
+/** Holds the packages so that a system-wide upgrade cannot interfere. The end of the run restores the original holds. */
+export async function holdPackages(engine: Engine): Promise<void> {
+  await forEachLimited(nodesToUpgrade(engine), engine.plan.options.parallelStage, ({ member }) =>
+    member.packages.hold(true),
+  );
+}
+
+/** Exports the definitions, without rabbitctl's lock, to the run's directory and to the backup directory, if any. */
+export async function saveInitialDefinitions(engine: Engine): Promise<void> {
+  const file = engine.file('definitions.json');
+  if (existsSync(file)) return;
+  await runClusterState(engine, 'export', async (timeout) => {
+    await writeDefinitions(engine, file, timeout);
+    const { backupDir, restores } = engine.plan.options;
+    if (backupDir === undefined || restores !== undefined) return;
+    const copy = join(backupDir, `${engine.run}-definitions.json`);
+    await writingFile(copy, async () => {
+      makePrivateDirectory(backupDir);
+      await copyFile(file, copy);
+    });
+  });
+}
+
+/**
+ * Writes the definitions atomically, readable only by the owner. Throws DataError for invalid definitions, FileError,
+ * and the errors of the export.
+ */
+export async function writeDefinitions(
+  { cluster, signal }: Pick<Engine, 'cluster' | 'signal'>,
+  file: string,
+  timeout: number,
+): Promise<void> {
+  const chunks: Uint8Array[] = [];
+  const waiting = { deadline: timeout * 1000, signal };
+  for await (const chunk of exportDefinitions(cluster.api, undefined, waiting)) chunks.push(chunk);
+  const definitions = withoutLock(Buffer.concat(chunks).toString());
+  verifyDefinitionsText(definitions, `the export of ${cluster.name}`);
+  await writingFile(file, async () => {
+    const target = await open(`${file}.unfinished`, 'w', 0o600);
+    try {
+      await target.writeFile(definitions);
+      await target.sync();
+    } finally {
+      await target.close();
+    }
+    await rename(`${file}.unfinished`, file);
+  });
+}
+
+function nodesToUpgrade({ plan, members }: Engine): readonly { readonly member: Member; readonly node: NodePlan }[] {
+  if (plan.options.kind !== 'upgrade') return [];
+  return plan.nodes.flatMap((node) => {
+    const member = members.find(({ name }) => name === node.name);
+    return member === undefined || node.standing === 'done' ? [] : [{ member, node }];
+  });
+}
+
+/** Runs `work` with limited concurrency. Throws the first failure after all workers have ended. */
+async function forEachLimited<T>(
+  items: readonly T[],
+  concurrency: number,
+  work: (item: T) => Promise<void>,
+): Promise<void> {
+  const waiting = [...items];
+  const worker = async () => {
+    for (let item = waiting.shift(); item !== undefined; item = waiting.shift()) await work(item);
+  };
+  const outcomes = await Promise.allSettled(Array.from({ length: Math.max(1, concurrency) }, worker));
+  const failure = outcomes.find((outcome) => outcome.status === 'rejected');
+  if (failure) throw failure.reason;
+}
+
+/** Exported definitions without the lock and the plan of a run: imported elsewhere, they would lock that cluster. */
+export function withoutLock(definitions: string): string {
+  // Rewrite only if the lock or plan is present; otherwise keep the server's exact text.
+  if (!definitions.includes(lockParameter) && !definitions.includes(planParameter)) return definitions;
+  const parsed = asRecord(parseJson(definitions, true));
+  const parameters = Array.isArray(parsed.global_parameters) ? parsed.global_parameters : [];
+  const kept = parameters.filter((parameter) => {
+    const { name } = asRecord(parameter);
+    return name !== lockParameter && name !== planParameter;
+  });
+  return printJson({ ...parsed, global_parameters: kept });
+}

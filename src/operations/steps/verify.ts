@@ -1,0 +1,95 @@
+import { commandToType } from '../../advice.js';
+import { joinNames, queueName } from '../../checks/message-parts.js';
+import { commandOf } from '../../cluster/lock/run-kind.js';
+import { Interrupted, TimedOut } from '../../errors.js';
+import type { Baseline } from '../engine/baseline.js';
+import { compareBaseline, missingQueues, takeBaseline, withoutQueues } from '../engine/baseline.js';
+import type { Engine } from '../engine/engine.js';
+import { Paused } from '../engine/paused.js';
+import { waitUntil } from '../engine/wait-until.js';
+
+/** Time in ms after which a missing queue counts as deleted. A queue may be briefly unlisted after a rebalance. */
+const missingGraceMs = 10_000;
+
+/**
+ * Compares the cluster with the baseline. If anything is missing, pauses the run with the lock held so that the
+ * operator can investigate. The operator may accept missing queues as deleted on purpose.
+ */
+export async function verify(engine: Engine, timeout: number): Promise<void> {
+  const { clock, signal } = engine;
+  // At most half the timeout, or a short timeout would expire before missing queues can be accepted.
+  const graceMs = Math.min(missingGraceMs, timeout * 500);
+  let before = engine.plan.baseline;
+  let now: Baseline | undefined;
+  let missing: string | undefined;
+  let since = clock.now();
+  const settled = async () => {
+    // Fails if any node does not answer, even one whose turn ended long ago.
+    now = await takeBaseline(engine.cluster, engine.members);
+    if (before === undefined) return true;
+    const gone = missingQueues(before, now);
+    if (gone.join() !== missing) since = clock.now();
+    missing = gone.join();
+    if (gone.length > 0 && clock.now() - since >= graceMs && (await isAccepted(engine, gone))) {
+      before = withoutQueues(before, gone);
+    }
+    return compareBaseline(before, now).find(({ level }) => level === 'blocker')?.message ?? true;
+  };
+  let reason = '';
+  const report = (why: string) => {
+    reason = why;
+    engine.emit({ event: 'waiting', state: 'verify', reason });
+  };
+  await engine.stopwatch
+    .waiting(() => waitUntil(settled, { clock, signal, timeout, report }))
+    .catch((error: unknown) => {
+      if (signal.aborted && reason !== '') throw interrupted(engine, reason, missing);
+      if (!(error instanceof TimedOut) || now === undefined) throw error;
+    });
+  if (now === undefined) return;
+  if (before === undefined) {
+    engine.emit({ event: 'note', message: notCompared(engine) });
+    return;
+  }
+  const verdicts = compareBaseline(before, now);
+  for (const verdict of verdicts) engine.emit({ event: 'verdict', ...verdict });
+  const blockers = verdicts.filter(({ level }) => level === 'blocker').map(({ message }) => message);
+  if (blockers.length > 0) throw new Paused('verify', blockers.join('; '), hintFor(engine, missing));
+}
+
+/**
+ * Whether the option or the user's answer accepts the missing queues. Journals this for a later `resume`. Throws Paused
+ * if the user declines.
+ */
+async function isAccepted(engine: Engine, gone: readonly string[]): Promise<boolean> {
+  const queues = gone.map((identity) => {
+    const [vhost = '', name = ''] = identity.split('\0');
+    return { vhost, name };
+  });
+  const names = joinNames(queues.map(({ vhost, name }) => queueName(vhost, name)));
+  if (!engine.plan.options.overrides.includes('missing-queues')) {
+    if (!engine.person) return false;
+    const question = `These queues existed before the run and are now missing: ${names}\nAccept them as deleted on purpose?`;
+    if (!(await engine.confirm(question)))
+      throw new Paused('verify', `queues that existed before are missing: ${names}`, hintFor(engine, names));
+  }
+  const message = `accepted that these queues were deleted: ${names}`;
+  engine.emit({ event: 'override', override: 'missing-queues', message, queues });
+  return true;
+}
+
+function interrupted(engine: Engine, reason: string, missing: string | undefined): Interrupted {
+  return new Interrupted(`interrupted in verify: ${reason}`, hintFor(engine, missing));
+}
+
+function hintFor({ plan }: Engine, missing: string | undefined): { readonly hint?: string } {
+  if (missing === undefined || missing === '') return {};
+  const command = commandToType(commandOf[plan.options.kind], ['resume'], { 'allow-missing-queues': true });
+  return { hint: `If these queues were deleted on purpose: ${command}` };
+}
+
+function notCompared({ plan }: Engine): string {
+  return plan.options.kind === 'start-cluster'
+    ? 'not compared with the previous state: only stop-cluster records it, and only until the nodes are started again'
+    : 'not compared with the previous state: it is recorded only on another machine';
+}

@@ -1,0 +1,149 @@
+import { viewFrom } from '../../checks/views.js';
+import { thisOwner } from '../../cluster/lock/lock-record.js';
+import { CliError } from '../../errors.js';
+import { runClusterState } from '../engine/cluster-state.js';
+import type { Engine } from '../engine/engine.js';
+import { runJob } from '../engine/job.js';
+import { makePlan } from '../engine/make-plan.js';
+import type { NodeContext } from '../engine/node-context.js';
+import { nodeConditions, type Turn, turnRunner } from '../engine/node-turn.js';
+import { Paused } from '../engine/paused.js';
+import type { NodePlan } from '../engine/plan.js';
+import type { Procedure } from '../engine/procedure.js';
+import type { MemberSurvey, Survey } from '../engine/survey.js';
+import { withTimeLimit } from '../engine/wait-until.js';
+import { majorityOf } from '../membership/replicas.js';
+import { stopChecks } from '../preflight/stopping.js';
+import { release } from '../steps/after-nodes.js';
+import { saveInitialDefinitions } from '../steps/before-nodes.js';
+import { checkBrokerDown, isDown } from '../stopping/is-down.js';
+import { stopEnd, stopRollback, stopStatus } from '../stopping/rollback.js';
+import { type StopRecord, writeStopRecord } from '../stopping/stopped-machine.js';
+
+/** A node's progress in stop-cluster. It comes from its machine, because the other nodes may be down. */
+export interface StopFacts {
+  readonly down: boolean;
+}
+
+/** The steps for each node of stop-cluster. */
+export const stopTurn: Turn<StopFacts> = {
+  steps: [
+    { state: 'gate', isDone: ({ down }) => down, perform: gate },
+    { state: 'stop', isDone: ({ down }) => down, perform: stop },
+    {
+      state: 'prove-down',
+      isDone: () => false,
+      perform: (context) => context.wait(() => checkNodeDown(context), { every: 1000 }),
+    },
+  ],
+  look: async ({ member }) => ({ down: isDown(await member.service.probe()) }),
+  isBegun: ({ down }) => down,
+  touchesIn: 'stop',
+  stopped: async ({ context }) => nodeConditions[context.state],
+};
+
+/** Checks the lock, if still held, and waits until there is no partition: each side would have its own last node to stop. */
+async function gate(context: NodeContext): Promise<void> {
+  await context.engine.lock.check();
+  await context.wait(() => checkNoPartition(context));
+}
+
+async function checkNoPartition({ engine }: NodeContext): Promise<true | string> {
+  for (const member of engine.members) {
+    const views = await viewFrom(member).catch(ignoreCliError);
+    const partitioned = views?.find(({ partitions }) => partitions.length > 0);
+    if (partitioned !== undefined)
+      return `${member.name} sees a partition between ${partitioned.name} and ${partitioned.partitions.join(', ')}`;
+  }
+  return true;
+}
+
+/**
+ * Stops the service, so the broker closes its connections and files. Releases the lock before the cluster loses its
+ * majority.
+ */
+async function stop(context: NodeContext): Promise<void> {
+  const { member, engine } = context;
+  const probes = await Promise.all(engine.members.map((peer) => peer.service.probe()));
+  const running = probes.filter((probe) => !isDown(probe)).length;
+  if (running - 1 < majorityOf(engine.members.length)) await engine.lock.release();
+  await runJob(context, 'stop', member.service.stopArgv);
+}
+
+/** Returns true if the machine and all running peers see the node as down, otherwise the reason. */
+async function checkNodeDown({ member, engine }: NodeContext): Promise<true | string> {
+  const status = checkBrokerDown(await member.service.probe());
+  if (status !== true) return status;
+  for (const peer of engine.members.filter((other) => other !== member)) {
+    const views = await viewFrom(peer).catch(ignoreCliError);
+    if (views?.some(({ name, running }) => name === member.name && running))
+      return `${peer.name} still sees it running`;
+  }
+  return true;
+}
+
+/** Ignores a CliError: a stopped node does not answer. */
+function ignoreCliError(error: unknown): undefined {
+  if (!(error instanceof CliError)) throw error;
+}
+
+/** Stops all nodes one at a time and records the order on each machine. */
+export const stopCluster: Procedure = {
+  plan: async (cluster, { members }, options) => {
+    let surveyed: Survey | undefined;
+    const standing = (member: MemberSurvey, _: unknown, survey: Survey) => {
+      surveyed = survey;
+      return member.probe !== undefined && isDown(member.probe) ? 'done' : 'to-do';
+    };
+    const { plan, verdicts } = await makePlan(cluster, members, options, { checks: stopChecks, standing });
+    const nodes = plan.nodes.map((node) => ({ ...node, from: node.standing === 'done' ? '' : node.from }));
+    const nothingToDo = nodes.every((node) => node.standing === 'done');
+    // RAM nodes have no data to boot from: they stop first and start last.
+    const rank = ({ name, standing }: NodePlan) => (standing === 'done' ? 0 : isRamNode(name, surveyed) ? 1 : 2);
+    const ordered = nodes.toSorted((one, other) => rank(one) - rank(other));
+    const details = nothingToDo
+      ? []
+      : [`Down afterwards: ${plan.members.join(', ')}. No queue is available until the cluster starts.`];
+    return { plan: { ...plan, nodes: ordered, details }, verdicts: nothingToDo ? [] : verdicts };
+  },
+  before: async (engine) => {
+    // A partly stopped cluster gives an incomplete export.
+    if (engine.plan.nodes.every(({ standing }) => standing === 'to-do')) await saveInitialDefinitions(engine);
+    await runClusterState(engine, 'remember', () => writeStopRecords(engine, false));
+  },
+  takeTurn: turnRunner(stopTurn),
+  after: async (engine) => {
+    await runClusterState(engine, 'verify', async () => {
+      await assertAllDown(engine);
+      await writeStopRecords(engine, true);
+    });
+    await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine)));
+  },
+  nodeStatus: stopStatus,
+  planRollback: stopRollback,
+  // Last down, first up.
+  rollsBackInReverse: true,
+  stateAfterAbort: stopEnd,
+};
+
+const isRamNode = (name: string, survey: Survey | undefined): boolean =>
+  survey?.members.some(({ view = [] }) => view.some((node) => node.name === name && node.type === 'ram')) === true;
+
+/** Writes the stop record to every machine, so that the cluster can be started from anywhere. */
+async function writeStopRecords({ plan, run, members, clock }: Engine, done: boolean): Promise<void> {
+  const { user, host } = thisOwner();
+  const record: StopRecord = {
+    ...{ version: 1, run, cluster: plan.cluster, by: `${user} on ${host}`, begun: new Date(clock.now()).toISOString() },
+    ...{ order: plan.nodes.map(({ name }) => name), done },
+    ...(plan.baseline !== undefined && { baseline: plan.baseline }),
+  };
+  await Promise.all(members.map((member) => writeStopRecord(member, record)));
+}
+
+/** Throws Paused if a node was started in the meantime. */
+async function assertAllDown({ members }: Engine): Promise<void> {
+  for (const member of members) {
+    const status = checkBrokerDown(await member.service.probe());
+    if (status !== true) throw new Paused('verify', `${member.name} is not down: ${status}`, { node: member.name });
+  }
+}

@@ -1,0 +1,71 @@
+import type { LockRecord } from '../../cluster/lock/lock-record.js';
+import { CliError, Locked } from '../../errors.js';
+import type { ClusterLock, RunLock } from '../engine/run-lock.js';
+import type { QueryableMember } from '../member.js';
+import { readStoppedMachine } from './stopped-machine.js';
+import { mayBeUnreachable } from './unreachable.js';
+
+/**
+ * The lock of a run whose cluster may be stopped. It is held only while the cluster can store it, and released before
+ * the stop, or it would reappear at the next start. The actions without the lock, stopping and starting a service, are
+ * safe to repeat.
+ */
+export function lockWhileUp(lock: RunLock, isStale: (held: LockRecord) => Promise<boolean>): ClusterLock {
+  let held = false;
+  return {
+    read: () => lock.read(),
+    // Continue without the lock if no node answers, or if the existing lock came with restored data and will be removed
+    // at the end.
+    take: async (plan, from) => {
+      held = await tryIfReachable(lock.take(plan, from)).catch(async (error: unknown) => {
+        const existing = error instanceof Locked ? await lock.read() : undefined;
+        if (existing !== undefined && (await isStale(existing))) return false;
+        throw error;
+      });
+    },
+    announce: async (node, state) => (held ? lock.announce(node, state) : undefined),
+    noteUp: (node) => lock.noteUp(node),
+    check: async () => {
+      if (held) await tryIfReachable(lock.check());
+    },
+    pause: async () => {
+      if (held) await lock.pause();
+    },
+    // A failed release throws: a cluster must not stop while it stores the lock.
+    release: async () => {
+      if (held) await lock.release();
+      held = false;
+    },
+    drop: () => lock.drop(),
+  };
+}
+
+/** Returns whether the request succeeded. A cluster that is unreachable or can no longer write cannot hold a lock. */
+async function tryIfReachable(request: Promise<void>): Promise<boolean> {
+  try {
+    await request;
+    return true;
+  } catch (error) {
+    if (!mayBeUnreachable(error)) throw error;
+    return false;
+  }
+}
+
+/**
+ * Whether the lock is a stale one from restored data: it belongs to a backup run, and a machine has the restore marker
+ * file. A cold backup copies a node while holding the lock, so the restored data contains it.
+ */
+export async function isRestoredLock({ kind }: LockRecord, members: readonly QueryableMember[]): Promise<boolean> {
+  if (kind !== 'backup') return false;
+  const marks = await Promise.all(
+    members.map(async (member) => {
+      try {
+        return (await readStoppedMachine(member)).restored;
+      } catch (error) {
+        if (!(error instanceof CliError)) throw error;
+        return false;
+      }
+    }),
+  );
+  return marks.includes(true);
+}
