@@ -14,33 +14,6 @@ import { gate, soak } from './health-gates.js';
 import { awaitBoot, CameBackEmpty, start } from './start.js';
 import { checkBrokerDown, proveDown, stop } from './stop.js';
 
-/** The steps for each node of an upgrade or a restart. */
-export const rollingTurn: Turn<NodeFacts> = {
-  steps: [
-    ...[gate, hookBefore, awaitQuorum, awaitMirrors, moveLeaders, drain, verifyDrain, stop, proveDown, backup, install],
-    ...[start, awaitBoot, awaitRejoin, awaitCatchup, hookAfter, soak],
-  ],
-  look: inspectNode,
-  isBegun: ({ phase }) => phase !== 'untouched',
-  touchesIn: 'drain',
-  prepare: async (facts, contextIn) => {
-    // The node rebooted while it was being drained, or was drained again since.
-    if (facts.phase === 'replaced' && facts.drained) await revive(contextIn('await-boot'));
-    const isHalfWay = facts.phase !== 'untouched' && !facts.onTarget && facts.jobs.install.state !== 'running';
-    if (isHalfWay) await stageAgain(contextIn('install'));
-  },
-  stopped: async (stop) => {
-    const { error, facts, context } = stop;
-    const { state } = context;
-    const running = facts === undefined || !hasReachedPhase(facts, 'stopping');
-    const drained = running && (facts?.phase === 'drained' || ['drain', 'verify-drain', 'stop'].includes(state));
-    if (drained) return reviveIfItRuns(stop);
-    // After a failed start the service was stopped, or systemd would retry forever.
-    const failedStart = (state === 'start' && error instanceof CheckFailed) || error instanceof CameBackEmpty;
-    return failedStart ? 'the node is stopped, with the package that was installed' : nodeConditions[state];
-  },
-};
-
 /** Revives a drained node that still runs, so that a paused run does not keep it out of service. */
 async function reviveIfItRuns({ context, mark }: TurnFailure<NodeFacts>): Promise<string> {
   const { member } = context;
@@ -126,5 +99,32 @@ export const install: Step = {
       `the package manager reported success, but ${member.name} has ${after.version}, not ${candidate}`,
       { node: member.name },
     );
+  },
+};
+
+/** The steps for each node of an upgrade or a restart. */
+export const rollingTurn: Turn<NodeFacts> = {
+  steps: [
+    ...[gate, hookBefore, awaitQuorum, awaitMirrors, moveLeaders, drain, verifyDrain, stop, proveDown, backup, install],
+    ...[start, awaitBoot, awaitRejoin, awaitCatchup, hookAfter, soak],
+  ],
+  look: inspectNode,
+  isBegun: ({ phase }) => phase !== 'untouched',
+  touchesIn: 'drain',
+  prepare: async (facts, contextIn) => {
+    // The node rebooted while it was being drained, or was drained again since.
+    if (facts.phase === 'replaced' && facts.drained) await revive(contextIn('await-boot'));
+    const isHalfWay = facts.phase !== 'untouched' && !facts.onTarget && facts.jobs.install.state !== 'running';
+    if (isHalfWay) await stageAgain(contextIn('install'));
+  },
+  stopped: async (stop) => {
+    const { error, facts, context } = stop;
+    const { state } = context;
+    const running = facts === undefined || !hasReachedPhase(facts, 'stopping');
+    const drained = running && (facts?.phase === 'drained' || ['drain', 'verify-drain', 'stop'].includes(state));
+    if (drained) return reviveIfItRuns(stop);
+    // After a failed start the service was stopped, or systemd would retry forever.
+    const failedStart = (state === 'start' && error instanceof CheckFailed) || error instanceof CameBackEmpty;
+    return failedStart ? 'the node is stopped, with the package that was installed' : nodeConditions[state];
   },
 };
