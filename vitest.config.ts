@@ -1,13 +1,21 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { relative } from 'node:path';
 import { defineConfig } from 'vitest/config';
+import { parseCLI } from 'vitest/node';
 import LongestFirst from './test/longest-first.js';
+import { runsTier, tierOf } from './test/tiers.js';
 
-const withHosts = [
-  'test/lab/**/*.test.ts',
-  'test/parity/**/*.test.ts',
-  'test/hosts/**/*.test.ts',
-  'test/standalone/**/*.test.ts',
-];
+const { filter: paths } = parseCLI(['vitest', ...process.argv.slice(2)]);
+// Workers inherit the variable.
+process.env.RABBITCTL_TIER ||= paths.length > 0 ? 'ci' : 'quick';
+
+/** Files, or parts of their names, on the command line. They run whatever their tier; a folder selects within the tier. */
+const namedFiles = paths
+  .filter((path) => !statSync(path, { throwIfNoEntry: false })?.isDirectory())
+  .map((path) => relative('.', path.replace(/:\d+$/, '')));
+const isSelected = (file: string): boolean => runsTier(tierOf(file)) || namedFiles.some((name) => file.includes(name));
+
+const withHosts = ['test/lab', 'test/parity', 'test/hosts', 'test/standalone'].flatMap(testsIn);
 
 /** Each file in a process of its own, which takes half a second: they mock modules, listen to the process or end it. */
 const withOwnProcess = [
@@ -18,7 +26,7 @@ const withOwnProcess = [
   ),
 ];
 
-const upgrades = ['test/upgrade-hosts/**/*.test.ts'];
+const upgrades = testsIn('test/upgrade-hosts');
 
 /**
  * One more than two cores, for tests with hosts also wait: for brokers, statistics, soaks. Of hosts that somebody names there may
@@ -59,9 +67,7 @@ export default defineConfig({
         extends: true,
         test: {
           name: 'hosts',
-          include: withHosts,
-          // `npm run test:hosts:all`: the brokers that it starts are those of test/hosts/local-nodes.test.ts.
-          exclude: process.env.RABBITCTL_HOSTS_ALL === '1' ? [] : ['test/lab/local-brokers.test.ts'],
+          include: withHosts.filter(isSelected),
           globalSetup: ['test/lab/shared-labs.ts'],
           testTimeout: 1_200_000,
           hookTimeout: 1_800_000,
@@ -71,17 +77,8 @@ export default defineConfig({
         extends: true,
         test: {
           name: 'upgrade',
-          include: upgrades,
-          // `npm run test:upgrade:all`, which takes hours. What the hosts themselves can do shows in the other tests, too.
-          exclude:
-            process.env.RABBITCTL_UPGRADE_ALL === '1'
-              ? []
-              : [
-                  'test/upgrade-hosts/matrix.test.ts',
-                  'test/upgrade-hosts/operations.test.ts',
-                  'test/upgrade-hosts/lab-*.test.ts',
-                ],
-          globalSetup: ['test/lab/upgrade-lab.ts'],
+          include: upgrades.filter(isSelected),
+          globalSetup: ['test/lab/shared-labs.ts'],
           testTimeout: 1_200_000,
           hookTimeout: 1_800_000,
         },

@@ -1,4 +1,5 @@
 import type { Reporter, TestModule, TestRunEndReason } from 'vitest/node';
+import { budgets, currentTier } from './tiers.js';
 
 /**
  * Prints at the very end the line that counts, and before it what failed, the slowest files, and how many rows were compared
@@ -35,9 +36,20 @@ export default class CountReporter implements Reporter {
       if (modules.length > 10) process.stdout.write(`\n${slowestFiles(modules)}\n`);
       if (rows.length > 0) process.stdout.write(`\nparity: ${parityLine(rows, differences.size)}\n`);
       if (skipped > 0) process.stdout.write(`\n${skipped} skipped\n`);
+      process.stdout.write(`\n${wallTimeLine()}\n`);
       process.stdout.write(`\n${passed} passed, ${failed} failed\n`);
     });
   }
+}
+
+/** For a whole tier, `.ci/run` or `test/run.mjs` gives the start time, in seconds since 1970. */
+function wallTimeLine(): string {
+  const started = process.env.RABBITCTL_TESTS_STARTED;
+  const minutes = (started ? Date.now() / 1000 - Number(started) : process.uptime()) / 60;
+  const line = `wall time: ${minutes.toFixed(1)} min (tier ${currentTier()})`;
+  const budget = budgets[currentTier()];
+  if (!started || budget === undefined) return line;
+  return `${line}, ${minutes > budget ? 'OVER' : 'within'} the budget of ${budget} min on two idle cores`;
 }
 
 function parityLine(rows: readonly string[], differences: number): string {

@@ -10,7 +10,7 @@ export default class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const others = await super.sort(files);
     const place = ({ moduleId }: TestSpecification): number => {
-      const at = longest.indexOf(relative(import.meta.dirname, moduleId));
+      const at = longest.findIndex((start) => relative(import.meta.dirname, moduleId).startsWith(start));
       return at === -1 ? longest.length : at;
     };
     const turn = ({ project }: TestSpecification): number => projects.indexOf(project.name);
@@ -20,15 +20,17 @@ export default class LongestFirst extends BaseSequencer {
 
 const projects = ['unit-alone', 'unit', 'hosts', 'upgrade'];
 
-/** Longest first. */
+/** Longest first, by the start of their paths. */
 const longest = [
   'operations/simulation/rolling.test.ts',
+  'upgrade-hosts/matrix-',
+  'upgrade-hosts/operations-',
   'upgrade-hosts/mirrored-release.test.ts',
+  'upgrade-hosts/patch-upgrade.test.ts',
+  'upgrade-hosts/kill.test.ts',
   'upgrade-hosts/khepri-release.test.ts',
   'upgrade-hosts/refusals.test.ts',
   'upgrade-hosts/faults.test.ts',
-  'upgrade-hosts/kill.test.ts',
-  'upgrade-hosts/patch-upgrade.test.ts',
   'upgrade-hosts/apt.test.ts',
   'upgrade-hosts/not-starting.test.ts',
   'parity/commands.test.ts',

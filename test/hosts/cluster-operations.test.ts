@@ -93,8 +93,7 @@ withLab('trixie', 'one node of a cluster', (lab) => {
 
   test('drain-node: killed as it empties, gone on with: its peers see it drained, and a second run has nothing to do', async () => {
     // Who has just joined may still be behind as a replica of the stream coordinator.
-    const plan = () => operator.run('drain-node', 'plan', two.node, '--allow-unavailable-queues');
-    await until('all replicas to be there', async () => (await plan()).code === 0);
+    await operator.awaitUnblocked('drain-node', 'plan', two.node, '--allow-unavailable-queues');
     await killedIn('verify-drain', 'drain-node', two.node, '--allow-unavailable-queues');
     expectDone(await operator.run('drain-node', 'resume'));
     for (const host of [one, three]) {
@@ -120,6 +119,7 @@ withLab('trixie', 'one node of a cluster', (lab) => {
   });
 
   test('remove-node: killed as it leaves, gone on with: nothing of it is left', async () => {
+    await operator.awaitUnblocked('remove-node', 'plan', three.node);
     await killedIn('leave', 'remove-node', three.node);
     const ran = await operator.run('remove-node', 'resume');
     expectDone(ran);

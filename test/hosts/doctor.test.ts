@@ -5,6 +5,7 @@ import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
+import { runsTier } from '../tiers.js';
 import { clusterOfTwo } from './cluster-of-two.js';
 import type { Operator } from './operator.js';
 import { outputOf, toolSays } from './states.js';
@@ -99,7 +100,7 @@ withLab('trixie', 'doctor', (lab: () => Lab) => {
     ]);
   });
 
-  test('epmd does not know the node that runs', async () => {
+  test.runIf(runsTier('all'))('epmd does not know the node that runs', async () => {
     // The node itself puts it right when it looks again, a minute later at most.
     const leave =
       'timer:send_after(30000, rabbit_epmd_monitor, check), sys:replace_state(erl_epmd, fun(S) -> gen_tcp:close(element(2, S)), setelement(2, S, -1) end), ok.';

@@ -1,12 +1,13 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { withLab } from '../lab/with-lab.js';
+import { runsTier } from '../tiers.js';
 import { reads, wholeCluster, writes } from './tagged-commands.js';
 import { TaggedHost } from './tagged-host.js';
 import { wrongAnswers } from './wrong-answers.js';
 
 // Each user gets what was asked for, or is told of the tag that helps; one test a version, for a table of all that is wrong.
 // The other versions are asked by `npm run test:parity`, as most rows of the parity table are.
-const suites = process.env.RABBITCTL_PARITY_ALL === '1' ? ['trixie', 'bookworm', 'bullseye', 'forky'] : ['trixie'];
+const suites = runsTier('all') ? ['trixie', 'bookworm', 'bullseye', 'forky'] : ['trixie'];
 for (const suite of suites) {
   withLab(suite, 'every command over HTTP as a user with each tag', (lab) => {
     let host: TaggedHost;
@@ -20,7 +21,7 @@ for (const suite of suites) {
     });
 
     // What they ask is the same in every version.
-    test.runIf(suite === 'trixie')('operations of a whole cluster', async () => {
+    test.runIf(suite === 'trixie' && runsTier('all'))('operations of a whole cluster', async () => {
       expect(await wrongAnswers(host, wholeCluster)).toEqual([]);
     });
   });

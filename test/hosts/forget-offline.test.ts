@@ -2,12 +2,12 @@ import { expect, test } from 'vitest';
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
+import { runsTier } from '../tiers.js';
 import { clusterOfTwo } from './cluster-of-two.js';
 import type { Operator } from './operator.js';
 import { members } from './states.js';
-import { takesAll } from './takes-all.js';
 
-for (const suite of takesAll ? ['bookworm', 'trixie'] : ['trixie'])
+for (const suite of runsTier('all') ? ['bookworm', 'trixie'] : ['trixie'])
   withLab(suite, 'forget_cluster_node --offline', forgetOffline);
 
 function forgetOffline(lab: () => Lab): void {

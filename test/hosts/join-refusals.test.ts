@@ -2,13 +2,13 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
+import { runsTier } from '../tiers.js';
 import { Operator } from './operator.js';
 import { Watched } from './processes.js';
 import { ensureAlone, members, toolSays, withoutEscapes } from './states.js';
-import { takesAll } from './takes-all.js';
 import { lastHosts } from './two-hosts.js';
 
-for (const suite of takesAll ? ['bookworm', 'trixie'] : ['trixie'])
+for (const suite of runsTier('all') ? ['bookworm', 'trixie'] : ['trixie'])
   withLab(suite, 'join_cluster that must fail', (lab) => joinRefusals(suite, lab));
 
 function joinRefusals(suite: string, lab: () => Lab): void {

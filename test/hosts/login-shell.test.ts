@@ -6,10 +6,10 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { LabHost } from '../lab/lab-host.js';
 import { printInLoginShells, quietLoginShells } from '../lab/printing-shell.js';
 import { withLab } from '../lab/with-lab.js';
+import { runsTier } from '../tiers.js';
 import { clusterOfTwo } from './cluster-of-two.js';
 import { Operator } from './operator.js';
 import { runningMembers } from './states.js';
-import { takesAll } from './takes-all.js';
 
 withLab('trixie', 'a login shell that prints', (lab) => {
   let hosts: readonly LabHost[] = [];
@@ -67,7 +67,7 @@ withLab('trixie', 'a login shell that prints', (lab) => {
     });
   });
 
-  test.runIf(takesAll)('does not get into the cookie that add-node --sync-cookie copies', async () => {
+  test.runIf(runsTier('all'))('does not get into the cookie that add-node --sync-cookie copies', async () => {
     const [newcomer, member] = lab().hosts as readonly [LabHost, LabHost];
     const cookie = '/var/lib/rabbitmq/.erlang.cookie';
     const operator = new Operator(lab(), { hosts: lab().hosts });

@@ -2,11 +2,11 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
+import { runsTier } from '../tiers.js';
 import { Operator } from './operator.js';
 import { ensureAlone, members, outputOf, runningMembers, toolSays } from './states.js';
-import { takesAll } from './takes-all.js';
 
-for (const suite of takesAll ? ['bookworm', 'trixie'] : ['trixie']) withLab(suite, 'the main job', mainJob);
+for (const suite of runsTier('all') ? ['bookworm', 'trixie'] : ['trixie']) withLab(suite, 'the main job', mainJob);
 
 /** Each test goes on where the one before it ended. */
 function mainJob(lab: () => Lab): void {

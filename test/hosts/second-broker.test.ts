@@ -14,15 +14,15 @@ import {
 } from '../lab/second-broker.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
+import { runsTier } from '../tiers.js';
 import { expectDone } from '../upgrade-hosts/run-with-fault.js';
 import { withTraffic } from '../upgrade-hosts/traffic-through.js';
 import { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
 import { asAdministrator } from './as-administrator.js';
 import { ensureCluster, runningMembers, toolSays } from './states.js';
-import { takesAll } from './takes-all.js';
 
 withLab('trixie', 'a second broker on one machine', (lab) => twoBrokers(lab, false));
-if (takesAll) withLab('trixie', 'two services on one machine', (lab) => twoBrokers(lab, true));
+if (runsTier('all')) withLab('trixie', 'two services on one machine', (lab) => twoBrokers(lab, true));
 
 /** Two members on one machine, of which systemd runs one or both: each operation stops and starts the one that is meant, and no other. */
 function twoBrokers(lab: () => Lab, asService: boolean): void {
@@ -107,7 +107,7 @@ function twoBrokers(lab: () => Lab, asService: boolean): void {
     });
   });
 
-  test.runIf(takesAll && !asService)(
+  test.runIf(runsTier('all') && !asService)(
     'killed as health advises, without a record: given commands start and stop it',
     async () => {
       const neighbour = { 'rabbit@': (await brokers())['rabbit@'] };
@@ -146,9 +146,10 @@ function twoBrokers(lab: () => Lab, asService: boolean): void {
 
   test('remove-node: it is stopped, and the member beside it serves on', async () => {
     const before = await brokers();
-    await withConfirmedMessages('outlives-removal', async () =>
-      expectDone(await command('remove-node', node, '--yes')),
-    );
+    await withConfirmedMessages('outlives-removal', async () => {
+      await operator.awaitUnblocked('-n', one.node, 'remove-node', 'plan', node);
+      expectDone(await command('remove-node', node, '--yes'));
+    });
     expect(await brokers()).toEqual({ 'rabbit@': before['rabbit@'] });
     expect(await runningMembers(one)).toEqual([one.node, two.node].toSorted());
     expect(await toolSays(one, 'list_global_parameters', '--quiet')).not.toContain('rabbitctl_');

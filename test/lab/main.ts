@@ -1,12 +1,16 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { parseArgs } from 'node:util';
+import { baseSystem } from './base-system.js';
+import { installMissing, labUnavailable } from './debian-packages.js';
 import { takeDown } from './down.js';
 import { findLab, type Lab, upLab } from './lab.js';
 import type { LabHost } from './lab-host.js';
 import { allRecords, isLeftBehind, readRecord } from './lab-record.js';
 import { clearBrokers } from './local-broker-processes.js';
 import { startLocalBrokers } from './local-brokers.js';
+import { patchedPackages } from './packages.js';
+import { reportToStderr } from './report.js';
 import { processToEnd } from './watcher.js';
 
 const usage = `npm run lab -- COMMAND
@@ -14,6 +18,7 @@ const usage = `npm run lab -- COMMAND
   up SUITE [N] [--prefix P] [--tls] [--different-cookies]
                       starts N hosts (3) of bullseye, bookworm, trixie or forky
   down [P | --all]    ends the hosts of one lab
+  prepare             builds the base systems and packages that the tests of CI need
   status              the labs that are up
   ssh HOST [CMD …]    a shell on a host, or a command
   reset P             all nodes blank again
@@ -28,6 +33,7 @@ const usage = `npm run lab -- COMMAND
 const commands: Record<string, (args: readonly string[]) => Promise<void>> = {
   up,
   down,
+  prepare,
   status,
   ssh,
   reset: async ([prefix = '']) => labOf(prefix).reset(),
@@ -56,6 +62,13 @@ try {
 } catch (error) {
   process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
   process.exitCode = 1;
+}
+
+async function prepare(): Promise<void> {
+  if (labUnavailable()) return;
+  await installMissing(['mmdebstrap'], reportToStderr);
+  const others = ['bookworm', 'bullseye', 'forky'].map((suite) => baseSystem(suite, reportToStderr));
+  await Promise.all([patchedPackages('trixie'), ...others]);
 }
 
 async function up(argv: readonly string[]): Promise<void> {

@@ -1,8 +1,10 @@
+import { readFileSync } from 'node:fs';
 import type { TestProject } from 'vitest/node';
 import { SuiteUnavailable } from './base-system.js';
 import { labUnavailable } from './debian-packages.js';
 import { findLab, type Lab, upLab } from './lab.js';
 import { readRecord } from './lab-record.js';
+import { neededLabs } from './needed-labs.js';
 import { type Report, reportToStderr, stopwatch } from './report.js';
 
 /** What tests are told about the hosts that all of them share; read it with `withLab`. */
@@ -26,18 +28,18 @@ export interface Wanted {
   readonly prefix: string;
 }
 
-/** For each of three workers, as most files need them. */
-export const mostUsed = 'trixie:3:t,trixie:3:tx,trixie:3:ty';
-/** Of the other suites fewer: a file waits until they are free. */
-const usual = `${mostUsed},bookworm:3:b,bookworm:3:bx,bullseye:1:l,forky:1:f`;
-
-/** Vitest calls this once before the first test with hosts, and what it returns after the last. */
-export default function setup(project: TestProject): Promise<() => Promise<void>> {
-  return startShared(project, process.env.RABBITCTL_LABS ?? usual);
+/** Vitest calls this for each project with hosts before the first test, and what it returns after the last. */
+export default async function setup({ vitest }: TestProject): Promise<(() => Promise<void>) | undefined> {
+  // All projects see what the root provides, so the first call starts the labs for all.
+  const root = vitest.getRootProject();
+  if (root.getProvidedContext().sharedLabs !== undefined) return undefined;
+  const sources = vitest.state.getPaths().map((file) => readFileSync(file, 'utf8'));
+  const withSharedLabs = sources.filter((source) => /\/(with-lab|describe-rows)\.js'/.test(source));
+  return startShared(root, process.env.RABBITCTL_LABS ?? neededLabs(withSharedLabs));
 }
 
 /** `bookworm:3:b,trixie:3:t`: suites, how many hosts, and their prefixes; empty means none. */
-export async function startShared(project: TestProject, labs: string): Promise<() => Promise<void>> {
+async function startShared(project: TestProject, labs: string): Promise<() => Promise<void>> {
   const reason = labUnavailable();
   if (reason) {
     reportToStderr(`tests with hosts are skipped: this machine ${reason}`);
@@ -91,7 +93,7 @@ export async function startLab({ suite, hosts, prefix }: Wanted, report: Report)
   const record = readRecord(prefix);
   const lab = findLab(prefix);
   if (lab && record?.suite === suite && record.hosts.length >= hosts) {
-    // Another project of this test run has started it, and takes it down.
+    // This process has started it already, and takes it down.
     if (record.owner?.pid === process.pid) return { lab, end: async () => {} };
     if (!record.owner) {
       report(`${prefix}: the lab started by hand is used, and stays up`);

@@ -7,6 +7,7 @@ const { prefixes, reason } = inject('sharedLabs');
 
 /**
  * Describes tests that need the shared hosts of a suite, which no other file uses meanwhile; skipped where there are none.
+ * Call it in the test file itself, where `neededLabs` looks for it.
  * `lab()` may be called inside tests and hooks only. Tests that change brokers begin with `lab().reset()`.
  */
 export function withLab(usual: string, name: string, tests: (lab: () => Lab) => void): void {

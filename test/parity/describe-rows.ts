@@ -2,11 +2,13 @@ import { afterAll, beforeAll, describe, test } from 'vitest';
 import { compareVersions } from '../../src/cluster/capabilities.js';
 import type { Lab } from '../lab/lab.js';
 import { reportToStderr } from '../lab/report.js';
+import { runsTier } from '../tiers.js';
 import { Bench, type Outcome } from './bench.js';
 import { checkOutcome, type Shown } from './check-outcome.js';
 import { answersAlike, keysOf, type RecordedRow, record, recorded, recordedAnswer, recordedRow } from './recorded.js';
 import type { Row } from './row.js';
 import { nameOf } from './row-name.js';
+import { rowsOfTier } from './rows-of-tier.js';
 import { type OpenLab, paritySuites, type Suite } from './suites.js';
 
 declare module 'vitest' {
@@ -18,7 +20,6 @@ declare module 'vitest' {
   }
 }
 
-const takesAll = process.env.RABBITCTL_PARITY_ALL === '1';
 /** No two rows share a VM of the tool. */
 const startsEach = process.env.RABBITCTL_PARITY_ALONE === '1';
 /** Only rows whose names it matches: to see again what had failed. What is recorded of the others stays. */
@@ -29,6 +30,8 @@ const isRecording = process.env.RABBITCTL_PARITY_RECORD === '1';
 export interface RowsOptions {
   /** No row changes what a tool that has been started before would not see. */
   readonly batched?: true;
+  /** Versions other than 4.0.5 run only in the sweep. */
+  readonly slow?: true;
   /** Prepares the hosts of one suite; what it returns is called at the end. */
   readonly prepare?: (lab: Lab, hosts: { readonly isOwn: boolean }) => Promise<() => Promise<void>>;
 }
@@ -40,11 +43,10 @@ export interface RowGroups {
 }
 
 /**
- * One test a row and suite. The suites run side by side; each test only waits for its own row. 4.0.5 has all rows; on the
- * other versions those run whose tool prints something else there, unless all is asked for.
+ * One test a row and suite. The suites run side by side; each test only waits for its own row. `rowsOfTier` selects the rows.
  */
 export function describeRows(title: string, groups: RowGroups, options: RowsOptions = {}): void {
-  const suites = paritySuites();
+  const suites = paritySuites(runsTier(options.slow ? 'all' : 'ci'));
   const names = suites.map(({ name }) => name);
   // A suite may have no row of these.
   const runs = suites
@@ -97,10 +99,14 @@ class SuiteRun {
     const [allReads, allWrites] = [reads.filter(isAsked), writes.filter(isAsked)];
     this.#keys = keysOf(title, [...allReads, ...allWrites]);
     const alike = answersAlike(suite.name, earlier);
-    const worthwhile = (row: Row) =>
-      takesWhole(suite) || (!alike(this.#keys.get(row) ?? '') && hostsFor(row) <= suite.shared);
-    this.#reads = allReads.filter(worthwhile);
-    this.#writes = allWrites.filter(worthwhile);
+    const known = recorded(suite.name).rows;
+    const facts = {
+      suite: suite.name,
+      differs: (row: Row) => !alike(this.#keys.get(row) ?? '') && hostsFor(row) <= suite.shared,
+      fallsBack: (row: Row) => known[this.#keys.get(row) ?? '']?.outcome === "the node's own tool",
+    };
+    this.#reads = rowsOfTier(allReads, { ...facts, areReads: true });
+    this.#writes = rowsOfTier(allWrites, { ...facts, areReads: false });
     this.rows = [...this.#reads, ...this.#writes];
     this.#hosts = Math.max(1, ...this.rows.map(hostsFor));
   }
@@ -166,7 +172,7 @@ class SuiteRun {
     await this.#finished;
     const opened = await this.#opened.promise;
     if (isRecording && opened !== undefined)
-      record(opened.lab.suite, opened.lab.version, this.#title, takesAll && only === undefined, this.#passed);
+      record(opened.lab.suite, opened.lab.version, this.#title, runsTier('all') && only === undefined, this.#passed);
   }
 
   /** Each row waits for the one that is `wide` places before it. */
@@ -196,8 +202,6 @@ function promiseWithResolvers<T>() {
 
 /** Its steps may be about another host than the row itself. */
 const hostsFor = (row: Row): number => (/HOST[23]|"host":[23]/.test(JSON.stringify(row)) ? 3 : 1);
-
-const takesWhole = ({ name }: Suite): boolean => takesAll || name === 'trixie';
 
 function applies({ since, until }: Row, version: string | undefined): boolean {
   if (version === undefined) return true;

@@ -12,6 +12,7 @@ describeRows(
   },
   {
     batched: true,
+    slow: true,
     prepare: async (lab, { isOwn }) => {
       if (isOwn) return async () => {};
       await lab.reset();

@@ -92,8 +92,12 @@ export function recordedRow(
   tool: { readonly printed: string },
   outcome: RecordedRow['outcome'],
 ): RecordedRow {
-  const command = [...(row.topic === undefined ? [] : [row.topic]), commandOf(row.argv)].join(' ');
-  return { tool: recordedAnswer(lab, tool), command, formatter: formatterOf(row.argv) || 'text', outcome };
+  return {
+    tool: recordedAnswer(lab, tool),
+    command: commandOf(row),
+    formatter: formatterOf(row.argv) || 'text',
+    outcome,
+  };
 }
 
 /** The same for the same answer, whatever the lab, its version and the run. */
@@ -116,8 +120,11 @@ const passing: readonly (readonly [RegExp, string])[] = [
   [/\b[3-6]\d{4}\b/g, 'PORT'],
 ];
 
-/** The first word that is a command of ours: global options may stand before it. */
-const commandOf = (argv: readonly string[]): string => argv.find((word) => commands.has(word)) ?? '';
+/** The row's command as rabbitctl names it: `plugins list`. Global options may stand before it. */
+export function commandOf({ topic, argv }: Row): string {
+  const name = argv.find((word) => commands.has(word)) ?? '';
+  return topic === undefined ? name : `${topic} ${name}`;
+}
 
 const commands = new Set(
   readdirSync(fileURLToPath(new URL('../../src/commands', import.meta.url)), { recursive: true, encoding: 'utf8' }).map(

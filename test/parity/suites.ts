@@ -27,12 +27,13 @@ export interface OpenLab {
 const usual = ['trixie', 'bookworm', 'bullseye', 'forky'];
 
 /**
- * The suites to compare: all, or those in RABBITCTL_PARITY_SUITES (`bullseye,forky`; `bookworm:b` is the lab of that
+ * The suites to compare: all or the first, or those in RABBITCTL_PARITY_SUITES (`bullseye,forky`; `bookworm:b` is the lab of that
  * prefix which is up already, left as it is). Where the shared hosts are too few for the rows, more are started.
  */
-export function paritySuites(): readonly Suite[] {
+export function paritySuites(allVersions: boolean): readonly Suite[] {
   const chosen = process.env.RABBITCTL_PARITY_SUITES;
-  return (chosen ? chosen.split(',') : usual).map((text) => {
+  const defaults = allVersions ? usual : usual.slice(0, 1);
+  return (chosen ? chosen.split(',') : defaults).map((text) => {
     const [name = '', byHand] = text.split(':');
     const prefixes = byHand === undefined ? sharedLabs(name) : [byHand];
     const lab = findLab(prefixes[0] ?? '');

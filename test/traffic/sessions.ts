@@ -34,7 +34,7 @@ export class Sessions {
   async keep(wanted: () => boolean, work: (connection: ChannelModel) => Promise<void>): Promise<void> {
     while (wanted()) {
       try {
-        await this.#once(work);
+        await this.once(work);
       } catch (error) {
         this.#lastFailure = error instanceof Error ? error.message : String(error);
         await wait(100);
@@ -42,7 +42,8 @@ export class Sessions {
     }
   }
 
-  async #once(work: (connection: ChannelModel) => Promise<void>): Promise<void> {
+  /** Calls `work` with a new connection and closes it. Rejects as soon as the connection breaks. */
+  async once(work: (connection: ChannelModel) => Promise<void>): Promise<void> {
     const { addresses, username, password } = this.#brokers;
     const address = addresses[this.#next++ % addresses.length];
     const url = `amqp://${username}:${password}@${address}:5672/?heartbeat=5`;

@@ -13,14 +13,14 @@ import { packagesOf, patchedPackages, presentPackages } from '../lab/packages.js
 import { publish } from '../lab/repository.js';
 import { until } from '../lab/until.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
-import { takesAll } from './takes-all.js';
+import { runsTier } from '../tiers.js';
 
 /**
  * Suites by how their apt differs: before 3, apt keeps the file names of a repository of files. That one upgrades 3.8.9, too
  * (mirrored-release.test.ts); all of it is asked of it by `npm run test:upgrade:all`.
  */
 const suites = [
-  ...(takesAll ? [{ suite: 'bullseye', later: 'bookworm', prefix: 'apta' }] : []),
+  ...(runsTier('all') ? [{ suite: 'bullseye', later: 'bookworm', prefix: 'apta' }] : []),
   { suite: 'trixie', later: 'forky', prefix: 'aptb' },
 ];
 
@@ -94,7 +94,7 @@ describe.each(suites)('apt of $suite', ({ suite, later, prefix }) => {
       await done(apt.installArgv(patch));
     });
 
-    test.runIf(takesAll)('package lists that were renewed since then need not know it any more', async () => {
+    test.runIf(runsTier('all'))('package lists that were renewed since then need not know it any more', async () => {
       const patch = `${present}+patch1`;
       await apt.stage(patch);
       const renew = 'mv /srv/repository/Packages /srv/ && touch /srv/repository/Packages && apt-get update';
@@ -169,7 +169,7 @@ describe.each(suites)('apt of $suite', ({ suite, later, prefix }) => {
       }
     });
 
-    test.runIf(takesAll)('a unit of the own machine in /etc is not started either', async () => {
+    test.runIf(runsTier('all'))('a unit of the own machine in /etc is not started either', async () => {
       const own = '/etc/systemd/system/rabbitmq-server.service';
       await machine().run([
         'sh',

@@ -4,9 +4,9 @@ import { runningMembers } from '../hosts/states.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
+import { runsTier } from '../tiers.js';
 import { freshCluster, installedOn, putBack, startsOn, type Versions } from './cluster-of-lab.js';
 import { expectDone, pausedIn, runAndAct, runWithFault, touchesOf } from './run-with-fault.js';
-import { takesAll } from './takes-all.js';
 import { UpgradeOperator } from './upgrade-operator.js';
 import { expectServing, expectWhole, makeWhole, usualLimit } from './whole-cluster.js';
 
@@ -60,7 +60,7 @@ withLab('trixie', 'faults in the middle of a run', (lab) => {
     await expectWhole(lab());
   });
 
-  test.runIf(takesAll)('--canary 1 stops after one node, whatever --yes says, and resume goes on', async () => {
+  test.runIf(runsTier('all'))('--canary 1 stops after one node, whatever --yes says, and resume goes on', async () => {
     await behind(hosts.one, hosts.two);
     const two = `${hosts.one.node},${hosts.two.node}`;
     const ended = pausedIn(await operator.run(...upgrade('--nodes', two, '--canary', '1')), 'canary');
@@ -69,7 +69,7 @@ withLab('trixie', 'faults in the middle of a run', (lab) => {
     await expectWhole(lab());
   });
 
-  test('a hook that says no: the node is not touched, and the run can be given up', async () => {
+  test.runIf(runsTier('all'))('a hook that says no: the node is not touched, and the run can be given up', async () => {
     await behind(hosts.three);
     const before = await touchesOf(hosts.three);
     pausedIn(await operator.run(...upgrade('--hook-before', 'false')), 'hook-before', hosts.three);
@@ -79,7 +79,7 @@ withLab('trixie', 'faults in the middle of a run', (lab) => {
     await expectWhole(lab());
   });
 
-  test('SSH is cut during install: installed once, started once', async () => {
+  test.runIf(runsTier('all'))('SSH is cut during install: installed once, started once', async () => {
     await behind(hosts.three);
     const before = await touchesOf(hosts.three);
     const moment = { event: 'state', state: 'install', host: hosts.three } as const;
@@ -98,30 +98,33 @@ withLab('trixie', 'faults in the middle of a run', (lab) => {
     await expectWhole(lab());
   });
 
-  test('a second node dies while the first is drained: the first is not stopped, but taken back', async () => {
-    await behind(hosts.three);
-    const before = await touchesOf(hosts.three);
-    const moment = { event: 'state-done', state: 'drain', host: hosts.three } as const;
-    const ran = await runWithFault(operator, upgrade(), moment, async () => {
-      await hosts.two.killBroker();
-      const gone = async () => !(await runningMembers(hosts.three)).includes(hosts.two.node);
-      await until(`${hosts.three.name} to see that ${hosts.two.name} is down`, gone);
-    });
-    const ended = pausedIn(ran, 'stop', hosts.three);
-    expect(ended.message).toContain(`${hosts.two.node} is down`);
-    expect(ended.hint).toContain('back in service');
-    // A run that is paused keeps the package held.
-    const { starts, installs } = before;
-    expect(await touchesOf(hosts.three)).toMatchObject({ starts, installs });
-    await expectServing(lab(), hosts.three);
+  test.runIf(runsTier('all'))(
+    'a second node dies while the first is drained: the first is not stopped, but taken back',
+    async () => {
+      await behind(hosts.three);
+      const before = await touchesOf(hosts.three);
+      const moment = { event: 'state-done', state: 'drain', host: hosts.three } as const;
+      const ran = await runWithFault(operator, upgrade(), moment, async () => {
+        await hosts.two.killBroker();
+        const gone = async () => !(await runningMembers(hosts.three)).includes(hosts.two.node);
+        await until(`${hosts.three.name} to see that ${hosts.two.name} is down`, gone);
+      });
+      const ended = pausedIn(ran, 'stop', hosts.three);
+      expect(ended.message).toContain(`${hosts.two.node} is down`);
+      expect(ended.hint).toContain('back in service');
+      // A run that is paused keeps the package held.
+      const { starts, installs } = before;
+      expect(await touchesOf(hosts.three)).toMatchObject({ starts, installs });
+      await expectServing(lab(), hosts.three);
 
-    await hosts.two.startBroker();
-    expectDone(await operator.run('rolling-upgrade', 'resume', '--yes'));
-    expect(await touchesOf(hosts.three)).toMatchObject({ starts: before.starts + 1, installs: before.installs + 1 });
-    await expectWhole(lab());
-  });
+      await hosts.two.startBroker();
+      expectDone(await operator.run('rolling-upgrade', 'resume', '--yes'));
+      expect(await touchesOf(hosts.three)).toMatchObject({ starts: before.starts + 1, installs: before.installs + 1 });
+      await expectWhole(lab());
+    },
+  );
 
-  test.runIf(takesAll)('Ctrl-C while a node is being stopped: 130, and resume starts it once', async () => {
+  test.runIf(runsTier('all'))('Ctrl-C while a node is being stopped: 130, and resume starts it once', async () => {
     await behind(hosts.three);
     const before = await touchesOf(hosts.three);
     const moment = { event: 'state', state: 'stop', host: hosts.three } as const;
@@ -133,23 +136,26 @@ withLab('trixie', 'faults in the middle of a run', (lab) => {
     await expectWhole(lab());
   });
 
-  test('a disk alarm between two nodes: the next one is not touched until it is gone', async () => {
-    const limit = (value: string) => hosts.three.ctl('set_disk_free_limit', value);
-    const argv = [...restartOfTwo(), '--state-timeout', 'gate=5'];
-    const ran = await runWithFault(operator, argv, { event: 'node-done' }, () => limit('100000GB'));
-    const ended = pausedIn(ran, 'gate');
-    expect(ended.message).toContain(`disk space alarm on ${hosts.three.node}`);
-    expect(ran.events.some((event) => event.event === 'waiting' && event.reason.includes('disk space alarm'))).toBe(
-      true,
-    );
-    expect(Object.values(ended.nodes).toSorted()).toEqual(['done', 'to-do']);
+  test.runIf(runsTier('all'))(
+    'a disk alarm between two nodes: the next one is not touched until it is gone',
+    async () => {
+      const limit = (value: string) => hosts.three.ctl('set_disk_free_limit', value);
+      const argv = [...restartOfTwo(), '--state-timeout', 'gate=5'];
+      const ran = await runWithFault(operator, argv, { event: 'node-done' }, () => limit('100000GB'));
+      const ended = pausedIn(ran, 'gate');
+      expect(ended.message).toContain(`disk space alarm on ${hosts.three.node}`);
+      expect(ran.events.some((event) => event.event === 'waiting' && event.reason.includes('disk space alarm'))).toBe(
+        true,
+      );
+      expect(Object.values(ended.nodes).toSorted()).toEqual(['done', 'to-do']);
 
-    await limit(usualLimit);
-    expectDone(await operator.run('rolling-restart', 'resume', '--yes'));
-    await expectWhole(lab());
-  });
+      await limit(usualLimit);
+      expectDone(await operator.run('rolling-restart', 'resume', '--yes'));
+      await expectWhole(lab());
+    },
+  );
 
-  test.runIf(takesAll)('sshd of the next node is gone: it is not touched', async () => {
+  test.runIf(runsTier('all'))('sshd of the next node is gone: it is not touched', async () => {
     let next: LabHost | undefined;
     let starts = 0;
     const ran = await runWithFault(operator, restartOfTwo(), { event: 'node-done' }, async (node) => {

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { describeSshd } from '../hosts/sshd-of-hosts.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
+import { runsTier } from '../tiers.js';
 import { freshCluster, startsOn, type Versions } from './cluster-of-lab.js';
 import { printShare } from './own-share.js';
-import { takesAll } from './takes-all.js';
 import { withTraffic } from './traffic-through.js';
 import { UpgradeOperator } from './upgrade-operator.js';
 
@@ -13,15 +13,15 @@ withOwnLab({ suite: 'forky', hosts: 3, prefix: 'uf' }, 'RabbitMQ 4.3.6', (lab) =
 
   beforeAll(async () => {
     // A restart needs no packages, which take minutes to make.
-    if (takesAll) versions = await freshCluster(lab());
+    if (runsTier('all')) versions = await freshCluster(lab());
     else await lab().formCluster();
     operator = new UpgradeOperator(lab());
   });
   afterAll(() => operator?.leave());
 
-  if (takesAll) describeSshd(lab);
+  if (runsTier('all')) describeSshd(lab);
 
-  test.runIf(takesAll)('an upgrade within the series loses nothing', async () => {
+  test.runIf(runsTier('all'))('an upgrade within the series loses nothing', async () => {
     const starts = await Promise.all(lab().hosts.map(startsOn));
     const argv = ['rolling-upgrade', '--to', versions?.patch1 ?? '', '--yes'];
     const ran = await withTraffic(lab(), false, () => operator.run(...argv));

@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { withLab } from '../lab/with-lab.js';
+import { runsTier } from '../tiers.js';
 import { type MiddleNode, middleNode, statesOf } from './middle-node.js';
 import { expectDone } from './run-with-fault.js';
-import { takesAll } from './takes-all.js';
 import { UpgradeOperator } from './upgrade-operator.js';
 
-/** One state after another in one run. Each by itself, at both of its ends, other versions and SSH that is cut: see matrix.test.ts. */
+/** One state after another in one run. Each by itself, at both of its ends, other versions and SSH that is cut: see matrix.ts. */
 withLab('trixie', 'kill -9 in the middle of a node', (lab) => {
   let operator: UpgradeOperator;
   let middle: MiddleNode;
@@ -20,10 +20,8 @@ withLab('trixie', 'kill -9 in the middle of a node', (lab) => {
     middle?.end();
   });
 
-  // Half of the states, those among them in which the machine does something by itself: it stops, installs, starts.
-  const groups = inTurn(statesOf('trixie'), 4).filter(
-    (states) => takesAll || states.includes('install') || states.includes('stop'),
-  );
+  // CI runs the group with the installation, which continues on the machine after the kill.
+  const groups = inTurn(statesOf('trixie'), 4).filter((states) => runsTier('all') || states.includes('install'));
   test.each(groups)('where %s begins, then where %s, %s and %s do: nothing is done twice', async (...states) => {
     const resume = ['rolling-upgrade', 'resume', '--yes'];
     for (const [index, state] of states.entries())
@@ -32,17 +30,20 @@ withLab('trixie', 'kill -9 in the middle of a node', (lab) => {
     await middle.expectDoneOnce();
   });
 
-  test('somebody elsewhere is refused, and takes the run over when its owner is gone', async () => {
-    await middle.killedAt(operator, { event: 'state-done', state: 'stop' });
-    const other = new UpgradeOperator(lab());
-    try {
-      expect((await other.run(...middle.upgrade)).code).toBe(75);
-      expectDone(await other.run('rolling-upgrade', 'resume', '--take-over', '--yes'));
-      await middle.expectDoneOnce();
-    } finally {
-      other.leave();
-    }
-  });
+  test.runIf(runsTier('all'))(
+    'somebody elsewhere is refused, and takes the run over when its owner is gone',
+    async () => {
+      await middle.killedAt(operator, { event: 'state-done', state: 'stop' });
+      const other = new UpgradeOperator(lab());
+      try {
+        expect((await other.run(...middle.upgrade)).code).toBe(75);
+        expectDone(await other.run('rolling-upgrade', 'resume', '--take-over', '--yes'));
+        await middle.expectDoneOnce();
+      } finally {
+        other.leave();
+      }
+    },
+  );
 });
 
 /** Every state once, those of one group far from each other: `groups` runs are killed as often as there are states in one. */

@@ -4,10 +4,10 @@ import { describeSshd } from '../hosts/sshd-of-hosts.js';
 import { packagesOf, presentPackages, versionIn } from '../lab/packages.js';
 import { publish } from '../lab/repository.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
+import { runsTier } from '../tiers.js';
 import { freshCluster, installedOn } from './cluster-of-lab.js';
 import { stateOf } from './host-state.js';
 import { printShare } from './own-share.js';
-import { takesAll } from './takes-all.js';
 import { withTraffic } from './traffic-through.js';
 import { UpgradeOperator } from './upgrade-operator.js';
 
@@ -30,7 +30,7 @@ withOwnLab({ suite: 'bullseye', hosts: 3, prefix: 'ub' }, 'RabbitMQ 3.8.9', (lab
 
   describeSshd(lab);
 
-  test.runIf(takesAll)('a rolling restart loses nothing of a quorum queue and of a mirrored one', async () => {
+  test.runIf(runsTier('all'))('a rolling restart loses nothing of a quorum queue and of a mirrored one', async () => {
     const ran = await withTraffic(lab(), true, () => operator.run('rolling-restart', '--yes'));
     printShare('3.8.9 restart', ran.events);
     expect({ code: ran.code, last: ran.events.at(-1) }, ran.stderr).toMatchObject({

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { withLab } from '../lab/with-lab.js';
+import { runsTier } from '../tiers.js';
 import { freshCluster, installedOn, startsOn, type Versions } from './cluster-of-lab.js';
 import { printShare } from './own-share.js';
 import { withTraffic } from './traffic-through.js';
@@ -49,19 +50,22 @@ withLab('trixie', 'a rolling upgrade within a series', (lab) => {
     expect(code).toBe(2);
   });
 
-  test('a rolling restart loses no confirmed message either, nor does the name of the cluster stop it', async () => {
-    // HTTP cannot export the definitions of such a cluster.
-    await lab().hosts[0]?.ctl('set_cluster_name', 'Köln');
-    const starts = await Promise.all(lab().hosts.map(startsOn));
-    const { code, events } = await withTraffic(lab(), false, () => operator.run('rolling-restart', '--yes'));
-    printShare('4.0.5 restart', events);
-    expect(events.at(-1)).toMatchObject({ event: 'ended', outcome: 'done' });
-    expect(code).toBe(0);
-    const now = await Promise.all(lab().hosts.map(startsOn));
-    expect(now.map((count, index) => count - (starts[index] ?? 0))).toEqual([1, 1, 1]);
-  });
+  test.runIf(runsTier('all'))(
+    'a rolling restart loses no confirmed message either, nor does the name of the cluster stop it',
+    async () => {
+      // HTTP cannot export the definitions of such a cluster.
+      await lab().hosts[0]?.ctl('set_cluster_name', 'Köln');
+      const starts = await Promise.all(lab().hosts.map(startsOn));
+      const { code, events } = await withTraffic(lab(), false, () => operator.run('rolling-restart', '--yes'));
+      printShare('4.0.5 restart', events);
+      expect(events.at(-1)).toMatchObject({ event: 'ended', outcome: 'done' });
+      expect(code).toBe(0);
+      const now = await Promise.all(lab().hosts.map(startsOn));
+      expect(now.map((count, index) => count - (starts[index] ?? 0))).toEqual([1, 1, 1]);
+    },
+  );
 
-  test('a rolling restart by commands of your own', async () => {
+  test.runIf(runsTier('all'))('a rolling restart by commands of your own', async () => {
     const starts = await Promise.all(lab().hosts.map(startsOn));
     const { code, stderr, events } = await operator.run(
       ...[
@@ -85,8 +89,7 @@ withLab('trixie', 'a rolling upgrade within a series', (lab) => {
     const runs = JSON.parse(stdout) as readonly { readonly kind: string; readonly outcome: string }[];
     expect(runs.map(({ kind, outcome }) => `${kind} ${outcome}`)).toEqual([
       'upgrade done',
-      'restart done',
-      'restart done',
+      ...(runsTier('all') ? ['restart done', 'restart done'] : []),
     ]);
   });
 });

@@ -74,7 +74,8 @@ export function expectDone(ran: Ran): void {
   const last = ran.events.at(-1);
   // Why it is not, which the comparison leaves out.
   const why = last?.event === 'ended' ? `${last.message} ` : '';
-  expect(last, why + ran.stderr).toMatchObject({ event: 'ended', outcome: 'done' });
+  const blockers = blockersOf(ran).map((blocker) => JSON.stringify(blocker));
+  expect(last, [why, ...blockers, ran.stderr].join('\n')).toMatchObject({ event: 'ended', outcome: 'done' });
   expect(ran.code).toBe(0);
 }
 

@@ -6,6 +6,7 @@ import type { RunEvent } from '../../src/operations/event.js';
 import { writeConfig } from '../hosts/config-file.js';
 import { localEnvironment } from '../hosts/operator.js';
 import type { Lab } from '../lab/lab.js';
+import { until } from '../lab/until.js';
 import { programArgv } from '../program.js';
 
 export interface Ran {
@@ -39,6 +40,16 @@ export class UpgradeOperator {
     } finally {
       clearTimeout(tooLate);
     }
+  }
+
+  /** Repeats a `plan` command until it has no blocker: replicas and statistics lag behind a start or a new queue. */
+  async awaitUnblocked(...planArgv: readonly string[]): Promise<void> {
+    const isUnblocked = async () => {
+      const { code, stdout, stderr } = await this.run(...planArgv);
+      if (code !== 0) throw new Error(stdout + stderr);
+      return true;
+    };
+    await until(`${planArgv.join(' ')} to find no blocker`, isUnblocked, { seconds: 180, every: 1000 });
   }
 
   /** With `onEvent` one may act as soon as something has happened. */

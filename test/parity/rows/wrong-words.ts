@@ -33,6 +33,7 @@ export const wrongWordRows: readonly Row[] = [
   ...['join_cluster', 'join_cluster a b', 'forget_cluster_node', 'update_cluster_nodes', 'rename_cluster_node'].map(
     (line) => ctl(line),
   ),
+  ctl('force_reset extra'),
   ctl('join_cluster rabbit@x --disc --ram', { until: '4.3.0' }),
   ctl('change_cluster_node_type', { until: '4.3.0' }),
   ctl('schema_info nonsense', { until: '4.3.0' }),

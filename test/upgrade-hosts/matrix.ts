@@ -5,12 +5,9 @@ import { type MiddleNode, middleNode, statesOf } from './middle-node.js';
 import { expectDone, runAndAct } from './run-with-fault.js';
 import { UpgradeOperator } from './upgrade-operator.js';
 
-/** RABBITCTL_MATRIX=trixie,forky is some of them. */
-const suites = (process.env.RABBITCTL_MATRIX || 'bullseye,bookworm,trixie,forky').split(',');
-
-/** Every state of the middle node, on every version: killed at both of its ends, and without SSH in it. Takes more than an hour. */
-describe.each(suites)('%s, whatever happens in a state', (suite) => {
-  withOwnLab({ suite, hosts: 3, prefix: `um${suite[1]}` }, 'the middle node', (lab) => {
+/** Every state of the middle node: killed at both of its ends, and without SSH in it. One file per release, to run side by side. */
+export function describeMatrix(suite: string): void {
+  withOwnLab({ suite, hosts: 3, prefix: `um${suite.slice(0, 2)}` }, 'the middle node', (lab) => {
     let operator: UpgradeOperator;
     let other: UpgradeOperator;
     let middle: MiddleNode;
@@ -55,4 +52,4 @@ describe.each(suites)('%s, whatever happens in a state', (suite) => {
       });
     });
   });
-});
+}

@@ -12,15 +12,8 @@ import { countMessages, publishAll } from '../traffic/messages-kept.js';
 import { expectDone, runAndAct } from './run-with-fault.js';
 import { UpgradeOperator } from './upgrade-operator.js';
 
-const releases = [
-  ['bullseye', '3.8.9'],
-  ['bookworm', '3.10.8'],
-  ['trixie', '4.0.5'],
-  ['forky', '4.3.6'],
-] as const;
-
-/** Four hosts of each release: a cluster is made of them, a node is replaced, alive and dead, one is removed, all are stopped. */
-for (const [suite, release] of releases) {
+/** Four hosts of one release: a cluster is made of them, a node is replaced, alive and dead, one is removed, all are stopped. */
+export function describeOperations(suite: string, release: string): void {
   withOwnLab({ suite, hosts: 4, prefix: `o${suite[0]}${suite[1]}` }, `RabbitMQ ${release}`, (lab) =>
     operations(lab, release),
   );

@@ -1,0 +1,30 @@
+import { runsTier } from '../tiers.js';
+
+/**
+ * The shared labs that test files need, in the form of RABBITCTL_LABS. Labs start before any test file is loaded, so this
+ * reads the files' source text: `describeRows` needs every suite, and `withLab` the suites that the file names.
+ */
+export function neededLabs(sources: readonly string[]): string {
+  // One lab of trixie for each worker. For the other suites, a file waits until a lab is free.
+  const available = {
+    trixie: ['3:t', '3:tx', '3:ty'],
+    bookworm: runsTier('all') ? ['3:b', '3:bx'] : ['3:b'],
+    bullseye: ['1:l'],
+    forky: ['1:f'],
+  };
+  return Object.entries(available)
+    .flatMap(([suite, labs]) => {
+      const files = sources.filter((source) => needsSuite(source, suite));
+      return labs.slice(0, files.length).map((lab) => `${suite}:${lab}`);
+    })
+    .join(',');
+}
+
+function needsSuite(source: string, suite: string): boolean {
+  const isInTier = suite === 'trixie' || runsTier('ci');
+  if (source.includes('describeRows(')) return isInTier;
+  return [...source.matchAll(/\bwithLab\(\s*(?:'(\w+)')?/g)].some(([, literal]) => {
+    const named = process.env.RABBITCTL_SUITE ?? literal;
+    return named === undefined ? isInTier && source.includes(`'${suite}'`) : named === suite;
+  });
+}

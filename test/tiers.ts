@@ -1,0 +1,67 @@
+// Which tests run when. CONTRIBUTING.md ("Tests") describes the tiers.
+
+/** Each tier includes the ones before it. */
+const tiers = ['quick', 'ci', 'all'] as const;
+export type Tier = (typeof tiers)[number];
+
+/** Minutes that a whole run may take on two cores. */
+export const budgets: Readonly<Partial<Record<Tier, number>>> = { quick: 12, ci: 32 };
+
+/** Host test files that `npm test` runs, by the start of their path below test/. They use RabbitMQ 4.0.5 only. */
+export const quickFiles = [
+  'parity/commands.test.ts',
+  'parity/definitions.test.ts',
+  'parity/lists.test.ts',
+  'parity/node.test.ts',
+  'parity/plugin-commands.test.ts',
+  'parity/plugins.test.ts',
+  'hosts/backup.test.ts',
+  'hosts/health.test.ts',
+  'hosts/http-faults.test.ts',
+  'hosts/main-job.test.ts',
+  'hosts/own-tool-answers.test.ts',
+  'hosts/queues-and-messages.test.ts',
+  'hosts/sshd-releases.test.ts',
+  'upgrade-hosts/patch-upgrade.test.ts',
+];
+
+/** Host test files that only the sweeps run. */
+export const sweepFiles = [
+  'hosts/awkward-names.test.ts',
+  'hosts/doctor-faults.test.ts',
+  'hosts/ended-elsewhere.test.ts',
+  'hosts/examples.test.ts',
+  'hosts/forget-offline.test.ts',
+  'hosts/lifecycle.test.ts',
+  'hosts/local-nodes.test.ts',
+  'hosts/login-shell.test.ts',
+  'hosts/many-nodes.test.ts',
+  'hosts/second-broker.test.ts',
+  'lab/local-brokers.test.ts',
+  'upgrade-hosts/apt.test.ts',
+  'upgrade-hosts/lab-',
+  'upgrade-hosts/matrix-',
+  'upgrade-hosts/mirrored-release.test.ts',
+  'upgrade-hosts/not-starting.test.ts',
+  'upgrade-hosts/operations-',
+];
+
+/** The first tier that runs a host test file, such as `test/hosts/tls.test.ts`. Unit tests run in every tier. */
+export function tierOf(file: string): Tier {
+  const isIn = (list: readonly string[]) => list.some((start) => file.startsWith(`test/${start}`));
+  if (isIn(quickFiles)) return 'quick';
+  return isIn(sweepFiles) ? 'all' : 'ci';
+}
+
+/** The tier of this run. Throws if RABBITCTL_TIER names none. */
+export function currentTier(): Tier {
+  const name = process.env.RABBITCTL_TIER || 'quick';
+  const tier = tiers.find((known) => known === name);
+  if (tier === undefined) throw new Error(`RABBITCTL_TIER is "${name}"; expected one of ${tiers.join(', ')}`);
+  return tier;
+}
+
+/** Whether this run includes a tier: `test.runIf(runsTier('all'))` leaves a test to the sweeps. */
+export function runsTier(tier: Tier): boolean {
+  return tiers.indexOf(currentTier()) >= tiers.indexOf(tier);
+}

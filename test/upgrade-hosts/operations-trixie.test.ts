@@ -1,0 +1,3 @@
+import { describeOperations } from './operations.js';
+
+describeOperations('trixie', '4.0.5');
