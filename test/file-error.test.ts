@@ -7,8 +7,8 @@ import { DataError } from '../src/errors.js';
 import { readingFile, unhandledFileError, writingFile } from '../src/file-error.js';
 
 it.each([
-  ['/nowhere/a.json', 66, 'there is no such file', 'path is right'],
-  ['/tmp', 66, 'it is a directory', 'Name a file'],
+  ['/nowhere/a.json', 66, 'no such file or directory', 'Check the path'],
+  ['/tmp', 66, 'it is a directory', 'Specify a file'],
   ['/etc/passwd/a.json', 66, 'a part of its path is a file', 'another'],
 ])('reading %s: %i', async (file, exitCode, reason, hint) => {
   const failure = { exitCode, message: expect.stringContaining(`${file} cannot be read: ${reason}`) };
@@ -17,7 +17,7 @@ it.each([
 });
 
 it.each([
-  ['/nowhere/a.json', 73, 'there is no such file'],
+  ['/nowhere/a.json', 73, 'no such file or directory'],
   ['/dev/full', 74, 'no space is left'],
   ['/tmp', 73, 'it is a directory'],
 ])('writing %s: %i', async (file, exitCode, reason) => {

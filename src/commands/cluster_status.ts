@@ -29,7 +29,7 @@ export default class ClusterStatus extends BaseCommand<typeof ClusterStatus> {
     if (outputFormat === 'erlang') return value(clusterStatusTerm(status));
     const [gap] = status.gaps;
     if (gap !== undefined && !settings.apiOnly.value) throw new NotOverHttp(gap);
-    for (const line of status.gaps) note(`Not available over HTTP: ${line}.`);
+    for (const line of status.gaps) note(`The status is incomplete: ${line}.`);
     return value(outputFormat === 'json' ? clusterStatusJson(status) : clusterStatusText(status));
   }
 }

@@ -20,8 +20,8 @@ describe('whichever node answers', () => {
     const { api, said } = cluster({ a: refused(), b: cut(), c: 'C' });
     expect(await api.request('GET', path`queues`)).toBe('C');
     expect(said).toEqual([
-      'a does not answer (connection refused): c answers instead',
-      'b does not answer (connection cut): c answers instead',
+      'a does not answer (connection refused): using c instead',
+      'b does not answer (connection lost): using c instead',
     ]);
   });
 
@@ -61,7 +61,7 @@ describe('whichever node answers', () => {
   it('is named when it refuses', async () => {
     const { api, said } = cluster({ a: refused(), b: new NotFound('404') });
     await expect(api.request('GET', path`queues`)).rejects.toThrow('404');
-    expect(said).toEqual(['a does not answer (connection refused): b answers instead']);
+    expect(said).toEqual(['a does not answer (connection refused): using b instead']);
   });
 
   it('does not exist: one error names each node and why', async () => {
@@ -73,7 +73,7 @@ describe('whichever node answers', () => {
     const error = await api.request('GET', path`queues`).catch((caught: unknown) => caught);
     expect(error).toBeInstanceOf(NoNodeAnswers);
     expect(error).toMatchObject({
-      message: 'no node of prod answers: a (connection refused), b (no connection in time), c (connection cut)',
+      message: 'no node of prod answers: a (connection refused), b (connection timed out), c (connection lost)',
       reached: true,
       exitCode: 69,
       why: 'refused',
@@ -101,8 +101,8 @@ describe('whichever node answers', () => {
     const { api, limits } = cluster({ a: refused(), b: refused(), c: 'C' }, undefined, undefined, 8_000);
     await api.request('GET', path`queues`);
     await api.request('GET', path`queues`, { deadline: 100 });
-    const rounded = limits.map(({ deadline, failoverTimeout: patience }) =>
-      [deadline, patience].map((ms) => ms && Math.ceil(ms / 10) * 10),
+    const rounded = limits.map(({ deadline, failoverTimeout }) =>
+      [deadline, failoverTimeout].map((ms) => ms && Math.ceil(ms / 10) * 10),
     );
     expect(rounded.slice(0, 3)).toEqual([
       [8_000, 4_000],
@@ -115,7 +115,7 @@ describe('whichever node answers', () => {
   it('is given up after 30 s where there is no deadline, unless it is the last', async () => {
     const { api, limits } = cluster({ a: refused(), b: 'B' });
     await api.request('GET', path`queues`);
-    expect(limits).toEqual([{ patience: 30_000 }, {}]);
+    expect(limits).toEqual([{ failoverTimeout: 30_000 }, {}]);
   });
 
   it('is not looked for after Ctrl-C', async () => {
@@ -136,7 +136,7 @@ describe('members that the settings do not name', () => {
     expect(discovered()).toBe(1);
     answers.a = refused();
     expect(await api.request('GET', path`queues`)).toBe('B');
-    expect(said).toEqual(['a does not answer (connection refused): b answers instead']);
+    expect(said).toEqual(['a does not answer (connection refused): using b instead']);
   });
 });
 

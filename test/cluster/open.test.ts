@@ -121,7 +121,7 @@ describe('a cluster', () => {
     const { cluster, said } = await open({ cluster: 'prod' }, three([await deadPort(), b.port, b.port]));
     expect(await cluster.api.request('GET', path`whoami`)).toMatchObject({ from: 'b@lap' });
     await cluster.api.request('GET', path`whoami`);
-    expect(said).toEqual(['a@lap does not answer (connection refused): b@lap answers instead']);
+    expect(said).toEqual(['a@lap does not answer (connection refused): using b@lap instead']);
   });
 
   it('reads from the next node within --timeout when one hangs', async () => {
@@ -129,7 +129,7 @@ describe('a cluster', () => {
     const b = await broke({ name: 'b@lap' });
     const { cluster, said } = await open({ cluster: 'prod', timeout: 2 }, three([hung.port, b.port, b.port]));
     expect(await cluster.api.request('GET', path`whoami`)).toMatchObject({ from: 'b@lap' });
-    expect(said).toEqual(['a@lap does not answer (no answer in time): b@lap answers instead']);
+    expect(said).toEqual(['a@lap does not answer (no answer in time): using b@lap instead']);
   });
 
   it('says nothing of others when none answers within --timeout', async () => {
@@ -192,7 +192,7 @@ describe('a cluster', () => {
     const { cluster } = await open({ cluster: 'prod' }, file, {}, undefined, askSecret);
     const ask = (node: Node) => node.api.request('GET', path`whoami`);
     await Promise.all([...cluster.nodes.slice(0, 2).map(ask), cluster.api.request('GET', path`whoami`)]);
-    expect(askSecret.mock.calls).toEqual([['Password of ops: ']]);
+    expect(askSecret.mock.calls).toEqual([['Password for ops: ']]);
   });
 
   it('connects to nothing before it is asked', async () => {

@@ -22,16 +22,16 @@ it('all are commands about whole clusters', () => {
 
 describe('words that do not fit are refused before a cluster is asked', () => {
   it.each([
-    [['backup'], 'which directory'],
-    [['backup', 'plan'], 'which directory'],
+    [['backup'], 'missing argument: DIRECTORY'],
+    [['backup', 'plan'], 'missing argument: DIRECTORY'],
     [['backup', 'one', 'two'], 'too many arguments: two'],
     [['backup', 'status', 'one'], 'too many arguments: one'],
-    [['restore', 'one'], 'what of it'],
-    [['restore', 'one', '--data', '--definitions'], '--data goes by itself'],
-    [['restore', 'one', '--data', '--nodes', 'rabbit@mq1'], '--data goes by itself'],
+    [['restore', 'one'], 'specify what to restore'],
+    [['restore', 'one', '--data', '--definitions'], '--data must be used alone'],
+    [['restore', 'one', '--data', '--nodes', 'rabbit@mq1'], '--data must be used alone'],
     [['restore', 'one', '--definitions', '--nodes', 'rabbit@mq1'], '--nodes needs --configuration'],
-    [['rebalance-leaders', 'now'], 'there is no now here'],
-    [['diff-definitions', 'a.json', 'b.json', '--ignore', 'queue'], 'there is no kind queue'],
+    [['rebalance-leaders', 'now'], 'unknown action now'],
+    [['diff-definitions', 'a.json', 'b.json', '--ignore', 'queue'], 'unknown kind queue'],
   ])('%j', async (words, said) => {
     const { code, stderr } = await run(words);
     expect({ code, stderr }).toEqual({ code: 64, stderr: expect.stringContaining(said) });
@@ -68,8 +68,8 @@ describe('diff-definitions of files', () => {
     writeFileSync(join(place, 'text.json'), 'no JSON');
     mkdirSync(join(place, 'empty'));
     for (const [name, expected, said] of [
-      ['gone.json', 66, 'gone.json cannot be read: there is no such file'],
-      ['text.json', 65, 'text.json is no JSON'],
+      ['gone.json', 66, 'gone.json cannot be read: no such file or directory'],
+      ['text.json', 65, 'text.json is not valid JSON'],
       ['empty', 66, join('empty', 'definitions.json')],
       ['text.json/below', 66, 'a part of its path is a file'],
     ] as const) {
@@ -82,8 +82,8 @@ describe('diff-definitions of files', () => {
 describe('restore', () => {
   it('what is no backup is refused, and no node is asked', async () => {
     const { code, stderr } = await run(['restore', 'plan', place, '--data']);
-    expect({ code, stderr }).toEqual({ code: 65, stderr: expect.stringContaining('is no backup') });
+    expect({ code, stderr }).toEqual({ code: 65, stderr: expect.stringContaining('is not a backup') });
     const gone = await run(['restore', 'plan', join(place, 'gone'), '--data']);
-    expect(gone).toMatchObject({ code: 66, stderr: expect.stringContaining('there is no such file or directory') });
+    expect(gone).toMatchObject({ code: 66, stderr: expect.stringContaining('no such file or directory') });
   });
 });

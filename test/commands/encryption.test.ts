@@ -39,5 +39,5 @@ it('a hash has its salt in front, another one each time', async () => {
   const validate = (cleartext_password: string, flags = {}) =>
     instanceOf(hashPassword, { args: { cleartext_password }, flags: flags }).validate();
   expect(() => validate('')).toThrow('empty');
-  expect(() => validate('p', { 'hashing-algorithm': 'stone' })).toThrow('not known');
+  expect(() => validate('p', { 'hashing-algorithm': 'stone' })).toThrow('unknown hashing algorithm');
 });

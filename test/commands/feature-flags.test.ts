@@ -49,7 +49,7 @@ describe('trap 12: feature flags over HTTP have no opt-in guard and no "all"', (
     const answers = { ...known, 'PUT feature-flags/old/enable': new DataError('missing_clustered_nodes') };
     const { error } = await enable('all', {}, answers);
     expect(error?.message).toContain('old could not be enabled: missing_clustered_nodes');
-    expect(error?.hint).toContain('Enabled before that: one.');
+    expect(error?.hint).toContain('Enabled so far: one.');
   });
 });
 

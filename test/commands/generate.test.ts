@@ -32,7 +32,7 @@ test('haproxy: a frontend and a backend for each protocol, TLS passed through, m
   const { printed, notes } = await text(haproxy, balancer);
   expect(notes).toEqual([]);
   expect(printed.split('\n')[0]).toBe(
-    '# Made by: rabbitctl generate haproxy, of prod: rabbit@mq1, rabbit@mq2, rabbit@mq3',
+    '# Created by rabbitctl generate haproxy for prod: rabbit@mq1, rabbit@mq2, rabbit@mq3',
   );
   expect(printed.match(/^frontend .*/gm)).toHaveLength(9);
   expect(printed).not.toMatch(/1567[12]\b|15692/);
@@ -87,7 +87,7 @@ test('prometheus: who has no plugin is said, and nobody at all is an error with 
     ...three.slice(1).map((node) => ({ node, protocol: 'amqp', port: 5672 })),
   ]);
   expect((await text(prometheus, metrics, some)).notes).toEqual([
-    'No listener for Prometheus, and so not in it: rabbit@mq2, rabbit@mq3',
+    'Omitted nodes without a Prometheus listener: rabbit@mq2, rabbit@mq3',
   ]);
   const none = clusterOf(three.map((node) => ({ node, protocol: 'amqp', port: 5672 })));
   const error = await text(prometheus, metrics, none).catch((thrown: unknown) => thrown);
@@ -97,16 +97,18 @@ test('prometheus: who has no plugin is said, and nobody at all is an error with 
 
 test('a node that is down is said on stderr and in the file', async () => {
   const { printed, notes } = await text(nginx, balancer, clusterOf(three.slice(0, 2).flatMap(listenersOf)));
-  expect(notes).toEqual(['Down now, and taken to listen where the others do: rabbit@mq3']);
-  expect(printed).toContain('# Down when this was made, and taken to listen where the others do: rabbit@mq3\n');
+  expect(notes).toEqual(['Down now, and assumed to use the same ports as the other nodes: rabbit@mq3']);
+  expect(printed).toContain(
+    '# Down at generation time, and assumed to use the same ports as the other nodes: rabbit@mq3\n',
+  );
 });
 
 test('a node whose port is not known is left out, on stderr and in the file', async () => {
   const two = [5672, 5674].map((port, at) => ({ node: three[at] ?? '', protocol: 'amqp', port }));
   const { printed, notes } = await text(nginx, balancer, clusterOf(two));
-  const why = 'left out until this is generated again, because their ports are not known: rabbit@mq3';
+  const why = 'omitted until this file is regenerated, because their ports are unknown: rabbit@mq3';
   expect(notes).toEqual([`Down now, and ${why}`]);
-  expect(printed).toContain(`# Down when this was made, and ${why}\n`);
+  expect(printed).toContain(`# Down at generation time, and ${why}\n`);
   expect(printed).not.toContain('server mq3:');
 });
 
@@ -126,7 +128,7 @@ test('systemd-override: by what is in use; what is too little is said', async ()
   );
   expect(little.notes).toHaveLength(6);
   expect(little.notes[3]).toBe(
-    'rabbit@mq1 blocks publishers at 8589934592 bytes of memory: with 4G the kernel ends it before',
+    'rabbit@mq1 blocks publishers at 8589934592 bytes of memory: with 4G the kernel kills it first',
   );
   expect(little.printed).toContain('LimitNOFILE=60000\nMemoryMax=4G\nTasksMax=9\nLimitCORE=infinity\n');
   expect(little.printed).not.toContain('RestartSec');
@@ -149,8 +151,8 @@ test('systemd-override: what is told stays in its comment', async () => {
 
 test.each([
   [{ protocols: ['web-stomp'] }, /no node of prod listens for web-stomp/],
-  [{ port: { ampq: 1 } }, /--port: ampq is not among/],
-  [{ port: { amqp: 1883 } }, /port 1883 would be opened twice/],
+  [{ port: { ampq: 1 } }, /--port: ampq is not a load-balanced service/],
+  [{ port: { amqp: 1883 } }, /port 1883 for mqtt is already used by another service/],
 ])('what cannot be is refused: %j', async (flags, message) => {
   await expect(text(haproxy, { ...balancer, ...flags })).rejects.toThrow(message);
 });
@@ -160,7 +162,7 @@ test.each([
   [['nginx', '--port', 'amqp'], /takes PROTOCOL=PORT/],
   [['nginx', '--port', 'amqp=70000'], /takes PROTOCOL=PORT/],
   [['haproxy', '--bind-address', 'a b'], /takes an address/],
-  [['haproxy', '--max-connections', '0'], /whole number from 1 on/],
+  [['haproxy', '--max-connections', '0'], /positive integer/],
   [['systemd-override', '--memory-max', 'much'], /an amount of memory/],
   [['systemd-override', '--restart', 'never'], /takes one of/],
 ])('wrong words: %j', async (words, message) => {

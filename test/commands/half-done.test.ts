@@ -17,7 +17,7 @@ describe('what was done before the end is told', () => {
     };
     const given = { flags: { pattern: /^a/, 'dry-run': false }, confirm: async () => true };
     const { error } = await runCommand(deleteExchange, { ...given, answers });
-    expect(error).toMatchObject({ exitCode: 130, hint: '1 of 2 were deleted before it.' });
+    expect(error).toMatchObject({ exitCode: 130, hint: '1 of 2 were deleted before the error.' });
   });
 
   it('of closing connections, where Ctrl-C comes in the pause after one', async () => {

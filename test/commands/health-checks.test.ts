@@ -97,8 +97,8 @@ describe('a 503 of a health check is its answer, not an outage', () => {
     const { error } = await runCommand(checkCertificates, { flags: { within: 4, unit: 'weeks' }, answers });
     expect(error?.message.split('\n')).toEqual([
       'Certificates expiring:',
-      'port 5671 (amqp/ssl): /mq.pem ends on 2026-12-22 04:28:36; /ca.pem ends on 2027-01-02 14:00:00, 2027-01-03 14:00:00',
-      'port 15671 (https): /mq.pem ends on 2026-12-22 04:28:36',
+      'port 5671 (amqp/ssl): /mq.pem expires on 2026-12-22 04:28:36; /ca.pem expires on 2027-01-02 14:00:00, 2027-01-03 14:00:00',
+      'port 15671 (https): /mq.pem expires on 2026-12-22 04:28:36',
     ]);
     expect(error).toMatchObject({ details: { expired: [{ certfile_expires_on: ['2026-12-22 04:28:36'] }, {}] } });
   });

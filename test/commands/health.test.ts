@@ -140,10 +140,10 @@ test('the same on several nodes is one line of text', async () => {
 });
 
 test.each([
-  ['--memory', 'much', '--memory takes a number, two with a comma between them, or off, not "much"'],
-  ['--memory', '90,80', 'of memory the warning, 90, must not be above the critical value, 80'],
-  ['--disk', '10,20', 'of disk the warning, 10, must not be below the critical value, 20'],
-  ['--clock', '1,2,3', 'clock has at most two values'],
+  ['--memory', 'much', '--memory takes a number, two comma-separated numbers, or off, not "much"'],
+  ['--memory', '90,80', 'the warning value of memory (90) must not be above the critical value (80)'],
+  ['--disk', '10,20', 'the warning value of disk (10) must not be below the critical value (20)'],
+  ['--clock', '1,2,3', 'clock takes at most two values'],
 ])('%s %s is refused before anything is asked', async (option, word, says) => {
   const { code, stderr } = await run(['health', option, word]);
   expect({ code, stderr }).toMatchObject({ code: 64, stderr: expect.stringContaining(says) });

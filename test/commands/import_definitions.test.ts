@@ -103,14 +103,14 @@ describe('over HTTP', () => {
     await run(url, { stdin: Buffer.from(orders(1)), verify: true });
     expect(notes).toEqual([]);
     await run(url, { stdin: Buffer.from(orders(2)) });
-    expect(notes).toEqual([expect.stringContaining('queue orders in / was there already and is left as it was')]);
+    expect(notes).toEqual([expect.stringContaining('queue orders in / already existed and was not changed')]);
     await expect(run(url, { stdin: Buffer.from(orders(2)), verify: true })).rejects.toMatchObject({ exitCode: 69 });
   });
 
   it('--dry-run sends nothing', async () => {
     const { url, bodies } = await taking(orders(1));
     const shown = await run(url, { stdin: Buffer.from(orders(2)), dry: true });
-    expect(shown).toMatchObject({ value: expect.stringContaining('! queue orders in / would stay as it is') });
+    expect(shown).toMatchObject({ value: expect.stringContaining('! queue orders in / would not be changed') });
     expect(await run(url, { stdin: Buffer.from(orders(2)), dry: true, verify: true })).toMatchObject({
       kind: 'passed',
     });
@@ -120,13 +120,18 @@ describe('over HTTP', () => {
   it('an import that cannot be looked at has been done', async () => {
     const { url, bodies } = await taking('no JSON');
     await run(url, { stdin: Buffer.from(orders(1)) });
-    expect([bodies.length, notes]).toEqual([1, [expect.stringContaining('imported, but not compared')]]);
+    expect([bodies.length, notes]).toEqual([
+      1,
+      [expect.stringContaining('imported, but the result could not be verified')],
+    ]);
     const verified = run(url, { stdin: Buffer.from(orders(1)), verify: true });
-    await expect(verified).rejects.toMatchObject({ message: expect.stringContaining('imported, but not compared') });
+    await expect(verified).rejects.toMatchObject({
+      message: expect.stringContaining('imported, but the result could not be verified'),
+    });
   });
 
   it.each([
-    ['Exceeded HTTP request body size limit', 69, 'the server does not take so many definitions at once'],
+    ['Exceeded HTTP request body size limit', 69, 'the definitions are too large for the server'],
     ['no_such_vhost, x', 65, "Virtual host 'x' does not exist"],
     ['failed_to_parse_json', 65, 'Failed to deserialise input (format: JSON)'],
     ['Please create virtual host "x" prior to importing definitions.', 69, /^Please create/],
@@ -213,13 +218,13 @@ describe('whoever imports', () => {
   it('is told of the new virtual hosts where we cannot read what the server has taken', async () => {
     const lists = [[{ name: 'old' }], [{ name: 'old' }, { name: 'new' }]];
     const { seen, notes } = await run({ 'GET vhosts': () => lists.shift() }, '{"vhosts":[{"name":"new"}],}');
-    expect([deletions(seen), notes[0]]).toEqual([[], expect.stringContaining('unless the file gives it others: new.')]);
+    expect([deletions(seen), notes[0]]).toEqual([[], expect.stringContaining('unless the file sets others: new.')]);
   });
 
   it('is told when they cannot be taken back: the import has been done', async () => {
     const { notes, error } = await run({ 'DELETE permissions/new/ops': new NotPermitted('Login failed') });
     expect(error).toBeUndefined();
-    expect(notes).toEqual(['ops may have full permissions in virtual hosts that this made: Login failed']);
+    expect(notes).toEqual(['ops may have full permissions in virtual hosts created by this import: Login failed']);
   });
 });
 
@@ -232,10 +237,10 @@ it("the node's own tool is not asked: it would read a file of its own machine", 
 it('a list of pairs is an object, as the values of parameters are', () => {
   const term = new Dictionary([['value', [new Tuple('src-uri', 'amqp://'), new Tuple('nested', [new Tuple('a', 1)])]]]);
   expect(externalTermJson(encodeTerm(term))).toBe('{"value":{"src-uri":"amqp://","nested":{"a":1}}}');
-  expect(() => externalTermJson(encodeTerm([new Tuple('a', 1), 2]))).toThrow('more than pairs');
+  expect(() => externalTermJson(encodeTerm([new Tuple('a', 1), 2]))).toThrow('mixes pairs with other terms');
 });
 
 it('a term that definitions never hold is refused', () => {
   expect(() => externalTermJson(Buffer.of(131, 104, 0))).toThrow('tag 104');
-  expect(() => externalTermJson(Buffer.of(131, 106, 0))).toThrow('something follows');
+  expect(() => externalTermJson(Buffer.of(131, 106, 0))).toThrow('unexpected data after the term');
 });

@@ -72,7 +72,7 @@ describe('all policies that mirror', () => {
   it('may be more than the user sees: that is said', async () => {
     const answers = { ...both, 'GET whoami': { name: 'shop', tags: ['policymaker'] } };
     const { notes } = await runCommand(check, { rabbitmq, answers });
-    expect(notes.join()).toContain('user "shop" sees only what is its own');
+    expect(notes.join()).toContain('user "shop" sees only its own objects');
   });
 
   it.each([check, remove])('cannot be since 4.0; older tools know no such command', async (command) => {

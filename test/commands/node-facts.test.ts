@@ -117,7 +117,7 @@ describe('waits', () => {
     expect(enough.error).toBeUndefined();
     const late = { 'GET nodes': new TimedOut('no answer') };
     const { error } = await runCommand(awaitOnlineNodes, { args: { count: '1' }, answers: late });
-    expect(error).toMatchObject({ exitCode: 70, hint: 'It did not answer in time.' });
+    expect(error).toMatchObject({ exitCode: 70, hint: 'The node did not answer in time.' });
   });
 
   it.each([

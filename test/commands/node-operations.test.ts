@@ -35,7 +35,7 @@ describe.each(Object.entries(operations))('%s', (name, definition) => {
 
   it('needs a node, and asks no cluster to say so', async () => {
     const { code, stderr } = await run([name, '--yes'], here);
-    expect({ code, stderr }).toEqual({ code: 64, stderr: expect.stringContaining('which node') });
+    expect({ code, stderr }).toEqual({ code: 64, stderr: expect.stringContaining('missing node name') });
   });
 
   it('lists the runs that this machine knows without asking a cluster', async () => {
@@ -84,7 +84,7 @@ describe('create-cluster', () => {
   it.each([
     [['--admin-password-file', 'secret'], '--admin NAME'],
     [['--guest-password-file', 'secret'], '--guest change-password'],
-    [['--guest', 'change-password', '--admin', 'ops'], 'one password can be asked for'],
+    [['--guest', 'change-password', '--admin', 'ops'], 'cannot prompt for two passwords'],
     [['--guest', 'forget'], 'keep, delete, change-password'],
     [['--definitions', '/nowhere/definitions.json'], '/nowhere/definitions.json'],
   ])('refuses %s before it asks a cluster', async (options, said) => {

@@ -112,8 +112,8 @@ describe('cluster_status', () => {
       value: expect.stringContaining('Node: rabbit@mq2, available CPU cores: (unknown)'),
     });
     expect(notes).toEqual([
-      expect.stringContaining('Unknown here: rabbit@mq2 does not answer over HTTP'),
-      'Unknown here: HTTP has no statistics of rabbit@mq2 yet.',
+      expect.stringContaining('The status is incomplete: rabbit@mq2 does not answer over HTTP'),
+      'The status is incomplete: HTTP has no statistics for rabbit@mq2 yet.',
     ]);
     const json = await runCommand(clusterStatus, { answers, apiOnly: true, outputFormat: 'json' });
     expect(json.result).toMatchObject({

@@ -43,7 +43,7 @@ it.each([
   const answers = { 'GET users/alice': { name: 'alice' }, 'PUT user-limits/alice/max-channels': notAllowed };
   const flags = { user: 'alice', global: false };
   const { error } = await runCommand(command, { args, flags, answers, rabbitmq });
-  expect(error?.message).toBe('RabbitMQ 3.8.9 has no limits of users');
+  expect(error?.message).toBe('RabbitMQ 3.8.9 does not support user limits');
   expect(error).toBeInstanceOf(UsageError);
 });
 

@@ -44,5 +44,5 @@ it('post_upgrade does it over HTTP where nothing else may be asked, and says wha
     answers: { 'POST rebalance/queues': undefined },
   });
   expect(requests(seen)).toEqual(['POST rebalance/queues']);
-  expect(notes.join()).toContain('HTTP does not tell who leads how much');
+  expect(notes.join()).toContain('HTTP does not report the resulting leader count');
 });

@@ -63,7 +63,7 @@ it('consumers and publishers of streams; properties only while there are none', 
     });
   expect(rowsOf((await consumers()).result)).toEqual([['rabbit@mq1', 'events', 5, { entries: [] }]]);
   const own = await consumers({ 'GET whoami': { name: 'me', tags: ['management'] } });
-  expect(own.notes).toEqual(['user "me" sees only what is its own; the tag monitoring shows all']);
+  expect(own.notes).toEqual(['user "me" sees only its own objects; the tag monitoring shows all']);
   const named = { 'GET stream/consumers/%2F': [{ ...client, properties: { name: 'group' } }] };
   expect((await consumers(named)).error).toBeInstanceOf(NotOverHttp);
   const publishers = { args: { columns: ['stream', 'messages_published'] }, answers: clients };
@@ -75,7 +75,7 @@ it('consumers and publishers of streams; properties only while there are none', 
   const off = { ...administrator, 'GET stream/publishers/%2F': new DataError('HTTP 400') };
   expect((await runCommand(listStreamPublishers, { ...publishers, answers: off })).error).toBeInstanceOf(NotOverHttp);
   const asErlang = await runCommand(listStreamPublishers, { ...publishers, flags: { formatter: 'erlang' } });
-  expect(asErlang.error?.message).toContain('lists together');
+  expect(asErlang.error?.message).toContain('groups together');
 });
 
 it('tracking: offsets and writers are rows of one list', async () => {

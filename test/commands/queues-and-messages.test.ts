@@ -20,13 +20,13 @@ describe('a refusal that the server cannot write, for letters in a name', () => 
   it('says that the queue is there already and not the same', async () => {
     const answers = { 'PUT queues/%2F/%C3%BC': crash, 'GET queues/%2F/%C3%BC': {} };
     const { error } = await runCommand(declareQueue, { args: { name: 'ü' }, flags, answers });
-    expect(error).toMatchObject({ exitCode: 65, message: 'queue "ü" is there already, and not the same' });
+    expect(error).toMatchObject({ exitCode: 65, message: 'queue "ü" already exists with different properties' });
   });
 
   it('says that it is refused where nothing is there', async () => {
     const answers = { 'PUT exchanges/%2F/%C3%BC': crash };
     const { error } = await runCommand(declareExchange, { args: { name: 'ü' }, flags, answers });
-    expect(error).toMatchObject({ exitCode: 65, message: 'exchange "ü" is refused' });
+    expect(error).toMatchObject({ exitCode: 65, message: 'exchange "ü" was refused' });
   });
 
   it('is a failure of the server with other names', async () => {
@@ -48,7 +48,7 @@ describe('a refusal that the server cannot write, for letters in a name', () => 
 it('an exchange or binding whose name has a line break is not deleted: the server would take another', async () => {
   const exchange = await runCommand(deleteExchange, { args: { name: 'orders\n' }, flags: { 'dry-run': false } });
   expect([exchange.error?.message, requests(exchange.seen)]).toEqual([
-    expect.stringContaining('take it for "orders"'),
+    expect.stringContaining('read the name as "orders"'),
     [],
   ]);
   const place = 'bindings/%2F/e/e/q/q%0A';
@@ -85,7 +85,7 @@ describe('deleting by pattern', () => {
     expect(error).toMatchObject({
       exitCode: 77,
       message: '"a2" could not be deleted: no',
-      hint: '1 of 3 were deleted before it.',
+      hint: '1 of 3 were deleted before the error.',
       details: { deleted: ['"a1"'] },
     });
   });

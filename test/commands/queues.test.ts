@@ -34,7 +34,7 @@ describe('delete_queue', () => {
     const answers = { 'GET queues/%2F/q': { type: 'quorum', messages_ready: 3 }, 'DELETE queues/%2F/q': undefined };
     const { result, notes } = await erase(answers, true);
     expect(result).toEqual({ kind: 'value', value: 'Queue was successfully deleted with 3 ready messages' });
-    expect(notes).toEqual([expect.stringContaining('some seconds old')]);
+    expect(notes).toEqual([expect.stringContaining('a few seconds old')]);
   });
 
   it('finds the messages in the list where a single queue does not tell them', async () => {

@@ -117,7 +117,7 @@ describe.each<[string, CommandClass, Record<string, string>, object]>([
   it('is done where nothing else may be asked, and what is not known then is said', async () => {
     const { seen, notes } = await runCommand(command, { args, apiOnly: true, answers: { [request]: undefined } });
     expect(seen).toEqual([{ request, ...(Object.keys(body).length > 0 && { body }) }]);
-    expect(notes.join()).toMatch(/^The server has begun; HTTP does not tell/);
+    expect(notes.join()).toMatch(/^The server has started the operation; HTTP does not report/);
   });
 });
 
@@ -132,7 +132,7 @@ it('a node that does not run is told where only HTTP may be asked', async () => 
   const given = { args: { node: 'rabbit@gone', strategy: 'all' }, apiOnly: true };
   for (const command of [grow, shrink]) {
     const { error } = await runCommand(command, given);
-    expect(error).toMatchObject({ exitCode: 69, message: 'rabbit@gone is no running member of the cluster' });
+    expect(error).toMatchObject({ exitCode: 69, message: 'rabbit@gone is not a running member of the cluster' });
   }
 });
 

@@ -8,17 +8,17 @@ describe('rolling-upgrade', () => {
   });
 
   it.each([
-    [['rolling-upgrade'], 'to which version?'],
-    [['rolling-upgrade', 'plan'], 'to which version?'],
-    [['rolling-upgrade', 'upgrade', '--to', '4.0.9'], 'there is no upgrade here'],
+    [['rolling-upgrade'], 'missing target version'],
+    [['rolling-upgrade', 'plan'], 'missing target version'],
+    [['rolling-upgrade', 'upgrade', '--to', '4.0.9'], 'unknown action upgrade'],
     [['rolling-upgrade', '--to', '4.0.9', '--cold-backup'], '--cold-backup needs --backup-dir'],
     [['rolling-upgrade', '--to', '4.0.9', '--packages', 'command'], '--packages command needs'],
-    [['rolling-upgrade', '--to', '4.0.9', '--install-command', 'x'], 'commands of your own need --packages command'],
-    [['rolling-upgrade', '--to', '4.0.9', '--canary', '0'], '--canary is at least 1'],
-    [['rolling-upgrade', '--to', '4.0.9', '--state-timeout', 'instal=3'], 'there is no state instal'],
+    [['rolling-upgrade', '--to', '4.0.9', '--install-command', 'x'], 'custom commands need --packages command'],
+    [['rolling-upgrade', '--to', '4.0.9', '--canary', '0'], '--canary must be at least 1'],
+    [['rolling-upgrade', '--to', '4.0.9', '--state-timeout', 'instal=3'], 'unknown state instal'],
     [['rolling-upgrade', '--to', '4.0.9', '--state-timeout', 'install'], 'takes STATE=SECONDS'],
     [['rolling-upgrade', '--to', '4.0.9', '--hook-before', "'open"], 'a quote is not closed'],
-    [['rolling-upgrade', '--to', '4.0.9', '--hook-before', '["a",1]'], 'this is not an array of words'],
+    [['rolling-upgrade', '--to', '4.0.9', '--hook-before', '["a",1]'], 'expected a non-empty array of strings'],
     [['rolling-upgrade', '--to', '4.0.9', '--feature-flags', 'all'], '--feature-flags takes one of'],
   ])('%j is refused before any connection', async (argv, message) => {
     const { code, stderr, stdout } = await run(argv);

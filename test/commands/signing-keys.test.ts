@@ -48,7 +48,7 @@ describe.each(['add_signing_key', 'add_uaa_key'])('%s', (name) => {
     ['fields_missing_for_kty\n', 0, 65, 'are missing'],
     ['invalid_pem_string\n', 0, 64, 'Unable to read a key'],
     ['plugin_off\n', 0, 64, 'plugins enable rabbitmq_auth_backend_oauth2'],
-    ['other\n', 0, 65, 'does not take this key'],
+    ['other\n', 0, 65, 'rejected this key'],
     ['', 69, 69, 'was not added on rabbit@mq1'],
   ])('%j with %i ends with %i', async (stdout, code, expected, message) => {
     const tool = nodeTool(nowhere, { stdout, code });

@@ -96,7 +96,7 @@ it('trace_on: where there is no API, there is no success either', async () => {
 it('change_password: against the rules of the broker is 69, as in the real tool', async () => {
   const answers = { ...users, 'PUT users/alice': new DataError('credential_validation_failed') };
   const { error } = await runCommand(changePassword, { args: { username: 'alice' }, secret: 'p', answers });
-  expect(error).toMatchObject({ exitCode: 69, message: 'the password is against the rules of this broker' });
+  expect(error).toMatchObject({ exitCode: 69, message: 'the password does not meet the broker’s password rules' });
 });
 
 it('trap 3: creating a virtual host gives the HTTP user full permissions in it', async () => {

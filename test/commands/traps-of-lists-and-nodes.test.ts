@@ -53,7 +53,7 @@ it('trap 7: what only HTTP can do names the permission that is missing', async (
   const given = { args: { queue: 'q' }, flags: { vhost: 'v', count: 1 } };
   const { error } = await runCommand(getMessages, { ...given, answers });
   expect(error).toBeInstanceOf(NotPermitted);
-  expect(error?.hint).toContain('user "ops" needs in virtual host "v" the permission read for queue "q"');
+  expect(error?.hint).toContain('user "ops" needs the permission read for queue "q" in virtual host "v"');
 });
 
 it.each([
@@ -71,7 +71,7 @@ it.each([
     for (const tag of ['administrator', 'monitoring']) expect((await asked([tag])).notes).toEqual([]);
     const { result, notes } = await asked(['management']);
     expect(rowsOf(result)).toEqual([['v']]);
-    expect(notes).toEqual(['user "me" sees only what is its own; the tag monitoring shows all']);
+    expect(notes).toEqual(['user "me" sees only its own objects; the tag monitoring shows all']);
   },
 );
 

@@ -36,7 +36,7 @@ describe('add_vhost', () => {
     const { error } = await runCommand(addVhost, { args: { vhost: 'shop' }, answers });
     // Not Unavailable: the node's own tool would find the virtual host there, and be content.
     expect(error).toBeInstanceOf(CheckFailed);
-    expect(error?.message).toBe('virtual host "shop" is made, but ops still has full permissions there');
+    expect(error?.message).toBe('virtual host "shop" was created, but ops still has full permissions there');
     expect(error?.hint).toContain('clear_permissions -p shop ops');
   });
 

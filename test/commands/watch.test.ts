@@ -94,7 +94,7 @@ test('on a terminal it is drawn until q, and the terminal is given back', async 
   const { stdout, drawn, code, closed } = await watched({}, { terminal: true, keys: ['?', '?', 's', '\t', 'q'] });
   expect({ stdout, code, closed }).toEqual({ stdout: '', code: 0, closed: 1 });
   expect(drawn[0]).toMatch(/^\x1b\[0m\x1b\[2J\x1b\[1;1H\x1b\[1mlab/);
-  expect(drawn.join('')).toContain('this help, and back');
+  expect(drawn.join('')).toContain('show or hide this help');
 });
 
 test('Ctrl-C there ends with 130; so does a signal, and what was seen is kept', async () => {
@@ -108,7 +108,7 @@ test('Ctrl-C there ends with 130; so does a signal, and what was seen is kept', 
     { signal: controller.signal, onOutput: () => controller.abort() },
   );
   expect(interrupted.code).toBeInstanceOf(Interrupted);
-  expect(interrupted.notes).toEqual([`The report is in ${report}`]);
+  expect(interrupted.notes).toEqual([`Report written to ${report}`]);
   expect(readFileSync(file, 'utf8')).toBe(interrupted.stdout);
   expect(readFileSync(report, 'utf8')).toContain('<h1>lab</h1>');
 });
@@ -124,7 +124,7 @@ test('a recording is played: in a pipe as it was written, on a terminal until so
 test('a page is made of a recording at once, and nothing else is printed', async () => {
   const report = join(directory, 'night.html');
   const { stdout, drawn, notes } = await watched({ replay: night, report }, { terminal: true });
-  expect({ stdout, drawn, notes }).toEqual({ stdout: '', drawn: [], notes: [`The report is in ${report}`] });
+  expect({ stdout, drawn, notes }).toEqual({ stdout: '', drawn: [], notes: [`Report written to ${report}`] });
   expect(readFileSync(report, 'utf8')).toContain('3 records');
 });
 
@@ -146,14 +146,14 @@ test('a page never takes the place of a recording, not by another path either', 
 });
 
 test.each([
-  [['--replay', 'x', '--record', 'y'], /--replay plays a recording/],
-  [['--replay', 'x', '--for', '1h'], /--for is of a live cluster/],
-  [['--speed', '2'], /--speed is of --replay/],
-  [['--replay', 'x', '--report', 'x'], /would write over the file of --replay/],
-  [['--record', './x', '--report', 'x'], /would write over the file of --record/],
-  [['--interval', '1ms'], /more often/],
-  [['--interval', 'soon'], /a span of time such as 90, 90s/],
-  [['--for', '0'], /a span of time/],
+  [['--replay', 'x', '--record', 'y'], /--replay and --record cannot be used together/],
+  [['--replay', 'x', '--for', '1h'], /--for applies only to a live cluster/],
+  [['--speed', '2'], /--speed requires --replay/],
+  [['--replay', 'x', '--report', 'x'], /would overwrite the --replay file/],
+  [['--record', './x', '--report', 'x'], /would overwrite the --record file/],
+  [['--interval', '1ms'], /--interval must be at least 200ms/],
+  [['--interval', 'soon'], /a duration such as 90, 90s/],
+  [['--for', '0'], /a duration/],
   [['--replay', 'x', '--speed', '-1'], /--speed/],
 ])('what does not go together is refused: %j', async (words, message) => {
   const { code, stderr } = await run(['watch', ...words]);

@@ -31,41 +31,47 @@ const errors: Readonly<Record<string, readonly [text: string, says: string]>> = 
   ],
   'an unknown key like no other': ['[defaults]\nxylophone = 1', "c.toml:2: unknown key 'xylophone' in defaults Known:"],
   'a cluster key among the defaults': ['[defaults]\nnodes = []', "c.toml:2: unknown key 'nodes' in defaults"],
-  'a text that is a number': ['[defaults]\napi = { username = 5 }', 'c.toml:2: username must be a text, not a number'],
-  'a number that is a text': ['[clusters.a]\ntimeout = "5"', 'c.toml:2: timeout must be an integer, not a text'],
+  'a text that is a number': [
+    '[defaults]\napi = { username = 5 }',
+    'c.toml:2: username must be a string, not a number',
+  ],
+  'a number that is a text': ['[clusters.a]\ntimeout = "5"', 'c.toml:2: timeout must be an integer, not a string'],
   'a number with a fraction': ['[clusters.a]\ntimeout = 1.5', 'c.toml:2: timeout must be an integer'],
   'a number out of range': ['[defaults]\nssh = { port = 70000 }', 'c.toml:2: port must be from 1 to 65535, not 70000'],
-  'a switch that is a text': ['[defaults]\napi_only = "yes"', 'c.toml:2: api_only must be true or false, not a text'],
-  'a list that is a text': ['[clusters.a]\nnodes = "rabbit@a"', 'c.toml:2: nodes must be a list of texts, not a text'],
-  'a list of numbers': ['[clusters.a]\nnodes = [1]', 'c.toml:2: nodes must be a list of texts'],
-  'a table that is a text': ['[clusters.a]\napi = "http://x"', 'c.toml:2: api must be a table, not a text'],
+  'a switch that is a text': ['[defaults]\napi_only = "yes"', 'c.toml:2: api_only must be true or false, not a string'],
+  'a list that is a text': [
+    '[clusters.a]\nnodes = "rabbit@a"',
+    'c.toml:2: nodes must be a list of strings, not a string',
+  ],
+  'a list of numbers': ['[clusters.a]\nnodes = [1]', 'c.toml:2: nodes must be a list of strings'],
+  'a table that is a text': ['[clusters.a]\napi = "http://x"', 'c.toml:2: api must be a table, not a string'],
   'a cluster that is a text': ['[clusters]\nprod = "x"', 'c.toml:2: prod must be a table'],
   'an empty text': ['[defaults]\napi = { username = "" }', 'c.toml:2: username is empty'],
   'an empty command': ['[defaults]\napi = { password_command = [] }', 'c.toml:2: password_command is empty'],
   'a command that is a text': [
     '[defaults]\napi = { password_command = "pass rmq" }',
-    'c.toml:2: password_command must be a list of texts',
+    'c.toml:2: password_command must be a list of strings',
   ],
   'two passwords': [
     '[clusters.a.api]\npassword_env = "X"\npassword_file = "y"',
-    'c.toml:3: password_env and password_file exclude each other',
+    'c.toml:3: password_env and password_file cannot be combined',
   ],
   'a token beside a password': [
     '[clusters.a.api]\npassword_env = "X"\ntoken_file = "y"',
-    'c.toml:3: token_file stands in the place of user and password',
+    'c.toml:3: token_file cannot be combined with a username or password',
   ],
   'two tokens': [
     '[clusters.a.api]\ntoken_env = "X"\noauth = { client_id = "x" }',
-    'c.toml:3: token_env and oauth exclude each other',
+    'c.toml:3: token_env and oauth cannot be combined',
   ],
   'an OAuth client without a name': ['[clusters.a.api.oauth]\nissuer = "https://sso"', 'client_id is missing'],
   'an OAuth client without an address': [
     '[clusters.a.api.oauth]\nclient_id = "x"\ntoken_url = "https://sso/t"',
-    'issuer is missing, or token_url and device_url',
+    'issuer is missing: set it, or set token_url and device_url',
   ],
   'an OAuth service without a secret': [
     '[clusters.a.api.oauth]\nclient_id = "x"\nissuer = "https://sso"\nflow = "client_credentials"',
-    'c.toml:4: client_credentials needs client_secret_env, client_secret_file, client_secret_command',
+    'c.toml:4: client_credentials needs one of client_secret_env, client_secret_file, client_secret_command',
   ],
   'a flow that there is not': [
     '[clusters.a.api.oauth]\nclient_id = "x"\nflow = "implicit"',
@@ -85,9 +91,9 @@ const errors: Readonly<Record<string, readonly [text: string, says: string]>> = 
     "c.toml:2: tls_min_version must be TLSv1.2 or TLSv1.3, not '1.3'",
   ],
   'a bad URL': ['[clusters.a]\n\napi = { url = "mq1:15672" }', 'c.toml:3: url must be a URL'],
-  'a bad node name': ['[clusters.a]\nnodes = ["mq1"]', "c.toml:2: 'mq1' is no full node name"],
+  'a bad node name': ['[clusters.a]\nnodes = ["mq1"]', "c.toml:2: 'mq1' is not a full node name"],
   'a node twice': ['[clusters.a]\nnodes = ["a@b", "a@b"]', 'c.toml:2: a@b is listed twice'],
-  'an override without quotes': ['[clusters.a]\n[clusters.a.node.mq3]\napi = {}', "'mq3' is no full node name"],
+  'an override without quotes': ['[clusters.a]\n[clusters.a.node.mq3]\napi = {}', "'mq3' is not a full node name"],
   'an override with another key': [
     '[clusters.a]\n[clusters.a.node."r@mq3"]\n\ntimeout = 3',
     'c.toml:4: unknown key \'timeout\' in clusters.a.node."r@mq3"',
@@ -182,6 +188,7 @@ describe('the config file', () => {
     await chmod(file, mode);
     const { warnings } = await readConfig({ config: file }, {});
     expect(warnings).toHaveLength(count);
-    if (count === 1) expect(warnings[0]).toBe(`${file} holds a password and others can read it: chmod 600 ${file}`);
+    if (count === 1)
+      expect(warnings[0]).toBe(`${file} contains a password and other users can read it: chmod 600 ${file}`);
   });
 });

@@ -51,8 +51,8 @@ health = { queue_length = false, skip = ["clock"] }
 });
 
 test.each([
-  ['memory = "80"', 'memory must be a number from 0 on, two of them, or false, not a text'],
-  ['memory = [90, 80]', 'of memory the warning, 90, must not be above the critical value, 80'],
+  ['memory = "80"', 'memory must be one or two non-negative numbers, or false, not a string'],
+  ['memory = [90, 80]', 'the warning value of memory (90) must not be above the critical value (80)'],
   ['memroy = 80', "unknown key 'memroy'"],
 ])('%s is refused', async (line, says) => {
   await expect(settingsOf(`[defaults.health]\n${line}\n`)).rejects.toThrow(says);

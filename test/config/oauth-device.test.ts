@@ -98,7 +98,7 @@ describe('a login with a device code', () => {
       '/device': [device({ expires_in: 0.1 })],
       '/token': [refusing('authorization_pending')],
     });
-    expect((await failing(run(atTerminal).tokens.fetch(person(url)))).message).toBe('nobody logged in in time');
+    expect((await failing(run(atTerminal).tokens.fetch(person(url)))).message).toBe('the browser login timed out');
   });
 
   it('ends with Ctrl-C', async () => {

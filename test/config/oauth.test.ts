@@ -65,11 +65,11 @@ describe('client credentials', () => {
     writeFileSync(file, '{"accessToken": "acc3ss');
     const damaged = run();
     expect(await damaged.tokens.fetch(service(url))).toBe('acc3ss-two');
-    expect(damaged.said[0]).toBe(`${file} is not used: it is damaged`);
+    expect(damaged.said[0]).toBe(`${file} is ignored: it is damaged`);
     await chmod(file, 0o640);
     const open = run();
     expect(await open.tokens.fetch(service(url))).toBe('acc3ss-two');
-    expect(open.said[0]).toBe(`${file} is not used: others could read or write it`);
+    expect(open.said[0]).toBe(`${file} is ignored: other users can read or write it`);
     expect(statSync(file).mode & 0o777).toBe(0o600);
     expect(asked).toHaveLength(5);
   });
@@ -80,22 +80,24 @@ describe('client credentials', () => {
     writeFileSync(join(home, 'rabbitctl/tokens'), 'a file');
     const { said, tokens } = run();
     expect(await tokens.fetch(service(url))).toBe('acc3ss-one');
-    expect(said.at(-1)).toMatch(/^the token is not kept for the next run: E/);
+    expect(said.at(-1)).toMatch(/^the token could not be cached for the next run: E/);
   });
 
   it('that are refused are an error, with the server’s words and where they are named', async () => {
     const { url } = await server({ '/token': [refusing('invalid_client', { error_description: 'no such client' })] });
     const error = await failing(run().tokens.fetch(service(url)));
     expect(error).toBeInstanceOf(NotPermitted);
-    expect(error.message).toBe(`${url}/token gives no token to client "rabbit ctl": invalid_client: no such client`);
+    expect(error.message).toBe(
+      `${url}/token did not issue a token to client "rabbit ctl": invalid_client: no such client`,
+    );
     expect(error.hint).toContain(origin);
   });
 
   it.each<[name: string, answer: readonly [number, unknown], says: RegExp]>([
-    ['an error page', [502, 'Bad gateway'], /gives no token to client "rabbit ctl": HTTP 502$/],
-    ['no object', [200, ['acc3ss-one']], /\/token gives no token$/],
-    ['no token', [200, { token_type: 'Bearer' }], /\/token gives no token$/],
-    ['a token that is none', [200, { access_token: 'a\r\nX: y' }], /\/token gives no token$/],
+    ['an error page', [502, 'Bad gateway'], /did not issue a token to client "rabbit ctl": HTTP 502$/],
+    ['no object', [200, ['acc3ss-one']], /\/token did not return a token$/],
+    ['no token', [200, { token_type: 'Bearer' }], /\/token did not return a token$/],
+    ['a token that is none', [200, { access_token: 'a\r\nX: y' }], /\/token did not return a token$/],
   ])('%s is no token', async (_name, answer, says) => {
     const { url } = await server({ '/token': [answer] });
     const error = await failing(run().tokens.fetch(service(url)));
@@ -124,8 +126,8 @@ describe('client credentials', () => {
   it('of a server that is not there', async () => {
     const error = await failing(run().tokens.fetch(service('http://127.0.0.1:1')));
     expect(error).toBeInstanceOf(NotPermitted);
-    expect(error.message).toBe('there is no token to log in with: nothing listens on 127.0.0.1:1');
-    expect(error.hint).toBe('it was asked for with POST http://127.0.0.1:1/token');
+    expect(error.message).toBe('could not get a login token: nothing listens on 127.0.0.1:1');
+    expect(error.hint).toBe('the request was POST http://127.0.0.1:1/token');
   });
 
   it('whose secret is not there', async () => {

@@ -32,7 +32,7 @@ describe('a password', () => {
     expect(await fetched({ from: 'stdin' }, { readFirstLine: async () => 'line' })).toBe('line');
     const askSecret = vi.fn(async () => 'typed');
     expect(await fetched({ from: 'prompt' }, { askSecret })).toBe('typed');
-    expect(askSecret).toHaveBeenCalledWith('Password of ops: ');
+    expect(askSecret).toHaveBeenCalledWith('Password for ops: ');
   });
 
   it('is fetched once for each source and user, one prompt at a time', async () => {
@@ -47,7 +47,7 @@ describe('a password', () => {
     const passwords = new Passwords({ env: {}, askSecret });
     const of = (username: string) => passwords.fetch({ value: { from: 'prompt' }, origin: 'x' }, username);
     const [first, ...others] = await Promise.all([of('ops'), of('ops'), of('two')]);
-    expect([first, ...others]).toEqual([first, first, 'typed at Password of two: ']);
+    expect([first, ...others]).toEqual([first, first, 'typed at Password for two: ']);
     expect(askSecret).toHaveBeenCalledTimes(2);
   });
 
@@ -55,7 +55,7 @@ describe('a password', () => {
     [{ from: 'file', file: '/no/such' }, 'the password file /no/such cannot be read: no such file'],
     [{ from: 'file', file: '/' }, 'the password file / cannot be read: it is a directory'],
     [{ from: 'environment', variable: 'NO_SUCH' }, 'the environment variable NO_SUCH is not set'],
-    [{ from: 'stdin' }, 'stdin holds no password'],
+    [{ from: 'stdin' }, 'no password on stdin'],
     [{ from: 'command', argv: ['/no/such', 's3cret'] }, 'the password command /no/such failed: no such file'],
     [node('process.exit(3) // s3cret'), 'failed: exit code 3'],
     [node(''), 'printed nothing'],
@@ -64,7 +64,7 @@ describe('a password', () => {
     expect(error).toBeInstanceOf(ConfigError);
     expect((error as ConfigError).message).toContain(says);
     expect((error as ConfigError).message).not.toContain('s3cret');
-    expect((error as ConfigError).hint).toBe('It is named by clusters.prod in c.toml:3.');
+    expect((error as ConfigError).hint).toBe('Configured by clusters.prod in c.toml:3.');
   });
 
   it('is missing: the file is empty', async () => {

@@ -52,16 +52,16 @@ username = "u"
 describe('rabbitmqadmin.conf', () => {
   it('of v1', async () => {
     const text = await convertRabbitmqadminConf(v1, '~/.rabbitmqadmin.conf');
-    expect(text).toBe(`# From ~/.rabbitmqadmin.conf, of rabbitmqadmin v1.
+    expect(text).toBe(`# Imported from ~/.rabbitmqadmin.conf (rabbitmqadmin v1).
 
-# Not taken over: declare_vhost = "/" (use --vhost).
-# Not taken over: request_timeout = "60" (use timeout).
+# Not imported: declare_vhost = "/" (use --vhost).
+# Not imported: request_timeout = "60" (use timeout).
 [clusters.host_normal]
 api = { url = "http://localhost:15672", username = "guest" }
 
 # The password is not copied: set HOST_SSL_RABBITMQ_PASSWORD, or use password_file or password_command instead.
-# Not taken over: ssl_insecure = "True" (certificates are always verified; give ca).
-# Not taken over: request_timeout = "60" (use timeout).
+# Not imported: ssl_insecure = "True" (certificates are always verified; set ca).
+# Not imported: request_timeout = "60" (use timeout).
 [clusters.host_ssl]
 api = { url = "https://otherhost:15671/rabbit", username = "ops", password_env = "HOST_SSL_RABBITMQ_PASSWORD", ca = "/path/to/ca.pem", cert = "/path/to/cert.pem", key = "/path/to/key.pem" }
 `);
@@ -72,7 +72,7 @@ api = { url = "https://otherhost:15671/rabbit", username = "ops", password_env =
     expect(text).toContain(
       '[clusters.local]\napi = { url = "http://localhost:15672", username = "lolz", password_env = "LOCAL_RABBITMQ_PASSWORD" }',
     );
-    expect(text).toContain('# Not taken over: vhost = "/" (use --vhost).\n');
+    expect(text).toContain('# Not imported: vhost = "/" (use --vhost).\n');
     expect(text).toContain(
       'api = { url = "https://mq.example.com:15671/rabbit", username = "user", password_env = "PRODUCTION_RABBITMQ_PASSWORD", ca = "/ca.pem", cert = "/cert.pem", key = "/key.pem" }',
     );
@@ -81,8 +81,8 @@ api = { url = "https://otherhost:15671/rabbit", username = "ops", password_env =
 
   it('a key that is not known is named, without what may be a secret', async () => {
     const text = await convertRabbitmqadminConf('[prod]\ntls_ca_cert_path = "s3cret"\n"odd\\nkey" = 1\n', 'x.conf');
-    expect(text).toContain('# Not taken over: tls_ca_cert_path (not known here).\n');
-    expect(text).toContain('# Not taken over: odd?key (not known here).\n');
+    expect(text).toContain('# Not imported: tls_ca_cert_path (unknown key).\n');
+    expect(text).toContain('# Not imported: odd?key (unknown key).\n');
     expect(text).not.toContain('s3cret');
   });
 

@@ -95,7 +95,7 @@ describe('what differs', () => {
     ];
     const names = ['a', 'b'] as const;
     const text = differencesText(names, differences);
-    expect(text).toContain('~ user u: another password, or the same with another salt');
+    expect(text).toContain('~ user u: different password or salt');
     expect(text).toContain('arguments.x-max-length 1 → 2');
     expect(text).toContain('amqp://u:***@mq1');
     expect(`${text}${differencesJson(names, differences)}`).not.toMatch(/u:[12]@|"(one|two)"/);

@@ -37,8 +37,8 @@ it('tells what would be added, changed, kept by the server, and left alone', () 
     ...{ same: 1, left: 1 },
   });
   const text = importPreviewText(outlook);
-  expect(text).toContain('! queue there in / would stay as it is: arguments.x-max-length 1 → 2');
-  expect(text).toContain('1 to add, 2 to change, 1 the same already; 1 that the server would leave otherwise');
+  expect(text).toContain('! queue there in / would not be changed: arguments.x-max-length 1 → 2');
+  expect(text).toContain('1 to add, 2 to change, 1 unchanged; 1 would still differ from the file');
   expect(text).not.toContain('secret');
 });
 
@@ -50,9 +50,9 @@ it('after an import that the server took as it does: the conflict alone, for a p
     queues: [queue('there', { 'x-max-length': 1 }), queue('ours'), queue('new')],
   });
   expect(findImportMismatches(after, file)).toEqual([
-    'queue there in / was there already and is left as it was (as it is → as in the file): arguments.x-max-length 1 → 2',
+    'queue there in / already existed and was not changed (cluster → file): arguments.x-max-length 1 → 2',
   ]);
   expect(findImportMismatches(read({}), read({ policies: [policy(1)] }))).toEqual([
-    'policy p in / is not there after the import',
+    'policy p in / is missing after the import',
   ]);
 });

@@ -28,13 +28,13 @@ const refusals: Readonly<Record<string, Refusal>> = {
   'a node that may be two': {
     flags: { cluster: 'prod', node: 'rabbit' },
     error: DataError,
-    says: "'rabbit' may be rabbit@mq1 or rabbit@mq2",
+    says: "'rabbit' is ambiguous: rabbit@mq1 or rabbit@mq2",
   },
   'a node that two clusters have': {
     file: twoCalledMq1,
     flags: { node: 'mq1' },
     error: DataError,
-    says: "'mq1' may be rabbit@mq1.staging of staging or rabbit@mq1.prod of prod. Add -C CLUSTER",
+    says: "'mq1' is ambiguous: rabbit@mq1.staging of staging or rabbit@mq1.prod of prod. Add -C CLUSTER",
   },
   'nodes of which two clusters have one': {
     file: twoCalledMq1,
@@ -43,16 +43,16 @@ const refusals: Readonly<Record<string, Refusal>> = {
     says: 'Add -C CLUSTER',
   },
   'a URL without scheme': { flags: { url: 'mq1:15672' }, error: UsageError, says: '--url: must be a URL' },
-  'a URL that is none': { flags: { url: 'http://' }, error: UsageError, says: '--url: cannot be read' },
+  'a URL that is none': { flags: { url: 'http://' }, error: UsageError, says: '--url: must be a valid URL' },
   'a URL of another kind': { flags: { url: 'amqp://mq1' }, error: UsageError, says: 'must begin with http' },
-  'a URL with a query': { flags: { url: 'http://mq1?x=1' }, error: UsageError, says: 'no ?' },
+  'a URL with a query': { flags: { url: 'http://mq1?x=1' }, error: UsageError, says: 'must not contain a query (?)' },
   'a bad URL in the environment': {
     env: { RABBITCTL_URL: 'x' },
     error: ConfigError,
     says: 'RABBITCTL_URL: must be a URL',
   },
   'an SSH target that is an option': { flags: { ssh: '-oProxyCommand=x' }, error: UsageError, says: '--ssh: must be' },
-  'an SSH port that is none': { flags: { ssh: 'mq1:99999' }, error: UsageError, says: 'no port 99999' },
+  'an SSH port that is none': { flags: { ssh: 'mq1:99999' }, error: UsageError, says: 'invalid port 99999' },
   'an SSH target without host': { flags: { ssh: 'ops@' }, error: UsageError, says: '--ssh: must be' },
   'a switch that is no switch': {
     env: { RABBITCTL_TUNNEL: 'maybe' },
@@ -82,7 +82,7 @@ const refusals: Readonly<Record<string, Refusal>> = {
   'a token and a user': {
     flags: { 'token-file': 'x', username: 'ops' },
     error: UsageError,
-    says: '--token-file excludes both',
+    says: '--token-file cannot be combined with a username or password',
   },
   'a TLS version that is none': {
     env: { RABBITCTL_TLS_MIN_VERSION: '1.3' },
@@ -92,7 +92,7 @@ const refusals: Readonly<Record<string, Refusal>> = {
   'two sources of a password': {
     flags: { 'password-stdin': true, 'password-file': 'x' },
     error: UsageError,
-    says: 'exclude each other',
+    says: 'cannot be combined',
   },
 };
 
@@ -110,7 +110,7 @@ describe('settings refuse', () => {
 
   it('a variable that overrules -C only with a warning', async () => {
     const env = { RABBITCTL_URL: 'http://dev:15672' };
-    const warning = 'environment RABBITCTL_URL (http://dev:15672) stands in the place of what prod says';
+    const warning = 'environment RABBITCTL_URL (http://dev:15672) overrides the setting of cluster prod';
     expect((await resolved({ file, env, flags: { cluster: 'prod' } })).warnings).toEqual([warning]);
     expect((await resolved({ file, env, flags: { cluster: 'prod', url: 'http://x:1' } })).warnings).toEqual([]);
     expect((await resolved({ file, env })).warnings).toEqual([]);
