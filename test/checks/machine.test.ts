@@ -57,5 +57,9 @@ test('the last errors of the log, and what they mean when it does not run', () =
     probe: { ...active, service: 'failed', processes: 0 },
     log,
   }).items;
-  expect(item).toMatchObject({ level: 'failed', name: 'log', advice: 'According to the log, a port is taken.' });
+  expect(item).toMatchObject({
+    level: 'failed',
+    name: 'log',
+    advice: 'According to the log, a port is already in use.',
+  });
 });

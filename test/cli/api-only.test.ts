@@ -15,7 +15,7 @@ it.each(commands.filter(({ definition }) => definition.nodeToolOnly === true))(
     const words = (commandLinesIn(example)[0] ?? []).map((word) => word.replace(/rabbit@\w+/, 'rabbit@mq1'));
     const { code, stderr } = await run(['--config', tool.config, '--api-only', ...words], { input: '{}' });
     expect({ words, code, stderr }).toEqual({ words, code: 69, stderr: expect.stringContaining('--api-only') });
-    expect(stderr).toMatch(/[Ll]eave out --api-only|[Ww]ithout --api-only/);
+    expect(stderr).toMatch(/Remove --api-only/);
     expect({ calls: tool.calls(), requests: node.requests() }).toEqual({ calls: [], requests: [] });
   },
 );

@@ -15,7 +15,7 @@ describe('a broker that is down', () => {
     const { code, stdout, stderr } = await run(['--config', config, 'list_users']);
     expect({ code, stdout }).toEqual({ code: 0, stdout: 'Listing users ...\nuser\ttags\n' });
     expect(stderr).toMatch(
-      /^Asking the node's own rabbitmqctl: .*\nrabbit@mq1 does not answer its own tool: asking rabbit@mq2's\n$/,
+      /^Asking the node's own rabbitmqctl: .*\nrabbit@mq1 does not answer the node tool: trying rabbit@mq2\n$/,
     );
   });
 
@@ -25,7 +25,7 @@ describe('a broker that is down', () => {
     const file = join(dirname(config), 'definitions.json');
     const { code, stderr } = await run(['--config', config, '-q', 'export_definitions', file]);
     expect({ code, text: readFileSync(file, 'utf8') }).toEqual({ code: 0, text: '{"users":[]}' });
-    expect(stderr).toContain("rabbit@mq1 has its application stopped: asking rabbit@mq2's\n");
+    expect(stderr).toContain('rabbit@mq1 has its application stopped: trying rabbit@mq2\n');
     expect(two.calls()).toHaveLength(1);
   });
 
@@ -49,9 +49,9 @@ describe('a broker that is down', () => {
     const { config } = twoOwnTools(down, { stderr: 'rabbitctl-cannot: tool-missing\n', code: 69 });
     const { code, stderr } = await run(['--config', config, 'list_users']);
     expect(code).toBe(69);
-    expect(stderr).toContain('no node answers, neither over HTTP nor through its own tool');
+    expect(stderr).toContain('no node answers over HTTP or through the node tool');
     expect(stderr).toContain("unable to perform an operation on node 'rabbit@mq1'");
-    expect(stderr).toContain('Own tool of rabbit@mq2: ');
+    expect(stderr).toContain('Node tool on rabbit@mq2: ');
   });
 
   it('a failure of another kind stands', async () => {

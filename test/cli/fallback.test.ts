@@ -24,7 +24,7 @@ describe('what HTTP cannot give, the node’s own tool does', () => {
     expect(await ask(['list_queues', 'name', 'pid'])).toEqual({
       code: 0,
       stdout: 'what the tool prints\n',
-      stderr: "Asking the node's own rabbitmqctl: HTTP does not give pid as the real tool prints it\n",
+      stderr: "Asking the node's own rabbitmqctl: HTTP does not provide pid as the node tool prints it\n",
     });
     expect(node.requests().filter((request) => request.includes('queues'))).toEqual([]);
   });
@@ -96,7 +96,7 @@ describe('what HTTP cannot give, the node’s own tool does', () => {
       code: 70,
       stdout: '',
       stderr:
-        'Asking the node\'s own rabbitmqctl: HTTP does not give pid as the real tool prints it\nError:\n{:bad, "thing"}\n',
+        'Asking the node\'s own rabbitmqctl: HTTP does not provide pid as the node tool prints it\nError:\n{:bad, "thing"}\n',
     });
   });
 
@@ -160,7 +160,7 @@ describe('no usable HTTP at all', () => {
     const ran = await ask(['list_users']);
     expect(ran.code).toBe(69);
     expect(ran.stderr).toMatch(
-      /Error: rabbit@mq1 answers neither over HTTP nor through its own tool\n {2}HTTP: .*\n {2}Own tool: /,
+      /Error: rabbit@mq1 does not answer over HTTP or through the node tool\n {2}HTTP: .*\n {2}Node tool: /,
     );
   });
 });
@@ -220,7 +220,7 @@ describe('a server that fails', () => {
     const named = 'RabbitMQ\'s HTTP API cannot export definitions while the cluster is named "Köln"';
 
     it('the tool exports them for every command that reads them, which is said once', async () => {
-      const stderr = `Asking the node's own rabbitmqctl: ${named}\n`;
+      const stderr = `Using rabbitmqctl on the node: ${named}\n`;
       const exported = await ask(['export_definitions', '-']);
       expect({ ...exported, stdout: JSON.parse(exported.stdout) }).toEqual({ code: 0, stdout: definitions, stderr });
       expect(await ask(['diff-definitions', file])).toEqual({ code: 0, stdout: '', stderr });
@@ -233,7 +233,7 @@ describe('a server that fails', () => {
       const ran = await ask(['--api-only', 'diff-definitions', file]);
       expect(ran).toMatchObject({ code: 69, stdout: '' });
       expect(ran.stderr).toContain(named);
-      expect(ran.stderr).toMatch(/leave out --api-only.*rabbitctl .*set_cluster_name/);
+      expect(ran.stderr).toMatch(/Remove --api-only.*rabbitctl .*set_cluster_name/);
       expect(tool.calls()).toEqual([]);
     });
 
@@ -241,7 +241,7 @@ describe('a server that fails', () => {
       tool = nodeTool(node.url, { stderr: 'no such luck\n', code: 70 });
       const ran = await ask(['export_definitions', '-']);
       expect(ran).toMatchObject({ code: 69, stdout: '' });
-      expect(ran.stderr).toMatch(/HTTP: .*Köln(.|\n)*Own tool of rabbit@mq1: .* code 70\n.*no such luck/);
+      expect(ran.stderr).toMatch(/HTTP: .*Köln(.|\n)*Node tool on rabbit@mq1: .* code 70\n.*no such luck/);
     });
   });
 });

@@ -73,7 +73,7 @@ describe('commands of two words', () => {
   it.each([
     [['help', 'list', 'queues'], "Did you mean 'list_queues'?"],
     [['help', 'plugins', 'lis'], "Did you mean 'plugins list'?"],
-    [['plugins'], 'takes a word more'],
+    [['plugins'], 'needs a subcommand'],
   ])('%j', async (words, stderr) => {
     expect(await run(words)).toMatchObject({ code: 64, stdout: '', stderr: expect.stringContaining(stderr) });
   });

@@ -33,7 +33,7 @@ describe('what is no JSON: 69, and a caret under the character', () => {
 
   it.each(['', '{', '{"a":', '[1,', '"abc', '   '])('%j ends too early', (typed) => {
     const error = refusal(typed);
-    expect(error.message).toBe('definition is not valid JSON: it ends too early');
+    expect(error.message).toBe('definition is not valid JSON: unexpected end of input');
     expect(error.hint?.split('\n')[1]).toBe(`${' '.repeat(typed.length)}^`);
   });
 

@@ -9,9 +9,9 @@ const silent = node(async () => Promise.reject(new Unavailable('refused')));
 
 it('names the command, the node and its version', async () => {
   expect(await explainMissingCommand('schema_info', on('4.3.6'))).toBe(
-    'rabbit@mq1 runs RabbitMQ 4.3.6; there is schema_info up to 4.2.9.',
+    'rabbit@mq1 runs RabbitMQ 4.3.6; schema_info is available up to 4.2.9.',
   );
-  expect(await explainMissingCommand('streams grow', on('4.0.5'))).toContain('there is streams grow from 4.2.3 on');
+  expect(await explainMissingCommand('streams grow', on('4.0.5'))).toContain('streams grow is available from 4.2.3 on');
 });
 
 it('says nothing of a command that is there: it was refused for another reason', async () => {

@@ -44,11 +44,11 @@ describe('install-links', () => {
     symlinkSync('/usr/sbin/rabbitmqctl', join(place, 'rabbitmqctl'));
     const refused = await links(place);
     expect(refused).toMatchObject({ code: 65, stdout: '' });
-    expect(refused.stderr).toContain(`${place}/rabbitmqctl, ${place}/rabbitmq-queues are there already`);
+    expect(refused.stderr).toContain(`${place}/rabbitmqctl, ${place}/rabbitmq-queues already exist`);
     expect(readdirSync(place)).toHaveLength(2);
     const removed = await links('--remove', place);
     expect(removed).toMatchObject({ code: 0 });
-    expect(removed.stderr).toContain(`${place}/rabbitmqctl stays`);
+    expect(removed.stderr).toContain(`${place}/rabbitmqctl was kept`);
     expect(await links('--force', place)).toMatchObject({ code: 0 });
     expect(lstatSync(join(place, 'rabbitmq-queues')).isSymbolicLink()).toBe(true);
   });
@@ -68,11 +68,11 @@ describe('install-links', () => {
     expect(await links('--remove', place)).toMatchObject({
       code: 0,
       stdout: `removed ${queues}\nremoved ${plugins}\n`,
-      stderr: `${streams} stays: it is not known as a link of ours\n`,
+      stderr: `${streams} was kept: it is not a known rabbitctl link\n`,
     });
     expect(await links('--remove', place)).toMatchObject({
       code: 0,
-      stdout: `nothing removed: ${place} has no links of ours\n`,
+      stdout: `nothing removed: ${place} has no rabbitctl links\n`,
     });
     rmSync(streams);
     symlinkSync('/gone/rabbitctl/bin/run.js', queues);
@@ -96,7 +96,7 @@ describe('install-links', () => {
     for (const [name, target] of Object.entries(targets)) symlinkSync(target, join(place, name));
     expect(await links('--remove', place)).toMatchObject({
       code: 0,
-      stdout: `nothing removed: ${place} has no links of ours\n`,
+      stdout: `nothing removed: ${place} has no rabbitctl links\n`,
     });
     const refused = await links(place);
     expect(refused).toMatchObject({ code: 65, stderr: expect.stringContaining('--force replaces files and links') });
@@ -111,9 +111,12 @@ describe('install-links', () => {
     mkdirSync(join(place, 'rabbitmqctl'));
     expect(await links('--force', place)).toMatchObject({
       code: 65,
-      stderr: expect.stringContaining('A folder is never'),
+      stderr: expect.stringContaining('A directory is never'),
     });
-    expect(await links(join(place, 'none'))).toMatchObject({ code: 65, stderr: expect.stringContaining('no folder') });
+    expect(await links(join(place, 'none'))).toMatchObject({
+      code: 65,
+      stderr: expect.stringContaining('no such directory'),
+    });
   });
 });
 

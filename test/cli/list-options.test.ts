@@ -32,7 +32,7 @@ describe('--sort', () => {
   ])('%s', async (sort, order) => expect(await names({ sort })).toBe(order));
 
   it('says which column was likely meant', async () => {
-    const hint = 'Did you mean messages? Listed are name, messages, state.';
+    const hint = 'Did you mean messages? Output columns: name, messages, state.';
     await expect(applyListOptions(list, { sort: '-mesages' })).rejects.toMatchObject({ exitCode: 64, hint });
   });
 });
@@ -58,7 +58,7 @@ describe('--filter', () => {
   it('refuses a word where there are numbers, and a column that is not listed', async () => {
     await expect(applyListOptions(list, { filter: filter('messages>many') })).rejects.toBeInstanceOf(UsageError);
     await expect(applyListOptions(list, { filter: filter('nmae=a') })).rejects.toMatchObject({
-      message: '--filter: no column "nmae" is listed',
+      message: '--filter: column "nmae" is not in the output',
     });
   });
 });
@@ -79,9 +79,7 @@ it('what is no list of rows has nothing to sort', async () => {
   expect(await applyListOptions(nothing, {})).toBe(nothing);
   await expect(applyListOptions(nothing, { limit: 1 })).rejects.toBeInstanceOf(UsageError);
   const passed: Result = { kind: 'passed', start: async () => 0 };
-  await expect(applyListOptions(passed, { limit: 1 })).rejects.toThrow(
-    "cannot be applied to what the node's own tool prints",
-  );
+  await expect(applyListOptions(passed, { limit: 1 })).rejects.toThrow("cannot be applied to the node tool's output");
 });
 
 describe('on a command line', () => {
@@ -107,8 +105,8 @@ describe('on a command line', () => {
   it('is refused where only the node’s own tool could answer, which is then not asked', async () => {
     const { code, stdout, stderr } = await ask('pid', '--sort', 'pid');
     expect({ code, stdout }).toEqual({ code: 64, stdout: '' });
-    expect(stderr).toContain("--sort cannot be applied to what the node's own tool prints");
-    expect(stderr).toContain('HTTP does not give pid');
+    expect(stderr).toContain("--sort cannot be applied to the node tool's output");
+    expect(stderr).toContain('HTTP does not provide pid');
     expect(stderr).not.toContain('Asking');
   });
 });

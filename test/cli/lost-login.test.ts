@@ -32,8 +32,10 @@ it('a login that ends with the command is said to be lost, and how to go on', as
   const words = ['--url', node.url, '--username', 'me', 'delete_user', 'me'];
   const { code, stderr } = await run(words, { env: { RABBITCTL_PASSWORD: 'old' } });
   expect(code).toBe(0);
-  expect(stderr).toMatch(/^The broker no longer accepts the login of rabbitctl itself, user "me"\.\n/);
-  expect(stderr).toMatch(/set: the user name by flag --username, the password by environment RABBITCTL_PASSWORD/);
+  expect(stderr).toMatch(/^The broker no longer accepts rabbitctl's login as user "me"\.\n/);
+  expect(stderr).toMatch(
+    /credentials: the user name is set by flag --username, the password by environment RABBITCTL_PASSWORD/,
+  );
 });
 
 it('a user that was no administrator before is not said to have been one', async () => {

@@ -7,7 +7,7 @@ it.each<readonly [string, readonly string[], number, string]>([
     'nothing like it',
     ['frobnicate'],
     64,
-    "Error: Command 'frobnicate' not found.\n  rabbitctl help lists all commands.\n  One that a plugin adds is found on its node: rabbitctl -n NODE frobnicate …\n",
+    "Error: Command 'frobnicate' not found.\n  rabbitctl help lists all commands.\n  For a plugin command, specify the node: rabbitctl -n NODE frobnicate …\n",
   ],
   [
     'an unknown second word',
@@ -21,18 +21,23 @@ it.each<readonly [string, readonly string[], number, string]>([
     64,
     "Error: Command 'is_enabled' not found.\n  Did you mean 'plugins is_enabled'?\n",
   ],
-  ['a first word alone', ['streams'], 64, "Error: Command 'streams' takes a word more\n  There are grow, shrink,"],
+  [
+    'a first word alone',
+    ['streams'],
+    64,
+    "Error: Command 'streams' needs a subcommand\n  Available subcommands: grow, shrink,",
+  ],
   [
     'an option that there is not, whose value is not the command',
     ['--password', 's3cret', 'list_users'],
     64,
-    'Error: there is no option --password\n  Everybody on a machine sees the words of its commands: --password-file,',
+    'Error: unknown option --password\n  Command lines are visible to all local users. Use --password-file,',
   ],
   [
     'its value is not shown, wherever it stands',
     ['list_users', '--password=s3cret'],
     64,
-    'Error: invalid options for this command: --password\n  Everybody on a machine sees the words of its commands',
+    'Error: invalid options for this command: --password\n  Command lines are visible to all local users',
   ],
   [
     'a switch of some commands before a typing error',
@@ -52,13 +57,13 @@ it.each<readonly [string, readonly string[], number, string]>([
     'rabbitmqadmin’s key=value, which would be a part of the name',
     ['declare', 'queue', 'name=orders'],
     64,
-    "Error: Command 'declare queue' not found.\n  Did you mean 'declare_queue'?\n  Its words have no name= before them:",
+    "Error: Command 'declare queue' not found.\n  Did you mean 'declare_queue'?\n  Its arguments take no name= prefix.",
   ],
   [
     'and where the command is right',
     ['declare_queue', 'name=orders'],
     64,
-    'Error: the name stands by itself here: "orders"',
+    'Error: pass the name without a prefix: "orders"',
   ],
   ['no harm is guessed where more is meant', ['top'], 64, "Error: Command 'top' not found.\n  Did you mean 'watch'?\n"],
   [
@@ -78,7 +83,7 @@ it.each<readonly [string, readonly string[], number, string]>([
     'an option alone',
     ['--verison'],
     64,
-    'Error: no command is named, and --verison is no option of all of them\n  Did you mean --version?\n',
+    'Error: no command was specified, and --verison is not a global option\n  Did you mean --version?\n',
   ],
   [
     'an option of rabbitmqadmin',
@@ -86,7 +91,12 @@ it.each<readonly [string, readonly string[], number, string]>([
     64,
     'Error: invalid options for this command: --tags\n',
   ],
-  ['a time before now', ['list_users', '--timeout', '-1'], 64, 'Error: --timeout is a number of seconds from 0 on\n'],
+  [
+    'a time before now',
+    ['list_users', '--timeout', '-1'],
+    64,
+    'Error: --timeout must be a number of seconds, 0 or more\n',
+  ],
   ['an empty command', [''], 64, "Error: Command '' not found.\n  rabbitctl help lists all commands.\n"],
 ])('%s', async (_, words, code, says) => {
   const ran = await run(words);

@@ -154,7 +154,7 @@ describe('refused with 64', () => {
     [['--unit', 'stone'], '--unit takes one of gb, mb, not "stone"'],
     [['--vhost'], 'Flag --vhost expects a value'],
     [['--vhost', '--offline'], 'Flag --vhost expects a value'],
-    [['--offline=maybe'], '--offline is either given or not: it takes no "maybe"'],
+    [['--offline=maybe'], '--offline is a switch and does not take the value "maybe"'],
   ])('%j', async (words, message) => {
     expect((await failure('q', ...words)).message).toContain(message);
   });

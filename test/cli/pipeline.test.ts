@@ -207,7 +207,7 @@ describe('Ctrl-C', () => {
     const slow = await broker({ 'GET users': () => world.interrupt() });
     const ran = await world.run(['--url', slow.url, '--api-only', 'list_users']);
     expect(ran.code).toBe(130);
-    expect(ran.stderr).toMatch(/^Error: given up: GET \/api\/users /);
+    expect(ran.stderr).toMatch(/^Error: aborted: GET \/api\/users /);
   });
 });
 

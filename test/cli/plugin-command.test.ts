@@ -61,13 +61,13 @@ describe('what is said of one that nobody was asked for', () => {
 
   it('is somewhat like ours, and no node is named: both are said', async () => {
     expect(await says('greet', 'you')).toBe(
-      "Error: Command 'greet' not found.\n  Did you mean 'reset'?\n  One that a plugin adds is found on its node: rabbitctl -n NODE greet …\n",
+      "Error: Command 'greet' not found.\n  Did you mean 'reset'?\n  For a plugin command, specify the node: rabbitctl -n NODE greet …\n",
     );
   });
 
   it('is a slip, and a node is named: it was not asked, and how it would be', async () => {
     expect(await says('-n', 'rabbit@mq1', 'list_qeues')).toBe(
-      "Error: Command 'list_qeues' not found.\n  Did you mean 'list_queues'?\n  The node was not asked. If a plugin adds it: rabbitctl -n NODE on-node rabbitmqctl list_qeues …\n",
+      "Error: Command 'list_qeues' not found.\n  Did you mean 'list_queues'?\n  The command was not sent to the node. If a plugin adds it: rabbitctl -n NODE on-node rabbitmqctl list_qeues …\n",
     );
   });
 });

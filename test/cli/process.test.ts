@@ -68,7 +68,7 @@ describe('signals', () => {
     expect(await done).toMatchObject({
       code: 130,
       stdout: '',
-      stderr: expect.stringMatching(/^Error: given up: GET \/api\/users /),
+      stderr: expect.stringMatching(/^Error: aborted: GET \/api\/users /),
     });
   });
 });
@@ -100,7 +100,7 @@ describe('the command line', () => {
   it('an option before the command, known only to that command', async () => {
     const ran = await runTool(tool, ['--apply_to', 'queues', '-q', 'set_policy', 'p', 'x', '{"a":']);
     expect(ran.code).toBe(69);
-    expect(ran.stderr).toContain('definition is not valid JSON: it ends too early');
+    expect(ran.stderr).toContain('definition is not valid JSON: unexpected end of input');
   });
 
   it

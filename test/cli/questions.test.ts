@@ -28,7 +28,7 @@ describe('a question', () => {
   it('without a terminal is an error with 64, nothing touched', async () => {
     const ran = await ask([]);
     expect(ran).toMatchObject({ code: 64, stdout: '' });
-    expect(ran.stderr).toContain('Add --yes to say yes. Nothing was touched.');
+    expect(ran.stderr).toContain('Add --yes to confirm. Nothing was changed.');
   });
 
   it('--yes answers it, with or without a terminal', async () => {
@@ -132,7 +132,7 @@ describe('a password', () => {
   it('for the API is asked for on a terminal, and refused without one', async () => {
     const world = new World({ terminal: true });
     const running = world.run(['--url', node.url, '--username', 'ops', '-q', 'list_users']);
-    await whenAsked(world, 'Password of ops: ', 's3cret\r');
+    await whenAsked(world, 'Password for ops: ', 's3cret\r');
     expect(await running).toMatchObject({ code: 0 });
     const without = await new World().run(['--url', node.url, '--username', 'ops', 'list_users']);
     expect(without).toMatchObject({ code: 64 });

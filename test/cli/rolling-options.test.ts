@@ -19,10 +19,10 @@ it.each([
 
 it.each([
   ["/opt/check 'node", 'a quote is not closed'],
-  ['  ', 'there is no program'],
-  ['["/opt/check"', 'not a JSON array'],
-  ['["/opt/check", 1]', 'not an array of words'],
-  ['[]', 'not an array of words'],
+  ['  ', 'no program specified'],
+  ['["/opt/check"', 'not a valid JSON array'],
+  ['["/opt/check", 1]', 'expected a non-empty array of strings'],
+  ['[]', 'expected a non-empty array of strings'],
 ])('refuses %s', async (word, said) => {
   await expect(hook(word)).rejects.toThrow(UsageError);
   await expect(hook(word)).rejects.toThrow(said);
@@ -41,16 +41,16 @@ it('times go by state', async () => {
 });
 
 it.each([
-  [() => parsed('0', 'canary'), '--canary is at least 1, not 0'],
-  [() => parsed('-1', 'soak'), '--soak is at least 0, not -1'],
-  [() => parsed('0', 'parallel-stage'), '--parallel-stage is at least 1, not 0'],
+  [() => parsed('0', 'canary'), '--canary must be at least 1, not 0'],
+  [() => parsed('-1', 'soak'), '--soak must be at least 0, not -1'],
+  [() => parsed('0', 'parallel-stage'), '--parallel-stage must be at least 1, not 0'],
 ])('numbers have their least', async (parse, said) => {
   await expect(parse).rejects.toThrow(said);
 });
 
 it('a sub-form that there is not is refused with those that there are', async () => {
   await expect(parse('rezume')).rejects.toMatchObject({
-    message: 'there is no rezume here',
+    message: 'unknown action rezume',
     hint: expect.stringContaining('plan, run, status, resume, abort, history'),
   });
 });

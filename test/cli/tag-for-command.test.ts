@@ -8,7 +8,7 @@ const wholeCluster = { section: 'whole_cluster' } as unknown as CommandClass;
 const refused = (tag: string, username?: string) => new TagNeeded('not so', { tag, username });
 
 it.each([
-  ['add_member', queues, 'monitoring', 'ops', 'administrator\nlog in as one that has it'],
+  ['add_member', queues, 'monitoring', 'ops', 'administrator\nlog in as a user with that tag'],
   [
     'rolling-restart',
     wholeCluster,

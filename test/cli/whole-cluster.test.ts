@@ -45,7 +45,7 @@ describe('which node', () => {
     for (const words of [['reset'], ['on-node', '--', 'rabbitmqctl', 'reset']]) {
       const { code, stderr } = await run(['--config', tool.config, ...words]);
       expect({ words, code }).toEqual({ words, code: 64 });
-      expect(stderr).toContain('Say which with -n');
+      expect(stderr).toContain('Select one with -n');
     }
   });
 
@@ -54,7 +54,7 @@ describe('which node', () => {
     writeFileSync(tool.config, 'default = "prod"\n[clusters.prod]\nnodes = ["rabbit@mq1", "rabbit@mq2"]\n');
     const { code, stderr } = await run(['--config', tool.config, name]);
     expect(code).toBe(64);
-    expect(stderr).toContain('Say which with -n: rabbit@mq1, rabbit@mq2.');
+    expect(stderr).toContain('Select one with -n: rabbit@mq1, rabbit@mq2.');
   });
 });
 
@@ -112,15 +112,15 @@ describe('--nodes', () => {
     const { config } = two();
     const { stdout, stderr } = await run(['--config', config, 'start_app', '--all-nodes']);
     expect(stdout.split('\n').toSorted()).toEqual(['', 'rabbit@mq1: one', 'rabbit@mq2: other']);
-    expect(stderr).toMatch(/No node tells the members of prod .*: taking the 2 that the config file names/);
+    expect(stderr).toMatch(/Could not list the members of prod .*: using the 2 nodes in the config file/);
   });
 
   it.each([
-    [['--nodes', 'mq1', '--all-nodes'], 64, 'exclude each other'],
-    [['--nodes', 'mq1', '-n', 'mq2'], 64, 'exclude each other'],
-    [['--nodes', ','], 64, 'names no node'],
-    [['--parallel', '2'], 64, 'goes with --all-nodes or --nodes'],
-    [['--all-nodes', '--parallel', '0'], 64, 'from 1 on'],
+    [['--nodes', 'mq1', '--all-nodes'], 64, 'cannot be used together'],
+    [['--nodes', 'mq1', '-n', 'mq2'], 64, 'cannot be used together'],
+    [['--nodes', ','], 64, 'needs at least one node name'],
+    [['--parallel', '2'], 64, 'requires --all-nodes or --nodes'],
+    [['--all-nodes', '--parallel', '0'], 64, 'a positive integer'],
     [['--nodes', 'mq7'], 65, "no member of prod is called 'mq7'"],
   ])('%j ends with %i', async (words, expected, message) => {
     const { config, one } = two();

@@ -19,25 +19,20 @@ test.each<[string, WatchRecord | undefined, WatchRecord, readonly string[]]>([
     'comes back',
     one({ running: false, http: silent }),
     one(),
-    [`up ${name}: ${name} runs again`, `answers ${name}: ${name} answers over HTTP again`],
+    [`up ${name}: ${name} is running again`, `answers ${name}: ${name} answers over HTTP again`],
   ],
   ['was restarted between two looks', one(), one({ uptime: 1000 }), [`restarted ${name}: ${name} was restarted`]],
   ['hangs', one(), one({ http: silent }), [`silent ${name}: ${name} does not answer over HTTP: no answer in time`]],
-  ['drained, revived', one({ drained: true }), one(), [`revived ${name}: ${name} is in service again`]],
+  ['drained, revived', one({ drained: true }), one(), [`revived ${name}: ${name} is back in service`]],
   ['drained', one(), one({ drained: true }), [`drained ${name}: ${name} is under maintenance`]],
-  ['upgraded', one(), one({ version: '4.0.9' }), [`version ${name}: ${name} runs RabbitMQ 4.0.9, before 4.0.5`]],
+  ['upgraded', one(), one({ version: '4.0.9' }), [`version ${name}: ${name} runs RabbitMQ 4.0.9, previously 4.0.5`]],
   [
     'partitioned',
     one(),
     one({ partitions: ['rabbit@mq2'] }),
     [`partition ${name}: ${name} is partitioned from rabbit@mq2`],
   ],
-  [
-    'healed',
-    one({ partitions: ['rabbit@mq2'] }),
-    one(),
-    [`partition_over ${name}: ${name} is partitioned from nobody any more`],
-  ],
+  ['healed', one({ partitions: ['rabbit@mq2'] }), one(), [`partition_over ${name}: ${name} is no longer partitioned`]],
   [
     'alarm',
     one(),
@@ -48,19 +43,19 @@ test.each<[string, WatchRecord | undefined, WatchRecord, readonly string[]]>([
     'alarm over',
     one({}, { alarms: [{ node: name, resource: 'disk' }] }),
     one(),
-    [`alarm_over ${name}: ${name} has no disk alarm any more`],
+    [`alarm_over ${name}: ${name} no longer has a disk alarm`],
   ],
   [
     'joins',
     one(),
     record(0, { nodes: [nodeRecord(name), nodeRecord('rabbit@mq2')] }),
-    ['joined rabbit@mq2: rabbit@mq2 is a member now'],
+    ['joined rabbit@mq2: rabbit@mq2 joined the cluster'],
   ],
   [
     'leaves',
     record(0, { nodes: [nodeRecord(name), nodeRecord('rabbit@mq2')] }),
     one(),
-    ['left rabbit@mq2: rabbit@mq2 is no member any more'],
+    ['left rabbit@mq2: rabbit@mq2 left the cluster'],
   ],
   [
     'nobody answers',
@@ -86,9 +81,9 @@ test('what could not be known for a while is not told anew', () => {
   expect(told(known, down)).toEqual(['somebody_answers -: rabbit@mq1 answers']);
   expect(told(known, one())).toEqual([
     'somebody_answers -: rabbit@mq1 answers',
-    `up ${name}: ${name} runs again`,
+    `up ${name}: ${name} is running again`,
     `answers ${name}: ${name} answers over HTTP again`,
-    'alarm_over rabbit@mq2: rabbit@mq2 has no disk alarm any more',
+    'alarm_over rabbit@mq2: rabbit@mq2 no longer has a disk alarm',
   ]);
 });
 

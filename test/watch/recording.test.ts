@@ -37,8 +37,11 @@ test('a recorder that was killed left half a line: the rest is played', async ()
 
 test.each([
   ['', /is empty/],
-  ['{"version":1}\n{}\n', /line 1 of .* is no record/],
-  [`${JSON.stringify(record())}\nnonsense\n${JSON.stringify(record())}\n`, /line 2 of .* is no record/],
+  ['{"version":1}\n{}\n', /line 1 of .* is not a valid rabbitctl watch record/],
+  [
+    `${JSON.stringify(record())}\nnonsense\n${JSON.stringify(record())}\n`,
+    /line 2 of .* is not a valid rabbitctl watch record/,
+  ],
   [`{"version":2,"time":"x","nodes":[]}\n`, /line 1/],
 ])('no recording: %j', async (text, message) => {
   await expect(all(readRecording(file(text)))).rejects.toThrow(message);
@@ -66,7 +69,7 @@ test.each<readonly [string, object]>([
   expect(error).toBeInstanceOf(DataError);
   expect(error).toMatchObject({
     message: expect.stringContaining('line 2 of'),
-    hint: expect.stringContaining(`Its ${key} is`),
+    hint: expect.stringContaining(`The field ${key} does not match`),
   });
 });
 

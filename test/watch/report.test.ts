@@ -21,7 +21,7 @@ test('an hour becomes one page that needs nothing else', async () => {
   const page = await pageOf(hour);
   const text = page.replaceAll(/<svg.*?<\/svg>/gs, '');
   expect(text).toContain(
-    '2026-11-30 12:00:00 to 2026-11-30 12:59:58 UTC, 1800 records. Each point is the worst that was seen in 8 s.',
+    '2026-11-30 12:00:00 to 2026-11-30 12:59:58 UTC, 1800 records. Each point is the worst value in 8 s.',
   );
   expect(page.match(/<svg /g)).toHaveLength(10);
   expect(page).not.toMatch(/(?:src|href)=|url\(|@import|<script|https?:/);
@@ -49,7 +49,7 @@ test('names that others chose are text', async () => {
 test('charts of what is not known are left out; gaps stay gaps', async () => {
   const nothing = record(2, { answered_by: null, statistics_time: null, queues: null, problem: 'connection refused' });
   const empty = Object.fromEntries(Object.keys(nothing.rates).map((name) => [name, null])) as WatchRecord['rates'];
-  expect(await pageOf([{ ...nothing, rates: empty }])).not.toContain('Messages a second');
+  expect(await pageOf([{ ...nothing, rates: empty }])).not.toContain('Messages per second');
   const page = await pageOf([record(0), { ...nothing, rates: empty }, record(4)]);
   expect(page).toMatch(/<path class="line c0" d="M64 [\d.]+h0\.1M712 [\d.]+h0\.1"\/>/);
 });

@@ -63,14 +63,14 @@ describe.each(Object.entries(states))('%s', (_, state) => {
 
 test('three nodes on 80×24', () => {
   const lines = textOf(states['three nodes'] as ScreenState, usual);
-  expect(lines[0]).toMatch(/^prod {2}3 of 3 nodes run +rabbit@mq1 · \d\d:\d\d:\d\d · every 2 s$/);
+  expect(lines[0]).toMatch(/^prod {2}3 of 3 nodes up +rabbit@mq1 · \d\d:\d\d:\d\d · every 2 s$/);
   expect(lines[1]).toMatch(/^published +4\.0\/s .*█ {2}messages +12,034 +███$/);
   expect(lines[4]).toMatch(/^queues 120 · connections 45 · channels 90 · consumers 30/);
   expect(lines[5]).toMatch(/^node +state +memory +disk free +fds +conn\/s +http +up$/);
   expect(lines[6]).toMatch(/^rabbit@mq1 +running +30 % +74\.5 GiB +0 % +0\.2 +12 ms +60m$/);
   expect(lines[10]).toMatch(/^longest of 120 queues +messages▾ +ready +unacked +cons\. +trend$/);
   expect(lines[11]).toMatch(/^orders +12,000 +12,000 +0 +1 +███$/);
-  expect(lines.slice(14, 16)).toEqual(['events', 'nothing has happened yet']);
+  expect(lines.slice(14, 16)).toEqual(['events', 'no events yet']);
   expect(lines[23]).toMatch(/^q quit .* \? help$/);
 });
 
@@ -116,7 +116,7 @@ test('what is not well is said in the first line and in its row', () => {
   ];
   const alarms = [{ node: 'rabbit@mq6', resource: 'memory' as const }];
   const lines = textOf(stateOf([record(0, { nodes, alarms, statistics_time: null })]), large);
-  expect(lines[0]).toContain('4 of 6 nodes run, 1 alarm, partitioned, no statistics, 1 silent');
+  expect(lines[0]).toContain('4 of 6 nodes up, 1 alarm, partitioned, no statistics, 1 silent');
   const rows = lines.slice(6, 12).map((line) =>
     line
       .replace(/ {2,}.*?(?=\S)/, ' | ')
@@ -129,7 +129,7 @@ test('what is not well is said in the first line and in its row', () => {
     expect.stringMatching(/^rabbit@mq6 \| alarm: memory/),
     expect.stringMatching(/^rabbit@mq1 \| silent: no answer/),
     expect.stringMatching(/^rabbit@mq4 \| drained/),
-    expect.stringMatching(/^rabbit@mq5 \| no member/),
+    expect.stringMatching(/^rabbit@mq5 \| non-member/),
   ]);
 });
 

@@ -12,12 +12,12 @@ it.each([
 });
 
 it.each([
-  ['rabbitmq_amqp1_0', '3.13.7', '4.0.5', ['warning', /does nothing any more.*restart every node before 4\.3/]],
+  ['rabbitmq_amqp1_0', '3.13.7', '4.0.5', ['warning', /has no effect any more.*restart every node before 4\.3/]],
   ['rabbitmq_amqp1_0', '4.2.10', '4.3.5', ['warning', /every node must have been restarted/]],
   ['rabbitmq_delayed_message_exchange', '4.2.10', '4.3.5', ['blocker', /Mnesia.*server#11304/]],
-  ['rabbitmq_delayed_message_exchange', '3.13.7', '4.0.5', ['warning', /without one made for 4\.0/]],
-  ['my_plugin', '4.0.5', '4.1.0', ['warning', /without one made for 4\.1/]],
-  ['my_plugin', '4.2.10', '4.3.5', ['warning', /without one made for 4\.3.*Mnesia/]],
+  ['rabbitmq_delayed_message_exchange', '3.13.7', '4.0.5', ['warning', /without a build for 4\.0/]],
+  ['my_plugin', '4.0.5', '4.1.0', ['warning', /without a build for 4\.1/]],
+  ['my_plugin', '4.2.10', '4.3.5', ['warning', /without a build for 4\.3.*Mnesia/]],
 ] as const)('%s, %s → %s: %j', (plugin, from, to, [level, message]) => {
   expect(pluginFindings(['rabbitmq_management', plugin], from, to)).toEqual([
     { level, message: expect.stringMatching(message), source: expect.any(String) },

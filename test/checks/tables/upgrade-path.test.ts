@@ -74,7 +74,7 @@ it('an old patch must first become a newer one', () => {
   });
   expect(checkUpgradePath('3.11.17', '4.0.5', mnesia)).toMatchObject({
     chain: ['3.11.18 or a later 3.11', '3.12', '3.13', '4.0'],
-    reason: '3.12 can be reached from 3.11.18 on only',
+    reason: '3.12 requires upgrading from 3.11.18 or later',
   });
   expect(checkUpgradePath('3.7.17', '3.8.0', mnesia)).toMatchObject({ kind: 'illegal' });
   expect(checkUpgradePath('3.11.5', '3.11.28', mnesia)).toEqual({ kind: 'legal' });
@@ -87,7 +87,7 @@ it.each([
   ['3.6.16', '3.8.9', '3.6'],
 ])('%s → %s: this rabbitctl does not know %s', (from, to, series) => {
   expect(checkUpgradePath(from, to, mnesia)).toEqual({
-    ...{ kind: 'illegal', chain: [], reason: `this rabbitctl knows nothing of RabbitMQ ${series}` },
+    ...{ kind: 'illegal', chain: [], reason: `this version of rabbitctl does not know RabbitMQ ${series}` },
   });
 });
 
@@ -106,9 +106,9 @@ it.each([
   ['4.2.10', '4.3.4', /4\.3\.5 or later/],
   ['3.13.7', '4.2.10', /delivery limit of 20/],
   ['3.13.7', '4.0.9', /delivery limit of 20/],
-  ['3.8.9', '3.9.29', /unlike 3\.8\.9 \(there is 3\.8\.35\)$/],
-  ['3.8.35', '3.9.0', /unlike 3\.9\.0 \(there is 3\.9\.29\)$/],
-  ['3.8.9', '3.9.0', /unlike 3\.8\.9 .* and 3\.9\.0 /],
+  ['3.8.9', '3.9.29', /rather than 3\.8\.9 \(3\.8\.35 is available\)$/],
+  ['3.8.35', '3.9.0', /rather than 3\.9\.0 \(3\.9\.29 is available\)$/],
+  ['3.8.9', '3.9.0', /rather than 3\.8\.9 .* and 3\.9\.0 /],
 ])('%s → %s has an edge: %s', (from, to, message) => {
   expect(pathWarnings(from, to)).toContainEqual(expect.stringMatching(message));
 });
