@@ -1,4 +1,4 @@
-// What a build is made of: dist/build.json, and what `rabbitctl version --client` prints. No time stamps: two builds of one
+// The version and commit for dist/build.json, and what `rabbitctl version --client` prints. No time stamps: two builds of one
 // commit are the same bytes.
 import { execFileSync } from 'node:child_process';
 import { readFileSync, realpathSync } from 'node:fs';

@@ -28,7 +28,7 @@ async function fetchRuntime(spec, integrity, kept) {
   try {
     await command('npm', ['pack', '--silent', spec, '--pack-destination', work], quiet);
     await command('sh', ['-c', 'mv ./*.tgz runtime.tgz'], quiet);
-    // Before anything reads it.
+    // Verify the archive before unpacking it.
     const [algorithm, expected] = integrity.split(/-(.*)/s);
     const found = createHash(algorithm)
       .update(readFileSync(join(work, 'runtime.tgz')))

@@ -1,11 +1,11 @@
-// DEBIAN/ of the package: what it is, and the sums of its files.
+// DEBIAN/ of the package: the control file and checksums.
 import { createHash } from 'node:crypto';
 import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 export const maintainer = 'The authors of rabbitctl <rabbitctl@rabbitctl.invalid>';
 
-/** Writes `tree`/DEBIAN, and gives every directory the mode that it is to have. */
+/** Writes `tree`/DEBIAN, and sets the mode of every directory. */
 export function controlOf(tree, architecture, { version }) {
   const entries = readdirSync(tree, { recursive: true, encoding: 'utf8' }).sort();
   const isFile = (path) => statSync(join(tree, path)).isFile();

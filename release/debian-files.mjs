@@ -1,4 +1,4 @@
-// What the Debian package lays down, without DEBIAN/.
+// The files that the Debian package installs, without DEBIAN/.
 import { execFileSync } from 'node:child_process';
 import { chmodSync, copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -12,7 +12,7 @@ const completions = {
   fish: 'usr/share/fish/vendor_completions.d/rabbitctl.fish',
 };
 
-/** Fills `tree` with the executable and all that is said about it. */
+/** Fills `tree` with the executable and its documentation. */
 export async function layOut(root, tree, executable, info) {
   const put = (path, content, mode = 0o644) => {
     const file = join(tree, path);
@@ -29,7 +29,7 @@ export async function layOut(root, tree, executable, info) {
     put(path, execFileSync(process.execPath, [`${root}/bin/run.js`, 'completion', shell], { encoding: 'utf8' }));
   }
   const doc = 'usr/share/doc/rabbitctl';
-  // Where they stand in the sources, for they name each other; help names some (src/cli/help/guides.ts).
+  // The pages keep their paths, because they link to each other; help names some (src/cli/help/guides.ts).
   for (const page of ['README.md', 'ARCHITECTURE.md', 'CONTRIBUTING.md', ...pagesIn(root)]) {
     put(`${doc}/${page}`, readFileSync(join(root, page)));
   }
@@ -56,7 +56,7 @@ const pagesIn = (root) =>
     .sort();
 
 async function manualPages(root, put) {
-  // They are made of the sources, and the completion's words of the build.
+  // Manual pages come from the sources, completion scripts from the build.
   for (const script of ['build', 'man']) {
     await command('npm', ['run', '--silent', script], { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] });
   }

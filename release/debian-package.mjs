@@ -1,5 +1,5 @@
 // npm run build:deb: dist/rabbitctl_VERSION_amd64.deb and _arm64.deb of the executables, with manual pages and completion.
-// `-- x64` builds that one alone.
+// `-- x64` builds only that architecture.
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -34,7 +34,7 @@ export async function buildDebianPackages(root, directory, wanted = Object.keys(
   }
 }
 
-/** gzip, for every dpkg reads it and it is the same bytes however many processors pack it; 6, for 9 takes twice as long and saves 0.3 %. */
+/** Every dpkg reads gzip, and its output does not depend on the core count. Level 9 takes twice as long as 6 and saves 0.3 %. */
 const pack = (tree, path, time) =>
   command('dpkg-deb', ['--root-owner-group', '-Zgzip', '-z6', '--build', tree, path], {
     env: { ...process.env, SOURCE_DATE_EPOCH: String(time) },

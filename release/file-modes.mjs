@@ -1,4 +1,4 @@
-// What npm packs gets the modes that it has in git, for npm takes them as the umask left them in this checkout.
+// Gives packed files their modes from git. npm would keep the modes that the umask gave this checkout.
 import { chmodSync, existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';

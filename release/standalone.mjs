@@ -1,5 +1,5 @@
 // npm run build:standalone: dist/rabbitctl-linux-x64 and -arm64, each one file that needs neither Node nor Erlang.
-// esbuild bundles first, because bun replaces an import of undici by its own incomplete version. `-- x64` builds that one alone.
+// esbuild bundles first, because bun replaces an import of undici by its own incomplete version. `-- x64` builds only that architecture.
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
@@ -40,10 +40,10 @@ async function compile(root, work, directory, architecture) {
     '--bytecode',
     '--format=cjs',
     `--target=bun-linux-${architecture}`,
-    // Machine code is made for what runs ten times as often as usual: a short command is over before that pays.
+    // Raises the JIT thresholds tenfold: a short command ends before compiling pays off.
     '--compile-jit-policy=10',
   ];
-  // A .env or bunfig.toml of the directory that it happens to be called in is none of its business.
+  // The executable must ignore .env and bunfig.toml in the working directory.
   const quiet = ['--no-compile-autoload-dotenv', '--no-compile-autoload-bunfig'];
   const runtime = `--compile-executable-path=${await bunRuntime(root, architecture)}`;
   await command(`${root}/node_modules/.bin/bun`, [...argv, ...quiet, runtime, '--outfile', name], {

@@ -6,8 +6,8 @@ import { root } from '../surface/source-imports.js';
 import { type Candidate, here } from './measure.js';
 
 /**
- * What no client of ours can be below: the bare runtimes with one request for the users on a socket of their own, and nothing
- * read of the answer. The programs are written to `home`, the password in them.
+ * The lower bound: each bare runtime requests the users on a new socket and does not parse the response.
+ * The programs are written to `home` and contain the password.
  */
 export async function floorOf(lab: Lab, home: string): Promise<Readonly<Record<string, Candidate>>> {
   const host = lab.hosts[0]?.address ?? '';
@@ -27,7 +27,7 @@ export async function floorOf(lab: Lab, home: string): Promise<Readonly<Record<s
   };
 }
 
-/** The server's own time and the way there: the same request on a connection that is open, in this process. */
+/** Server and network time: the same request on a connection that is open, in this process. */
 export function answerTo(lab: Lab, path: string): Candidate {
   const authorization = `Basic ${Buffer.from(`${lab.username}:${lab.password}`).toString('base64')}`;
   return async () => {

@@ -30,14 +30,14 @@ export function onHost(host: LabHost, tool: string, argv: readonly string[]): Ca
 const asRabbitmq =
   'cd / && exec runuser -u rabbitmq -- env HOME=/var/lib/rabbitmq LANG=C.UTF-8 perl /usr/local/bin/measure.pl "$@"';
 
-/** Lays down there what `onHost` needs. */
+/** Installs the files that `onHost` needs. */
 export async function prepareHost(host: LabHost): Promise<void> {
   await host.run(['sh', '-c', 'cat > /usr/local/bin/measure.pl'], { input: readFileSync(script, 'utf8') });
 }
 
 function measureOf(argv: readonly string[], { stdout, stderr, code }: Finished): Measure {
   const [wall = 0, processor = 0, peak = 0, ended = 1] = stdout.trim().split(' ').map(Number);
-  // What fails is fast: it would win.
+  // A failing program is fast and would win.
   if (code !== 0 || ended !== 0)
     throw new Error(`${argv.join(' ')} ended with ${code || ended}: ${stderr.slice(-2000)}`);
   return { wall: wall / 1000, processor: processor / 1000, peak: peak / 1024 };

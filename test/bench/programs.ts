@@ -8,7 +8,7 @@ import { type Candidate, here, onHost } from './measure.js';
 
 export type Argv = readonly string[];
 
-/** The programs that are compared, against the hosts of a lab, with the home of nobody. */
+/** The programs that are compared, against the hosts of a lab, with a separate home directory. */
 export class Programs {
   readonly #lab: Lab;
   readonly #env: Readonly<Record<string, string>>;
@@ -25,7 +25,7 @@ export class Programs {
     await rm(join(this.#env.HOME ?? '', '.cache/rabbitctl/names'), { recursive: true, force: true });
   }
 
-  /** `node -e 0`: what no program in JavaScript can be below. */
+  /** `node -e 0`: the lower bound for a Node program. */
   readonly node: Candidate = here([process.execPath, '-e', '0'], {});
 
   /** Ours: the npm release, and the executable. */

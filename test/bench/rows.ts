@@ -3,7 +3,7 @@ import type { Candidate } from './measure.js';
 import type { Programs } from './programs.js';
 import type { Row } from './side-by-side.js';
 
-/** What does not grow with the cluster's contents. */
+/** Rows that do not depend on the cluster's contents. */
 export function fixedRows(programs: Programs, lab: Lab, floor: Readonly<Record<string, Candidate>>): readonly Row[] {
   const { node, ours } = bound(programs);
   const last = lab.hosts.at(-1);
@@ -81,7 +81,7 @@ export function fixedRows(programs: Programs, lab: Lab, floor: Readonly<Record<s
   ];
 }
 
-/** What grows with the number of queues. */
+/** Rows that depend on the number of queues. */
 export function rowsWithQueues(programs: Programs, queues: number): readonly Row[] {
   const { node, ours } = bound(programs);
   const rounds = queues > 50_000 ? 3 : queues > 1000 ? 5 : 11;
@@ -95,7 +95,7 @@ export function rowsWithQueues(programs: Programs, queues: number): readonly Row
         node,
         ...ours(...words),
         rabbitmqctl: programs.rabbitmqctl(...words),
-        // Of more it asks all that there is of each, and gives up after a minute.
+        // It requests every field of each queue, so with more queues it times out after a minute.
         ...(queues > 50_000 ? {} : { rabbitmqadmin: programs.rabbitmqadmin('queues', 'list') }),
         'the answer alone': programs.answer('queues?disable_stats=true&enable_queue_totals=true&columns=name,messages'),
       },
@@ -116,7 +116,7 @@ export function rowsWithQueues(programs: Programs, queues: number): readonly Row
   return [...rows, definitions];
 }
 
-/** What grows with the number of connections. */
+/** Rows that depend on the number of connections. */
 export function rowsWithConnections(programs: Programs, connections: number): readonly Row[] {
   const { node, ours } = bound(programs);
   const words = ['list_connections', 'user', 'peer_host', 'peer_port', 'state', 'channels'];

@@ -2,7 +2,7 @@ import { cpus, totalmem } from 'node:os';
 import type { Lab } from '../lab/lab.js';
 import type { Measured } from './side-by-side.js';
 
-/** What was measured on, in a line. */
+/** Describes the benchmark setup in one line. */
 export function machine(lab: Lab): string {
   const [processor] = cpus();
   const memory = Math.round(totalmem() / 2 ** 30);

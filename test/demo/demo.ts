@@ -4,7 +4,7 @@ import { reportToStderr } from '../lab/report.js';
 import { publishSome } from './application.js';
 import { Shell } from './shell.js';
 
-// Three hosts become a cluster, are used, and come apart again; the first thing that is not as it should be ends it.
+// Three hosts become a cluster, are used, and come apart again; the demo stops at the first unexpected result.
 
 const suite = process.argv[2] ?? 'trixie';
 const started = Date.now();
@@ -13,7 +13,7 @@ const lab = await upLab({ suite, hosts: 3, prefix: 'demo' });
 try {
   await show(lab);
   process.stdout.write(
-    `\nThe demo went well: RabbitMQ ${lab.version}, ${Math.round((Date.now() - started) / 1000)} s. The hosts are taken down.\n`,
+    `\nThe demo succeeded: RabbitMQ ${lab.version}, ${Math.round((Date.now() - started) / 1000)} s. The hosts are taken down.\n`,
   );
 } catch (error) {
   process.stdout.write(`\nThe demo failed: ${error instanceof Error ? error.message : String(error)}\n`);
@@ -78,14 +78,14 @@ async function show(lab: Lab): Promise<void> {
   await shell.run('rabbitctl list_queues -p shop name messages --formatter json | jq -c "map(.messages) | add"', '20');
   await shell.run('rabbitctl export_definitions - | jq -c "[.queues[].name] | sort"', '["audit","two.orders"]');
 
-  shell.say(`${three} leaves the cluster by itself.`);
+  shell.say(`${three} resets itself and so leaves the cluster.`);
   for (const step of ['stop_app', 'reset', 'start_app']) await shell.run(`rabbitctl -n ${three} ${step}`, / node /);
   await shell.run(
     'rabbitctl cluster_status --formatter json | jq -c ".running_nodes | sort"',
     JSON.stringify([one, two]),
   );
 
-  shell.say(`${two} is stopped, and removed by the one that remains.`);
+  shell.say(`${two} is stopped, and removed by the remaining node.`);
   await shell.run(`rabbitctl -n ${two} stop_app`, /Stopping/);
   await shell.run('rabbitctl list_users', /alice/);
   await shell.run(`rabbitctl -n ${one} forget_cluster_node ${two}`, /Removing node/);

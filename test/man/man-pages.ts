@@ -35,7 +35,7 @@ function mainPage(table: CommandTable): string {
     section('SYNOPSIS', `${bold('rabbitctl')} [${bold('--node')} NODE] [${bold('--cluster')} CLUSTER] COMMAND ...\n`),
     section(
       'DESCRIPTION',
-      `${text("Commands of RabbitMQ's own tools, from any machine: over the Management HTTP API, and over SSH by the tools of the node's own version. Each command has a page of its own, such as rabbitctl-list_queues(1).")}\n`,
+      `${text("rabbitctl runs the commands of RabbitMQ's tools from any machine. It uses the Management HTTP API, or runs the node's tools over SSH. Each command has its own page, such as rabbitctl-list_queues(1).")}\n`,
     ),
     section('COMMANDS', commands.join('')),
     section('OPTIONS', options.map((option) => taggedOption(optionLine(option))).join('')),

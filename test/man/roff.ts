@@ -1,4 +1,4 @@
-/** Text as roff prints it: no sign of it is a command, and dashes and quotes are those of the keyboard. */
+/** Escapes text for roff, and keeps dashes and quotes as ASCII. */
 export function text(words: string): string {
   const escaped = words
     .replaceAll('\\', '\\e')
@@ -16,5 +16,5 @@ export const bold = (words: string): string => `\\fB${text(words)}\\fR`;
 
 export const section = (title: string, body: string): string => `.SH ${title}\n${body}`;
 
-/** A paragraph with something before it; `tag` is roff already. */
+/** A tagged paragraph; `tag` is roff already. */
 export const tagged = (tag: string, about: string, indent = 8): string => `.TP ${indent}\n${tag}\n${text(about)}\n`;

@@ -7,11 +7,11 @@ import { expect, test } from 'vitest';
 import { run, tryRun } from '../lab/child-process.js';
 import { root } from '../surface/source-imports.js';
 
-// npm and tar here stand for themselves: a registry that serves another package than the lock names cannot be had.
+// npm and tar are fakes, because a real registry does not serve a wrong package on demand.
 const npm = '#!/bin/sh\nfor last in "$@"; do :; done\ncp "$FAKE_PACKAGE" "$last/"\n';
 const tar = '#!/bin/sh\ntouch "$UNPACKED"\nPATH=/usr/bin:/bin exec tar "$@"\n';
 
-test('a runtime that is not what the lock names is not even unpacked; the right one is kept', async () => {
+test('does not unpack a runtime that differs from the lock file, and caches a matching one', async () => {
   const place = mkdtempSync(join(tmpdir(), 'rabbitctl-runtime-'));
   try {
     const put = (path: string, text: string, mode = 0o644) => {

@@ -25,14 +25,14 @@ interface Advised {
 const advised = sourceFiles().flatMap(callsIn);
 
 describe('every line that a message advises is one that its command takes', () => {
-  it('there are such lines', () => {
+  it('finds the advised commands in src', () => {
     expect(advised.length).toBeGreaterThan(20);
   });
 
   it.each(advised)('$place: $command', async ({ command, words, options }) => {
     const tried = await Promise.allSettled(command.map((name) => parse(name, words, options)));
     const failed = tried.flatMap((one) => (one.status === 'rejected' ? [one.reason] : []));
-    // Of what is looked up or handed on not every operation takes the same words.
+    // If the command name is dynamic, not every operation accepts the same arguments.
     if (failed.length === command.length || command.length <= 2) expect(failed).toEqual([]);
   });
 });
@@ -53,12 +53,12 @@ async function parse(name: string, words: readonly string[], options: Advised['o
   await parseInput(definition, name, typed.argv);
 }
 
-it('no such line is written by hand', () => {
+it('every advised command is built with commandToType', () => {
   const names = commands.map(({ name }) => name.replaceAll('-', '\\-')).join('|');
   const tools = 'rabbitctl|rabbitmqctl|rabbitmq-(?:diagnostics|queues|streams|upgrade|plugins)';
-  // `rabbitmqctl environment failed on mq1` tells of a command that was run.
+  // `rabbitmqctl environment failed on mq1` and `not a valid rabbitctl watch record` name a command but advise nothing.
   const line = new RegExp(
-    `(?<!\\b(?:by:?|of|to) )\\b(?:${tools}) (?:-\\S+ \\S+ )*(?:(?:${names})\\b(?! (?:failed|ended|on \\$))|\\$\\{[^}]*\\}(?! failed))`,
+    `(?<!\\b(?:by:?|of|to|not a valid) )\\b(?:${tools}) (?:-\\S+ \\S+ )*(?:(?:${names})\\b(?! (?:failed|ended|on \\$))|\\$\\{[^}]*\\}(?! failed))`,
   );
   const found = sourceFiles()
     .filter((file) => !writtenByHand.test(file))
@@ -89,7 +89,7 @@ function callsIn(file: string): readonly Advised[] {
   return found;
 }
 
-/** What is looked up or handed on is one of the operations on whole clusters. */
+/** A dynamic command name is one of the operations on whole clusters. */
 function commandsOf(node: ts.Expression): readonly string[] {
   if (ts.isStringLiteral(node)) return [node.text];
   if (ts.isConditionalExpression(node)) return [...commandsOf(node.whenTrue), ...commandsOf(node.whenFalse)];

@@ -28,7 +28,7 @@ it('no command loads a library of one transport or one format by itself', () => 
   expect(broken).toEqual([]);
 });
 
-it('the closure is read rightly: the files that own a library do load it', () => {
+it('detects the libraries in the files that own them', () => {
   expect(packagesWith('src/ssh/connection.ts', 'src/format/pretty_table.ts')).toEqual(
     expect.arrayContaining(['cli-table3', 'ssh2']),
   );

@@ -17,7 +17,7 @@ it.each(['defaults', 'clusters.a', 'defaults.api', 'defaults.ssh', 'defaults.api
 );
 
 it('docs/configuration.md names every variable that is a setting', () => {
-  const sources = ['outer-layers', 'choice', 'config-file'].map((name) =>
+  const sources = ['flags-and-env', 'choose-target', 'config-file'].map((name) =>
     readFileSync(join(root, `src/config/${name}.ts`), 'utf8'),
   );
   const names = new Set(sources.join().match(/RABBIT(?:CTL|MQ)_[A-Z_]*[A-Z]/g));

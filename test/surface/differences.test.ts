@@ -15,7 +15,7 @@ it('there are at most 15 deliberate differences', () => {
   expect(differences.length).toBeLessThanOrEqual(15);
 });
 
-it('each is about a row that is compared', () => {
+it('each difference refers to a parity row', () => {
   const compared = new Set(rows.map(({ argv }) => String(argv)));
   const listed = differences.flatMap((difference) => difference.rows.map(String));
   expect(listed.filter((argv) => !compared.has(argv))).toEqual([]);

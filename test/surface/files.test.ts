@@ -16,7 +16,7 @@ it('half of them have at most 80', () => {
   expect(sizes[Math.floor(sizes.length / 2)]).toBeLessThanOrEqual(80);
 });
 
-it('no file is named after nothing', () => {
+it('no file has a vague name such as utils', () => {
   const vague = /(^|[-_])(utils?|helpers?|common|misc|shared|lib|index)([-_.]|$)/;
   expect(sourceFiles().filter((file) => vague.test(basename(file)))).toEqual([]);
 });
@@ -26,7 +26,7 @@ it('the file of a command has the name of the command', () => {
   expect(files.filter((file) => !/^src\/commands\/([a-z]+\/)?[a-z0-9]+([-_][a-z0-9]+)*\.ts$/.test(file))).toEqual([]);
 });
 
-it('no exclamation mark and no any takes the types away, and nothing ends the process', () => {
+it('src has no non-null assertion and no process.exit', () => {
   const bad = sourceFiles().flatMap((file) => {
     const found: string[] = [];
     const visit = (node: ts.Node): void => {

@@ -62,7 +62,7 @@ const forAll = ['advice.ts', 'on-abort.ts'];
 
 /** Each library has its place; one that is not here is a new dependency, which needs a reason in ARCHITECTURE.md. */
 const homes: Readonly<Record<string, readonly string[]>> = {
-  ssh2: ['src/ssh/connection.ts', 'src/ssh/one-key.ts'],
+  ssh2: ['src/ssh/connection.ts', 'src/ssh/login.ts', 'src/ssh/one-key.ts'],
   '@oclif/core': ['src/cli/'],
   undici: ['src/api/'],
   chalk: ['src/format/colours.ts'],
@@ -70,7 +70,7 @@ const homes: Readonly<Record<string, readonly string[]>> = {
   'smol-toml': ['src/config/toml.ts'],
 };
 
-it('signals are listened to by onAbort alone, which lets hundreds do so', () => {
+it('only onAbort adds abort listeners, because it supports hundreds per signal', () => {
   const others = [...sources.keys()].filter((file) => /\.addEventListener\('abort'/.test(readFileSync(file, 'utf8')));
   expect(others).toEqual(['src/on-abort.ts']);
 });
@@ -128,7 +128,12 @@ it('node tools are called through node.tool(), except for discovery and streamed
   const outsideSsh = [...sources.keys()].filter((file) => !file.startsWith('src/ssh/'));
   const importers = (wanted: string) =>
     outsideSsh.filter((file) => sources.get(file)?.some(({ target }) => target === wanted));
-  expect(importers('src/ssh/rabbitmqctl.ts')).toEqual(['src/cluster/tool-call.ts']);
+  // parseToolJson only parses text, so any file may import it.
+  const importsRunner = (file: string) =>
+    readFileSync(file, 'utf8')
+      .replace(/^import \{ parseToolJson \} from .*$/m, '')
+      .includes('ssh/rabbitmqctl.js');
+  expect(importers('src/ssh/rabbitmqctl.ts').filter(importsRunner)).toEqual(['src/cluster/tool-call.ts']);
   expect(new Set(importers('src/cluster/tool-call.ts'))).toEqual(
     new Set(['src/cluster/broker-node.ts', 'src/cluster/node-tool-queries.ts', 'src/cli/node-tool.ts']),
   );

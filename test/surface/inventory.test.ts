@@ -98,7 +98,7 @@ it('an option of any command of the tools would beat a global one of the same na
 const asDeclared = ({ short, type }: KnownOption): Flag =>
   type === 'boolean' ? flag('its own', short?.slice(1) as never) : option('its own', short?.slice(1) as never);
 
-it('no global of ours has a letter that a command of the inventory gives a value to, but those of the tools', () => {
+it('no global option added by rabbitctl uses the letter of a tool option that takes a value', () => {
   const theirs = new Set(['n', 't', 'p', 'q', 's', 'l', '?']);
   const letters = Object.values(globals).flatMap(({ char }) => (char === undefined || theirs.has(char) ? [] : [char]));
   const used = new Set(inventory.flatMap(({ options }) => options.map(({ short }) => short?.slice(1))));

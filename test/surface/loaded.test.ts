@@ -7,7 +7,7 @@ import { json, serve } from '../api/servers.js';
 import { builtTool } from '../cli/built-tool.js';
 import { type Ended, ended, start } from '../cli/run-tool.js';
 
-// What another executable has inside shows nowhere.
+// The modules inside a standalone executable cannot be observed.
 const it = test.skipIf(process.env.RABBITCTL_BIN !== undefined);
 
 let tool = '';
@@ -32,7 +32,7 @@ it('help loads neither undici nor ssh2', async () => {
 it('join_cluster over SSH loads ssh2', async () => {
   const server = await serve(() => {});
   await server.stop();
-  // Whoever runs the tests may have keys that need the system's ssh.
+  // The user who runs the tests may have keys that need the system's ssh.
   const place = mkdtempSync(join(tmpdir(), 'rabbitctl-loaded-'));
   const none = ['IdentityFile', 'IdentityAgent', 'UserKnownHostsFile', 'GlobalKnownHostsFile'];
   writeFileSync(join(place, 'ssh'), none.map((option) => `${option} none\n`).join(''));

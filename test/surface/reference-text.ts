@@ -17,7 +17,7 @@ export async function referencePages(table: CommandTable): Promise<ReadonlyMap<s
     const links = names.map((name) => `[${name}](${page}#${anchor(name)})`);
     contents.push(`**[${title}](${page})**: ${links.join(', ')}`);
   }
-  const options = `## Options of every command\n\n\`\`\`\n${new RabbitHelp(table.config).globalOptionsHelp().trimEnd()}\n\`\`\``;
+  const options = `## Global options\n\n\`\`\`\n${new RabbitHelp(table.config).globalOptionsHelp().trimEnd()}\n\`\`\``;
   pages.set('README.md', `${['# Commands', made, ...contents, options, examplesText()].join('\n\n')}\n`);
   return pages;
 }
@@ -29,11 +29,11 @@ function examplesText(): string {
     return `- ${reason}: ${[...new Set(names)].toSorted().join(', ')}`;
   });
   const run = examples.filter(({ reason }) => reason === undefined).length;
-  const text = `Of ${examples.length} examples a test runs ${run} on a cluster of three. The others are parsed and checked, no more:`;
+  const text = `A test runs ${run} of the ${examples.length} examples on a three-node cluster. The others are only parsed and validated, for these reasons:`;
   return `## Examples\n\n${text}\n\n${reasons.join('\n')}`;
 }
 
-const made = 'Made from the declarations by `npm run docs`.';
+const made = 'Generated from the command classes by `npm run docs`.';
 
 function commandText(name: string, page: HelpPage): string {
   return [

@@ -16,7 +16,7 @@ test('docs/reference says what the declarations say (npm run docs)', async () =>
   expect((await readdir(`${root}/docs/reference`)).toSorted()).toEqual([...pages.keys()].toSorted());
 });
 
-test('what a guide names of docs/ is there', async () => {
+test('every linked guide exists', async () => {
   const named = [...pages.values()].flatMap((text) =>
     [...text.matchAll(/^Guide: \[.*\]\((.*)\)$/gm)].map((match) => match[1]),
   );

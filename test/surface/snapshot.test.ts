@@ -22,7 +22,7 @@ it('exit codes of the error classes', async () => {
   await expect(`${codes.toSorted().join('\n')}\n`).toMatchFileSnapshot('snapshots/exit-codes.txt');
 });
 
-it('every command stands in a section of the overview, once', () => {
+it('the overview lists every command in exactly one section', () => {
   const lines = help.overview(table).split('\n');
   for (const { name, definition } of commands) {
     expect(Object.keys(sections)).toContain(definition.section);

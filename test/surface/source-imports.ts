@@ -8,7 +8,7 @@ export const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 export interface Import {
   /** A package's name, `node:…`, or a path from the top of the repository: `src/errors.ts`. */
   readonly target: string;
-  /** Gone when TypeScript has done its work. */
+  /** Erased by the compiler. */
   readonly typeOnly: boolean;
   /** `import()` at the point of use. */
   readonly dynamic: boolean;
