@@ -35,12 +35,12 @@ it('a full disk names its file though the system does not', async () => {
   }
 });
 
-it('what is no error of the file system stays what it is', async () => {
+it('leaves other errors unchanged', async () => {
   for (const error of [new DataError('no'), new TypeError('a bug'), Object.assign(new Error('x'), { code: 'ERR_X' })])
     await expect(readingFile('/a', () => Promise.reject(error))).rejects.toBe(error);
 });
 
-it('one that nobody has put into words is told nevertheless, and a bug is not', async () => {
+it('describes an unhandled file system error, but not a bug', async () => {
   const place = await mkdtemp(join(tmpdir(), 'rabbitctl-file-error-'));
   const thrown = (work: () => unknown) => {
     try {

@@ -10,13 +10,13 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(place, { recursive: true }));
 
-it('makes what is missing above it, too, for its owner alone', () => {
+it('creates missing parents, accessible only to the owner', () => {
   const folder = join(place, 'a/b');
   expect([makePrivateDirectory(folder), makePrivateDirectory(folder)]).toEqual([true, false]);
   expect([join(place, 'a'), folder].map((path) => statSync(path).mode & 0o777)).toEqual([0o700, 0o700]);
 });
 
-it('a file of that name is a failure, and so is a place where nothing can be made', () => {
+it('fails if a file has that name or the folder cannot be created', () => {
   writeFileSync(join(place, 'file'), '');
   expect(() => makePrivateDirectory(join(place, 'file'))).toThrow('EEXIST');
   expect(() => makePrivateDirectory('/proc/none/a')).toThrow('ENOENT');

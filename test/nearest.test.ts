@@ -36,7 +36,7 @@ it.each([
   expect(nearest(typed, table.names)).toBe(meant);
 });
 
-it.each(['frobnicate', 'user_add', ''])('%j is like nothing', (typed) => {
+it.each(['frobnicate', 'user_add', ''])('suggests nothing for %j', (typed) => {
   expect(nearest(typed, table.names)).toBeUndefined();
 });
 

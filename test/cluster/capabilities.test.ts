@@ -14,7 +14,7 @@ describe('capabilities', () => {
     expect(no.filter((version) => hasFeature(version, feature))).toEqual([]);
   });
 
-  it('take a version that cannot be read for a new one', () => {
+  it('treat an unparsable version as new', () => {
     expect([hasFeature('', 'pre_hashed_password'), hasFeature('unknown', 'ram_nodes')]).toEqual([true, false]);
   });
 
@@ -28,7 +28,7 @@ describe('capabilities', () => {
     expect(compareVersions('3.10.8+1', '3.10.8')).toBe(0);
   });
 
-  it('are all asked about by something', () => {
+  it('are all used in src', () => {
     const sources = readdirSync(src, { recursive: true, encoding: 'utf8' })
       .filter((file) => file.endsWith('.ts') && !file.endsWith('capabilities.ts'))
       .map((file) => readFileSync(new URL(file, src), 'utf8'));

@@ -3,7 +3,7 @@ import { describeVersionRange, hasCommand } from '../../src/cluster/command-vers
 import { inventory } from '../surface/inventory.js';
 
 const releases = { '3.8': '3.8.9', '3.10': '3.10.8', '4.0': '4.0.5', '4.3': '4.3.6' };
-/** They run here, whatever the node has; the last one is no command of ours. */
+/** They run here, whatever the node has; the last one is not a rabbitctl command. */
 const here = ['hash_password', 'decrypt_conf_value', 'encrypt_conf_value', 'hipe_compile'];
 
 it.each(Object.entries(releases))('the commands of %s are those of the inventory', (series, version) => {
@@ -14,7 +14,7 @@ it.each(Object.entries(releases))('the commands of %s are those of the inventory
   expect(wrong.map(({ name }) => name)).toEqual([]);
 });
 
-it('says since when and how long there is a command', () => {
+it('describes the versions that have a command', () => {
   expect([
     describeVersionRange('schema_info'),
     describeVersionRange('peek'),
@@ -23,7 +23,7 @@ it('says since when and how long there is a command', () => {
   ]).toEqual(['up to 4.2.9', 'from 3.8.10 on', 'from 3.9.0 to 4.0.9', undefined]);
 });
 
-it('knows that what an older series was given, too, came to the newer one later', () => {
+it('handles a backported command that early releases of the newer series lack', () => {
   const name = 'queues transfer_leadership';
   expect(describeVersionRange(name)).toBe('from 4.2.9 on, but not from 4.3.0 to 4.3.2');
   const versions = ['4.2.8', '4.2.9', '4.3.0', '4.3.2', '4.3.3'];

@@ -9,14 +9,14 @@ import { json, serve } from '../api/servers.js';
 const refused = () => new ApiUnavailable('refused', 'nothing listens on mq:15672', { reached: false });
 const cut = () => new ApiUnavailable('cut', 'the connection was cut', { reached: true });
 
-describe('whichever node answers', () => {
-  it('is the first one, without a word', async () => {
+describe('failover', () => {
+  it('uses the first node without a warning', async () => {
     const { api, said, asked } = cluster({ a: 'A', b: 'B' });
     expect(await api.request('GET', path`queues`)).toBe('A');
     expect([said, asked]).toEqual([[], ['a GET']]);
   });
 
-  it('is the next one for a read, with one line for each node that does not answer', async () => {
+  it('sends a read to the next node, with one warning for each failed node', async () => {
     const { api, said } = cluster({ a: refused(), b: cut(), c: 'C' });
     expect(await api.request('GET', path`queues`)).toBe('C');
     expect(said).toEqual([
@@ -25,7 +25,7 @@ describe('whichever node answers', () => {
     ]);
   });
 
-  it('is asked first from then on, and nothing is said twice', async () => {
+  it('prefers the node that answered, and warns only once', async () => {
     const { api, said, asked } = cluster({ a: refused(), b: 'B' });
     await api.request('GET', path`queues`);
     await api.request('GET', path`queues`);
@@ -34,13 +34,13 @@ describe('whichever node answers', () => {
     expect(api.url).toBe('http://b:15672');
   });
 
-  it('gets a write that never left', async () => {
+  it('retries a write that was never sent', async () => {
     const { api, asked } = cluster({ a: refused(), b: 'B' });
     expect(await api.request('PUT', path`queues`)).toBe('B');
     expect(asked).toEqual(['a PUT', 'b PUT']);
   });
 
-  it.each(['PUT', 'POST', 'DELETE'] as const)('does not get a %s that may have happened', async (method) => {
+  it.each(['PUT', 'POST', 'DELETE'] as const)('does not retry a %s that may have been applied', async (method) => {
     const { api, asked } = cluster({ a: cut(), b: 'B' });
     await expect(api.request(method, path`queues`)).rejects.toThrow('the connection was cut');
     expect(asked).toEqual([`a ${method}`]);
@@ -52,19 +52,19 @@ describe('whichever node answers', () => {
     new DataError('400'),
     new CheckFailed('409'),
     new TimedOut('too long'),
-  ])('is not looked for after %s', async (error) => {
+  ])('does not happen after %s', async (error) => {
     const { api, asked } = cluster({ a: error, b: 'B' });
     await expect(api.request('GET', path`queues`)).rejects.toBe(error);
     expect(asked).toEqual(['a GET']);
   });
 
-  it('is named when it refuses', async () => {
+  it('names the node that refuses', async () => {
     const { api, said } = cluster({ a: refused(), b: new NotFound('404') });
     await expect(api.request('GET', path`queues`)).rejects.toThrow('404');
     expect(said).toEqual(['a does not answer (connection refused): using b instead']);
   });
 
-  it('does not exist: one error names each node and why', async () => {
+  it('names each node and its reason if none answers', async () => {
     const { api, said } = cluster({
       a: refused(),
       b: new ApiUnavailable('timeout', 'no', { reached: false }),
@@ -81,23 +81,23 @@ describe('whichever node answers', () => {
     expect(said).toEqual([]);
   });
 
-  it('does not exist: TLS trouble is not hidden behind a closed port', async () => {
+  it('does not hide a TLS error behind a closed port', async () => {
     const { api } = cluster({ a: refused(), b: new ApiUnavailable('tls', 'no', { reached: false }) });
     await expect(api.request('GET', path`queues`)).rejects.toMatchObject({ why: 'tls', reached: false });
   });
 
-  it('is the only one: its error stands as it is', async () => {
+  it('keeps the error of a single node unchanged', async () => {
     const error = refused();
     await expect(cluster({ a: error }).api.request('GET', path`queues`)).rejects.toBe(error);
   });
 
-  it('is not said to be one whose deadline ran out', async () => {
+  it('does not report a node as answering after its deadline', async () => {
     const { api, said } = cluster({ a: refused(), b: new TimedOut('too long') });
     await expect(api.request('GET', path`queues`)).rejects.toThrow('too long');
     expect(said).toEqual([]);
   });
 
-  it('gets half of the time that is left, the last one all of it', async () => {
+  it('gives each node half of the remaining time, and the last node all of it', async () => {
     const { api, limits } = cluster({ a: refused(), b: refused(), c: 'C' }, undefined, undefined, 8_000);
     await api.request('GET', path`queues`);
     await api.request('GET', path`queues`, { deadline: 100 });
@@ -112,13 +112,13 @@ describe('whichever node answers', () => {
     expect(rounded[3]).toEqual([100, 50]);
   });
 
-  it('is given up after 30 s where there is no deadline, unless it is the last', async () => {
+  it('gives up on a node after 30 s without a deadline, unless it is the last', async () => {
     const { api, limits } = cluster({ a: refused(), b: 'B' });
     await api.request('GET', path`queues`);
     expect(limits).toEqual([{ failoverTimeout: 30_000 }, {}]);
   });
 
-  it('is not looked for after Ctrl-C', async () => {
+  it('does not happen after Ctrl-C', async () => {
     const { api, asked } = cluster({ a: cut(), b: 'B' });
     await expect(api.request('GET', path`queues`, { signal: AbortSignal.abort() })).rejects.toThrow('cut');
     expect(asked).toEqual(['a GET']);
@@ -181,7 +181,7 @@ describe('a stream', () => {
     expect(await textOf(api.stream('GET', path`definitions`))).toBe('B');
   });
 
-  it('does not after it', async () => {
+  it('does not fail over after its first byte', async () => {
     const { api, asked } = cluster({ a: 'A', b: 'B' }, undefined, cut());
     const chunks: string[] = [];
     const reading = (async () => {

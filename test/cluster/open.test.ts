@@ -42,7 +42,7 @@ describe('a node’s own API', () => {
     expect(cluster.api.url).toBe(second.url);
   });
 
-  it('is found by the node’s own tool when the cluster does not know it', async () => {
+  it('is found by the node tool when the cluster does not know it', async () => {
     const second = await broke({ name: 'second@lap' });
     const first = await broke({ name: 'first@lap' });
     const listeners = [{ node: 'second@lap', protocol: 'http', port: second.port, interface: '[::]' }];
@@ -66,7 +66,7 @@ describe('a node’s own API', () => {
     expect(third.requests.every((request) => request.startsWith('GET /api/overview'))).toBe(true);
   });
 
-  it('has no check of one node answered by another, where something hands each request to the next', async () => {
+  it('does not let another node answer a check behind a round-robin balancer', async () => {
     const facts = { name: 'first@lap' };
     const balancer = await broke(facts);
     const { cluster } = await open({ url: balancer.url });
@@ -90,7 +90,7 @@ describe('a node’s own API', () => {
 });
 
 describe('a node known by its address', () => {
-  it('gets the name of whoever answers', async () => {
+  it('gets the name of the answering node', async () => {
     const broker = await broke({ name: 'bunny@burrow' });
     const { cluster } = await open({ url: broker.url });
     expect([cluster.name, cluster.nodes[0]?.name]).toEqual([broker.url, broker.url]);
@@ -99,7 +99,7 @@ describe('a node known by its address', () => {
     expect((await cluster.members())[0]).toBe(cluster.nodes[0]);
   });
 
-  it('gets the name that its machine’s tools use, when nobody answers', async () => {
+  it('gets the name from the node tool if HTTP does not answer', async () => {
     const { cluster } = await open(
       { url: `http://10.0.0.1:${await deadPort()}`, ssh: 'x' },
       '',
@@ -157,7 +157,7 @@ describe('a cluster', () => {
     );
   });
 
-  it('names its members: those of the settings as they are, others made alike', async () => {
+  it('lists configured members with their settings and derives settings for the others', async () => {
     const b = await broke({ name: 'b@lap', members: ['d@far', 'b@lap', 'a@lap'] });
     const { cluster } = await open({ cluster: 'prod' }, three([b.port, b.port, b.port]));
     const members = await cluster.members();
@@ -171,7 +171,7 @@ describe('a cluster', () => {
     expect((await cluster.members())[2]).toBe(members[2]);
   });
 
-  it('is asked for its members by the node’s own tool where HTTP is not there', async () => {
+  it('is asked for its members by the node tool where HTTP is missing', async () => {
     const dead = await deadPort();
     const { cluster } = await open({ cluster: 'prod' }, three([dead, dead, dead]), {
       rabbitmqctl: { disk_nodes: ['b@lap', 'a@lap'], ram_nodes: ['r@lap'], running_nodes: ['a@lap'] },

@@ -4,7 +4,7 @@ import { type BrokerFacts, deadPort } from './fake-broker.js';
 import { broke, open, three } from './opened.js';
 
 describe('versions', () => {
-  it('come from the node’s own tools where HTTP is not there', async () => {
+  it('come from the node tools where HTTP is missing', async () => {
     const { cluster, ran } = await open({ node: 'rabbit' }, `[defaults]\napi = { port = ${await deadPort()} }`, {
       rabbitmqctl: { node: 'rabbit@host22.x', result: 'ok', value: { version: '4.0.5' } },
       'rabbitmq-diagnostics': { result: 'ok', value: '27.3.4.1' },
@@ -23,7 +23,7 @@ describe('versions', () => {
     expect(ran).toHaveLength(3);
   });
 
-  it('do not with --api-only', async () => {
+  it('do not come from the machine with --api-only', async () => {
     const { cluster, ran } = await open({
       node: 'rabbit',
       url: `http://127.0.0.1:${await deadPort()}`,
@@ -48,14 +48,14 @@ describe('the version of a cluster', () => {
     expect([b.requests.length, ran]).toEqual([1, []]);
   });
 
-  it('is told by the target’s own tool where no node answers', async () => {
+  it('is reported by the target’s own tool where no node answers', async () => {
     const dead = await deadPort();
     const { cluster, ran } = await open({ cluster: 'prod' }, three([dead, dead, dead]), tools);
     expect(await cluster.version()).toEqual({ rabbitmq: '4.0.5', erlang: '27.3.4.1' });
     expect(ran[0]).toContain('--node a@lap');
   });
 
-  it('is told by the own tool where guest was only our default and is refused', async () => {
+  it('comes from the node tool if the default user guest is refused', async () => {
     const a = await broke({ name: 'a@lap', status: 401 });
     const nobody = three([a.port, a.port, a.port]).replace(', username = "ops", password = "pw"', '');
     const { cluster } = await open({ cluster: 'prod' }, nobody, tools);
@@ -64,7 +64,7 @@ describe('the version of a cluster', () => {
     expect(await target.version()).toEqual({ rabbitmq: '4.0.5', erlang: '27.3.4.1' });
   });
 
-  it('is not, where a login that was given is refused, nor with --api-only', async () => {
+  it('does not come from the node tool if an explicit login is refused, or with --api-only', async () => {
     const facts: BrokerFacts = { name: 'a@lap', status: 401 };
     const a = await broke(facts);
     const file = three([a.port, a.port, a.port]);
@@ -87,8 +87,8 @@ describe('the version of a cluster', () => {
   });
 });
 
-describe('who answered', () => {
-  it('is the target while nobody has, then the node that did', async () => {
+describe('the answering node', () => {
+  it('is the target until a node has answered', async () => {
     const b = await broke({ name: 'b@lap' });
     const { cluster } = await open({ cluster: 'prod' }, three([await deadPort(), b.port, b.port]));
     expect((await cluster.answering()).name).toBe('a@lap');

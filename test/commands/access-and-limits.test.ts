@@ -26,7 +26,7 @@ it('clear_password: an unknown user is 69', async () => {
   expect(done.error).toMatchObject({ message: 'User "alice" does not exist', exitCode: 69 });
 });
 
-it('set_permissions_globally: every virtual host, none for a user that is not there', async () => {
+it('set_permissions_globally: every virtual host, none for a user that is missing', async () => {
   const vhosts = { 'GET vhosts': [{ name: 'a' }, { name: 'b' }] };
   const puts = { 'PUT permissions/a/alice': undefined, 'PUT permissions/b/alice': undefined };
   const { seen } = await runCommand(setPermissionsGlobally, {
@@ -108,12 +108,12 @@ it('restart_vhost: starts it where it does not run, and says so', async () => {
   expect(requests((await runCommand(restartVhost, { answers: of('running') })).seen)).toEqual(['GET vhosts/%2F']);
 });
 
-it('trace_off: a virtual host that is not there is no failure, as in the real tool', async () => {
+it('trace_off: a virtual host that is missing is no failure, as in the node tool', async () => {
   const { result } = await runCommand(traceOff, { flags: { vhost: 'v' }, outputFormat: 'json' });
   expect(result).toMatchObject({ value: { node: 'rabbit@mq1', result: 'ok', value: 'Trace disabled for vhost v' } });
 });
 
-it('disable_vhost_deletion_protection: a virtual host that is not there is 65', async () => {
+it('disable_vhost_deletion_protection: a virtual host that is missing is 65', async () => {
   const { error } = await runCommand(disableProtection, { args: { vhost: 'v' }, rabbitmq: '4.3.6' });
   expect(error?.exitCode).toBe(65);
 });

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import autocomplete from '../../src/commands/autocomplete.js';
 import { run } from '../cli/world.js';
 
-it('is about no node', () => {
+it('needs no node', () => {
   expect(autocomplete.target).toBeUndefined();
 });
 

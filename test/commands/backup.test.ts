@@ -20,7 +20,7 @@ it('all are commands about whole clusters', () => {
   }
 });
 
-describe('words that do not fit are refused before a cluster is asked', () => {
+describe('invalid arguments are refused before connecting', () => {
   it.each([
     [['backup'], 'missing argument: DIRECTORY'],
     [['backup', 'plan'], 'missing argument: DIRECTORY'],
@@ -45,7 +45,7 @@ describe('diff-definitions of files', () => {
   };
   const queue = (name: string) => ({ name, vhost: '/', durable: true, auto_delete: false, arguments: {} });
 
-  it('ends with 0 and no word when they are equal', async () => {
+  it('exits with 0 and prints nothing when they are equal', async () => {
     const [one, other] = [
       file('1.json', { queues: [queue('a'), queue('b')] }),
       file('2.json', { queues: [queue('b'), queue('a')] }),
@@ -63,7 +63,7 @@ describe('diff-definitions of files', () => {
     expect((await run(['diff-definitions', one, 'nowhere'])).code).toBe(78);
   });
 
-  it('says of a file that is none which one, and why', async () => {
+  it('names an invalid file and the reason', async () => {
     const good = file('1.json', {});
     writeFileSync(join(place, 'text.json'), 'no JSON');
     mkdirSync(join(place, 'empty'));
@@ -80,7 +80,7 @@ describe('diff-definitions of files', () => {
 });
 
 describe('restore', () => {
-  it('what is no backup is refused, and no node is asked', async () => {
+  it('refuses a directory that is not a backup before connecting', async () => {
     const { code, stderr } = await run(['restore', 'plan', place, '--data']);
     expect({ code, stderr }).toEqual({ code: 65, stderr: expect.stringContaining('is not a backup') });
     const gone = await run(['restore', 'plan', join(place, 'gone'), '--data']);

@@ -25,11 +25,11 @@ const answers = {
 const connections = (columns: string[], given = {}) =>
   runCommand(listConnections, { args: { columns }, answers, ...given });
 
-it('connections are those of AMQP from outside', async () => {
+it('lists only AMQP network connections', async () => {
   expect(rowsOf((await connections(['name', 'peer_host', 'ssl_cipher'])).result)).toEqual([['c', '10.0.0.1', '']]);
 });
 
-it('where HTTP does not tell the protocols the node’s own tool does', async () => {
+it('where HTTP does not tell the protocols the node tool does', async () => {
   const { error } = await connections(['name'], { answers: { ...administrator, 'GET connections': [{ name: 'c' }] } });
   expect(error).toBeInstanceOf(NotOverHttp);
 });
@@ -42,7 +42,7 @@ it('an address is text over HTTP, which JSON and Erlang do not print', async () 
   expect(notes).toHaveLength(1);
 });
 
-it('what a certificate says and the tuple of AMQP 1.0 are asked of the node’s own tool', async () => {
+it('what a certificate says and the tuple of AMQP 1.0 are asked of the node tool', async () => {
   const answersWith = (item: object) => ({
     answers: { ...administrator, 'GET connections': [{ ...connection, ...item }] },
   });
@@ -62,7 +62,7 @@ it('channels: pids are not over HTTP, and a column of old versions is refused by
   expect(rowsOf((await channels(['global_prefetch_count'], { rabbitmq: '3.10.8' })).result)).toEqual([[3]]);
 });
 
-it('exchanges and bindings: the default exchange has an empty name, arguments are told while there is one', async () => {
+it('exchanges and bindings: the default exchange has an empty name, arguments are reported while there is one', async () => {
   const exchange = { name: '', type: 'direct', arguments: {} };
   const given = { args: { columns: ['name', 'type', 'arguments'] } };
   const one = await runCommand(listExchanges, { ...given, answers: { 'GET exchanges/%2F': [exchange] } });

@@ -19,13 +19,13 @@ const flags = { global: false, limit: 0, 'per-connection-delay': 0 };
 const deletions = (seen: Parameters<typeof requests>[0]) => requests(seen).filter((each) => each.startsWith('DELETE'));
 
 describe('closing connections', () => {
-  it('of a virtual host, those that went meanwhile among them', async () => {
+  it('closes the connections of a virtual host, even if some have closed meanwhile', async () => {
     const { result, seen } = await runCommand(closeAllConnections, { args: { explanation: 'x' }, flags, answers });
     expect(result).toEqual({ kind: 'value', value: 'Closed 2 connections' });
     expect(deletions(seen)).toEqual([first, third].map(closing));
   });
 
-  it('of one node, in every virtual host; a limit is for virtual hosts', async () => {
+  it('closes the connections of one node in every virtual host, and ignores the limit', async () => {
     const given = { args: { explanation: 'x' }, flags: { ...flags, global: true, limit: 1 } };
     const onOther = { ...second, node: 'rabbit@mq1' };
     const { seen } = await runCommand(closeAllConnections, {
@@ -35,7 +35,7 @@ describe('closing connections', () => {
     expect(deletions(seen)).toEqual([first, second].map(closing));
   });
 
-  it('of a user, one request each', async () => {
+  it('closes the connections of a user with one request each', async () => {
     const { seen } = await runCommand(closeAllUserConnections, {
       args: { username: 'ann', explanation: 'x' },
       answers,
@@ -43,7 +43,7 @@ describe('closing connections', () => {
     expect(deletions(seen)).toEqual([first, second].map(closing));
   });
 
-  it('asks the own tool where HTTP lists new ones late; with --api-only it says so', async () => {
+  it('asks the node tool where HTTP lists new ones late; with --api-only it says so', async () => {
     const given = { args: { explanation: 'x' }, flags, answers, rabbitmq: '4.3.6' };
     expect((await runCommand(closeAllConnections, given)).error).toBeInstanceOf(NotOverHttp);
     const { result, notes } = await runCommand(closeAllConnections, { ...given, apiOnly: true });
@@ -51,7 +51,7 @@ describe('closing connections', () => {
     expect(notes).toHaveLength(1);
   });
 
-  it('asks the own tool where HTTP shows a user only its own', async () => {
+  it('asks the node tool where HTTP shows a user only its own', async () => {
     const { error, seen } = await runCommand(closeAllUserConnections, {
       args: { username: 'ann', explanation: 'x' },
       answers: { ...answers, 'GET whoami': { name: 'ops', tags: 'management' } },
@@ -68,7 +68,7 @@ describe('closing connections', () => {
     },
   );
 
-  it('refuses what cannot be counted', () => {
+  it('refuses an invalid number', () => {
     const validate = (input: Record<string, unknown>) => instanceOf(closeAllConnections, input).validate();
     const given = (over: Partial<typeof flags>) => ({
       args: { explanation: 'x' },
@@ -87,11 +87,11 @@ describe('close_connection', () => {
     expect((await close(first.name)).error).toBeUndefined();
   });
 
-  it('hands a pid to the own tool', async () => {
+  it('hands a pid to the node tool', async () => {
     expect((await close('<rabbit@mq1.1.2.0>')).error).toBeInstanceOf(NotOverHttp);
   });
 
-  it('says that nothing has that name', async () => {
+  it('reports an unknown connection name', async () => {
     expect((await close(third.name)).error).toMatchObject({ exitCode: 69 });
   });
 });

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
-it('every command has a test here; those that do nothing themselves have one together', () => {
+it('every command with its own run method has a test here', () => {
   const folder = join(import.meta.dirname, '../../src/commands');
   const tests = readdirSync(import.meta.dirname).map((file) => readFileSync(join(import.meta.dirname, file), 'utf8'));
   const untested = readdirSync(folder, { recursive: true, encoding: 'utf8' })

@@ -13,7 +13,7 @@ const textOf = async (...given: Parameters<typeof runCommand>): Promise<string> 
 };
 const secret = 'open sesame';
 
-it.each(['3.8.9', '3.10.8'])('%s: what is encrypted here is read here again', async (rabbitmq) => {
+it.each(['3.8.9', '3.10.8'])('%s: decrypts a value that it encrypted', async (rabbitmq) => {
   const value = await textOf(encode, { args: { value: '{a,<<"b">>}' }, secret, rabbitmq });
   expect(await textOf(decode, { args: { value }, secret, rabbitmq })).toBe('{a,<<"b">>}');
   const { result } = await runCommand(encryptConfValue, { args: { value: '"a b"' }, secret, rabbitmq });
@@ -23,7 +23,7 @@ it.each(['3.8.9', '3.10.8'])('%s: what is encrypted here is read here again', as
   expect(await textOf(decryptConfValue, { args: { value: line }, secret, rabbitmq })).toBe('"a b"');
 });
 
-it('made by the tools of 4.0.5; those of 3.8.9 take another cipher by themselves', async () => {
+it('decrypts a value from 4.0.5; 3.8.9 has a different default cipher', async () => {
   const value = '{encrypted,<<"4UTDxAvGb6QsV5nkTmzN3NV97IkA5YHnXGvgzu0Tp8car8E7wB+jY98gAdj3jtnc">>}';
   expect(await textOf(decode, { args: { value }, secret: 'pass', rabbitmq: '4.0.5' })).toBe('<<"secret">>');
   expect(await textOf(decode, { args: { value }, secret: 'pass', rabbitmq: '3.8.9' })).toContain('Failed to decrypt');

@@ -3,7 +3,7 @@ import evaluate from '../../src/commands/eval.js';
 import { UsageError } from '../../src/errors.js';
 import { runCommand } from './fakes.js';
 
-it('an expression that is typed stays a word of the tool', async () => {
+it('passes an expression to the node tool as an argument', async () => {
   expect((await runCommand(evaluate, { args: { expression: 'node().' } })).passed).toEqual([undefined]);
 });
 
@@ -12,7 +12,7 @@ it('without one the tool gets what is on stdin', async () => {
   expect(passed).toEqual([{ input: 'node().', forward: [] }]);
 });
 
-it('beside a formatter the tools of 4.0 would wait for ever: refused there', async () => {
+it('refuses stdin with a formatter on 4.0, where the node tool would hang', async () => {
   const given = { stdin: Buffer.from('node().'), flags: { formatter: 'json' } };
   expect((await runCommand(evaluate, { ...given, rabbitmq: '4.0.5' })).error).toBeInstanceOf(UsageError);
   expect((await runCommand(evaluate, { ...given, rabbitmq: '3.10.8' })).passed).toEqual([{ input: 'node().' }]);

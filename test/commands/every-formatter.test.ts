@@ -17,7 +17,7 @@ const recorded = Object.entries(read('http-answers.json') as object);
 const answers = Object.fromEntries(recorded.map(([path, answer]) => [`GET ${path}`, answer]));
 
 const folder = join(import.meta.dirname, '../../src/commands');
-/** The commands of the real tools: `list_queues`, `plugins/list`. */
+/** The commands of the node tools: `list_queues`, `plugins/list`. */
 const names = readdirSync(folder, { recursive: true, encoding: 'utf8' })
   .filter((file) => file.endsWith('.ts') && inventory.has(file.replace(/^.*\/|\.ts$/g, '')))
   .map((file) => file.replace(/\.ts$/, ''))
@@ -41,7 +41,7 @@ const api: ManagementApi = {
 describe.each(formatterNames)('%s', (formatter) => {
   const outputFormat = formatter.startsWith('json') ? 'json' : formatter === 'erlang' ? 'erlang' : 'text';
 
-  it('prints what each command gives back, where the node’s own tool is not asked', async () => {
+  it('prints what each command gives back, where the node tool is not asked', async () => {
     const printed: string[] = [];
     for (const [name, command] of commands) {
       // A defect of a command is thrown here; errors for people are part of the outcome.

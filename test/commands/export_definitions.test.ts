@@ -27,7 +27,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(place, { recursive: true, force: true }));
 
-it('writes the whole file, for nobody else to read', async () => {
+it('writes the whole file, readable only by its owner', async () => {
   const { error } = await runCommand(exportDefinitions, {
     args: { file },
     flags,
@@ -79,12 +79,12 @@ it.each<[string, string, (response: ServerResponse) => unknown]>([
   expect(shown).toHaveLength(why === 'cut' ? 1 : 0);
 });
 
-it('a directory that is not there is 65', async () => {
+it('a directory that is missing is 65', async () => {
   const given = { args: { file: join(place, 'none/backup.json') }, flags, answers: { 'GET definitions': chunks } };
   expect((await runCommand(exportDefinitions, given)).error).toMatchObject({ exitCode: 65 });
 });
 
-it('- is stdout, as it comes', async () => {
+it('streams to stdout for -', async () => {
   const given = { args: { file: '-' }, flags, answers: { 'GET definitions': chunks } };
   const { result } = await runCommand(exportDefinitions, given);
   const parts: string[] = [];
@@ -92,7 +92,7 @@ it('- is stdout, as it comes', async () => {
   expect(parts).toEqual(chunks);
 });
 
-it('the Erlang format is the node’s own tool’s: eval tells the term in Base64, and the file is ours', async () => {
+it('gets the Erlang format from the node tool as Base64 and writes the file locally', async () => {
   const erlang = { format: 'erlang' };
   expect((await runCommand(exportDefinitions, { args: { file }, flags: erlang })).error).toBeInstanceOf(NotOverHttp);
   const asked: unknown[] = [];
@@ -121,7 +121,7 @@ it('the Erlang format is the node’s own tool’s: eval tells the term in Base6
   expect(readFileSync(file, 'utf8')).toBe('the old one');
 });
 
-it('follows a link, and writes into what is no file', async () => {
+it('follows a symbolic link and writes to special files', async () => {
   writeFileSync(join(place, 'real.json'), 'the old one');
   symlinkSync('real.json', file);
   const given = { flags, answers: { 'GET definitions': chunks } };

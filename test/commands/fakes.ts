@@ -42,14 +42,14 @@ export function fakeApi(answers: Answers, seen: Seen[] = []): ManagementApi {
   };
 }
 
-/** Whose requests HTTP hides nothing from. */
+/** A user who may see everything over HTTP. */
 export const administrator: Answers = { 'GET whoami': { name: 'ops', tags: ['administrator'] } };
 
 export interface Given {
   readonly args?: Readonly<Record<string, unknown>>;
   readonly flags?: Readonly<Record<string, unknown>>;
   readonly answers?: Answers;
-  /** In the place of the answers: a client of a server. */
+  /** Instead of the answers: a client of a server. */
   readonly api?: ManagementApi;
   readonly outputFormat?: 'text' | 'json' | 'erlang';
   readonly apiOnly?: boolean;
@@ -73,7 +73,7 @@ export interface Done {
   readonly result: Result | undefined;
   readonly seen: readonly Seen[];
   readonly notes: readonly string[];
-  /** What was handed to the node's own tool. */
+  /** What was handed to the node tool. */
   readonly passed: readonly (NodeToolOptions | undefined)[];
   readonly error: CliError | undefined;
 }
@@ -90,7 +90,7 @@ export function instanceOf(command: CommandClass, context: Readonly<Record<strin
   });
 }
 
-/** A command's `run` with everything around it made up; an error of ours is part of the outcome. */
+/** A command's `run` with everything around it made up; a CliError is part of the outcome. */
 export async function runCommand(command: CommandClass, given: Given = {}): Promise<Done> {
   const seen: Seen[] = [];
   const notes: string[] = [];

@@ -59,14 +59,14 @@ it('enable_feature_flag: an unknown one is 64, as is one that some node does not
   expect((await enable('one', {}, answers)).error).toMatchObject({ exitCode: 64 });
 });
 
-it('enable_feature_flag all: the same codes as of one', async () => {
+it('enable_feature_flag all: has the same exit codes as a single flag', async () => {
   const enabling = (reason: string) =>
     enable('all', {}, { ...known, 'PUT feature-flags/one/enable': new DataError(reason) });
   expect((await enabling('unsupported')).error?.exitCode).toBe(64);
   expect((await enabling('missing_clustered_nodes')).error?.exitCode).toBe(69);
 });
 
-describe('enable_feature_flag: the server cuts a request after a minute, and goes on enabling', () => {
+describe('enable_feature_flag: the server cuts a request after a minute, and continues enabling', () => {
   const cut = new ApiUnavailable('cut', 'closed the connection', { reached: true });
   const states = (...list: string[]) => {
     const all = [...list];
@@ -74,11 +74,11 @@ describe('enable_feature_flag: the server cuts a request after a minute, and goe
     return enable('one', {}, { 'GET feature-flags': flags, 'PUT feature-flags/one/enable': cut });
   };
 
-  it('it is waited for', async () => {
+  it('waits until the flag is enabled', async () => {
     expect((await states('disabled', 'state_changing', 'enabled')).error).toBeUndefined();
   });
 
-  it('and what does not end enabled is a failure', async () => {
+  it('fails if the flag does not become enabled', async () => {
     expect((await states('disabled', 'disabled')).error).toBe(cut);
   });
 });

@@ -65,7 +65,7 @@ test('nginx: ports of the balancer’s own, limits', async () => {
   expect(printed).toContain('        server mq3:5672 max_fails=2 fail_timeout=10s max_conns=9;\n');
 });
 
-test('prometheus: every node by itself; strings of others stay strings', async () => {
+test('prometheus: lists each node separately and quotes names', async () => {
   const cluster = { ...whole, name: 'a": b\n#' } as Cluster;
   const { printed } = await text(
     prometheus,
@@ -81,7 +81,7 @@ test('prometheus: every node by itself; strings of others stay strings', async (
   expect(printed.split('\n')[0]).toContain('a": b\\n#');
 });
 
-test('prometheus: who has no plugin is said, and nobody at all is an error with what to do', async () => {
+test('prometheus: reports nodes without the plugin, and fails with a hint if no node has it', async () => {
   const some = clusterOf([
     ...listenersOf(three[0]),
     ...three.slice(1).map((node) => ({ node, protocol: 'amqp', port: 5672 })),
@@ -95,7 +95,7 @@ test('prometheus: who has no plugin is said, and nobody at all is an error with 
   expect((error as CliError).hint).toContain('plugins enable --all-nodes rabbitmq_prometheus');
 });
 
-test('a node that is down is said on stderr and in the file', async () => {
+test('a node that is down is reported on stderr and in the file', async () => {
   const { printed, notes } = await text(nginx, balancer, clusterOf(three.slice(0, 2).flatMap(listenersOf)));
   expect(notes).toEqual(['Down now, and assumed to use the same ports as the other nodes: rabbit@mq3']);
   expect(printed).toContain(
@@ -112,7 +112,7 @@ test('a node whose port is not known is left out, on stderr and in the file', as
   expect(printed).not.toContain('server mq3:');
 });
 
-test('systemd-override: by what is in use; what is too little is said', async () => {
+test('systemd-override: derives limits from current usage and warns of low limits', async () => {
   const rows = three.map((name, at) => ({ name, fd_used: 50_000 + at, fd_total: 65_536, mem_limit: 8 * 1024 ** 3 }));
   const cluster = clusterOf([], { rows });
   const { printed, notes } = await text(override, limits, cluster);
@@ -137,7 +137,7 @@ test('systemd-override: by what is in use; what is too little is said', async ()
   );
 });
 
-test('systemd-override: what is told stays in its comment', async () => {
+test('systemd-override: text from the server cannot escape its comment', async () => {
   const evil = '1\n[Service]\nExecStartPre=/bin/evil';
   const cluster = {
     ...clusterOf([], { rows: [{ name: `rabbit@${evil}`, fd_used: evil, fd_total: evil }] }),
@@ -153,7 +153,7 @@ test.each([
   [{ protocols: ['web-stomp'] }, /no node of prod listens for web-stomp/],
   [{ port: { ampq: 1 } }, /--port: ampq is not a load-balanced service/],
   [{ port: { amqp: 1883 } }, /port 1883 for mqtt is already used by another service/],
-])('what cannot be is refused: %j', async (flags, message) => {
+])('refuses impossible options: %j', async (flags, message) => {
   await expect(text(haproxy, { ...balancer, ...flags })).rejects.toThrow(message);
 });
 
@@ -165,7 +165,7 @@ test.each([
   [['haproxy', '--max-connections', '0'], /positive integer/],
   [['systemd-override', '--memory-max', 'much'], /an amount of memory/],
   [['systemd-override', '--restart', 'never'], /takes one of/],
-])('wrong words: %j', async (words, message) => {
+])('refuses invalid arguments: %j', async (words, message) => {
   const { code, stderr } = await run(['generate', ...words]);
   expect({ code, stderr }).toEqual({ code: 64, stderr: expect.stringMatching(message) });
 });

@@ -47,12 +47,12 @@ describe('trap 11: 404 on an old version must not be read as failure', () => {
     expect(error).toMatchObject({ exitCode: 69, message: 'Memory alarm on node rabbit@mq1' });
   });
 
-  it('check_local_alarms: a node that says nothing of alarms, for it keeps no statistics, is not well', async () => {
+  it('check_local_alarms does not pass if a node without statistics omits its alarms', async () => {
     const answers = { 'GET nodes': [{ name: 'rabbit@mq1', type: 'disc', running: true }] };
     expect((await runCommand(checkLocalAlarms, { answers })).error).toBeInstanceOf(NotOverHttp);
   });
 
-  it("what no other request tells goes to the node's own tool", async () => {
+  it('falls back to the node tool if no other request can answer', async () => {
     expect((await runCommand(quorumCritical)).error).toBeInstanceOf(NotOverHttp);
     const { error } = await runCommand(checkProtocolListener, { args: { protocol: 'amqp' } });
     expect(error).toBeInstanceOf(NotOverHttp);
@@ -67,7 +67,7 @@ describe('a 503 of a health check is its answer, not an outage', () => {
     expect(error?.message).toMatch(/^No listener for port 9 is active on node rabbit@mq1\. .*: 5672$/);
   });
 
-  it('whoever may not see the listeners is told of those that the check names', async () => {
+  it('reports the listeners from the check if the user may not list them', async () => {
     const ports = failed({ missing: 9, ports: [5672, 1883] });
     const { error } = await port('9', { 'GET overview': {}, 'GET health/checks/port-listener/9': ports });
     expect(error).toMatchObject({ exitCode: 69, message: expect.stringMatching(/: 1883, 5672$/) });
@@ -109,19 +109,19 @@ describe('a 503 of a health check is its answer, not an outage', () => {
     expect(error?.message).toContain('vhosts are down');
   });
 
-  it('a gateway that is out of order is one', async () => {
+  it('treats a failing gateway as an outage', async () => {
     const outage = new ApiUnavailable('server', 'no upstream', { reached: true });
     const { error } = await port('5672', { 'GET health/checks/port-listener/5672': outage });
     expect(error).toBe(outage);
   });
 
-  it('an answer of something else proves nothing', async () => {
+  it('does not accept an answer from another service', async () => {
     const { error } = await port('5672', { 'GET health/checks/port-listener/5672': { hello: 'world' } });
     expect(error).toBeInstanceOf(ApiUnavailable);
   });
 });
 
-it('check_port_listener: leading zeros and a sign are the same port, words and 0 none', async () => {
+it('check_port_listener: accepts leading zeros and a sign, but not text or 0', async () => {
   const answers = { 'GET health/checks/port-listener/5672': { status: 'ok' } };
   expect((await port('05672', answers)).error).toBeUndefined();
   const validate = (word: string) => instanceOf(checkPortListener, { args: { port: word }, flags: {} }).validate();
@@ -151,11 +151,11 @@ it.each([
   expect(result).toMatchObject({ value: `A listener for protocol ${name} is running on node rabbit@mq1.` });
 });
 
-it("check_local_alarms: from 4.3 on the tool's word is passed on", async () => {
+it('check_local_alarms: leaves the answer to the node tool from 4.3 on', async () => {
   expect((await runCommand(checkLocalAlarms, { rabbitmq: '4.3.6' })).passed).toHaveLength(1);
 });
 
-it('check_running: an answer is proof', async () => {
+it('check_running: passes if the node answers', async () => {
   const { result } = await runCommand(checkRunning, { answers: { 'GET overview': { node: 'rabbit@mq1' } } });
   expect(result).toMatchObject({ value: 'RabbitMQ on node rabbit@mq1 is fully booted and running' });
 });

@@ -28,7 +28,7 @@ async function health(answers: Answers, { flags, ...given }: Given = {}): Promis
 const alarm = { 'GET health/checks/alarms': failed({ alarms: [{ node: name, resource: 'memory' }] }) };
 const long = { 'GET queues': [{ name: 'a\x1b[31m|b', vhost: '/', type: 'classic', state: 'running', messages: 2000 }] };
 
-test('all is well: 0, and how many checks say so', async () => {
+test('exits with 0 and counts the passed checks', async () => {
   const { code, stdout } = await health({});
   expect(code).toBe(0);
   expect(stdout.split('\n')[0]).toBe('lab: ok, 1 of 1 node run');
@@ -36,7 +36,7 @@ test('all is well: 0, and how many checks say so', async () => {
   expect(stdout).toContain('not checked\n  · clock: this check needs SSH, which --api-only forbids\n');
 });
 
-test('a warning: 1; names that others chose cannot paint', async () => {
+test('exits with 1 on a warning, and escapes control characters in names', async () => {
   const { code, stdout } = await health(long, { flags: { skip: 'clock' } });
   expect(code).toBe(1);
   expect(stdout).toContain('lab: warning, 1 of 1 node run, 1 warning\n\n  ! queue-length: queues have more than');
@@ -51,14 +51,14 @@ test('critical: 2, the worst first', async () => {
   );
 });
 
-test('thresholds: of an option, over those of the config file, over what is usual', async () => {
+test('takes thresholds from options, then the config file, then the defaults', async () => {
   const config = { 'queue-length': { value: [5000], origin: 'clusters.lab in FILE:3' } };
   expect((await health(long, { health: config })).code).toBe(0);
   expect((await health(long, { health: config, flags: { 'queue-length': [100, 1500] } })).code).toBe(2);
   expect((await health(long, { flags: { 'queue-length': [] } })).code).toBe(0);
 });
 
-test('--skip leaves a check out; one that there is not is refused', async () => {
+test('--skip omits a check and refuses an unknown one', async () => {
   const { code, stdout } = await health(long, { flags: { skip: 'queue-length, clock' } });
   expect({ code, passed: stdout.includes('queue-length') }).toEqual({ code: 0, passed: false });
   await expect(health({}, { flags: { skip: 'clocks' } })).rejects.toMatchObject({
@@ -110,7 +110,7 @@ test('a line for Nagios, with what was measured', async () => {
   expect(warning.stdout).toContain('a\\e[31m/b (2,000)');
 });
 
-test('what keeps it from looking is 3 for Nagios, and an error for people', async () => {
+test('a failure to check gives 3 with --nagios, and else an error', async () => {
   const refused = { 'GET overview': new NotPermitted('mon | is refused') };
   await expect(health(refused, { flags: { nagios: true } })).rejects.toBeInstanceOf(NotPermitted);
   expect(unknownLine('mon | is\nrefused', 'lab')).toBe('RABBITMQ UNKNOWN - lab: mon / is refused');
@@ -129,7 +129,7 @@ test('a node that does not answer is critical, not an error', async () => {
   expect(stdout).toContain('✗ reach rabbit@mq1: does not answer: nothing listens on mq1:15672');
 });
 
-test('the same on several nodes is one line of text', async () => {
+test('prints the same finding on several nodes as one line', async () => {
   const view = [
     row(name),
     row('rabbit@mq2', { mem_used: 99, mem_limit: 100 }),
@@ -144,7 +144,7 @@ test.each([
   ['--memory', '90,80', 'the warning value of memory (90) must not be above the critical value (80)'],
   ['--disk', '10,20', 'the warning value of disk (10) must not be below the critical value (20)'],
   ['--clock', '1,2,3', 'clock takes at most two values'],
-])('%s %s is refused before anything is asked', async (option, word, says) => {
+])('%s %s is refused before connecting', async (option, word, says) => {
   const { code, stderr } = await run(['health', option, word]);
   expect({ code, stderr }).toMatchObject({ code: 64, stderr: expect.stringContaining(says) });
 });

@@ -82,7 +82,7 @@ describe('over HTTP', () => {
     expect(bodies.map((body) => body === definitions)).toEqual([true, true, true, true]);
   });
 
-  it('sends what an Erlang term means', async () => {
+  it('sends an Erlang term as JSON', async () => {
     const { url, bodies } = await taking();
     // #{<<"n">> => [1.0, true, -7, 2^64]}
     const term =
@@ -98,7 +98,7 @@ describe('over HTTP', () => {
   const orders = (length: number) =>
     JSON.stringify({ queues: [{ name: 'orders', vhost: '/', durable: true, arguments: { 'x-max-length': length } }] });
 
-  it('says what the server left otherwise, and with --verify ends with 69', async () => {
+  it('reports objects that still differ, and exits with 69 with --verify', async () => {
     const { url } = await taking(orders(1));
     await run(url, { stdin: Buffer.from(orders(1)), verify: true });
     expect(notes).toEqual([]);
@@ -117,7 +117,7 @@ describe('over HTTP', () => {
     expect(bodies).toEqual([]);
   });
 
-  it('an import that cannot be looked at has been done', async () => {
+  it('reports that the import succeeded when the comparison fails', async () => {
     const { url, bodies } = await taking('no JSON');
     await run(url, { stdin: Buffer.from(orders(1)) });
     expect([bodies.length, notes]).toEqual([
@@ -146,7 +146,7 @@ describe('over HTTP', () => {
     });
   });
 
-  it('a server that answers before it has read all is heard', async () => {
+  it('reports an answer that arrives before the upload ends', async () => {
     writeFileSync(file, `{"x":"${'y'.repeat(30_000_000)}"}`);
     const refused = run(await refusing('Exceeded HTTP request body size limit'), { file });
     await expect(refused).rejects.toMatchObject({ hint: expect.stringContaining('management.http.max_body_size') });
@@ -173,7 +173,7 @@ describe('over HTTP', () => {
     expect(bodies).toEqual([]);
   });
 
-  it('a packed file that breaks off is not taken for the whole', async () => {
+  it('fails on a truncated compressed file', async () => {
     const { url, bodies } = await taking();
     const random = Array.from({ length: 100_000 }, () => Math.random().toString(36)).join('');
     const broken = gzipSync(`{"x":"${random}"}`).subarray(0, 500_000);
@@ -182,7 +182,7 @@ describe('over HTTP', () => {
   });
 });
 
-describe('whoever imports', () => {
+describe('the importing user', () => {
   const definitions = {
     vhosts: [{ name: 'old' }, { name: 'new' }, { name: 'granted' }],
     permissions: [
@@ -210,25 +210,25 @@ describe('whoever imports', () => {
     expect([deletions(seen), notes, error]).toEqual([['DELETE permissions/new/ops'], [], undefined]);
   });
 
-  it('nor where the server stopped half-way', async () => {
+  it('gains no permissions when the server stops half-way', async () => {
     const { seen, error } = await run({ 'POST definitions': new DataError('bad policy') });
     expect([deletions(seen), error?.message]).toEqual([['DELETE permissions/new/ops'], 'bad policy']);
   });
 
-  it('is told of the new virtual hosts where we cannot read what the server has taken', async () => {
+  it('gets a note about new virtual hosts if rabbitctl cannot parse the imported file', async () => {
     const lists = [[{ name: 'old' }], [{ name: 'old' }, { name: 'new' }]];
     const { seen, notes } = await run({ 'GET vhosts': () => lists.shift() }, '{"vhosts":[{"name":"new"}],}');
     expect([deletions(seen), notes[0]]).toEqual([[], expect.stringContaining('unless the file sets others: new.')]);
   });
 
-  it('is told when they cannot be taken back: the import has been done', async () => {
+  it('gets a note, not an error, if the permissions cannot be revoked', async () => {
     const { notes, error } = await run({ 'DELETE permissions/new/ops': new NotPermitted('Login failed') });
     expect(error).toBeUndefined();
     expect(notes).toEqual(['ops may have full permissions in virtual hosts created by this import: Login failed']);
   });
 });
 
-it("the node's own tool is not asked: it would read a file of its own machine", async () => {
+it('the node tool is not asked: it would read a file of its own machine', async () => {
   const own = instanceOf(importDefinitions, {}).fallback();
   const started = own?.kind === 'passed' ? own.start(() => {}) : Promise.resolve(0);
   await expect(started).rejects.toMatchObject({ hint: expect.stringContaining('on-node') });

@@ -6,12 +6,12 @@ import { runCommand } from './fakes.js';
 const args = { member: 'rabbit@mq0' };
 const running = (rabbitmq_version: string) => ({ 'GET overview': { node: 'rabbit@mq1', rabbitmq_version } });
 
-it('without a terminal it is the node’s own tool, nothing asked', async () => {
+it('runs the node tool without confirmation if there is no terminal', async () => {
   const { seen, passed } = await runCommand(joinCluster, { args, answers: running('4.3.6') });
   expect([seen, passed]).toEqual([[], [undefined]]);
 });
 
-it('on a terminal a running node of a version with Khepri is asked about first', async () => {
+it('asks for confirmation on a terminal if the node runs a version with Khepri', async () => {
   const questions: string[] = [];
   const given = (answer: boolean) => ({
     args,
@@ -35,12 +35,12 @@ const shut = { 'GET overview': new Unavailable('refused') };
 it.each([
   ['a version that refuses by itself', { answers: running('3.10.8'), rabbitmq: '3.10.8' }],
   ['a node that is stopped, as its own tool says', { answers: shut, code: 69 }],
-])('%s is not asked about', async (_, given) => {
+])('asks for no confirmation for %s', async (_, given) => {
   const { passed, error } = await runCommand(joinCluster, { args, interactive: true, ...given });
   expect([passed, error]).toEqual([[undefined], undefined]);
 });
 
-it('a running node whose port is shut is asked about all the same', async () => {
+it('asks for confirmation if the node runs but its port is closed', async () => {
   const given = { args, answers: shut, code: 0, interactive: true, confirm: async () => false };
   expect((await runCommand(joinCluster, given)).passed).toEqual([]);
 });

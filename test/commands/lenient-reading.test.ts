@@ -65,7 +65,7 @@ const mutations: Readonly<Record<string, (object: Record<string, unknown>, field
   },
   null: (object, field) => ({ ...object, [field]: null }),
   'an empty text': (object, field) => ({ ...object, [field]: '' }),
-  // How Erlang says an object without fields.
+  // Erlang encodes an empty object like this.
   'an empty list': (object, field) => (typeof object[field] === 'object' ? { ...object, [field]: [] } : object),
   'beside an unknown one': (object) => ({ ...object, 'nobody knows': 'this one' }),
 };
@@ -90,7 +90,7 @@ describe.each(answered)('%s reads any answer', (name) => {
 });
 
 async function expectAnswer({ result, error }: Done, where: string): Promise<void> {
-  // What HTTP does not tell is asked of the node's own tool: no failure.
+  // What HTTP does not tell is asked of the node tool: no failure.
   if (error instanceof NotOverHttp) return;
   expect(error, where).toBeUndefined();
   if (result === undefined) throw new Error(`${where}: nothing came of it`);

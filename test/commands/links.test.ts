@@ -17,7 +17,7 @@ const links = {
 describe('shovels', () => {
   const columns = ['name', 'source', 'state', 'termination_reason', 'type', 'vhost'];
 
-  it('those of the node, from 3.13.2 on of all nodes, in the words of the tool', async () => {
+  it('lists the shovels of the node (of all nodes from 3.13.2 on) as the node tool does', async () => {
     const ask = async (rabbitmq: string) =>
       (await runCommand(shovelStatus, { answers: shovels, outputFormat: 'json', rabbitmq })).result;
     expect(await ask('3.10.8')).toMatchObject({ columns });
@@ -32,7 +32,7 @@ describe('shovels', () => {
     expect(rowsOf((await runCommand(shovelStatus, { answers: { 'GET shovels': [] } })).result)).toEqual([]);
   });
 
-  it('one that starts has empty addresses; beside one that runs each has its own keys', async () => {
+  it('shows empty addresses for a starting shovel; in a mixed list each row keeps its keys', async () => {
     const starting = { node: 'rabbit@mq1', name: 't', vhost: '/', type: 'dynamic', state: 'starting' };
     const answers = { 'GET shovels': [shovel, starting] };
     const { result } = await runCommand(shovelStatus, { answers, outputFormat: 'json', rabbitmq: '4.0.5' });
@@ -59,13 +59,13 @@ describe('shovels', () => {
     expect(rowsOf(result)).toEqual([[7, 's', 'unlimited', 'amqp://', 'running', '', 'dynamic', '/']]);
   });
 
-  it('a field whose word is not known, and a plugin that is off, go to the tool', async () => {
+  it('falls back to the node tool for an unknown field or a disabled plugin', async () => {
     const answers = { 'GET shovels': [{ ...shovel, novelty: 7 }] };
     expect((await runCommand(shovelStatus, { answers, outputFormat: 'json' })).error).toBeInstanceOf(NotOverHttp);
     expect((await runCommand(shovelStatus, { outputFormat: 'json' })).error).toBeInstanceOf(NotOverHttp);
   });
 
-  it('one of another node is restarted from 3.10 on', async () => {
+  it('restarts a shovel on another node from 3.10 on', async () => {
     const paths = ['s', 'other'].map((name) => `DELETE shovels/vhost/%2F/${name}/restart`);
     const answers = { ...shovels, ...Object.fromEntries(paths.map((path) => [path, undefined])) };
     const restart = (name: string, rabbitmq: string) =>
@@ -76,7 +76,7 @@ describe('shovels', () => {
     expect((await restart('nobody', '3.10.8')).error).toMatchObject({ exitCode: 69 });
   });
 
-  it('one that does not run is deleted, and said not to have been found', async () => {
+  it('deletes a stopped shovel and reports it as not found', async () => {
     const answers = { ...shovels, 'DELETE parameters/shovel/%2F/idle': undefined };
     const { error, seen } = await runCommand(deleteShovel, { args: { name: 'idle' }, answers });
     expect(requests(seen)).toContain('DELETE parameters/shovel/%2F/idle');
@@ -93,7 +93,7 @@ it('a policymaker, who may not see shovels, deletes one', async () => {
 });
 
 describe('federation links', () => {
-  it('those of the node; --only-down leaves out what runs', async () => {
+  it('lists the links of the node; --only-down omits running links', async () => {
     const { result } = await runCommand(federationStatus, {
       answers: links,
       outputFormat: 'json',
@@ -103,13 +103,13 @@ describe('federation links', () => {
     expect(rowsOf(result)).toEqual([[...['', '', 'def', 'now', '', '', 'error'], ...['', '', '', '', '', '/']]]);
   });
 
-  it('one of a queue tells its consumer', async () => {
+  it('shows the consumer of a queue link', async () => {
     const answers = { 'GET federation-links': [{ ...link, queue: 'q', consumer_tag: 'federation' }, link] };
     const { result } = await runCommand(federationStatus, { answers, outputFormat: 'json' });
     expect(result).toMatchObject({ kind: 'value', value: [{ queue: 'q', consumer_tag: 'federation' }, { queue: '' }] });
   });
 
-  it('text is Erlang’s, which HTTP can tell before Erlang 26; of none always', async () => {
+  it('prints Erlang text from HTTP before Erlang 26, and always for an empty list', async () => {
     const failing = { ...link, status: 'error', type: 'exchange', error: '{shutdown,<<"e">>}' };
     const answers = { 'GET federation-links': [failing] };
     const { result } = await runCommand(federationStatus, { answers, erlang: '25.2.3' });
@@ -124,7 +124,7 @@ describe('federation links', () => {
     expect(none.result).toEqual({ kind: 'value', value: '[]' });
   });
 
-  it('one that is not here is not found; where it runs is said', async () => {
+  it('reports a link on another node as not found, and names that node', async () => {
     const answers = { ...links, 'DELETE federation-links/vhost/%2F/abc/rabbit%40mq1/restart': undefined };
     const { seen } = await runCommand(restartLink, { args: { link_id: 'abc' }, answers });
     expect(requests(seen)).toContain('DELETE federation-links/vhost/%2F/abc/rabbit%40mq1/restart');

@@ -11,19 +11,19 @@ const consumer = { queue: { name: 'q', vhost: '/' }, consumer_tag: 'ctag1', ack_
 const answers = { ...administrator, 'GET consumers/%2F': [consumer] };
 const defaults = listConsumers.args?.columns.default ?? [];
 
-it('the default columns hold a pid: the node’s own tool answers', async () => {
+it('the default columns hold a pid: the node tool answers', async () => {
   expect(defaults).toContain('channel_pid');
   const { seen, error } = await runCommand(listConsumers, { args: { columns: defaults }, answers });
   expect(error).toBeInstanceOf(NotOverHttp);
   expect(seen).toEqual([]);
 });
 
-it('without it HTTP does', async () => {
+it('uses HTTP if no column holds a pid', async () => {
   const args = { columns: ['queue_name', 'consumer_tag', 'ack_required', 'prefetch_count', 'active'] };
   expect(rowsOf((await runCommand(listConsumers, { args, answers })).result)).toEqual([['q', 'ctag1', true, 10, '']]);
 });
 
-it('with --api-only the pid is empty, and that is said', async () => {
+it('with --api-only the pid is empty, and that is reported', async () => {
   const args = { columns: ['queue_name', 'channel_pid'] };
   const { result, notes } = await runCommand(listConsumers, { args, answers, apiOnly: true });
   expect(rowsOf(result)).toEqual([['q', '']]);
@@ -35,13 +35,13 @@ it('an unknown virtual host has none', async () => {
   expect(rowsOf((await runCommand(listConsumers, given)).result)).toEqual([]);
 });
 
-it('an address where nothing is found, not even the API, is no empty list', async () => {
+it('fails if the address answers 404 to everything', async () => {
   const wrong = new ApiUnavailable('not-management', 'no API here', { reached: true });
   const given = { args: { columns: ['queue_name'] }, answers: { 'GET whoami': wrong } };
   expect((await runCommand(listConsumers, given)).error).toBe(wrong);
 });
 
-it('an argument 1.0 may be a float or a decimal: asked of the node’s own tool, and 1.0 with --api-only', async () => {
+it('an argument 1.0 may be a float or a decimal: asked of the node tool, and 1.0 with --api-only', async () => {
   const consumers = parseJson('[{"queue":{"name":"q"},"consumer_tag":"t","arguments":{"x-rate":1.0}}]');
   const given = {
     args: { columns: ['consumer_tag', 'arguments'] },

@@ -37,7 +37,7 @@ it('has definitions as terms; as JSON, in the form of the version', async () => 
   expect(await json('4.3.6')).toMatchObject(told({ 'max-length': 5 }));
 });
 
-it('a queue that is not there is an error, as JSON an answer; an exchange is not looked for', async () => {
+it('a queue that is missing is an error, as JSON an answer; an exchange is not looked for', async () => {
   const nobody = { args: { name: 'nobody' }, answers };
   expect((await runCommand(command, nobody)).error).toMatchObject({ exitCode: 65 });
   const { result } = await runCommand(command, { ...nobody, outputFormat: 'json' });

@@ -32,7 +32,7 @@ describe('list_queues', () => {
     expect(memory.seen).toHaveLength(1);
   });
 
-  it('a blank is none: where the node keeps no statistics, the own tool is asked', async () => {
+  it('falls back to the node tool if the node keeps no statistics', async () => {
     const args = { columns: ['name', 'consumers'] };
     const bare = [{ name: 'c', vhost: '/', type: 'classic' }];
     const given = (off: boolean) => ({ args, answers: { [route]: bare, 'GET overview': { disable_stats: off } } });
@@ -72,7 +72,7 @@ describe('list_queues', () => {
     },
   );
 
-  it('with --api-only a pid is empty, and that is said', async () => {
+  it('with --api-only a pid is empty, and that is reported', async () => {
     const given = { args: { columns: ['name', 'pid'] }, answers: { [route]: [classic] }, apiOnly: true };
     const { result, notes } = await runCommand(listQueues, given);
     expect(rowsOf(result)).toEqual([['c', '']]);
@@ -86,7 +86,7 @@ describe('list_queues', () => {
     expect((await runCommand(listQueues, { ...given, outputFormat: 'erlang' })).error).toBeInstanceOf(NotOverHttp);
   });
 
-  it('an argument 1.0 may be a float or a decimal: asked of the node’s own tool, and 1.0 with --api-only', async () => {
+  it('an argument 1.0 may be a float or a decimal: asked of the node tool, and 1.0 with --api-only', async () => {
     const queues = parseJson('[{"name":"q","type":"classic","consumer_capacity":1.0,"arguments":{"x":[1.0,1]}}]');
     const given = { args: { columns: ['consumer_capacity', 'arguments'] }, answers: { [route]: queues } };
     expect((await runCommand(listQueues, given)).error).toBeInstanceOf(NotOverHttp);
@@ -96,7 +96,7 @@ describe('list_queues', () => {
     expect(await textOf(result, 'erlang')).toContain('double');
   });
 
-  it('an unknown virtual host is an empty list, as for the real tool', async () => {
+  it('an unknown virtual host is an empty list, as for the node tool', async () => {
     const given = { args: { columns: ['name'] }, answers: { 'GET whoami': { name: 'ops' } } };
     expect(rowsOf((await runCommand(listQueues, given)).result)).toEqual([]);
   });
@@ -104,7 +104,7 @@ describe('list_queues', () => {
   it.each<[string, object]>([
     ['RabbitMQ at a wrong path prefix', { error: 'Object Not Found', reason: 'Not Found' }],
     ['a gateway', { message: 'no Route matched with those values' }],
-  ])('404 for everything, by %s, is no empty list', async (_, body) => {
+  ])('does not return an empty list when %s answers 404 to everything', async (_, body) => {
     const { port } = await serve((_request, response) => json(response, body, 404));
     const cluster = { api: api({ url: `http://127.0.0.1:${port}/prefix` }) };
     const columns = ['name', 'messages'];

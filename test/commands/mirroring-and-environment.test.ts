@@ -28,7 +28,7 @@ describe.each([
     });
   });
 
-  it('cannot be, since 4.0; an older tool says that it knows no such command', async () => {
+  it('do not exist since 4.0; older node tools report an unknown command', async () => {
     expect((await runCommand(command, { rabbitmq: '4.0.5' })).error).toBeInstanceOf(CheckFailed);
     expect((await runCommand(command, { rabbitmq: '3.10.8' })).passed).toEqual([undefined]);
   });
@@ -44,7 +44,7 @@ describe('all policies that mirror', () => {
   };
   const rabbitmq = '3.13.7';
 
-  it('are what the check fails over, with names; none is well', async () => {
+  it('make the check fail and are named; without them it passes', async () => {
     const { error } = await runCommand(check, { rabbitmq, answers: both });
     const said = 'Policy mirrors enables classic queue mirroring\nOperator policy rule enables classic queue mirroring';
     expect(error).toMatchObject({ exitCode: 69, message: said });
@@ -54,7 +54,7 @@ describe('all policies that mirror', () => {
     expect((await runCommand(check, { rabbitmq, answers: none })).result).toEqual({ kind: 'value', value: well });
   });
 
-  it('lose what mirrors, and go where nothing else is in them', async () => {
+  it('lose their mirroring keys, and are deleted if no key is left', async () => {
     const mixed = policy('mixed', { ...ha, 'max-length': 5 });
     const answers = { ...both, ...changed, 'GET policies': [...listed, mixed] };
     const { error, seen } = await runCommand(remove, { rabbitmq, answers });
@@ -69,13 +69,13 @@ describe('all policies that mirror', () => {
     ]);
   });
 
-  it('may be more than the user sees: that is said', async () => {
+  it('may be hidden from the user, which a note reports', async () => {
     const answers = { ...both, 'GET whoami': { name: 'shop', tags: ['policymaker'] } };
     const { notes } = await runCommand(check, { rabbitmq, answers });
     expect(notes.join()).toContain('user "shop" sees only its own objects');
   });
 
-  it.each([check, remove])('cannot be since 4.0; older tools know no such command', async (command) => {
+  it.each([check, remove])('do not exist since 4.0; older node tools lack the command', async (command) => {
     expect((await runCommand(command, { rabbitmq: '4.0.5' })).error).toBeInstanceOf(CheckFailed);
     expect((await runCommand(command, { rabbitmq: '3.10.8' })).passed).toEqual([undefined]);
   });
@@ -95,11 +95,11 @@ describe('environment', () => {
     expect(seen).toEqual([]);
   });
 
-  it('comes over HTTP in any form where nothing else may be asked', async () => {
+  it('comes over HTTP in any format with --api-only', async () => {
     expect((await runCommand(environment, { apiOnly: true, answers })).result).toEqual({ kind: 'value', value: told });
   });
 
-  it('is the tool’s where a version does not tell it, but not where the user may not see it', async () => {
+  it('falls back to the node tool if the version lacks the route, but not if access is denied', async () => {
     expect((await runCommand(environment, { outputFormat: 'json' })).error).toBeInstanceOf(NotOverHttp);
     const refused = new NotPermitted('no');
     const hidden = { 'GET config/effective': refused };

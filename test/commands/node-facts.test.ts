@@ -31,7 +31,7 @@ const answerOf = async (...given: Parameters<typeof runCommand>) => {
   return error ?? (result?.kind === 'value' ? result.value : result);
 };
 
-describe('what a node tells', () => {
+describe('information about a node', () => {
   it('alarms: those of this node are local, the others global', async () => {
     const answers = {
       'GET health/checks/alarms': failed({
@@ -61,7 +61,7 @@ describe('what a node tells', () => {
     );
   });
 
-  it("listeners: the name of a protocol is the version tool's", async () => {
+  it('listeners: names protocols as the node tool of that version does', async () => {
     const answers = {
       'GET overview': { listeners: [{ node: 'rabbit@mq1', protocol: 'http/web-mqtt', ip_address: '::', port: 15675 }] },
     };
@@ -111,7 +111,7 @@ describe('what a node tells', () => {
 });
 
 describe('waits', () => {
-  it('await_online_nodes ends with the last one that is needed; an answer that is late is the end of the time', async () => {
+  it('await_online_nodes ends when enough nodes run, and treats a late answer as a timeout', async () => {
     const nodes = [{ name: 'rabbit@mq1', running: true }, { name: 'rabbit@mq2' }];
     const enough = await runCommand(awaitOnlineNodes, { args: { count: '1' }, answers: { 'GET nodes': nodes } });
     expect(enough.error).toBeUndefined();
@@ -129,7 +129,7 @@ describe('waits', () => {
     expect((await runCommand(command, { rabbitmq })).error).toBeInstanceOf(NotOverHttp);
   });
 
-  it('mirrors are nothing to wait for since 4.0: the tool says so', async () => {
+  it('leaves waiting for mirrors to the node tool since 4.0', async () => {
     expect((await runCommand(awaitMirror, { rabbitmq: '4.0.5' })).passed).toHaveLength(1);
   });
 });
@@ -147,7 +147,7 @@ describe('checks', () => {
     ['quorum-queues-without-elected-leaders/vhost/%2F/pattern/q', leaders, { args: { pattern: 'q' } }],
     ['certificate-expiration/4/weeks', certificates, { flags: { within: 4, unit: 'weeks' } }],
     ['node-is-mirror-sync-critical', mirrorCritical, { rabbitmq: '3.10.8' }],
-  ])('%s: well, not well, not there', async (name, command, given) => {
+  ])('%s: handles a passing, a failing and a missing check', async (name, command, given) => {
     expect((await runCommand(command, { ...given, answers: check(name, ok) })).error).toBeUndefined();
     const { error } = await runCommand(command, { ...given, answers: check(name, failed({ reason: 'not so well' })) });
     expect(error).toMatchObject({ exitCode: 69 });
@@ -160,7 +160,7 @@ describe('checks', () => {
     expect(error).toBeInstanceOf(NotOverHttp);
   });
 
-  it('mirrors are no question since 4.0', async () => {
+  it('does not check mirrors since 4.0', async () => {
     expect(await answerOf(mirrorCritical, { rabbitmq: '4.0.5' })).toBe('ok');
   });
 

@@ -7,7 +7,7 @@ import reset from '../../src/commands/reset_node_auth_attempt_metrics.js';
 import { NotOverHttp, UsageError } from '../../src/errors.js';
 import { instanceOf, requests, rowsOf, runCommand } from './fakes.js';
 
-it('what Erlang supports, and whether a queue answers, only the node’s own tool says', async () => {
+it('what Erlang supports, and whether a queue answers, only the node tool says', async () => {
   for (const command of [listCiphers, listHashes, listUnresponsive])
     expect((await runCommand(command)).error).toBeInstanceOf(NotOverHttp);
   const validate = (input: Record<string, unknown>) => instanceOf(listUnresponsive, input).validate();
@@ -26,12 +26,12 @@ it('logins are rows, in JSON an object that names the node', async () => {
   expect(result).toEqual({ kind: 'value', value: { attempts: [counts], node: 'rabbit@mq1', result: 'ok' } });
 });
 
-it('no logins are a sentence', async () => {
+it('prints a sentence if there are no logins', async () => {
   const { result } = await runCommand(listAttempts, { answers, flags: { 'by-source': true } });
   expect(result).toEqual({ kind: 'value', value: 'Node rabbit@mq1 reported no authentication attempt stats' });
 });
 
-it('before 3.8.10 nothing is counted: the node’s own tool says so', async () => {
+it('before 3.8.10 nothing is counted: the node tool says so', async () => {
   expect((await runCommand(listAttempts)).error).toBeInstanceOf(NotOverHttp);
   expect((await runCommand(reset)).error).toBeInstanceOf(NotOverHttp);
   const { seen } = await runCommand(reset, { answers: { 'DELETE auth/attempts/rabbit%40mq1': undefined } });

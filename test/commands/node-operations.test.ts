@@ -27,13 +27,13 @@ describe.each(Object.entries(operations))('%s', (name, definition) => {
   afterAll(() => rmSync(state, { recursive: true, force: true }));
   const here = { env: { XDG_STATE_HOME: state } };
 
-  it('has nothing of packages to ask', () => {
+  it('has no package options', () => {
     expect(Object.keys(definition.flags ?? {}).filter((flag) => /^(to|hold|canary|feature-flags)$/.test(flag))).toEqual(
       [],
     );
   });
 
-  it('needs a node, and asks no cluster to say so', async () => {
+  it('requires a node before connecting', async () => {
     const { code, stderr } = await run([name, '--yes'], here);
     expect({ code, stderr }).toEqual({ code: 64, stderr: expect.stringContaining('missing node name') });
   });
@@ -56,7 +56,7 @@ describe.each(Object.entries({ 'stop-cluster': stopCluster, 'start-cluster': sta
     afterAll(() => rmSync(state, { recursive: true, force: true }));
     const here = { env: { XDG_STATE_HOME: state } };
 
-    it('is about all nodes: it takes none, and nothing of packages', async () => {
+    it('takes no node and no package options', async () => {
       expect(Object.keys(definition.flags ?? {})).not.toContain('to');
       const { code, stderr } = await run([name, 'rabbit@mq1', '--yes'], here);
       expect({ code, stderr }).toEqual({ code: 64, stderr: expect.stringContaining('rabbit@mq1') });

@@ -23,12 +23,12 @@ it.each([
   ['reset', reset],
   ['force_reset', forceReset],
   ['forget_cluster_node', forgetClusterNode],
-])('%s is the node’s own tool, and asks HTTP nothing', async (_, command) => {
+])('%s runs the node tool and sends no HTTP request', async (_, command) => {
   const { seen, passed } = await runCommand(command, { args: { member: 'rabbit@mq2' } });
   expect([seen, passed]).toEqual([[], [undefined]]);
 });
 
-it('log_tail_stream is the node’s own tool, until somebody ends it', async () => {
+it('log_tail_stream runs the node tool without a time limit', async () => {
   const { seen, passed } = await runCommand(logTailStream);
   expect([seen, passed]).toEqual([[], [{ endless: true }]]);
 });
@@ -76,11 +76,11 @@ describe('check_alarms', () => {
   });
 });
 
-it('status is the node’s own tool’s, unless that is forbidden', async () => {
+it('status uses the node tool unless that is forbidden', async () => {
   expect((await runCommand(status, { flags: { unit: 'gb' } })).error).toBeInstanceOf(NotOverHttp);
 });
 
-it('cluster_status as a whole Erlang term is the node’s own tool’s', async () => {
+it('cluster_status uses the node tool for the full Erlang term', async () => {
   const { error, seen } = await runCommand(clusterStatus, { outputFormat: 'erlang' });
   expect(error).toBeInstanceOf(NotOverHttp);
   expect(seen).toEqual([]);
@@ -97,7 +97,7 @@ describe('cluster_status', () => {
     'GET health/checks/alarms': { status: 'ok' },
   };
 
-  it('leaves what a silent member would have said to the node’s own tool', async () => {
+  it('falls back to the node tool if a member does not answer', async () => {
     const { error } = await runCommand(clusterStatus, { answers });
     expect(error).toBeInstanceOf(NotOverHttp);
     expect(error?.message).toContain('rabbit@mq2');
@@ -150,7 +150,7 @@ it('set_cluster_name sends the name', async () => {
   expect(seen).toEqual([{ request: 'PUT cluster-name', body: { name: 'é lab' } }]);
 });
 
-it('version is the node’s; --client is ours, and asks nobody', async () => {
+it('version prints the version of the node; --client prints rabbitctl’s without connecting', async () => {
   const answers = { 'GET overview': { rabbitmq_version: '4.0.5' } };
   expect((await runCommand(version, { answers })).result).toEqual({ kind: 'value', value: '4.0.5' });
   expect((await runCommand(version, { answers, outputFormat: 'json' })).result).toMatchObject({

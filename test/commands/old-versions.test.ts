@@ -16,7 +16,7 @@ import { NotOverHttp, UsageError } from '../../src/errors.js';
 import { administrator, type Given, instanceOf, rowsOf, runCommand } from './fakes.js';
 
 const rabbitmq = '3.8.9';
-/** Of a write to a path that it does not have. */
+/** The answer to a write to an unknown route. */
 const notAllowed = new ApiRefused('HTTP 405', { status: 405, answer: {} });
 const limits = { text: '{"max-channels":1}', parse: () => ({ 'max-channels': 1 }) };
 const vhost = { ...administrator, 'GET vhosts': [{ name: 'v', default_queue_type: 'quorum' }] };
@@ -39,7 +39,7 @@ it.each([
   ['set_user_limits', setUserLimits, { username: 'alice', definition: limits }],
   ['clear_user_limits', clearUserLimits, { username: 'alice', 'limit_type|all': 'all' }],
   ['list_user_limits', listUserLimits, {}],
-])('%s: says by version that there is none', async (_, command, args) => {
+])('%s: reports that the version lacks the feature', async (_, command, args) => {
   const answers = { 'GET users/alice': { name: 'alice' }, 'PUT user-limits/alice/max-channels': notAllowed };
   const flags = { user: 'alice', global: false };
   const { error } = await runCommand(command, { args, flags, answers, rabbitmq });
@@ -56,7 +56,7 @@ it.each([
     'GET federation-links',
     'DELETE federation-links/vhost/%2F/s/rabbit@mq1/restart',
   ],
-])('%s: what HTTP cannot restart yet the own tool does', async (_, command, args, list, restart) => {
+])('%s: restarts with the node tool if HTTP cannot', async (_, command, args, list, restart) => {
   const one = { name: 's', id: 's', vhost: '/', node: 'rabbit@mq1' };
   const { error } = await runCommand(command, { args, answers: { [list]: [one], [restart]: notAllowed }, rabbitmq });
   expect(error).toBeInstanceOf(NotOverHttp);
@@ -74,7 +74,7 @@ it.each([
   expect(rowsOf(result)).toHaveLength(1);
 });
 
-it('delete_queue: the words of the version', async () => {
+it('delete_queue: uses the wording of the version', async () => {
   const answers = { 'GET queues/%2F/q': { type: 'classic', messages_ready: 1 }, 'DELETE queues/%2F/q': undefined };
   const { result } = await runCommand(deleteQueue, { args: { queue_name: 'q' }, answers, rabbitmq });
   expect(result).toEqual({ kind: 'value', value: 'Queue was successfully deleted with 1 messages' });

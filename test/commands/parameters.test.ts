@@ -25,7 +25,7 @@ describe('DELETE of something absent: 404, where the tool has its own code', () 
   });
 });
 
-it('set_parameter: a shovel into a virtual host without permissions is left to the own tool, which asks for none', async () => {
+it('set_parameter: a shovel into a virtual host without permissions is left to the node tool, which asks for none', async () => {
   const refusal = new DataError('Validation failed\n\nuser "ops" may not connect to vhost "shop"');
   const answers = { ...administrator, 'PUT parameters/shovel/%2F/s': refusal };
   const args = { component_name: 'shovel', name: 's', value: jsonText('{}', 'value') };
@@ -36,12 +36,12 @@ describe('a virtual host without parameters, for users who may not ask for it by
   const refusal = new NotPermitted('Not administrator user');
   const answers = { 'GET parameters': [], 'GET vhosts/%2F': refusal };
 
-  it('is there when they see it', async () => {
+  it('is accepted if the user can see it', async () => {
     const seen = await runCommand(listParameters, { answers: { ...answers, 'GET vhosts': [{ name: '/' }] } });
     expect([seen.error, rowsOf(seen.result)]).toEqual([undefined, []]);
   });
 
-  it('is not said to be missing when they do not', async () => {
+  it('is not reported as missing if the user cannot see it', async () => {
     const { error } = await runCommand(listParameters, { answers: { ...answers, 'GET vhosts': [{ name: 'x' }] } });
     expect(error).toBe(refusal);
   });
@@ -59,7 +59,7 @@ describe('parameters', () => {
     expect((await runCommand(setParameter, { args })).error).toMatchObject({ exitCode: 65 });
   });
 
-  it('a value that is no JSON is 69, and nothing is sent', async () => {
+  it('a value that is not JSON is 69, and nothing is sent', async () => {
     const value = jsonText('{', 'value');
     const { seen, error } = await runCommand(setGlobalParameter, { args: { name: 'g', value } });
     expect(error).toMatchObject({ exitCode: 69 });
@@ -73,7 +73,7 @@ describe('parameters', () => {
     expect(rowsOf((await runCommand(listParameters, { answers })).result)).toEqual([['shovel', 's', '{"b":2.0}']]);
   });
 
-  it('an empty list is no proof of the virtual host', async () => {
+  it('checks that the virtual host exists when the list is empty', async () => {
     const answers = { 'GET parameters': [] };
     expect((await runCommand(listParameters, { answers })).error).toMatchObject({ exitCode: 65 });
     const there = { ...answers, 'GET vhosts/%2F': { name: '/' } };
@@ -96,7 +96,7 @@ describe('operator policies', () => {
   const flags = { priority: 0, 'apply-to': 'queues' };
   const route = 'PUT operator-policies/%2F/o';
 
-  it('are listed and set at their own place', async () => {
+  it('are listed and set through their own route', async () => {
     const { seen } = await runCommand(setOperatorPolicy, { args, flags, answers: { [route]: undefined } });
     expect(seen[0]).toMatchObject({ request: route, body: { definition: { 'max-length': 1 }, 'apply-to': 'queues' } });
     const answers = { 'GET operator-policies/%2F': [{ vhost: '/', name: 'o', definition: {} }] };
@@ -105,7 +105,7 @@ describe('operator policies', () => {
     expect((await runCommand(listOperatorPolicies)).error).toMatchObject({ exitCode: 65 });
   });
 
-  it('HTTP 500 over a virtual host that is not there is 65; any other stays what it is', async () => {
+  it('exits with 65 on HTTP 500 for a missing virtual host, and keeps other errors', async () => {
     const crash = new ApiUnavailable('server', 'HTTP 500', { reached: true });
     const answers = { [route]: crash };
     expect((await runCommand(setOperatorPolicy, { args, flags, answers })).error).toMatchObject({

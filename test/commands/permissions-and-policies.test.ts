@@ -71,7 +71,7 @@ describe('set_policy', () => {
     expect(printJson(seen[0]?.body)).toContain(`"definition":${definition}`);
   });
 
-  it.each(['10.0', '10', '[]', 'null', '"{}"'])('%s is no definition: 69', async (typed) => {
+  it.each(['10.0', '10', '[]', 'null', '"{}"'])('refuses the definition %s with 69', async (typed) => {
     const { seen, error } = await runCommand(setPolicy, { args: sample(typed), flags });
     expect(error).toMatchObject({ message: `definition must be a JSON object, not ${typed}`, exitCode: 69 });
     expect(seen).toEqual([]);

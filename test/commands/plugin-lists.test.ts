@@ -31,14 +31,14 @@ it('connections are told apart by their protocol', async () => {
   expect(rowsOf(streams.result)).toEqual([['rabbit@mq1', 'e', '']]);
 });
 
-it('none are none where the plugin runs, else its command is unknown to the node’s own tool', async () => {
+it('returns an empty list if the plugin runs, and else falls back to the node tool', async () => {
   const columns = ['conn_name'];
   expect(rowsOf((await runCommand(listWebMqtt, given(columns))).result)).toEqual([]);
   const none = { answers: { ...answers, 'GET connections': [] } };
   expect((await runCommand(listMqtt, given(columns, none))).error).toBeInstanceOf(NotOverHttp);
 });
 
-it('before 4.0 the node’s own tool answers, and for every column at once', async () => {
+it('before 4.0 the node tool answers, and for every column at once', async () => {
   expect((await runCommand(listMqtt, given(['conn_name'], { rabbitmq: '3.10.8' }))).error).toBeInstanceOf(NotOverHttp);
   const streams = given(['stream'], { rabbitmq: '3.10.8' });
   expect((await runCommand(listStreamPublishers, streams)).error).toBeInstanceOf(NotOverHttp);
@@ -93,7 +93,7 @@ it('tracking: offsets and writers are rows of one list', async () => {
   expect(() => instanceOf(listStreamTracking, both).validate()).toThrow(UsageError);
 });
 
-it('groups, and AMQP 1.0 of old versions, only the node’s own tool lists', async () => {
+it('groups, and AMQP 1.0 of old versions, only the node tool lists', async () => {
   for (const command of [listGroups, listGroupConsumers, listAmqp10])
     expect((await runCommand(command)).error).toBeInstanceOf(NotOverHttp);
   const nameless = { args: { columns: [] }, flags: { stream: 'events' } };

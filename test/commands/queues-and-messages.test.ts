@@ -14,7 +14,7 @@ import { requests, rowsOf, runCommand } from './fakes.js';
 
 const crash = new ApiUnavailable('server', 'mq1 failed to answer: HTTP 500', { reached: true });
 
-describe('a refusal that the server cannot write, for letters in a name', () => {
+describe('a refusal that the server cannot encode because of a non-ASCII name', () => {
   const flags = { durable: true };
 
   it('says that the queue is there already and not the same', async () => {
@@ -23,7 +23,7 @@ describe('a refusal that the server cannot write, for letters in a name', () => 
     expect(error).toMatchObject({ exitCode: 65, message: 'queue "ü" already exists with different properties' });
   });
 
-  it('says that it is refused where nothing is there', async () => {
+  it('reports a refusal if the object does not exist', async () => {
     const answers = { 'PUT exchanges/%2F/%C3%BC': crash };
     const { error } = await runCommand(declareExchange, { args: { name: 'ü' }, flags, answers });
     expect(error).toMatchObject({ exitCode: 65, message: 'exchange "ü" was refused' });
@@ -69,7 +69,7 @@ describe('deleting by pattern', () => {
     expect([rowsOf(result), requests(seen), notes]).toEqual([[], ['GET exchanges/%2F'], ['Nothing was deleted.']]);
   });
 
-  it('leaves out what somebody else has deleted meanwhile', async () => {
+  it('leaves out what another user has deleted meanwhile', async () => {
     const answers = { ...list, 'DELETE exchanges/%2F/a1': undefined, 'DELETE exchanges/%2F/a3': undefined };
     const { result } = await runCommand(deleteExchange, { flags, answers, confirm: yes });
     expect(rowsOf(result)).toEqual([['a1'], ['a3']]);
@@ -90,7 +90,7 @@ describe('deleting by pattern', () => {
     });
   });
 
-  it('shows what is in a name, and does not do it', async () => {
+  it('escapes control characters in names', async () => {
     const asked: string[] = [];
     const confirm = async (question: string) => asked.push(question) === 0;
     await runCommand(deleteExchange, { flags, answers: { 'GET exchanges/%2F': [{ name: 'a\u001b[2K' }] }, confirm });
@@ -138,7 +138,7 @@ describe('delete_binding', () => {
     expect(await found(undefined, 'x')).toHaveLength(1);
   });
 
-  it('fails when it is gone meanwhile, but not idempotently', async () => {
+  it('fails if the binding was deleted meanwhile, unless --idempotently is given', async () => {
     const answers = { [between]: [{ routing_key: 'k', properties_key: 'k' }] };
     expect((await runCommand(deleteBinding, { flags, answers })).error).toMatchObject({ exitCode: 65 });
     const idempotently = { ...flags, idempotently: true };
@@ -154,7 +154,7 @@ describe('messages', () => {
     expect(seen[0]?.body).toEqual({ routing_key: '', properties: {}, payload: 'AP8K', payload_encoding: 'base64' });
   });
 
-  it('a virtual host, and an exchange or queue, that is not there', async () => {
+  it('a virtual host, and an exchange or queue, that is missing', async () => {
     const nowhere = { 'POST exchanges/%2F/amq.default/publish': new NotFound('vhost_not_found') };
     expect((await runCommand(publishMessage, { answers: nowhere })).error?.message).toMatch(/^Virtual host/);
     const { error } = await runCommand(getMessages, { args: { queue: 'q' }, flags: { count: 1 } });

@@ -15,7 +15,7 @@ const erase = (answers: Readonly<Record<string, unknown>>, apiOnly = false) =>
   });
 
 describe('delete_queue', () => {
-  it('asks the own tool for what belongs to another connection, which that deletes', async () => {
+  it('deletes an exclusive queue of another connection with the node tool', async () => {
     const { error } = await erase({
       'GET queues/%2F/q': { type: 'classic', messages_ready: 0 },
       'DELETE queues/%2F/q': locked,
@@ -24,7 +24,7 @@ describe('delete_queue', () => {
     expect(error).toBeInstanceOf(NotOverHttp);
   });
 
-  it('asks the own tool about a quorum queue before anything is done', async () => {
+  it('asks the node tool about a quorum queue before anything is done', async () => {
     const { error, seen } = await erase({ 'GET queues/%2F/q': { type: 'quorum', messages_ready: 3 } });
     expect(error).toBeInstanceOf(NotOverHttp);
     expect(requests(seen)).toEqual(['GET queues/%2F/q']);
@@ -50,12 +50,12 @@ describe('delete_queue', () => {
   });
 });
 
-it('delete_queue: a name with a line break, which the server would take for another, is left to the own tool', async () => {
+it('delete_queue: a name with a line break, which the server would take for another, is left to the node tool', async () => {
   const { error, seen } = await runCommand(deleteQueue, { args: { queue_name: 'orders\n' }, flags: {} });
   expect([error, requests(seen)]).toEqual([expect.any(NotOverHttp), []]);
 });
 
-it('delete_queue: a list that does not come does not keep the queue from being deleted', async () => {
+it('delete_queue: deletes the queue even if the list request fails', async () => {
   const { result } = await erase({
     'GET queues/%2F/q': ({ query }: Seen) =>
       query?.disable_stats === undefined ? { name: 'q', messages_ready: 4 } : { type: 'classic' },
@@ -66,15 +66,18 @@ it('delete_queue: a list that does not come does not keep the queue from being d
 });
 
 describe('purge_queue', () => {
-  it.each([locked, new NotPermitted('Access refused.')])('asks the own tool, which may do all: %s', async (refusal) => {
-    const { error } = await runCommand(purgeQueue, {
-      args: { queue: 'q' },
-      answers: { 'DELETE queues/%2F/q/contents': refusal, 'GET whoami': administrator },
-    });
-    expect(error).toBeInstanceOf(NotOverHttp);
-  });
+  it.each([locked, new NotPermitted('Access refused.')])(
+    'asks the node tool, which may do all: %s',
+    async (refusal) => {
+      const { error } = await runCommand(purgeQueue, {
+        args: { queue: 'q' },
+        answers: { 'DELETE queues/%2F/q/contents': refusal, 'GET whoami': administrator },
+      });
+      expect(error).toBeInstanceOf(NotOverHttp);
+    },
+  );
 
-  it('the tool is no way round for whoever is no administrator', async () => {
+  it('does not fall back to the node tool unless the user is an administrator', async () => {
     const refusal = new NotPermitted('Access refused.');
     const whoami = { name: 'app', tags: ['management'] };
     const answers = { 'DELETE queues/%2F/q/contents': refusal, 'GET whoami': whoami };

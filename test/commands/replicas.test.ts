@@ -38,7 +38,7 @@ describe('add_member', () => {
     expect(early.error).toBeInstanceOf(UsageError);
   });
 
-  it('asks the own tool where the configuration forbids the request', async () => {
+  it('asks the node tool where the configuration forbids the request', async () => {
     const { error } = await runCommand(addMember, { args, answers: { ...nodes, [adding]: refusal(405, 'no') } });
     expect(error).toBeInstanceOf(NotOverHttp);
   });
@@ -46,14 +46,14 @@ describe('add_member', () => {
   it.each([
     ['4.0.5', 65],
     ['3.13.7', 69],
-  ])('ends with what %s ends with when there is no such queue', async (rabbitmq, exitCode) => {
+  ])('uses the exit code of %s for a missing queue', async (rabbitmq, exitCode) => {
     const answers = { ...nodes, [adding]: refusal(503, 'not_found') };
     expect((await runCommand(addMember, { args, rabbitmq, answers })).error).toMatchObject({ exitCode });
   });
 });
 
 describe('delete_member', () => {
-  it('says the node in the body', async () => {
+  it('sends the node in the body', async () => {
     const answers = { 'DELETE queues/quorum/%2F/q/replicas/delete': undefined };
     expect((await runCommand(deleteMember, { args, answers })).seen.at(-1)?.body).toEqual({ node: 'rabbit@mq2' });
   });
@@ -63,7 +63,7 @@ describe('delete_member', () => {
     expect((await runCommand(deleteMember, { args, answers })).error).toBeUndefined();
   });
 
-  it('asks the own tool on versions without the request', async () => {
+  it('asks the node tool on versions without the request', async () => {
     const { error, seen } = await runCommand(deleteMember, { args, rabbitmq: '3.10.8' });
     expect(error).toBeInstanceOf(NotOverHttp);
     expect(requests(seen)).toEqual([]);
@@ -81,7 +81,7 @@ describe('quorum_status', () => {
       answers: { 'GET queues/quorum/%2F/q/status': members },
     });
 
-  it('asks the own tool when a member has other keys, and as Erlang terms', async () => {
+  it('asks the node tool when a member has other keys, and as Erlang terms', async () => {
     expect((await status([leader, away], false)).error).toBeInstanceOf(NotOverHttp);
     expect((await status([leader], false, 'erlang')).error).toBeInstanceOf(NotOverHttp);
   });
@@ -95,7 +95,7 @@ describe('quorum_status', () => {
   });
 });
 
-it('stream_status is always answered by the own tool', async () => {
+it('stream_status is always answered by the node tool', async () => {
   expect((await runCommand(streamStatus)).error).toBeInstanceOf(NotOverHttp);
 });
 
@@ -108,27 +108,27 @@ describe.each<[string, CommandClass, Record<string, string>, object]>([
   ['DELETE queues/quorum/replicas/on/rabbit%40mq2/shrink', shrink, { node: 'rabbit@mq2' }, {}],
   ['POST rebalance/queues', rebalance, { type: 'all' }, {}],
 ])('%s', (request, command, args, body) => {
-  it('tells no outcome, so the own tool does it', async () => {
+  it('uses the node tool because HTTP reports no outcome', async () => {
     const { error, seen } = await runCommand(command, { args });
     expect(error).toBeInstanceOf(NotOverHttp);
     expect(seen).toEqual([]);
   });
 
-  it('is done where nothing else may be asked, and what is not known then is said', async () => {
+  it('uses HTTP with --api-only and reports the missing details', async () => {
     const { seen, notes } = await runCommand(command, { args, apiOnly: true, answers: { [request]: undefined } });
     expect(seen).toEqual([{ request, ...(Object.keys(body).length > 0 && { body }) }]);
     expect(notes.join()).toMatch(/^The server has started the operation; HTTP does not report/);
   });
 });
 
-it('some queues alone are not rebalanced, and members are not moved by versions that cannot, over HTTP', async () => {
+it('does not use HTTP to rebalance selected queues, or to move members on old versions', async () => {
   const some = { args: { type: 'all' }, flags: { 'queue-pattern': '^a' }, apiOnly: true };
   expect((await runCommand(rebalance, some)).error).toBeInstanceOf(NotOverHttp);
   const old = { args: { node: 'rabbit@mq2', strategy: 'all' }, apiOnly: true, rabbitmq: '3.10.8' };
   for (const command of [grow, shrink]) expect((await runCommand(command, old)).error).toBeInstanceOf(NotOverHttp);
 });
 
-it('a node that does not run is told where only HTTP may be asked', async () => {
+it('reports a stopped node with --api-only', async () => {
   const given = { args: { node: 'rabbit@gone', strategy: 'all' }, apiOnly: true };
   for (const command of [grow, shrink]) {
     const { error } = await runCommand(command, given);
@@ -137,7 +137,7 @@ it('a node that does not run is told where only HTTP may be asked', async () => 
 });
 
 describe('mirrors', () => {
-  it.each([syncQueue, cancelSyncQueue])('are no more since 4.0', async (each) => {
+  it.each([syncQueue, cancelSyncQueue])('do not exist since 4.0', async (each) => {
     expect((await runCommand(each, { args: { queue: 'q' } })).error).toBeInstanceOf(UsageError);
   });
 

@@ -6,14 +6,14 @@ import command from '../../src/commands/rolling-restart.js';
 import { run } from '../cli/world.js';
 
 describe('rolling-restart', () => {
-  it('has nothing of an upgrade to ask', () => {
+  it('declares no upgrade flags', () => {
     expect(Object.keys(command.flags ?? {})).not.toContain('feature-flags');
   });
 
   const state = mkdtempSync(join(tmpdir(), 'rabbitctl-restart-'));
   afterAll(() => rmSync(state, { recursive: true, force: true }));
 
-  it('has no options of an upgrade', async () => {
+  it('refuses upgrade options', async () => {
     const { code, stderr } = await run(['rolling-restart', '--to', '4.0.9']);
     expect(code).toBe(64);
     expect(stderr).toContain('--to');
@@ -24,7 +24,7 @@ describe('rolling-restart', () => {
     expect({ code, stdout: stdout.trim() }).toEqual({ code: 0, stdout: '[]' });
   });
 
-  it('knows no run that there is not', async () => {
+  it('refuses an unknown run', async () => {
     const { code, stderr } = await run(['rolling-restart', 'history', 'nonesuch'], { env: { XDG_STATE_HOME: state } });
     expect(code).toBe(69);
     expect(stderr).toContain('nonesuch');

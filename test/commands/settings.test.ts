@@ -20,7 +20,7 @@ it('each value with its origin, and no password among them', async () => {
   expect(ran.stdout).not.toContain('s3cret');
 });
 
-it('--import prints a config file that we can read', async () => {
+it('--import prints a config file that rabbitctl can read', async () => {
   const file = join(mkdtempSync(join(tmpdir(), 'rabbitctl-import-')), 'rabbitmqadmin.conf');
   writeFileSync(
     file,
@@ -32,6 +32,6 @@ it('--import prints a config file that we can read', async () => {
   expect([...config.clusters.keys()]).toEqual(['prod']);
 });
 
-it('--import of a file that is not there is 65', async () => {
+it('--import of a file that is missing is 65', async () => {
   expect((await runCommand(settings, { flags: { import: '/dev/null/x.conf' } })).error?.exitCode).toBe(65);
 });

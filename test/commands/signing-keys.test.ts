@@ -16,7 +16,7 @@ describe.each(['add_signing_key', 'add_uaa_key'])('%s', (name) => {
     ['typed', ['--json', key], undefined],
     ['on stdin', ['--json', '-'], key],
     ['PEM on stdin', ['--pem', '-'], '-----BEGIN PUBLIC KEY-----\n'],
-  ])('%s: no word of the tool holds the key', async (_, words, input) => {
+  ])('%s: keeps the key out of the arguments of the node tool', async (_, words, input) => {
     const tool = nodeTool(nowhere, { stdout: 'ok\n' });
     const ran = await run(['--config', tool.config, name, 'my id', ...words], input === undefined ? {} : { input });
     expect(ran).toMatchObject({ code: 0, stderr: '' });
@@ -36,7 +36,7 @@ describe.each(['add_signing_key', 'add_uaa_key'])('%s', (name) => {
     [[], 'No key specified'],
     [['--json', key, '--pem', 'x'], 'only one key type'],
     [['--json', 'x'], 'Invalid JSON'],
-  ])('%j is refused before anything is asked', async (words, message) => {
+  ])('%j is refused before connecting', async (words, message) => {
     const tool = nodeTool(nowhere);
     const { code, stderr } = await run(['--config', tool.config, name, 'id', ...words]);
     expect({ code, calls: tool.calls() }).toEqual({ code: 65, calls: [] });

@@ -24,7 +24,7 @@ it('three partitions by default, or as many, or keys', async () => {
   expect(await bodyOf({ 'routing-keys': 'a' })).toEqual({ 'binding-keys': 'a', arguments: {} });
 });
 
-it('what its streams are declared with is text, in bytes and seconds', () => {
+it('sends stream arguments as strings, in bytes and seconds', () => {
   const given = {
     ...{ 'max-length-bytes': '20gb', 'stream-max-segment-size-bytes': '5MiB', 'max-age': '-P1Y2M3DT4H5M6.9S' },
     ...{ 'leader-locator': 'balanced', 'initial-cluster-size': 3 },
@@ -37,11 +37,14 @@ it('what its streams are declared with is text, in bytes and seconds', () => {
   expect(superStreamArguments({})).toEqual({});
 });
 
-it.each(['1.5gb', '20mB', '1PiB', '5t', '-1'])('an amount that is none, or that only the tool reads: %s', (amount) => {
-  expect(superStreamArguments({ 'max-length-bytes': amount })).toBeUndefined();
-});
+it.each(['1.5gb', '20mB', '1PiB', '5t', '-1'])(
+  'does not parse an amount that is invalid or that only the node tool reads: %s',
+  (amount) => {
+    expect(superStreamArguments({ 'max-length-bytes': amount })).toBeUndefined();
+  },
+);
 
-it('what HTTP has no way to do is the node’s own tool’s', async () => {
+it('falls back to the node tool for options that HTTP lacks', async () => {
   const errors = await Promise.all([
     add({}, undefined, '4.1.0'),
     add({ 'max-age': 'P1W' }),
@@ -52,7 +55,7 @@ it('what HTTP has no way to do is the node’s own tool’s', async () => {
   for (const { error } of errors) expect(error).toBeInstanceOf(NotOverHttp);
 });
 
-it('a refusal is told without the Erlang around it, with the tool’s exit code', async () => {
+it('a refusal is reported without the Erlang around it, with the tool’s exit code', async () => {
   const there = '{reference_already_exists,"there is already an exchange named or/ders"}';
   const { error } = await add({}, new DataError(there));
   expect(error).toMatchObject({ exitCode: 70, message: 'there is already an exchange named or/ders' });

@@ -76,24 +76,24 @@ describe('trap 2: PUT is a replace', () => {
     expect(tags.seen.at(-1)?.body).toMatchObject({ ...kept, tags: ['z'] });
   });
 
-  it('but not the queue type where it stays by itself: what GET shows may be the default of the node', async () => {
+  it('omits the queue type if the server keeps it: GET may show the default of the node', async () => {
     const answers = { 'GET vhosts/v': { default_queue_type: 'quorum' }, 'PUT vhosts/v': undefined };
     const { seen } = await runCommand(traceOn, { flags: { vhost: 'v' }, answers, rabbitmq: '4.0.5' });
     expect(seen.at(-1)?.body).toEqual({ tracing: true });
   });
 
-  it('3.8 leaves the metadata of a virtual host as they are: its own tool is asked', async () => {
+  it('3.8 leaves the metadata of a virtual host as they are: the node tool is asked', async () => {
     const given = { args: { vhost: 'v', tag: ['z'] }, rabbitmq: '3.8.9' };
     expect((await runCommand(setVhostTags, given)).error).toBeInstanceOf(NotOverHttp);
   });
 });
 
-it('trace_on: where there is no API, there is no success either', async () => {
+it('trace_on: fails if the address has no API', async () => {
   const { error } = await runCommand(traceOn, { version: new Unavailable('no API there'), flags: { vhost: 'v' } });
   expect(error?.message).toBe('no API there');
 });
 
-it('change_password: against the rules of the broker is 69, as in the real tool', async () => {
+it('change_password: exits with 69 if the broker rejects the password, like rabbitmqctl', async () => {
   const answers = { ...users, 'PUT users/alice': new DataError('credential_validation_failed') };
   const { error } = await runCommand(changePassword, { args: { username: 'alice' }, secret: 'p', answers });
   expect(error).toMatchObject({ exitCode: 69, message: 'the password does not meet the broker’s password rules' });
@@ -132,7 +132,7 @@ describe('trap 6: DELETE of something absent is 404', () => {
     expect((await runCommand(clearPermissions, { ...given, answers, rabbitmq: '3.10.8' })).error).toBeUndefined();
   });
 
-  it('RabbitMQ 3 has codes for a user and a virtual host that are not there', async () => {
+  it('RabbitMQ 3 has codes for a user and a virtual host that are missing', async () => {
     const old = { ...given, rabbitmq: '3.10.8' };
     expect((await runCommand(clearPermissions, old)).error?.exitCode).toBe(67);
     const answers = { 'GET users/alice': user };
@@ -140,7 +140,7 @@ describe('trap 6: DELETE of something absent is 404', () => {
   });
 });
 
-it('trap 11: a 404 of an old version is no virtual host that is missing', async () => {
+it('trap 11: a 404 from an old version does not mean a missing virtual host', async () => {
   const { error, seen } = await runCommand(enableProtection, { args: { vhost: 'v' }, rabbitmq: '4.0.5' });
   expect([error?.exitCode, seen]).toEqual([64, []]);
 });
@@ -160,7 +160,7 @@ describe('trap 14: authorisation failures are 401 in two spellings', () => {
     expect((await login(new NotPermitted('basic authentication is off'))).error).toBeInstanceOf(NotOverHttp);
   });
 
-  it('a user that may log in on the machine only, or whose name has a colon, is for its own tool', async () => {
+  it('a user that may log in on the machine only, or whose name has a colon, is for the node tool', async () => {
     expect((await login(refused('may log in only from the node’s own machine'))).error).toBeInstanceOf(NotOverHttp);
     expect((await login(undefined, 'a:b')).error).toBeInstanceOf(NotOverHttp);
   });

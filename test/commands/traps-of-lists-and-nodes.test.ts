@@ -75,7 +75,7 @@ it.each([
   },
 );
 
-it('trap 9: no pids anywhere: the node’s own tool knows them', async () => {
+it('trap 9: no pids anywhere: the node tool knows them', async () => {
   const closed = await runCommand(closeConnection, { args: { connection_pid: '<11213.834.0>', explanation: 'x' } });
   expect([closed.error, closed.seen]).toEqual([expect.any(NotOverHttp), []]);
   const listed = await runCommand(listQueues, { args: { columns: ['name', 'pid'] } });
@@ -121,7 +121,7 @@ it.each([
   ['grow', grow, { node: 'rabbit@mq2', strategy: 'all' }],
   ['shrink', shrink, { node: 'rabbit@mq2' }],
   ['rebalance', rebalance, { type: 'all' }],
-])('trap 12: %s returns no table of queues over HTTP: the node’s own tool answers', async (_, command, args) => {
+])('trap 12: %s returns no table of queues over HTTP: the node tool answers', async (_, command, args) => {
   const { error, passed, seen } = await runCommand(command, { args });
   expect(error instanceof NotOverHttp || passed.length === 1).toBe(true);
   expect(seen).toEqual([]);

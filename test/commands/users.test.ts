@@ -43,7 +43,7 @@ describe('add_user', () => {
   });
 });
 
-it('delete_user: an unknown user is 67, and nothing to RabbitMQ 4', async () => {
+it('delete_user: exits with 67 for an unknown user, but succeeds on RabbitMQ 4', async () => {
   const args = { username: 'bob' };
   expect((await runCommand(deleteUser, { args })).error).toBeUndefined();
   expect((await runCommand(deleteUser, { args, rabbitmq: '3.10.8' })).error).toMatchObject({
@@ -69,7 +69,7 @@ it('list_users: tags as lists or as text, as the version has them', async () => 
   ]);
 });
 
-it('a user that is not found when it is looked for is no error of add_user', async () => {
+it('add_user does not treat a 404 from its existence check as an error', async () => {
   const answers = { 'GET users/a': new NotFound('Not Found'), 'PUT users/a': undefined };
   expect((await runCommand(addUser, { args: { username: 'a', password: 'p' }, answers })).error).toBeUndefined();
 });

@@ -15,13 +15,13 @@ describe('add_vhost', () => {
     expect(requests(seen)).toEqual(['GET vhosts/shop', 'GET whoami', 'PUT vhosts/shop', 'DELETE permissions/shop/ops']);
   });
 
-  it('does nothing to one that is there: nobody loses permissions', async () => {
+  it('leaves an existing virtual host and its permissions unchanged', async () => {
     const answers = { ...me, 'GET vhosts/shop': { name: 'shop' } };
     const { seen, error } = await runCommand(addVhost, { args: { vhost: 'shop' }, answers });
     expect([requests(seen), error]).toEqual([['GET vhosts/shop', 'GET whoami'], undefined]);
   });
 
-  it('is content when there were no permissions to take', async () => {
+  it('succeeds if there are no permissions to revoke', async () => {
     const answers = { ...me, 'PUT vhosts/shop': undefined };
     const { error } = await runCommand(addVhost, { args: { vhost: 'shop' }, answers });
     expect(error).toBeUndefined();
@@ -34,7 +34,7 @@ describe('add_vhost', () => {
   ])('says whose permissions stayed when %s keeps it from taking them', async (failure) => {
     const answers = { ...me, 'PUT vhosts/shop': undefined, 'DELETE permissions/shop/ops': failure };
     const { error } = await runCommand(addVhost, { args: { vhost: 'shop' }, answers });
-    // Not Unavailable: the node's own tool would find the virtual host there, and be content.
+    // Not Unavailable: the node tool would find the virtual host there, and be content.
     expect(error).toBeInstanceOf(CheckFailed);
     expect(error?.message).toBe('virtual host "shop" was created, but ops still has full permissions there');
     expect(error?.hint).toContain('clear_permissions -p shop ops');
@@ -81,17 +81,17 @@ describe('delete_vhost: the server cuts the request after a minute, and the dele
     return runCommand(deleteVhost, { args: { vhost: 'shop' }, answers });
   };
 
-  it('it is asked again until all is gone', async () => {
+  it('repeats the request until the virtual host is deleted', async () => {
     const { error, seen } = await deleting(60, { name: 'shop' });
     expect([error, requests(seen).length]).toEqual([undefined, 5]);
   });
 
-  it('which may be so already', async () => {
+  it('succeeds if it is already deleted', async () => {
     const { error, seen } = await deleting(60, new NotFound('Not Found'));
     expect([error, requests(seen).length]).toEqual([undefined, 2]);
   });
 
-  it('not where nobody answers any more, or where the line is cut at once', async () => {
+  it('stops if no node answers or the connection closes at once', async () => {
     expect((await deleting(60, new Unavailable('refused'))).error).toBe(cut);
     expect((await deleting(0, { name: 'shop' })).error).toBe(cut);
   });
@@ -105,7 +105,7 @@ it('delete_vhost: one that is protected from deletion is 65', async () => {
   expect(asJson.error?.exitCode).toBe(69);
 });
 
-it('list_vhosts: columns as the real tool fills them where HTTP is silent', async () => {
+it('list_vhosts: columns as the node tool fills them where HTTP is silent', async () => {
   const answers = {
     ...administrator,
     'GET vhosts': [{ name: '/' }, { name: 'shop', tracing: true, tags: ['a'], default_queue_type: 'quorum' }],

@@ -73,7 +73,7 @@ async function watched(
   return { stdout, drawn, notes, code, closed };
 }
 
-test('in a pipe a line of JSON an interval', async () => {
+test('prints one line of JSON per interval in a pipe', async () => {
   const { stdout, code, drawn } = await watched({ for: 2000 });
   const records = stdout
     .trimEnd()
@@ -113,7 +113,7 @@ test('Ctrl-C there ends with 130; so does a signal, and what was seen is kept', 
   expect(readFileSync(report, 'utf8')).toContain('<h1>lab</h1>');
 });
 
-test('a recording is played: in a pipe as it was written, on a terminal until somebody has seen it', async () => {
+test('replays a recording: unchanged in a pipe, and on a terminal until the user quits', async () => {
   const piped = await watched({ replay: night, speed: 0 });
   expect({ code: piped.code, stdout: piped.stdout }).toEqual({ code: 0, stdout: readFileSync(night, 'utf8') });
   const { drawn, code } = await watched({ replay: night, speed: 0 }, { terminal: true, keys: ['', '', '', 'q'] });
@@ -128,7 +128,7 @@ test('a page is made of a recording at once, and nothing else is printed', async
   expect(readFileSync(report, 'utf8')).toContain('3 records');
 });
 
-test('a page never takes the place of a recording, not by another path either', async () => {
+test('refuses to overwrite a recording with a report, even through another path', async () => {
   const kept = join(directory, 'kept.ndjson');
   const link = join(directory, 'link.html');
   writeFileSync(kept, readFileSync(night));
@@ -155,7 +155,7 @@ test.each([
   [['--interval', 'soon'], /a duration such as 90, 90s/],
   [['--for', '0'], /a duration/],
   [['--replay', 'x', '--speed', '-1'], /--speed/],
-])('what does not go together is refused: %j', async (words, message) => {
+])('refuses invalid options: %j', async (words, message) => {
   const { code, stderr } = await run(['watch', ...words]);
   expect({ code, stderr }).toEqual({ code: new UsageError('').exitCode, stderr: expect.stringMatching(message) });
 });

@@ -3,7 +3,7 @@ import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { Issued } from '../api/certificates.js';
 
-/** What a fake server of tokens was asked: path, who identified itself in the header, the form. */
+/** What a fake token server was asked: path, who identified itself in the header, the form. */
 export interface Asked {
   readonly path: string;
   readonly authorization: string | undefined;
@@ -12,7 +12,7 @@ export interface Asked {
 
 type Answer = readonly [status: number, answer: unknown];
 
-/** A server of tokens on 127.0.0.1 that answers as it is told to; each list of answers is used up but for its last. With a certificate it speaks TLS. */
+/** A token server on 127.0.0.1 that answers as it is told to; each list of answers is used up except for its last. With a certificate it speaks TLS. */
 export async function authorizationServer(answers: Record<string, Answer[]>, certificate?: Issued) {
   const asked: Asked[] = [];
   const listener: RequestListener = async (request, response) => {

@@ -86,7 +86,7 @@ const errors: Readonly<Record<string, readonly [text: string, says: string]>> = 
     'c.toml:3: issuer must be a URL such as https://',
   ],
   'a proxy of another kind': ['[clusters.a]\napi = { proxy = "socks5://x" }', 'c.toml:2: proxy must be a URL such as'],
-  'a TLS version that is none': [
+  'an invalid TLS version': [
     '[clusters.a]\napi = { tls_min_version = "1.3" }',
     "c.toml:2: tls_min_version must be TLSv1.2 or TLSv1.3, not '1.3'",
   ],
@@ -141,7 +141,7 @@ describe('the config file', () => {
   });
   afterAll(() => rm(home, { recursive: true }));
 
-  it('is none: empty', async () => {
+  it('is treated as empty if it does not exist', async () => {
     expect((await readConfig({}, { HOME: join(home, 'nobody') })).clusters.size).toBe(0);
   });
 

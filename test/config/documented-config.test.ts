@@ -27,7 +27,7 @@ const read = async (block: Block) => (await parseConfig(whole(block), '/etc/rabb
 
 const configs = pages.filter((page) => page.endsWith('.md')).flatMap((page) => blocksOf(page, 'toml'));
 
-it.each(configs)('$page, line $line: the config file is one that is taken, without a warning', async (block) => {
+it.each(configs)('$page, line $line: the config file is accepted without a warning', async (block) => {
   const config = await read(block);
   expect(config.warnings).toEqual([]);
   expect(config.clusters.size).toBeGreaterThan(0);

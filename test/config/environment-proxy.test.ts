@@ -3,7 +3,7 @@ import { environmentProxy } from '../../src/config/environment-proxy.js';
 
 const both = { HTTPS_PROXY: 'http://secure:3128', http_proxy: 'plain:3128' };
 
-it('is chosen by the scheme, in letters of either size', () => {
+it('is chosen by the scheme, from variables in upper or lower case', () => {
   expect(environmentProxy('https://mq1:15671', both)).toEqual({
     value: 'http://secure:3128',
     origin: 'environment HTTPS_PROXY',

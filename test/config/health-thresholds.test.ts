@@ -15,7 +15,7 @@ test.each([
   expect(parseThreshold(text)).toEqual(given);
 });
 
-test('what is not given is as usual; the warning never passes the critical value', () => {
+test('missing thresholds get defaults; the warning never passes the critical value', () => {
   expect(resolveThreshold('memory', undefined)).toEqual({ warning: 80, critical: 95 });
   expect(resolveThreshold('memory', [70])).toEqual({ warning: 70, critical: 95 });
   expect(resolveThreshold('memory', [97])).toEqual({ warning: 97, critical: 97 });
@@ -29,7 +29,7 @@ const settingsOf = async (text: string) => {
   return resolveSettings({ flags: {}, env: {}, config, machine: { hostname: 'lap', user: 'ops' } });
 };
 
-test('the config file: those of the cluster over those of all, each with its origin', async () => {
+test('thresholds of a cluster override general ones and keep their origin', async () => {
   const settings = await settingsOf(`default = "prod"
 [defaults]
 health = { memory = 70, queue_length = [5000, 50000] }

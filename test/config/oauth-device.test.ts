@@ -29,7 +29,7 @@ describe('a login with a device code', () => {
     expect(asked.map(({ path }) => path)).toEqual(['/device', '/token', '/token', '/token']);
     expect(asked[0]?.form).toEqual({ client_id: 'rabbit ctl', scope: 'rabbitmq.tag:administrator rabbitmq.read:*/*' });
     expect(asked[1]?.form).toEqual({ client_id: 'rabbit ctl', grant_type: deviceGrant, device_code: 'd3vice' });
-    // Without a terminal from now on: nobody is asked.
+    // Without a terminal from now on: no prompt appears.
     expect(await run().tokens.fetch(person(url))).toBe('acc3ss-one');
     expect(asked).toHaveLength(4);
   });
@@ -64,7 +64,7 @@ describe('a login with a device code', () => {
     expect(asked.filter(({ path }) => path === '/device')).toHaveLength(1);
   });
 
-  it('is asked for again when that ends too', async () => {
+  it('is requested again when the refresh token expires', async () => {
     const { url } = await server({
       '/device': [device()],
       '/token': [
@@ -93,7 +93,7 @@ describe('a login with a device code', () => {
     expect((await failing(run(atTerminal).tokens.fetch(person(url)))).message).toMatch(says);
   });
 
-  it('ends when nobody logs in in time', async () => {
+  it('fails if the user does not log in in time', async () => {
     const { url } = await server({
       '/device': [device({ expires_in: 0.1 })],
       '/token': [refusing('authorization_pending')],
@@ -111,7 +111,7 @@ describe('a login with a device code', () => {
     expect(await login).toBeInstanceOf(Interrupted);
   });
 
-  it('what a server says is not obeyed by the terminal', async () => {
+  it('keeps control characters of the server from the terminal', async () => {
     const { url } = await server({
       '/device': [
         device({ user_code: 'A\u001b[2J', verification_uri: undefined, verification_url: 'https://sso/\u0007' }),

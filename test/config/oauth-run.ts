@@ -27,7 +27,7 @@ export async function server(...settings: Parameters<typeof authorizationServer>
   return made;
 }
 
-/** One run of the tool: what is said on stderr, --debug too, and the tokens. */
+/** One run of the tool: what is reported on stderr, --debug too, and the tokens. */
 export function run(more: Partial<ProcessContext> = {}) {
   const said: string[] = [];
   const env = { XDG_CACHE_HOME: home, CLIENT_SECRET: secrets[0], HTTP_PROXY: 'http://not.used:1' };

@@ -10,7 +10,7 @@ import { given, refusing } from './authorization-server.js';
 import { failing, home, kept, origin, run, secretFree, server, service } from './oauth-run.js';
 
 describe('client credentials', () => {
-  it('are exchanged for a token, which is kept where only we can read it', async () => {
+  it('are exchanged for a token, which is cached in a private file', async () => {
     const { url, asked } = await server({ '/token': [given('acc3ss-one')] });
     const first = run();
     expect(await Promise.all([1, 2].map(() => first.tokens.fetch(service(url))))).toEqual(['acc3ss-one', 'acc3ss-one']);
@@ -31,7 +31,7 @@ describe('client credentials', () => {
     expect(first.said).toEqual([expect.stringMatching(/^POST http:.*\/token -> 200 \(\d+ ms\)$/)]);
   });
 
-  it('stand in the form where the server wants them there; an audience goes along', async () => {
+  it('are sent in the form if the server requires it, together with the audience', async () => {
     const { url, asked } = await server({ '/token': [given('acc3ss-one')] });
     await run().tokens.fetch(service(url, { clientAuth: 'post', scopes: [], audience: 'rabbitmq' }));
     expect(asked).toEqual([
@@ -74,7 +74,7 @@ describe('client credentials', () => {
     expect(asked).toHaveLength(5);
   });
 
-  it('do their work where nothing can be kept', async () => {
+  it('work if the token cannot be cached', async () => {
     const { url } = await server({ '/token': [given('acc3ss-one')] });
     await mkdir(join(home, 'rabbitctl'));
     writeFileSync(join(home, 'rabbitctl/tokens'), 'a file');
@@ -83,7 +83,7 @@ describe('client credentials', () => {
     expect(said.at(-1)).toMatch(/^the token could not be cached for the next run: E/);
   });
 
-  it('that are refused are an error, with the server’s words and where they are named', async () => {
+  it('fail with the server’s reason and their origin if they are refused', async () => {
     const { url } = await server({ '/token': [refusing('invalid_client', { error_description: 'no such client' })] });
     const error = await failing(run().tokens.fetch(service(url)));
     expect(error).toBeInstanceOf(NotPermitted);
@@ -98,7 +98,7 @@ describe('client credentials', () => {
     ['no object', [200, ['acc3ss-one']], /\/token did not return a token$/],
     ['no token', [200, { token_type: 'Bearer' }], /\/token did not return a token$/],
     ['a token that is none', [200, { access_token: 'a\r\nX: y' }], /\/token did not return a token$/],
-  ])('%s is no token', async (_name, answer, says) => {
+  ])('fail if the answer is %s', async (_name, answer, says) => {
     const { url } = await server({ '/token': [answer] });
     const error = await failing(run().tokens.fetch(service(url)));
     expect(error).toBeInstanceOf(NotPermitted);
@@ -123,21 +123,21 @@ describe('client credentials', () => {
     expect(asked).toHaveLength(2);
   });
 
-  it('of a server that is not there', async () => {
+  it('fail if the server is unreachable', async () => {
     const error = await failing(run().tokens.fetch(service('http://127.0.0.1:1')));
     expect(error).toBeInstanceOf(NotPermitted);
     expect(error.message).toBe('could not get a login token: nothing listens on 127.0.0.1:1');
     expect(error.hint).toBe('the request was POST http://127.0.0.1:1/token');
   });
 
-  it('whose secret is not there', async () => {
+  it('fail if the secret is missing', async () => {
     const missing = service('http://127.0.0.1:1', { clientSecret: { from: 'file', file: '/nowhere' } });
     const error = await failing(run().tokens.fetch(missing));
     expect(error).toBeInstanceOf(ConfigError);
     expect(error.message).toBe('the client secret file /nowhere cannot be read: no such file');
   });
 
-  it('the issuer names its addresses itself', async () => {
+  it('use the endpoints that the issuer publishes', async () => {
     const described = await server({ '/realms/mq/.well-known/openid-configuration': [], '/t': [given('acc3ss-one')] });
     const { url } = await server({
       '/.well-known/openid-configuration': [[200, { token_endpoint: `${described.url}/t` }]],
@@ -191,7 +191,7 @@ describe('a token of another program', () => {
     expect(await tokens.fetch(from({ from: 'environment', variable: 'TOKEN' }))).toBe('acc3ss-two');
   });
 
-  it('is read again when a node refuses it: somebody else keeps the file fresh', async () => {
+  it('is read again when a node refuses it, because another process refreshes the file', async () => {
     const file = join(home, 'token');
     writeFileSync(file, 'acc3ss-one');
     const { tokens } = run();
@@ -203,7 +203,7 @@ describe('a token of another program', () => {
     expect(await tokens.fetch(from({ from: 'file', file }), 'acc3ss-one')).toBe('acc3ss-two');
   });
 
-  it('that cannot be one is refused, and not shown', async () => {
+  it('is refused and not shown if it is malformed', async () => {
     const source = { from: 'command', argv: ['printf', 'acc3ss-one with blanks'] } as const;
     const error = await failing(run().tokens.fetch(from(source)));
     expect(error).toBeInstanceOf(ConfigError);

@@ -50,7 +50,7 @@ username = "u"
 `;
 
 describe('rabbitmqadmin.conf', () => {
-  it('of v1', async () => {
+  it('is converted from the v1 format', async () => {
     const text = await convertRabbitmqadminConf(v1, '~/.rabbitmqadmin.conf');
     expect(text).toBe(`# Imported from ~/.rabbitmqadmin.conf (rabbitmqadmin v1).
 
@@ -67,7 +67,7 @@ api = { url = "https://otherhost:15671/rabbit", username = "ops", password_env =
 `);
   });
 
-  it('of v2', async () => {
+  it('is converted from the v2 format', async () => {
     const text = await convertRabbitmqadminConf(v2, 'x.conf');
     expect(text).toContain(
       '[clusters.local]\napi = { url = "http://localhost:15672", username = "lolz", password_env = "LOCAL_RABBITMQ_PASSWORD" }',
@@ -86,7 +86,7 @@ api = { url = "https://otherhost:15671/rabbit", username = "ops", password_env =
     expect(text).not.toContain('s3cret');
   });
 
-  it.each([v1, v2])('becomes a config file of ours, without any password', async (text) => {
+  it.each([v1, v2])('becomes a rabbitctl config file without passwords', async (text) => {
     const converted = await convertRabbitmqadminConf(text, 'x.conf');
     expect(converted).not.toMatch(/secret|a%/);
     const { config, holdsPassword } = await parseConfig(converted, 'c.toml');
@@ -94,13 +94,13 @@ api = { url = "https://otherhost:15671/rabbit", username = "ops", password_env =
     expect(holdsPassword).toBe(false);
   });
 
-  it('is not there', async () => {
+  it('is reported if it is missing', async () => {
     await expect(importRabbitmqadminConf('/no/such.conf')).rejects.toThrow(
       '/no/such.conf cannot be read: there is no such file',
     );
   });
 
-  it.each(['', 'nonsense', '{"json": true}'])('is not %j', async (text) => {
+  it.each(['', 'nonsense', '{"json": true}'])('is refused if it contains %j', async (text) => {
     await expect(convertRabbitmqadminConf(text, 'x.conf')).rejects.toBeInstanceOf(DataError);
   });
 });

@@ -19,7 +19,7 @@ it('shows each value and where it came from', async () => {
   expect(rows).toContain('rabbit@mq1 ssh host = mq1 (host of the node name)');
 });
 
-it('shows of further nodes what differs', async () => {
+it('shows only the differing values for further nodes', async () => {
   const rows = await report({ cluster: 'prod' });
   expect(rows.filter((row) => row.startsWith('rabbit@mq2'))).toEqual([
     'rabbit@mq2 url = http://mq2:15672 (built in)',
@@ -41,7 +41,7 @@ it.each<[SettingsFlags, Environment, string]>([
   expect(rows.find((row) => row.includes('password ='))).toContain(shown);
 });
 
-it('shows of a token where it comes from, of a proxy not its password', async () => {
+it('shows the origin of a token and hides a proxy password', async () => {
   const env = { RABBITCTL_TOKEN: 's3cret', HTTP_PROXY: 'http://me:s3cret@proxy:3128' };
   const rows = await report({ cluster: 'prod' }, env);
   expect(rows.join('\n')).not.toContain('s3cret');
@@ -50,7 +50,7 @@ it('shows of a token where it comes from, of a proxy not its password', async ()
   expect(rows.filter((row) => /username|password/.test(row))).toEqual([]);
 });
 
-it.each(['s3cr/et', 's3cr@et', 's3cr/e@t'])('of a proxy not its password, whatever is in it: %s', async (password) => {
+it.each(['s3cr/et', 's3cr@et', 's3cr/e@t'])('hides a proxy password with special characters: %s', async (password) => {
   const rows = await report({ cluster: 'prod' }, { HTTP_PROXY: `http://me:${password}@proxy:3128` });
   expect(rows).toContain('rabbit@mq1 proxy = http://…@proxy:3128 (environment HTTP_PROXY)');
 });

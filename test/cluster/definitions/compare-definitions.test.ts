@@ -14,8 +14,8 @@ const queue = (name: string, given: object = {}, more: object = {}) => ({
   ...more,
 });
 
-describe('what is the same', () => {
-  it('whatever order it is in, of objects, keys and tags', () => {
+describe('equal definitions', () => {
+  it('may order objects, keys and tags differently', () => {
     const [one, other] = [queue('a', { 'x-max-length': 1, 'x-expires': 2 }), queue('b')];
     const turned = queue('a', { 'x-expires': 2, 'x-max-length': 1 });
     expect(compare({ queues: [one, other] }, { queues: [other, turned] })).toEqual([]);
@@ -24,7 +24,7 @@ describe('what is the same', () => {
     expect(compare(user('monitoring,policymaker'), user(['policymaker', 'monitoring']))).toEqual([]);
   });
 
-  it('what a version writes and another one leaves out', () => {
+  it('may differ in fields that some versions omit', () => {
     const old = { rabbit_version: '3.8.9', vhosts: [{ name: '/' }], queues: [queue('q')] };
     const metadata = { description: 'Default virtual host', tags: [], default_queue_type: 'classic' };
     const now = {
@@ -42,7 +42,7 @@ describe('what is the same', () => {
     ).toEqual([]);
   });
 
-  it('internal parameters, and those of a run of ours', () => {
+  it('may differ in internal parameters and the parameters of a rabbitctl run', () => {
     const parameters = ['internal_cluster_id', 'imported_definition_hash_value', 'rabbitctl_lock'].map((name) => ({
       name,
       value: 1,
@@ -51,7 +51,7 @@ describe('what is the same', () => {
   });
 });
 
-describe('what differs', () => {
+describe('a difference', () => {
   const first = {
     users: [{ name: 'u', password_hash: 'one', tags: [] }],
     queues: [queue('a', { 'x-max-length': 1 }), queue('gone')],
@@ -72,7 +72,7 @@ describe('what differs', () => {
     'added bindings e → queue a (key l)',
   ];
 
-  it('is told by kind and name; passwords and kinds may be left out', () => {
+  it('is reported by kind and name; passwords and kinds may be left out', () => {
     expect(compare(first, second)).toEqual(all);
     expect(compare(first, second, { ignorePasswords: true })).toEqual(all.slice(1));
     expect(compare(first, second, { ignore: new Set(['bindings', 'users']) })).toEqual(all.slice(1, 3));
@@ -114,6 +114,6 @@ describe('what differs', () => {
   });
 });
 
-it.each(['[]', 'x', '{"queues":5}'])('%s is no definitions', (text) => {
+it.each(['[]', 'x', '{"queues":5}'])('refuses %s as definitions', (text) => {
   expect(() => readDefinitions(text, 'f.json')).toThrow(/f\.json/);
 });

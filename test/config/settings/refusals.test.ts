@@ -43,7 +43,7 @@ const refusals: Readonly<Record<string, Refusal>> = {
     says: 'Add -C CLUSTER',
   },
   'a URL without scheme': { flags: { url: 'mq1:15672' }, error: UsageError, says: '--url: must be a URL' },
-  'a URL that is none': { flags: { url: 'http://' }, error: UsageError, says: '--url: must be a valid URL' },
+  'an invalid URL': { flags: { url: 'http://' }, error: UsageError, says: '--url: must be a valid URL' },
   'a URL of another kind': { flags: { url: 'amqp://mq1' }, error: UsageError, says: 'must begin with http' },
   'a URL with a query': { flags: { url: 'http://mq1?x=1' }, error: UsageError, says: 'must not contain a query (?)' },
   'a bad URL in the environment': {
@@ -52,7 +52,7 @@ const refusals: Readonly<Record<string, Refusal>> = {
     says: 'RABBITCTL_URL: must be a URL',
   },
   'an SSH target that is an option': { flags: { ssh: '-oProxyCommand=x' }, error: UsageError, says: '--ssh: must be' },
-  'an SSH port that is none': { flags: { ssh: 'mq1:99999' }, error: UsageError, says: 'invalid port 99999' },
+  'an invalid SSH port': { flags: { ssh: 'mq1:99999' }, error: UsageError, says: 'invalid port 99999' },
   'an SSH target without host': { flags: { ssh: 'ops@' }, error: UsageError, says: '--ssh: must be' },
   'a switch that is no switch': {
     env: { RABBITCTL_TUNNEL: 'maybe' },
@@ -84,7 +84,7 @@ const refusals: Readonly<Record<string, Refusal>> = {
     error: UsageError,
     says: '--token-file cannot be combined with a username or password',
   },
-  'a TLS version that is none': {
+  'an invalid TLS version': {
     env: { RABBITCTL_TLS_MIN_VERSION: '1.3' },
     error: ConfigError,
     says: 'must be TLSv1.2 or TLSv1.3',

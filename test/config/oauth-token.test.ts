@@ -34,7 +34,7 @@ it('asks more slowly when the server says so', async () => {
   expect(performance.now() - began).toBeGreaterThan(5000);
 });
 
-it('goes on when the server is away for a moment', async () => {
+it('continues when the server is away for a moment', async () => {
   const server = await served({
     '/device': [device as never],
     '/token': [refusing('authorization_pending'), given('t')],
@@ -44,14 +44,14 @@ it('goes on when the server is away for a moment', async () => {
   const grant = asked.grant.bind(asked);
   asked.grant = async (form) => {
     failures += 1;
-    // Its port of before is shut: a real refusal by the machine.
+    // Its previous port is closed, so the connection is really refused.
     return failures === 2 ? clientOf('http://127.0.0.1:1').grant(form) : grant(form);
   };
   expect((await deviceLogin(asked, surroundings)).accessToken).toBe('t');
   expect(failures).toBe(3);
 });
 
-it('the next node that is asked has the same token, for which nobody is asked again', async () => {
+it('uses the same token for the next node without a second login', async () => {
   const sso = await served({ '/device': [device as never], '/token': [given('t0ken')] });
   const nodes = await Promise.all(['b@lap', 'c@lap'].map((name) => broke({ name })));
   const oauth = `oauth = { token_url = "${sso.url}/token", device_url = "${sso.url}/device", client_id = "tests" }`;

@@ -27,7 +27,7 @@ it.each([
   ...['(?i)a', 'a++', '(?>a)', '\\Aa', 'a\\z', '\\Qa\\E', '(a)\\1', '(?<n>a)', '[[:alpha:]]', '[]a]', '[^]a]', '\\pL'],
   ...['a{,2}', '{', 'a{1000}', '\\h', '\\x41', '(?#note)a', '(*UCP)a', '\\bx', '\\s', '(a', '*', '(?=a)*', '[[.a.]]'],
   ...['(a+)+$', '.*.*.*.*', '(?:a*b*)*', 'tab\t'],
-])('of %j the broker alone knows', (pattern) => {
+])('leaves the pattern %j to the broker', (pattern) => {
   expect(patternMatches(pattern, 'aaa')).toBeUndefined();
 });
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { ApiRefused } from '../../src/api/errors.js';
-import { type ManagementApi, path } from '../../src/api/management-api.js';
-import { pollHealthCheck } from '../../src/cluster/status/node-check.js';
-import { NotFound } from '../../src/errors.js';
+import { ApiRefused } from '../../../src/api/errors.js';
+import { type ManagementApi, path } from '../../../src/api/management-api.js';
+import { pollHealthCheck } from '../../../src/cluster/status/node-check.js';
+import { NotFound } from '../../../src/errors.js';
 
 const check = path`health/checks/node-is-quorum-critical`;
 const failed = () => new ApiRefused('503', { status: 503, answer: { status: 'failed', reason: 'two queues' } });
@@ -23,11 +23,11 @@ function answering(...answers: readonly (object | Error)[]): ManagementApi {
 const wait = (api: ManagementApi, seconds: number) =>
   pollHealthCheck(api, { check, seconds, signal: new AbortController().signal, lacks: 'check of quorums' });
 
-test('a check that fails is asked again until it is well', async () => {
+test('repeats a failing check until it passes', async () => {
   expect(await wait(answering(failed(), { status: 'ok' }), 5)).toMatchObject({ ok: true });
 });
 
-test('when the time is up the reason of the server is told', async () => {
+test('when the time is up the reason of the server is reported', async () => {
   await expect(wait(answering(failed()), 0)).rejects.toMatchObject({
     ...{ message: 'time is up', exitCode: 69 },
     hint: expect.stringContaining('two queues'),

@@ -10,14 +10,14 @@ const queue = { name: 'matched', queueType: 'classic' };
 const namesOf = (policies: readonly { name: string }[], matched: { name: string; queueType?: string } = queue) =>
   policiesThatMatch(policies, matched, '4.0.5').map(({ name }) => name);
 
-it('the strongest first', () => {
+it('sorts by priority, highest first', () => {
   expect(namesOf([policy('weak'), policy('strong', { priority: 7 }), policy('other', { pattern: '^x' })])).toEqual([
     'strong',
     'weak',
   ]);
 });
 
-it('what they apply to counts', () => {
+it('respects apply-to', () => {
   const all = ['queues', 'exchanges', 'classic_queues', 'quorum_queues', 'streams', 'all'].map((kind) =>
     policy(kind, { 'apply-to': kind }),
   );
@@ -26,14 +26,14 @@ it('what they apply to counts', () => {
   expect(namesOf(all, { name: 'matched' })).toEqual(['exchanges', 'all']);
 });
 
-it('one key of another kind of queue, and the policy does not count; of exchanges every key does', () => {
+it('ignores a policy with a key for another queue type, but accepts every key for exchanges', () => {
   const both = [policy('of quorum', { definition: { 'max-length': 5, 'delivery-limit': 5 } })];
   expect(namesOf(both)).toEqual([]);
   expect(namesOf(both, { ...queue, queueType: 'quorum' })).toEqual(['of quorum']);
   expect(namesOf(both, { name: 'matched' })).toEqual(['of quorum']);
 });
 
-it('what only the broker knows is left to it, unless something else decides', () => {
+it('leaves unknown cases to the broker unless another condition decides', () => {
   const unsure = { pattern: '(?i)M' };
   expect(() => namesOf([policy('p', unsure)])).toThrow(NotOverHttp);
   expect(namesOf([policy('p', { ...unsure, 'apply-to': 'exchanges' })])).toEqual([]);

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import type { Cluster, Node } from '../../src/cluster/cluster.js';
-import { gatherClusterStatus } from '../../src/cluster/status/cluster-status.js';
-import { Unavailable } from '../../src/errors.js';
-import { fakeApi } from '../commands/fakes.js';
+import type { Cluster, Node } from '../../../src/cluster/cluster.js';
+import { gatherClusterStatus } from '../../../src/cluster/status/cluster-status.js';
+import { Unavailable } from '../../../src/errors.js';
+import { fakeApi } from '../../commands/fakes.js';
 
 const listener = (node: string) => ({ node, protocol: 'amqp', ip_address: '::', port: 5672 });
 const runs = (name: string) => ({ name, type: 'disc', running: true, processors: 2 });
@@ -41,7 +41,7 @@ async function gather(given: {
 const nodes = [runs('rabbit@mq1'), runs('rabbit@mq2'), down('rabbit@mq3')];
 const both = ['rabbit@mq1', 'rabbit@mq2'];
 
-it('of the nodes that settings name those are asked that run, and at once', async () => {
+it('asks the configured nodes that run, without waiting for the node list', async () => {
   const { status, asked } = await gather({ nodes, listeners: both.map(listener) });
   expect(asked).toEqual(['mq1', 'mq2', 'the list of nodes has come']);
   expect(status.runningNodes).toEqual(both);
@@ -52,7 +52,7 @@ it('of the nodes that settings name those are asked that run, and at once', asyn
 it.each([
   ['does not tell who listens', undefined],
   ['does not name one of them', [listener('rabbit@mq1')]],
-])('where the overview %s, those that run are asked when that is known', async (_what, listeners) => {
+])('waits for the node list if the overview %s', async (_what, listeners) => {
   const { status, asked } = await gather({ nodes, ...(listeners && { listeners }) });
   expect(asked).toEqual(['mq1', 'the list of nodes has come', 'mq2']);
   expect(status.nodes.map(({ erlangRelease }) => erlangRelease)).toEqual(['27.2', '27.2']);
@@ -62,7 +62,7 @@ it.each([
 const versions = { rabbitmq_version: '4.3.6', product_name: 'RabbitMQ', product_version: '4.3.6' };
 const told = { ...runs('rabbit@mq2'), rabbitmq_version: '4.3.5', erlang_version: '29.1' };
 
-it('from 4.3 on the first tells of all: nobody else is asked', async () => {
+it('asks only the first node from 4.3 on', async () => {
   const { status, asked } = await gather({
     nodes: [runs('rabbit@mq1'), told],
     listeners: both.map(listener),
@@ -80,18 +80,18 @@ it('from 4.3 on the first tells of all: nobody else is asked', async () => {
 it.each([
   ['one of an older version, which it does not tell of', { nodes, versions }],
   ['a product with numbers of its own', { nodes: [told], versions: { ...versions, product_version: '10.2' } }],
-])('but for %s', async (_what, given) => {
+])('still asks other nodes for %s', async (_what, given) => {
   expect((await gather({ ...given, listeners: both.map(listener) })).asked).toContain('mq2');
 });
 
-it('one that stopped meanwhile is none of those that run, whatever it answers', async () => {
+it('does not list a node that stopped meanwhile as running', async () => {
   const gone = [runs('rabbit@mq1'), down('rabbit@mq2'), down('rabbit@mq3')];
   const { status } = await gather({ nodes: gone, listeners: both.map(listener) });
   expect(status.runningNodes).toEqual(['rabbit@mq1']);
   expect(status.gaps).toEqual([]);
 });
 
-it('one that runs and does not answer leaves a gap', async () => {
+it('reports a gap if a running node does not answer', async () => {
   const silent = new Unavailable('nothing listens', { reached: false });
   const api = fakeApi({ 'GET overview': silent });
   const first = fakeApi({

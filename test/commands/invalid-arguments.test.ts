@@ -1,11 +1,12 @@
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { Config } from '@oclif/core';
+import { beforeAll, expect, it } from 'vitest';
 import type { CommandClass } from '../../src/cli/base-command.js';
 import { parseInput } from '../../src/cli/parse.js';
 import { CliError } from '../../src/errors.js';
 import { instanceOf } from './fakes.js';
 
-/** What the real tools refuse before they connect, and their exit codes; 0 where they go on. */
+/** What the node tools refuse before they connect, and their exit codes; 0 where they continue. */
 const seen: readonly (readonly [code: number, ...argv: string[]])[] = [
   [65, 'cipher_suites', '--format', 'stone'],
   [0, 'cipher_suites', '--format', 'map'],
@@ -92,6 +93,11 @@ const seen: readonly (readonly [code: number, ...argv: string[]])[] = [
   [64, 'grow_to_count', '3', 'even', '--membership', 'king'],
   [0, 'grow_to_count', '3', 'even', '--membership', 'voter'],
 ];
+
+// oclif's parser uses the exit codes of package.json only after the config is loaded.
+beforeAll(async () => {
+  await Config.load(join(import.meta.dirname, '../..'));
+});
 
 it.each(seen)('%i: %s %s %s %s', async (code, name, ...words) => {
   const file = `${(name as string).replace(' ', '/')}.ts`;

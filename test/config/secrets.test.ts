@@ -71,7 +71,7 @@ describe('a password', () => {
     await expect(fetched({ from: 'file', file: join(folder, 'empty') })).rejects.toThrow('is empty');
   });
 
-  it('is missing: there is nobody to ask', async () => {
+  it('is missing: there is no terminal for a prompt', async () => {
     await expect(fetched({ from: 'prompt' })).rejects.toBeInstanceOf(UsageError);
   });
 });

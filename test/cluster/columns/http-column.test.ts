@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { parseJson } from '../../src/api/json.js';
-import { isExactOverHttp } from '../../src/cluster/columns/http-column.js';
-import type { Properties } from '../../src/format/term.js';
+import { parseJson } from '../../../src/api/json.js';
+import { isExactOverHttp } from '../../../src/cluster/columns/http-column.js';
+import type { Properties } from '../../../src/format/term.js';
 
 test.each([
   [true, '{}'],
@@ -16,7 +16,7 @@ test.each([
   expect(isExactOverHttp(fields, false)).toBe(told);
 });
 
-test('several keys are told only where the real tool sorts them', () => {
+test('several keys are reported only where the node tool sorts them', () => {
   expect(isExactOverHttp({ a: 1, b: 2 }, true)).toBe(true);
   expect(isExactOverHttp({ a: 1, b: 2 }, false)).toBe(false);
 });

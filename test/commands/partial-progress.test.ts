@@ -8,8 +8,8 @@ import { requests, runCommand } from './fakes.js';
 
 const interrupted = new Interrupted('interrupted');
 
-describe('what was done before the end is told', () => {
-  it('of a deletion by pattern that Ctrl-C ends', async () => {
+describe('partial progress', () => {
+  it('is reported when Ctrl-C ends a deletion by pattern', async () => {
     const answers = {
       'GET exchanges/%2F': [{ name: 'a1' }, { name: 'a2' }],
       'DELETE exchanges/%2F/a1': undefined,
@@ -20,7 +20,7 @@ describe('what was done before the end is told', () => {
     expect(error).toMatchObject({ exitCode: 130, hint: '1 of 2 were deleted before the error.' });
   });
 
-  it('of closing connections, where Ctrl-C comes in the pause after one', async () => {
+  it('is reported when Ctrl-C comes in the pause between closing connections', async () => {
     const connections = ['a', 'b', 'c'].map((name) => ({ name, vhost: '/', node: 'rabbit@mq1' }));
     const interruption = new AbortController();
     const answers = {
@@ -35,7 +35,7 @@ describe('what was done before the end is told', () => {
     expect(error).toMatchObject({ exitCode: 130, hint: '2 of 3 connections were closed.' });
   });
 
-  it('of closing connections, eight at a time, where one is refused', async () => {
+  it('is reported when closing connections eight at a time and one is refused', async () => {
     const connections = ['a', 'b', 'c'].map((name) => ({ name, vhost: '/', node: 'rabbit@mq1' }));
     const answers = {
       'GET whoami': { name: 'ops', tags: ['administrator'] },
@@ -53,14 +53,14 @@ describe('what was done before the end is told', () => {
     new TimedOut('no answer within 5 s'),
     new Unavailable('the connection was cut', { reached: true }),
     interrupted,
-  ])('of a virtual host that may be made, with its rights: %s', async (failure) => {
+  ])('is reported when a virtual host and its permissions may have been created: %s', async (failure) => {
     const answers = { 'GET whoami': { name: 'ops' }, 'PUT vhosts/shop': failure };
     const { error } = await runCommand(addVhost, { args: { vhost: 'shop' }, answers });
     expect(error).toMatchObject({ exitCode: failure.exitCode, message: failure.message });
     expect(error?.hint).toContain('rabbitctl clear_permissions -p shop ops');
   });
 
-  it('but not of one that nobody was asked to make', async () => {
+  it('is not reported if the request to create it was never sent', async () => {
     const failure = new Unavailable('refused', { reached: false });
     const answers = { 'GET whoami': { name: 'ops' }, 'PUT vhosts/shop': failure };
     expect((await runCommand(addVhost, { args: { vhost: 'shop' }, answers })).error).toBe(failure);
@@ -85,7 +85,7 @@ describe('set_permissions_globally', () => {
     expect([error, requests(seen).at(-1)]).toEqual([undefined, put('c')]);
   });
 
-  it('touches none where one has no name, which HTTP cannot say', async () => {
+  it('changes nothing if a virtual host has an empty name, which HTTP cannot address', async () => {
     const answers = { ...world, 'GET vhosts': [{ name: 'a' }, { name: '' }] };
     const { error, seen } = await runCommand(setPermissionsGlobally, { args, answers });
     expect([error, requests(seen)]).toEqual([expect.any(NotOverHttp), ['GET users/ann', 'GET vhosts']]);

@@ -26,19 +26,19 @@ it.each(files.filter((file) => !readFileSync(join(folder, file), 'utf8').include
 it.each([
   ['observer', observer],
   ['remote_shell', remoteShell],
-])('%s gets a terminal where there is one, and no end', async (_, command) => {
+])('%s gets the terminal, if any, and no time limit', async (_, command) => {
   expect((await runCommand(command)).passed).toEqual([{ endless: true, terminal: false }]);
 });
 
-it('consume_event_stream has no end but the one that is typed', async () => {
+it('consume_event_stream has no time limit unless one is given', async () => {
   expect((await runCommand(consumeEventStream)).passed).toEqual([{ endless: true }]);
 });
 
-it('what HTTP would tell only in part is asked of the tool', async () => {
+it('uses the node tool if HTTP has only part of the answer', async () => {
   expect((await runCommand(postUpgrade)).error).toBeInstanceOf(NotOverHttp);
 });
 
-it('post_upgrade does it over HTTP where nothing else may be asked, and says what is not known then', async () => {
+it('post_upgrade uses HTTP with --api-only and reports the missing details', async () => {
   const { seen, notes } = await runCommand(postUpgrade, {
     apiOnly: true,
     answers: { 'POST rebalance/queues': undefined },

@@ -42,7 +42,7 @@ it('tells what would be added, changed, kept by the server, and left alone', () 
   expect(text).not.toContain('secret');
 });
 
-it('after an import that the server took as it does: the conflict alone, for a password cannot be compared with its hash', () => {
+it('reports only the conflict after an import, because a password cannot be compared with its hash', () => {
   const after = read({
     vhosts: [{ name: '/', description: 'ours', default_queue_type: 'quorum' }],
     users: [{ name: 'u', password_hash: 'h2', tags: [], limits: { 'max-connections': 5 } }],
