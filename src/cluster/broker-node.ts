@@ -111,7 +111,7 @@ export async function fetchVersion(
 }
 
 /** Wraps a host so that it runs no programs (--api-only). An explicitly requested tunnel still works. */
-export function apiOnlyHost(host: Host): Host {
+function apiOnlyHost(host: Host): Host {
   return {
     name: host.name,
     run: async () => {

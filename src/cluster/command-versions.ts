@@ -8,7 +8,7 @@ interface CommandRange {
 }
 
 /** Node tool commands added after 3.8.9 or removed before 4.3.6. Source: the command modules at RabbitMQ's tags. */
-export const commandVersions: Readonly<Record<string, CommandRange>> = {
+const commandVersions: Readonly<Record<string, CommandRange>> = {
   activate_free_disk_space_monitoring: { since: '3.11.20', not: ['3.12.0', '3.12.1'] },
   activate_stream_consumer: { since: '4.1.2' },
   add_replica: { since: '3.9.0' },

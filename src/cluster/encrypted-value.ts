@@ -31,7 +31,7 @@ export function encryptValue(plaintext: Uint8Array, passphrase: string, encrypti
 }
 
 /** Returns the plaintext. Throws the runtime's crypto error for a wrong passphrase, cipher or hash. */
-export function decryptValue(encrypted: string, passphrase: string, encryption: Encryption): Buffer {
+function decryptValue(encrypted: string, passphrase: string, encryption: Encryption): Buffer {
   const { name, info } = resolveCipher(encryption);
   const bytes = Buffer.from(encrypted, 'base64');
   const start = 16 + (info.ivLength ?? 0);

@@ -53,7 +53,7 @@ const mirroringKeys = [
 ].map((key) => `ha-${key}`);
 
 /** A hint on the replacement for mirrored queues, for errors on RabbitMQ 4. */
-export const quorumQueueHint = (): string =>
+const quorumQueueHint = (): string =>
   `RabbitMQ 4 has no mirrored queues. Use a quorum queue: ${declareQuorumCommand('NAME')}`;
 
 /** Returns a command line that declares a replicated queue. */

@@ -132,7 +132,7 @@ export function lazyHost(name: string, signal: AbortSignal | undefined, open: ()
 }
 
 /** A resource that is opened once, on first use. */
-export interface LazyResource<T> {
+interface LazyResource<T> {
   /** Throws Interrupted after `close`, and propagates errors from opening. */
   get(): Promise<T>;
   close(): Promise<void>;
@@ -142,10 +142,7 @@ export interface LazyResource<T> {
  * Opens a resource lazily, but never after `close`. A task still running after a failure could otherwise open it too
  * late to be closed, and the process would never exit.
  */
-export function lazyResource<T extends { close(): Promise<void> }>(
-  name: string,
-  open: () => Promise<T>,
-): LazyResource<T> {
+function lazyResource<T extends { close(): Promise<void> }>(name: string, open: () => Promise<T>): LazyResource<T> {
   let opening: Promise<T> | undefined;
   let closed = false;
   return {

@@ -26,7 +26,7 @@ class ConfiguredCluster implements Cluster {
   readonly nodes: readonly BrokerNode[];
   readonly api: ManagementApi;
   readonly #settings: Settings;
-  readonly #surroundings: ProcessContext;
+  readonly #context: ProcessContext;
   readonly #shared: SharedNodeState;
   /** Unconfigured members, cached so that each node's connection is shared. */
   readonly #found = new Map<string, BrokerNode>();
@@ -37,7 +37,7 @@ class ConfiguredCluster implements Cluster {
   constructor(settings: Settings, options: ProcessContext) {
     this.name = settings.cluster.value;
     this.#settings = settings;
-    this.#surroundings = options;
+    this.#context = options;
     this.#shared = {
       apiOnly: settings.apiOnly.value,
       timeout: settings.timeout.value,
@@ -118,7 +118,7 @@ class ConfiguredCluster implements Cluster {
     } catch (failures) {
       const [failure] = (failures as AggregateError).errors;
       if (this.nodes.length < 2) throw failure;
-      this.#surroundings.warn(
+      this.#context.warn(
         `Could not list the members of ${this.name} (${failure instanceof Error ? failure.message : failure}): using the ${this.nodes.length} nodes in the config file`,
       );
       return nodeNames(this.nodes);
@@ -139,7 +139,7 @@ class ConfiguredCluster implements Cluster {
   }
 
   #open(settings: NodeSettings): BrokerNode {
-    return new BrokerNode(settings, this.#surroundings, this.#shared);
+    return new BrokerNode(settings, this.#context, this.#shared);
   }
 
   #member(name: string): BrokerNode {
@@ -161,7 +161,7 @@ class ConfiguredCluster implements Cluster {
         if (unnamed) return [];
         return (await memberNames(api)).map((name) => candidate(this.#member(name)));
       },
-      warn: this.#surroundings.warn,
+      warn: this.#context.warn,
       deadline: timeoutInMs(this.#shared.timeout),
     });
   }

@@ -5,7 +5,7 @@ import { hostOf } from '../config/node-name.js';
 import { Unavailable } from '../errors.js';
 
 /** A different node answers at the requested node's address. Only the identity check was sent. */
-export class AnotherNodeAnswers extends Unavailable {
+class AnotherNodeAnswers extends Unavailable {
   readonly why = 'another-node';
 }
 

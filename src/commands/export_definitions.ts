@@ -30,12 +30,12 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
 
   // The node tool would write to the node's disk, so it writes to stdout and rabbitctl writes the file.
   override fallback(): Result {
-    const { args, flags, outputFormat, bannerPrinted: announced } = this.context;
+    const { args, flags, outputFormat, bannerPrinted } = this.context;
     const inErlang = flags.format === 'erlang' && args.file !== '-';
     const toolResult = inErlang
       ? decodeBase64Output(this.nodeTool({ command: 'eval', forward: [exportExpression] }))
       : this.nodeTool({ forward: ['--format', flags.format, '-'] });
-    const quiet = flags.quiet || flags.silent || announced || outputFormat === 'json';
+    const quiet = flags.quiet || flags.silent || bannerPrinted || outputFormat === 'json';
     return args.file === '-'
       ? toolResult
       : redirectToFile(toolResult, args.file, quiet ? undefined : bannerOf(args.file, flags.format));

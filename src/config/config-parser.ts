@@ -31,7 +31,7 @@ export async function parseConfig(text: string, file: string): Promise<{ config:
 const sharedKeys = ['timeout', 'accept_new_host_keys', 'api_only', 'longnames', 'api', 'ssh', 'health'] as const;
 
 /** Reads and validates the whole file. Throws ConfigError with file and line. */
-export function readEntries(file: string, top: ConfigSection): Config {
+function readEntries(file: string, top: ConfigSection): Config {
   top.allow('default', 'defaults', 'clusters');
   const clusters = top.child('clusters');
   const entries = (clusters?.keys ?? []).flatMap((name) => readClusterEntry(name, clusters?.child(name)));
@@ -186,7 +186,7 @@ function readSshArgument(section: ConfigSection, key: string): string | undefine
 }
 
 /** `health = { memory = 85, queue_length = [5000, 50000], disk = false, skip = ["clock"] }`, all of it optional. */
-export function readHealthValues(section: ConfigSection | undefined, owner: string): PartialSettings<HealthValues> {
+function readHealthValues(section: ConfigSection | undefined, owner: string): PartialSettings<HealthValues> {
   if (section === undefined) return {};
   section.allow(...thresholdNames.map(toConfigKey), 'skip');
   const values = Object.fromEntries(

@@ -67,11 +67,11 @@ async function fetchPassword(
 
 /** Fetches each bearer token once for all nodes that share its source, and again when a node refuses it. */
 export class Tokens {
-  readonly #surroundings: ProcessContext;
+  readonly #context: ProcessContext;
   readonly #fetched = new Map<string, Promise<string>>();
 
-  constructor(surroundings: ProcessContext) {
-    this.#surroundings = surroundings;
+  constructor(context: ProcessContext) {
+    this.#context = context;
   }
 
   /**
@@ -94,14 +94,14 @@ export class Tokens {
 
   async #fetch({ value, origin }: Setting<TokenSource>, refusedToken: string | undefined): Promise<string> {
     if (value.from !== 'oauth') {
-      const token = (await readSecretFromSource({ value, origin }, 'token', this.#surroundings.env)).trim();
+      const token = (await readSecretFromSource({ value, origin }, 'token', this.#context.env)).trim();
       if (isToken(token)) return token;
       throw new ConfigError('the token contains invalid characters', {
         hint: `Configured by ${origin}.`,
       });
     }
     const { oauthToken } = await import('./oauth/oauth-token.js');
-    return oauthToken(value.client, origin, this.#surroundings, refusedToken);
+    return oauthToken(value.client, origin, this.#context, refusedToken);
   }
 }
 
@@ -174,6 +174,6 @@ const secretError = (message: string, origin: string, cause?: unknown): ConfigEr
   new ConfigError(message, { hint: `Configured by ${origin}.`, cause });
 
 /** Throws ConfigError with a hint that says where the source is configured. */
-export function throwSecretError(message: string, origin: string, cause?: unknown): never {
+function throwSecretError(message: string, origin: string, cause?: unknown): never {
   throw secretError(message, origin, cause);
 }

@@ -51,8 +51,7 @@ export function clusterStatusText(status: ClusterStatus): string {
     .join('\n\n');
 }
 
-export const maintenanceLabel = (marked: boolean): string =>
-  marked ? 'marked for maintenance' : 'not under maintenance';
+const maintenanceLabel = (marked: boolean): string => (marked ? 'marked for maintenance' : 'not under maintenance');
 
 /** One alarm, as `alarms`, `status` and the health checks word it. */
 export const alarmLine = ({ node, resource }: ClusterStatus['alarms'][number]): string =>

@@ -121,7 +121,7 @@ const secondsOrDefault = (value: unknown, fallback: number): number => (Number(v
 const printableAscii = (text: string): string => text.replace(/[^\x20-\x7e]/g, '');
 
 /** Caches one client's token between invocations, in a file that only its owner can read. */
-export class TokenCache {
+class TokenCache {
   readonly #file: string;
   readonly #warn: ProcessContext['warn'];
 

@@ -16,13 +16,13 @@ type Form = Readonly<Record<string, string>>;
 export class TokenServer {
   readonly client: OAuthClient;
   readonly #origin: string;
-  readonly #surroundings: ProcessContext;
+  readonly #context: ProcessContext;
   #described: WebResponse['answer'] | undefined;
 
-  constructor(client: OAuthClient, origin: string, surroundings: ProcessContext) {
+  constructor(client: OAuthClient, origin: string, context: ProcessContext) {
     this.client = client;
     this.#origin = origin;
-    this.#surroundings = surroundings;
+    this.#context = context;
   }
 
   /** Requests a token. Throws OAuthRefused with the server's error code. */
@@ -63,7 +63,7 @@ export class TokenServer {
     const { clientId, clientSecret, clientAuth } = this.client;
     if (clientSecret === undefined) return { form: { client_id: clientId, ...form } };
     const setting = { value: clientSecret, origin: this.#origin };
-    const secret = await readSecretFromSource(setting, 'client secret', this.#surroundings.env);
+    const secret = await readSecretFromSource(setting, 'client secret', this.#context.env);
     if (clientAuth === 'post') return { form: { client_id: clientId, client_secret: secret, ...form } };
     return { form, authorization: basicAuthHeader(formEncoded(clientId), formEncoded(secret)) };
   }
@@ -93,7 +93,7 @@ export class TokenServer {
   }
 
   #exchange(url: string, request: { readonly form?: Form; readonly authorization?: string }): Promise<WebResponse> {
-    const { env, signal, debug } = this.#surroundings;
+    const { env, signal, debug } = this.#context;
     const proxy = environmentProxy(url, env)?.value;
     const { ca } = this.client;
     return sendWebRequest({ url, ...request, signal, debug, ...(ca && { ca }), ...(proxy && { proxy }) });
