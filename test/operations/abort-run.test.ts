@@ -77,7 +77,7 @@ it('puts the data back as well where a new series that did not boot has had it',
 it('does not wait for a broker that systemd starts again and again', async () => {
   const of = open({ shape: series });
   firstOf(of).mishaps.add('boot-fails');
-  await of.use('run', { killedOn: 'start is under way' });
+  await of.use('run', { killedOn: 'start is in progress' });
   await of.sleep(60);
   expect(firstOf(of).service).toBe('activating');
   firstOf(of).mishaps.clear();
@@ -104,7 +104,7 @@ it('nor from another machine, whose only knowledge is the lock', async () => {
 
 it.each(['install', 'start'] as const)('waits while %s is under way, within the limit of that state', async (state) => {
   const of = open();
-  await of.use('run', { killedOn: `${state} is under way` });
+  await of.use('run', { killedOn: `${state} is in progress` });
   const changed = { timeouts: { [state]: 0 }, overrides: [] };
   expect((await of.use('abort', { changed })).error).toBeInstanceOf(Paused);
   await expectAborted(of);

@@ -50,7 +50,7 @@ it('makes it a member, and gives the cluster back', async () => {
   expect(await of.use('run')).toMatchObject({ code: 0 });
   expectJoined(of);
   expect(statesOf(of)).toEqual(['export', 'gate', 'reset', 'join', 'start-app', 'await-rejoin', 'verify', 'release']);
-  expect(endedOf(of)).toContain('rabbit@mq4 is a member: it and every other one see the same cluster');
+  expect(endedOf(of)).toContain('rabbit@mq4 is a member: all members see the same cluster');
 });
 
 describe('replicas', () => {
@@ -127,7 +127,7 @@ it.each(['4.0.5-1', '3.8.9-1', '3.10.8-1'])(
     expect(await of.use('run')).toMatchObject({ code: 0, error: undefined });
     const before = of.world.revision;
     expect(await of.use('run')).toMatchObject({ code: 0 });
-    expect(endedOf(of)).toContain('"outcome":"nothing-to-do","message":"rabbit@mq4 is a member already');
+    expect(endedOf(of)).toContain('"outcome":"nothing-to-do","message":"rabbit@mq4 is already a member');
     expect(of.world.revision).toBe(before);
   },
 );
@@ -255,7 +255,7 @@ it('a join that fails pauses, with what the tool said and what is true, and can 
   expect(await of.use('run')).toMatchObject({ code: 75 });
   expect(endedOf(of)).toContain('rabbitmqctl join_cluster failed on rabbit@mq4 with code 69');
   expect(endedOf(of)).toContain('inconsistent_cluster');
-  expect(endedOf(of)).toContain('What is true now: the node is empty and stopped');
+  expect(endedOf(of)).toContain('Current state: the node is reset and stopped');
   expect(await of.use('resume')).toMatchObject({ code: 0 });
   expectJoined(of);
 });
@@ -272,5 +272,5 @@ it('the node itself cannot be the one that is asked about the cluster', async ()
   for (const name of three) of.world.strangers.add(name);
   of.world.strangers.delete('rabbit@mq4');
   const { error } = await of.use('run');
-  expect(error?.message).toBe('only rabbit@mq4 itself answers for this cluster');
+  expect(error?.message).toBe('this cluster has no members other than rabbit@mq4');
 });

@@ -24,7 +24,7 @@ it.each([[[]], [['plan']], [['mq1', 'mq2']], [['status', 'mq2']], [['history', '
 
 it('a state that there is not is refused before anything is asked', () => {
   expect(() => validateNodeInput('drain-node', ['mq2'], { 'state-timeout': { drian: 5 } })).toThrow(
-    'there is no state drian',
+    'unknown state drian',
   );
   // Whoever only looks has no use for it.
   validateNodeInput('drain-node', ['status'], { 'state-timeout': { drian: 5 } });
@@ -44,6 +44,6 @@ it('a cluster is made of two nodes at least', () => {
   expect(parseNodeArguments('create-cluster', ['plan', 'mq1', 'mq2', 'mq3'])).toEqual({
     ...{ action: 'plan', nodes: ['mq1', 'mq2', 'mq3'], run: undefined },
   });
-  expect(() => parseNodeArguments('create-cluster', ['mq1'])).toThrow('which nodes?');
+  expect(() => parseNodeArguments('create-cluster', ['mq1'])).toThrow('missing node names');
   expect(nodeOptionsOf('create-cluster', ['mq1', 'mq2'], { name: 'prod' })).toMatchObject({ clusterName: 'prod' });
 });

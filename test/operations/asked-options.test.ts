@@ -34,9 +34,9 @@ it('takes all that was typed', () => {
 });
 
 it.each<[string, OperationFlags, string]>([
-  ['an upgrade without a version', { ...plain, packages: 'auto' }, 'to which version?'],
+  ['an upgrade without a version', { ...plain, packages: 'auto' }, 'missing target version'],
   ['cold backups to nowhere', { ...upgrade, 'cold-backup': true }, 'needs --backup-dir'],
-  ['a time for a state that there is not', { ...upgrade, 'state-timeout': { instal: 9 } }, 'no state instal'],
+  ['a time for a state that there is not', { ...upgrade, 'state-timeout': { instal: 9 } }, 'unknown state instal'],
   ['own commands for apt', { ...upgrade, 'stop-command': ['s'] }, 'need --packages command'],
   ['half of the commands', { ...upgrade, ...own, 'version-command': undefined }, 'and --version-command'],
 ])('refuses %s', (_, asked, said) => {

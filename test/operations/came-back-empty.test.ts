@@ -33,7 +33,7 @@ it.each(['refuses', 'well'] as const)('is stopped within two minutes, and named 
   const begun = of.world.timeline.now();
   expect(await of.use('run', { meanwhile: { start: lose } })).toMatchObject({ code: 75 });
   expect(endedOf(of)).toContain('rabbit@mq3 came back without its data');
-  expect(endedOf(of)).toContain('What is true now: the node is stopped');
+  expect(endedOf(of)).toContain('Current state: the node is stopped');
   expect(node.service).toBe('inactive');
   expect(of.world.timeline.now() - begun).toBeLessThan(150_000);
   Object.assign(node, { isEmpty: false, api: 'well' });

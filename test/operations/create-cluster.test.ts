@@ -46,7 +46,7 @@ it('the others join the first one in turn, and it gets its name', async () => {
   expectFormed(of);
   expect(joins(of)).toEqual(['rabbit@mq2', 'rabbit@mq3']);
   expect(of.world.clusterName).toBe('prod');
-  expect(endedOf(of)).toContain('rabbit@mq1, rabbit@mq2, rabbit@mq3 are one cluster, by the word of each');
+  expect(endedOf(of)).toContain('rabbit@mq1, rabbit@mq2, rabbit@mq3 form a cluster, as confirmed by each node');
 });
 
 it('the second time there is nothing to do', async () => {

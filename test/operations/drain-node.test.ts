@@ -40,7 +40,7 @@ it('takes the node out, and gives the cluster back', async () => {
   expect(of.world.queues[0]?.leader).not.toBe('rabbit@mq2');
   expect(of.world.parameters.size).toBe(0);
   expect(statesOf(of)).toEqual(['gate', 'await-quorum', 'move-leaders', 'drain', 'verify-drain', 'verify', 'release']);
-  expect(endedOf(of)).toContain('rabbit@mq2 is drained, and every other node sees it so');
+  expect(endedOf(of)).toContain('rabbit@mq2 is drained, as confirmed by every other node');
   expect(endedOf(of)).toContain('rabbitctl -n rabbit@mq2 revive');
 });
 
@@ -50,7 +50,7 @@ it.each(['4.0.5-1', '3.10.8-1'])('the second time there is nothing to do (%s)', 
   await of.use('run');
   const before = of.world.revision;
   expect(await of.use('run')).toMatchObject({ code: 0 });
-  expect(endedOf(of)).toContain('"outcome":"nothing-to-do","message":"rabbit@mq2 is drained already.');
+  expect(endedOf(of)).toContain('"outcome":"nothing-to-do","message":"rabbit@mq2 is already drained.');
   expect([of.world.revision, nodes(of)]).toEqual([before, out]);
 });
 
@@ -130,7 +130,7 @@ it('another node that dies first keeps this one in service, until it is back', a
   };
   expect(await of.use('run', { meanwhile: { drain: dies } })).toMatchObject({ code: 75 });
   expect(of.world.node('rabbit@mq2')).toMatchObject({ drained: false, service: 'active' });
-  expect(endedOf(of)).toContain('What is true now: the node is not drained, and in service');
+  expect(endedOf(of)).toContain('Current state: the node is in service and not drained');
   await of.sleep(100);
   expect(await of.use('resume')).toMatchObject({ code: 0 });
   expect(nodes(of)).toBe(out);

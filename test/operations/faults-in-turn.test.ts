@@ -50,7 +50,7 @@ it('a node that dies before the drain keeps the other one in service', async () 
   const { first, second } = nodesOf(of);
   expect(await runWhile(of, 'drain', () => crash(of.world, second, false))).toMatchObject({ code: 75 });
   expect(first).toMatchObject({ drained: false, service: 'active' });
-  expect(endedOf(of)).toContain('What is true now: the node is in service');
+  expect(endedOf(of)).toContain('Current state: the node is in service');
 });
 
 it('a node that dies before the stop brings the drained one back', async () => {
@@ -59,7 +59,7 @@ it('a node that dies before the stop brings the drained one back', async () => {
   expect(await runWhile(of, 'stop', () => crash(of.world, second, false))).toMatchObject({ code: 75 });
   expect(first).toMatchObject({ drained: false, service: 'active' });
   expect(wasStopped(of)).toBe(false);
-  expect(endedOf(of)).toContain('the node was drained, and is back in service');
+  expect(endedOf(of)).toContain('the node was drained and is back in service');
   expect(endedOf(of)).toContain('"rabbit@mq3":"to-do"');
 });
 
@@ -223,5 +223,5 @@ it('a queue that is lost while the run goes on is', async () => {
   const of = open();
   of.world.queues.push({ name: 'orders', type: 'classic', leader: 'rabbit@mq1', members: ['rabbit@mq1'] });
   expect(await runWhile(of, 'await-catchup', () => of.world.queues.pop())).toMatchObject({ code: 75 });
-  expect(endedOf(of)).toContain('queues that were there before are missing: orders');
+  expect(endedOf(of)).toContain('queues that existed before are missing: orders');
 });

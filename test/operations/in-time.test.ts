@@ -12,5 +12,5 @@ test('what is done in time is given; its own failure stands', async () => {
 
 test('what is not, is given up', async () => {
   const forever = sleep(60_000, 'late', { ref: false });
-  await expect(withTimeLimit(systemClock, 0.01, forever)).rejects.toEqual(new TimedOut('not done in 0.01 s'));
+  await expect(withTimeLimit(systemClock, 0.01, forever)).rejects.toEqual(new TimedOut('timed out after 0.01 s'));
 });

@@ -94,7 +94,7 @@ it('is not begun when something speaks against it', async () => {
   const { launcher, calls } = machine();
   const no = runJob(contextOf(launcher), 'install', ['apt-get'], async () => 'its service is active');
   await expect(no).rejects.toBeInstanceOf(Paused);
-  await expect(no).rejects.toThrow('not begun, because its service is active');
+  await expect(no).rejects.toThrow('not started, because its service is active');
   expect(calls).toEqual([]);
 });
 
@@ -109,7 +109,9 @@ it('that fails is told with what it printed', async () => {
 it('that is still under way when its time is over goes on', async () => {
   const { launcher } = machine({ state: 'running' });
   const slow = { ...launcher, state: async (): Promise<JobState> => ({ state: 'running' }) };
-  await expect(runJob(contextOf(slow), 'install', ['apt-get'])).rejects.toThrow('not in 900 s: install is under way');
+  await expect(runJob(contextOf(slow), 'install', ['apt-get'])).rejects.toThrow(
+    'timed out after 900 s: install is in progress',
+  );
 });
 
 it.each([

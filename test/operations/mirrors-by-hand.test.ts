@@ -37,9 +37,9 @@ it('a run that was asked to synchronises what would be left without a mirror, an
   const of = open(true);
   expect(await of.use('run')).toMatchObject({ code: 0 });
   expect(of.world.story.filter((line) => line.includes('are being filled'))).toHaveLength(1);
-  expect(told(of, 'waiting').join()).toContain('mirrors of orders are being filled: nobody can use it meanwhile');
+  expect(told(of, 'waiting').join()).toContain('mirrors of orders are synchronising: clients cannot use it meanwhile');
   // Of the node that was restarted last: another mirror has all, so the run does not block the queue for it.
-  expect(told(of, 'verdict').join()).toContain('not all mirrors are synchronised any more of orders');
+  expect(told(of, 'verdict').join()).toContain('some mirrors of orders are no longer synchronised');
 });
 
 it('one that was not asked to says how it is done, and goes on when somebody has done it', async () => {

@@ -80,7 +80,7 @@ describe.skipIf(process.getuid?.() !== 0)('links that the user rabbitmq has put 
     } as unknown as NodeContext;
     const link = join(home, 'rabbitctl-run.unfinished');
     machine.program('rm', `/bin/rm "$@"; ln -s ${join(place, 'of-root')} ${link}`);
-    await expect(createDataCopy(context)).rejects.toThrow('cannot be kept');
+    await expect(createDataCopy(context)).rejects.toThrow('cannot be copied for a rollback');
     untouched();
     rmSync(join(place, 'bin/rm'));
     await createDataCopy(context);

@@ -81,7 +81,7 @@ it('the second time there is nothing to do', async () => {
   await of.use('run');
   const before = of.world.revision;
   expect(await of.use('run')).toMatchObject({ code: 0 });
-  expect(endedOf(of)).toContain('"outcome":"nothing-to-do","message":"rabbit@mq4 is no member of simulated"');
+  expect(endedOf(of)).toContain('"outcome":"nothing-to-do","message":"rabbit@mq4 is not a member of simulated"');
   expect(of.world.revision).toBe(before);
 });
 
@@ -106,8 +106,8 @@ describe('one that is dead', () => {
     expect([...of.world.strangers]).toEqual([mq4]);
     expect(of.world.queues.filter(({ members }) => members.includes(mq4))).toMatchObject([{ name: 'events' }]);
     const warnings = of.told.filter(({ event }) => event === 'warning').map((event) => JSON.stringify(event));
-    expect(warnings).toContainEqual(expect.stringContaining('before it is forgotten: events'));
-    expect(warnings).toContainEqual(expect.stringContaining('among the replicas of events until a broker of its name'));
+    expect(warnings).toContainEqual(expect.stringContaining('until it is forgotten: events'));
+    expect(warnings).toContainEqual(expect.stringContaining('as a replica of events until a broker with its name'));
   });
 
   it('and whose machine is not reached needs somebody to say that it is', async () => {
@@ -166,7 +166,7 @@ it('a queue that is declared there meanwhile stops it while the node is a member
   const of = open();
   const declare = () => of.world.queues.push({ name: 'late', type: 'classic', members: [mq4], leader: mq4 });
   expect(await of.use('run', { meanwhile: { 'verify-drain': declare } })).toMatchObject({ code: 75 });
-  expect(endedOf(of)).toContain('these are on rabbit@mq4 alone: late');
+  expect(endedOf(of)).toContain('these queues are only on rabbit@mq4: late');
   expect(of.world.strangers.size).toBe(0);
   expect(await of.use('abort')).toMatchObject({ code: 76 });
   expect(fourth(of)).toMatchObject({ drained: false, service: 'active' });

@@ -81,7 +81,7 @@ it('the second time there is nothing to do', async () => {
   const before = of.world.revision;
   expect(await of.use('run')).toMatchObject({ code: 0 });
   expect(endedOf(of)).toContain(
-    '"outcome":"nothing-to-do","message":"rabbit@mq4 is a member already, and rabbit@mq3 is none',
+    '"outcome":"nothing-to-do","message":"rabbit@mq4 is already a member, and rabbit@mq3 has already left',
   );
   expect(of.world.revision).toBe(before);
 });
@@ -135,7 +135,7 @@ describe('by a node that is a member already', () => {
     const of = open({ nodes: [mq3, mq2] });
     await expectRefused(of);
     expect(refusal(of)).toContain(
-      'rabbit@mq2 is a member already: it cannot take the place of rabbit@mq3, and the cluster would have 2 nodes',
+      'rabbit@mq2 is already a member: it cannot replace rabbit@mq3, and the cluster would have 2 nodes',
     );
   });
 
@@ -163,7 +163,7 @@ describe('by a node that is a member already', () => {
     Object.assign(of.world.node(mq3), { appStopped: false, service: 'active', broker: of.world.node(mq1).broker });
     of.world.changed();
     await expectRefused(of);
-    expect(refusal(of)).toContain('rabbit@mq4 is a member already');
+    expect(refusal(of)).toContain('rabbit@mq4 is already a member');
   });
 });
 
@@ -175,7 +175,7 @@ it('neither the same node twice, nor one that is no member', async () => {
   const of = open();
   of.world.strangers.add(mq3);
   of.world.queues.length = 0;
-  expect((await of.use('run')).error?.message).toBe('rabbit@mq3 is no member of simulated');
+  expect((await of.use('run')).error?.message).toBe('rabbit@mq3 is not a member of simulated');
 });
 
 it('what is declared on the old node meanwhile gets its replica, too', async () => {

@@ -35,7 +35,7 @@ const states = ({ world }: Scene) =>
 it('with nothing to go on with is refused', async () => {
   const { error } = await open().use('resume');
   expect(error).toBeInstanceOf(CheckFailed);
-  expect(error?.message).toBe('there is no rolling-upgrade of this cluster to go on with');
+  expect(error?.message).toBe('there is no unfinished rolling-upgrade of this cluster');
 });
 
 it('goes on with a run that was killed, by what the node shows, and ends it', async () => {
@@ -89,7 +89,7 @@ it("from another machine needs --take-over, and waits until the owner's heart ha
   await use('run', { killedIn: 'await-boot' });
   const refused = await use('resume', {}, other);
   expect(refused.error).toBeInstanceOf(Locked);
-  expect(refused.error?.message).toContain('has this cluster: ops on one');
+  expect(refused.error?.message).toContain('has locked this cluster: ops on one');
   const begun = world.timeline.now();
   expect(await use('resume --take-over', {}, other)).toMatchObject({ code: 0 });
   expect(world.timeline.now() - begun).toBeGreaterThan(25_000);
@@ -109,7 +109,7 @@ it('is refused while the owner lives', async () => {
   await sleep(60);
   const { error } = await use('resume --take-over', {}, other);
   expect(error).toBeInstanceOf(Locked);
-  expect(error?.message).toMatch(/is alive: ops on one is at work/);
+  expect(error?.message).toMatch(/is still active: ops on one is running it/);
   expect(await world.timeline.until(first.ending)).toMatchObject({ code: 0 });
 });
 
@@ -155,7 +155,7 @@ it('a run that was overtaken by a newer version goes back to nothing', async () 
   for (const { disk } of world.nodes) disk.version = '4.1.0-1';
   expect(await use('resume')).toMatchObject({ code: 75 });
   const ended = world.story.findLast((line) => line.includes('"event":"ended"'));
-  expect(ended).toContain('has 4.1.0-1, and this run would bring 4.0.9-1: a downgrade');
+  expect(ended).toContain('has 4.1.0-1, and this run would install 4.0.9-1: a downgrade');
   expect(world.nodes.map(({ drained, service }) => `${drained} ${service}`)).toEqual(Array(3).fill('false active'));
 });
 

@@ -33,7 +33,7 @@ it('is refused while another run has it, and names that run', async () => {
   const store = new Map<string, unknown>([[lockParameter, other]]);
   const lock = new RunLock(membersWith(store, names), record, handClock().clock);
   await expect(lock.take(plan)).rejects.toThrow(
-    /rolling-upgrade to 4.0.9 r2 has this cluster: ops on bastion \(process 815\)/,
+    /rolling-upgrade to 4.0.9 r2 has locked this cluster: ops on bastion \(process 815\)/,
   );
   expect(shown(store)).toBe(other);
 });
@@ -94,7 +94,7 @@ it('that is gone is not made anew', async () => {
   const lock = new RunLock(membersWith(store, names), record, handClock().clock);
   await lock.take(plan);
   store.clear();
-  await expect(lock.check()).rejects.toThrow(/is gone from the cluster/);
+  await expect(lock.check()).rejects.toThrow(/was removed from the cluster/);
   await expect(lock.announce(undefined, 'verify')).rejects.toBeInstanceOf(Locked);
   expect(store.size).toBe(0);
 });

@@ -34,7 +34,7 @@ test('one that stops meanwhile does not run', async () => {
 });
 
 test('where statistics never come that is said, with the reason', async () => {
-  await expect(look(answering({ name, running: true }))).rejects.toThrow(/no statistics of it/);
+  await expect(look(answering({ name, running: true }))).rejects.toThrow(/no statistics or process id for it/);
 });
 
 test('nobody answers: the only member does not run, and of another one nothing is known', async () => {

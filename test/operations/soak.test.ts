@@ -40,17 +40,17 @@ const fails = (seconds: number) => (of: Scene) => {
 it('a node that does not answer for a moment is told, and the soak goes on', async () => {
   const { of, code } = await soaked(fails(6));
   expect(code).toBe(0);
-  expect(of.world.story.join()).toContain('for a while not all was well');
+  expect(of.world.story.join()).toContain('temporary problem');
 });
 
 it('one that goes on not to answer pauses the run', async () => {
   const { of, code } = await soaked(fails(600));
   expect(code).toBe(75);
-  expect(endedOf(of)).toContain('all was well at first, but for 60 s now');
+  expect(endedOf(of)).toContain('the cluster was healthy at first, but a problem has lasted 60 s');
 });
 
 it.each(['rabbit@mq3', 'rabbit@mq1'])('%s crashes, and is back within a minute: the run pauses', async (name) => {
   const { of, code } = await soaked(({ world }) => crash(world, world.node(name), true));
   expect(code).toBe(75);
-  expect(endedOf(of)).toContain(`${name} was started anew meanwhile`);
+  expect(endedOf(of)).toContain(`${name} has restarted since`);
 });

@@ -37,7 +37,7 @@ function expectStarted(of: Scene): void {
 
 it('a stop that is given up while a node is being stopped has it stop, and start again', async () => {
   const of = open('stop-cluster');
-  await of.use('run', { killedOn: '"reason":"stop is under way"' });
+  await of.use('run', { killedOn: '"reason":"stop is in progress"' });
   expect(of.world.nodes.map(({ service }) => service)).toContain('deactivating');
   expect(await of.use('abort')).toMatchObject({ code: 76 });
   expectStarted(of);

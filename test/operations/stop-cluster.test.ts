@@ -49,12 +49,12 @@ it('stops all in turn, and starts them the other way about; a second time there 
   const stopped = moments(of, /(\S+) is stopped$/);
   expect(stopped).toHaveLength(3);
   expect(await of.use('run')).toMatchObject({ code: 0 });
-  expect(endedOf(of)).toContain('"outcome":"nothing-to-do","message":"every node of simulated is stopped already');
+  expect(endedOf(of)).toContain('"outcome":"nothing-to-do","message":"every node of simulated is already stopped');
   expect(await of.useWith('run', start)).toMatchObject({ code: 0 });
   expectStarted(of);
   expect(moments(of, /(\S+) is up$/)).toEqual(stopped.toReversed());
   expect(await of.useWith('run', start)).toMatchObject({ code: 0 });
-  expect(endedOf(of)).toContain('"outcome":"nothing-to-do","message":"every node of simulated runs already"');
+  expect(endedOf(of)).toContain('"outcome":"nothing-to-do","message":"every node of simulated is already running"');
 });
 
 it('compares with how it was before the stop, wherever it is started from', async () => {
@@ -62,7 +62,7 @@ it('compares with how it was before the stop, wherever it is started from', asyn
   await of.use('run');
   const [lost] = of.world.queues.splice(0, 1);
   expect(await of.useWith('run', { ...start, timeouts: { verify: 20 } })).toMatchObject({ code: 75 });
-  expect(endedOf(of)).toContain(`queues that were there before are missing: ${lost?.name}`);
+  expect(endedOf(of)).toContain(`queues that existed before are missing: ${lost?.name}`);
 });
 
 it('with Khepri all are started side by side', async () => {
@@ -123,8 +123,8 @@ describe('a start', () => {
       expect(of.world.revision).toBe(before);
     }
     const told = of.told.filter((event) => event.event === 'verdict' && event.check === 'last-down');
-    expect(JSON.stringify(told)).toContain(`may be ${last}, which is not reached`);
-    expect(JSON.stringify(told)).toContain('Do not help yourself with force_boot');
+    expect(JSON.stringify(told)).toContain(`may be ${last}, which is unreachable`);
+    expect(JSON.stringify(told)).toContain('Do not use force_boot');
   });
 
   it('leaves out another one when the operator says so', async () => {
@@ -143,8 +143,8 @@ describe('a start', () => {
     const node = of.world.node(moments(of, /(\S+) is stopped$/)[0] ?? '');
     node.mishaps.add('boot-fails');
     expect(await of.useWith('run', start)).toMatchObject({ code: 75 });
-    expect(endedOf(of)).toContain(`the broker of ${node.name} does not start`);
-    expect(endedOf(of)).toContain('Do not help yourself with force_boot');
+    expect(endedOf(of)).toContain(`the broker of ${node.name} failed to start`);
+    expect(endedOf(of)).toContain('Do not use force_boot');
     expect(node.service).toBe('inactive');
     node.mishaps.clear();
     expect(await of.useWith('resume', start)).toMatchObject({ code: 0 });

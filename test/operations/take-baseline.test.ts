@@ -37,8 +37,8 @@ const versions = { 'rabbit@mq1': '4.0.9', 'rabbit@mq2': '4.0.9' };
 test('all there: totals are told, whatever they are', () => {
   const after = { ...before, versions, messages: 0, connections: 1, leaders: {}, queues: [...before.queues, '/\0new'] };
   expect(verdictLines(compareBaseline(before, after))).toEqual([
-    'warning: the statistics count 0 messages, and 7 before. They lag behind after a restart, and consumers take messages: look again in a minute (rabbitctl list_queues name messages)',
-    'ok: 3 durable queues (2 before), 1 connections (3), leaders none (rabbit@mq1: 2), 4.0.9. Messages by the statistics, which lag behind: 0 (7)',
+    'warning: the statistics count 0 messages, down from 7. They lag behind after a restart, and consumers take messages: check again in a minute (rabbitctl list_queues name messages)',
+    'ok: 3 durable queues (2 before), 1 connections (3), leaders none (rabbit@mq1: 2), 4.0.9. Messages according to the statistics, which lag behind: 0 (7)',
   ]);
 });
 
@@ -53,9 +53,9 @@ test('what is missing, or has lost its leader, is a blocker; two versions are a 
   const mixed = { 'rabbit@mq1': '4.0.9', 'rabbit@mq2': '4.0.5' };
   const after = { ...before, queues: ['/\0a'], leaderless: ['/\0a'], members: ['rabbit@mq1'], versions: mixed };
   expect(verdictLines(compareBaseline(before, after)).slice(0, -1)).toEqual([
-    'blocker: queues that were there before are missing: b in /shop',
-    'blocker: queues that had a leader before have none: a',
-    'blocker: members that were there before are missing: rabbit@mq2',
+    'blocker: queues that existed before are missing: b in /shop',
+    'blocker: queues have lost their leader: a',
+    'blocker: previous members are missing: rabbit@mq2',
     'warning: members run 4.0.9 and 4.0.5',
   ]);
 });
@@ -74,6 +74,6 @@ test('many names are cut short', () => {
 test('mirrors that the restarts have left empty are told', () => {
   const after = { ...before, versions, unsynchronised: ['/\0a', '/shop\0b'] };
   expect(verdictLines(compareBaseline({ ...before, unsynchronised: ['/\0a'] }, after))[0]).toMatch(
-    /^warning: not all mirrors are synchronised any more of b in \/shop\. When nobody needs the queue for a while: rabbitctl sync_queue NAME/,
+    /^warning: some mirrors of b in \/shop are no longer synchronised\. When the queue can be blocked for a while: rabbitctl sync_queue NAME/,
   );
 });

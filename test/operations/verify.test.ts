@@ -29,7 +29,7 @@ const allowed = { timeouts: {}, overrides: ['missing-queues'] } as const;
 it('a deleted queue pauses the run, which names it and the way on; the option ends the run', async () => {
   const { of, name, ending } = await withDeletedQueue();
   expect(ending).toMatchObject({ code: 75 });
-  expect(endedOf(of)).toContain(`queues that were there before are missing: ${name}`);
+  expect(endedOf(of)).toContain(`queues that existed before are missing: ${name}`);
   expect(endedOf(of)).toContain(accept);
   expect((await of.use('status')).printed).toContain(accept);
   expect(await of.use('resume')).toMatchObject({ code: 75 });

@@ -41,7 +41,7 @@ it('gives up in the end, with the last reason', async () => {
   const { options, clock } = waiting();
   const begun = clock.now();
   await expect(waitUntil(answers('at first', 'and still'), options)).rejects.toThrow(
-    new TimedOut('not in 60 s: and still'),
+    new TimedOut('timed out after 60 s: and still'),
   );
   expect((clock.now() - begun) / 1000).toBeCloseTo(60, -1);
 });

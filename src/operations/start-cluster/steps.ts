@@ -73,7 +73,7 @@ async function handleBootFailure({ member, plan, engine }: NodeContext, error: C
   const reason = reasonInLog(log);
   const others = engine.plan.nodes.filter(({ name }) => name !== plan.name).map(({ name }) => name);
   const paused = await findPausedNodes(engine.members.filter((other) => other !== member));
-  return new CheckFailed(`the broker of ${member.name} does not start${reason === undefined ? '' : `: ${reason}`}`, {
+  return new CheckFailed(`the broker of ${member.name} failed to start${reason === undefined ? '' : `: ${reason}`}`, {
     ...{ node: member.name, cause: error },
     hint: `${log.trim().split('\n').slice(-12).join('\n')}\nThe broker is now stopped. ${paused.map(pausedNodeHint).join('')}${forceBootWarning(others)}`,
   });

@@ -62,7 +62,7 @@ it('the copy leaves out nodes whose names begin alike', async () => {
 it('a damaged copy is copied again', async () => {
   await copy(1);
   expect([copies, archivedEntries()]).toEqual([2, ownEntries]);
-  expect(warnings).toEqual([expect.stringContaining('copied again')]);
+  expect(warnings).toEqual([expect.stringContaining('copying again')]);
 });
 
 it('a second damaged copy is refused and does not get the name of a backup', async () => {

@@ -43,16 +43,16 @@ it('is written for its owner alone, read again, and a file that changed since is
   expect(await findDamagedFiles(directory, [definitions])).toEqual([]);
   writeFileSync(join(directory, 'definitions.json'), '{ }');
   expect(await findDamagedFiles(directory, [definitions, { ...definitions, path: 'gone' }])).toEqual([
-    'definitions.json is not as it was when it was backed up',
+    'definitions.json has changed since it was backed up',
     expect.stringContaining('gone cannot be read'),
   ]);
   await expect(assertEmptyDirectory(directory)).rejects.toThrow('is not empty');
 });
 
 it.each([
-  ['{"format":"rabbitctl-backup","version":2,"nodes":[]}', 'version 1 alone'],
-  ['{"format":"other","nodes":[]}', 'no manifest'],
-  ['{', 'no JSON'],
+  ['{"format":"rabbitctl-backup","version":2,"nodes":[]}', 'supports only version 1'],
+  ['{"format":"other","nodes":[]}', 'not a backup manifest'],
+  ['{', 'not valid JSON'],
 ])('%s is refused', async (text, reason) => {
   writeFileSync(join(place, 'manifest.json'), text);
   await expect(readManifest(place)).rejects.toMatchObject({ exitCode: 65, message: expect.stringContaining(reason) });
@@ -83,8 +83,8 @@ it('a backup that failed leaves nothing in the way of the next one, and nothing 
 it.each([
   [['definitions.json.unfinished', 'nodes'], 'rm -r '],
   [['definitions.json', 'manifest.unfinished.json'], 'rabbitctl backup resume'],
-  [['definitions.json', 'manifest.json'], 'Name a new directory'],
-  [['definitions.json', 'letter.txt'], 'Name a new directory'],
+  [['definitions.json', 'manifest.json'], 'Specify a new directory'],
+  [['definitions.json', 'letter.txt'], 'Specify a new directory'],
 ])('a directory with %j is not empty, and what to do is said', async (names, hint) => {
   const directory = mkdtempSync(join(place, 'full-'));
   for (const name of names) writeFileSync(join(directory, name), '');

@@ -50,7 +50,7 @@ afterAll(() => rmSync(place, { recursive: true, force: true }));
 it('a sound archive of data is accepted, one without data is not', async () => {
   await verifyDataArchive(archive());
   pack(damaged(), { 'var/lib/rabbitmq/.erlang.cookie': 'x' });
-  await expect(verifyDataArchive(damaged())).rejects.toThrow('has no data of RabbitMQ');
+  await expect(verifyDataArchive(damaged())).rejects.toThrow('contains no RabbitMQ data');
 });
 
 it('a RAM node has no metadata on its disk but the list of members', async () => {
@@ -102,14 +102,16 @@ it.each(['gnu', 'pax', 'ustar'])(
     await verifyConfigurationArchive(damaged(), files);
     const other = [...files, { path: '/etc/gone', sha256: sumOf('') }, { path: `/${path}`, sha256: sumOf('other') }];
     await expect(verifyConfigurationArchive(damaged(), other)).rejects.toThrow(
-      `as they were on the node: /etc/gone, /${path}`,
+      `has missing or changed files: /etc/gone, /${path}`,
     );
   },
 );
 
 it('definitions are of a cluster', () => {
   verifyDefinitionsText('{"vhosts":[],"users":[]}', 'a');
-  expect(() => verifyDefinitionsText('{"error":"not_authorised"}', 'a')).toThrow('a has no definitions');
+  expect(() => verifyDefinitionsText('{"error":"not_authorised"}', 'a')).toThrow(
+    'a contains no cluster-wide definitions',
+  );
   expect(() => verifyDefinitionsText('{"vhosts":[', 'a')).toThrow('a is not JSON');
 });
 

@@ -16,13 +16,13 @@ it('says which nodes have which data, and that none may be started', () => {
     ]),
   );
   expect(said).toBe(
-    'With the data of the backup: rabbit@mq1.\nWith their own, or with those of the backup: rabbit@mq2.\nWith their own still: rabbit@mq3.\nStart none of them. The same command goes on with it.',
+    'Restored: rabbit@mq1.\nPossibly restored: rabbit@mq2.\nNot restored yet: rabbit@mq3.\nDo not start any node. Repeat the command to continue.',
   );
 });
 
 it('tells members that the backup does not know', () => {
   expect(newMemberVerdicts(['a', 'b', 'b'], [{ name: 'a' }])).toMatchObject([
-    { message: expect.stringContaining('now: b.') },
+    { message: expect.stringContaining('missing from the backup: b.') },
   ]);
   expect(newMemberVerdicts(['a'], [{ name: 'a' }])).toEqual([]);
 });

@@ -17,10 +17,14 @@ async function saidOf(users: readonly object[]): Promise<readonly string[]> {
 }
 
 it('a backup that takes the password or the tag of whoever restores it is refused', async () => {
-  const refusal = 'blocker: the backup gives boss, as whom we are logged in';
-  expect(await saidOf([{ ...boss, password_hash: 'two' }])).toEqual([expect.stringContaining(`${refusal}, another`)]);
-  expect(await saidOf([{ ...boss, tags: ['monitoring'] }])).toEqual([expect.stringContaining(`${refusal}, no tag`)]);
-  expect(await saidOf([{ ...boss, tags: '' }])).toEqual([expect.stringContaining(`${refusal}, no tag`)]);
+  const refusal = 'blocker: the backup gives the logged-in user boss';
+  expect(await saidOf([{ ...boss, password_hash: 'two' }])).toEqual([
+    expect.stringContaining(`${refusal} a different password`),
+  ]);
+  expect(await saidOf([{ ...boss, tags: ['monitoring'] }])).toEqual([
+    expect.stringContaining(`${refusal} no administrator tag`),
+  ]);
+  expect(await saidOf([{ ...boss, tags: '' }])).toEqual([expect.stringContaining(`${refusal} no administrator tag`)]);
 });
 
 it('other users, and what leaves one as it is, are not', async () => {
@@ -33,8 +37,8 @@ it('other users, and what leaves one as it is, are not', async () => {
 it('names what a restore leaves in the cluster', () => {
   const objects = (users: readonly object[]) => readDefinitions(JSON.stringify({ users }), 'definitions');
   expect(importPreviewLines(previewImport(objects([boss, other]), objects([boss])))).toEqual([
-    'Definitions: 0 to add, 0 to change, 1 there already.',
-    'Not in the backup, and stays in the cluster: user other.',
+    'Definitions: 0 to add, 0 to change, 1 already present.',
+    'Not in the backup, but kept in the cluster: user other.',
   ]);
   const many = Array.from({ length: 25 }, (_, at) => ({ ...other, name: `u${at}` }));
   expect(importPreviewLines(previewImport(objects(many), objects([]))).at(-1)).toMatch(/user u19 and 5 more/);

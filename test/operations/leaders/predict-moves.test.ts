@@ -41,13 +41,13 @@ describe('afterwards', () => {
     expect(text).toContain('2 leaders moved:');
     expect(text).toContain('quorum queue q3 in /: a → b');
     assertBalanced(outcome(after), preview);
-    expect(previewText(preview)).toContain('The server itself chooses');
+    expect(previewText(preview)).toContain('The server chooses');
   });
 
   it('a queue without a leader, and leaders that the server did not move, are failures', () => {
     expect(() =>
       assertBalanced(outcome([queue('q1', undefined), queue('q2', 'b'), queue('q3', 'a')]), preview),
-    ).toThrow('without a leader now: quorum queue q1 in /');
-    expect(() => assertBalanced(outcome(before), preview)).toThrow('the server left 2 leaders where they are');
+    ).toThrow('these queues now have no leader: quorum queue q1 in /');
+    expect(() => assertBalanced(outcome(before), preview)).toThrow('the server did not move 2 leaders');
   });
 });

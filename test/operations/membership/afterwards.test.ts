@@ -37,13 +37,15 @@ test('in words: how many nodes, else why none, and names with a count', () => {
   const text = (queues: QueueCopies[] | undefined, change: MembershipChange, needsMajority = false) =>
     afterwardsText(computeFaultTolerance(queues, { ...change, needsMajority }), 'then');
   expect(text([], removesC)).toBe(
-    'Members: 3 → 2 (a, b). Then 1 node may fail, and the cluster and every replicated queue still serve.',
+    'Members: 3 → 2 (a, b). Then 1 node may fail, and the cluster and every replicated queue stay available.',
   );
   const many = Array.from({ length: 7 }, (_, at) => ({ ...queue('quorum', 'ab'), name: `q${at}` }));
   expect(text(many, removesC, true)).toBe(
-    'Members: 3 → 2 (a, b). Then no node may fail. The cluster needs all 2 nodes. 7 quorum queues and streams have no majority to spare: q0, q1, q2, q3, q4 and 2 more.',
+    'Members: 3 → 2 (a, b). Then no node may fail. The cluster needs all 2 nodes. 7 quorum queues and streams have no replica to spare: q0, q1, q2, q3, q4 and 2 more.',
   );
-  expect(text(undefined, removesC)).toContain('is not known: the queues could not be listed');
+  expect(text(undefined, removesC)).toContain(
+    'It is not known how many nodes may fail then: the queues could not be listed',
+  );
 });
 
 test('the check names what gives a majority to spare', async () => {

@@ -113,7 +113,7 @@ test('a user who may not do it all', async () => {
   const user = { name: 'mon', tags: ['monitoring'] };
   expect(await found(three({}, { user }), restart())).toEqual([
     expect.stringMatching(
-      /^blocker: mon may not take the lock.*\n.* needs the tag administrator\nlog in as one that has it.*\n.*: rabbitctl set_user_tags --username ADMINISTRATOR mon administrator$/,
+      /^blocker: mon may not take the lock.*\n.* needs the tag administrator\nlog in as a user with that tag.*\n.*: rabbitctl set_user_tags --username ADMINISTRATOR mon administrator$/,
     ),
   ]);
   const error = new Unavailable('cut');

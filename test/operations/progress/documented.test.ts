@@ -33,7 +33,7 @@ it.each([...nodeStates, ...membershipStates, ...restoreStates, ...clusterStates]
   },
 );
 
-const checks = join(root, 'src/operations/checks');
+const checks = join(root, 'src/operations/preflight');
 
 it('every check is described', () => {
   const texts = readdirSync(checks).map((file) => readFileSync(join(checks, file), 'utf8'));

@@ -13,12 +13,12 @@ function text(told: Told, nodes: RunEndedEvent['nodes'] = {}): string {
 it.each([
   [{ outcome: 'done' }, 'Done: because'],
   [{ outcome: 'nothing-to-do' }, 'Nothing to do: because'],
-  [{ outcome: 'blocked' }, 'Blocked, and nothing was touched: because'],
+  [{ outcome: 'blocked' }, 'Blocked, and nothing was changed: because'],
   [{ outcome: 'aborted' }, 'Aborted: because'],
   [{ outcome: 'paused', reason: 'drain', node: 'rabbit@b' }, 'Paused in drain of rabbit@b: because'],
   [{ outcome: 'paused', reason: 'stage' }, 'Paused in stage: because'],
   [{ outcome: 'paused', reason: 'canary', message: 'stopped after 1 node' }, 'Paused: stopped after 1 node'],
-  [{ outcome: 'paused', reason: 'lock' }, 'Paused, because the lock is lost: because'],
+  [{ outcome: 'paused', reason: 'lock' }, 'Paused because the lock was lost: because'],
   [
     { outcome: 'paused', reason: 'interrupted', node: 'rabbit@b', message: 'interrupted in drain of rabbit@b' },
     'Interrupted in drain of rabbit@b',
@@ -30,7 +30,7 @@ it.each([
 it('only what can go on says how', () => {
   for (const outcome of ['done', 'nothing-to-do', 'blocked', 'aborted'] as const)
     expect(text({ outcome })).not.toContain('rabbitctl');
-  expect(text({ outcome: 'paused' })).toContain(`To go on:        ${commands.resume}\n`);
+  expect(text({ outcome: 'paused' })).toContain(`To resume:   ${commands.resume}\n`);
 });
 
 it('many nodes are listed in lines that can be read', () => {

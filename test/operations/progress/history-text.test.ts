@@ -79,7 +79,7 @@ rabbit@mq2  not done
 
 rabbit@mq3  untouched
 
-the cluster as a whole
+cluster-wide steps
   2026-11-25 12:00:00  stage          2.0 s
 
 warnings

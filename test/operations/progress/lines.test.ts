@@ -40,7 +40,7 @@ it('the same reason is told again after 30 s, another one at once, and numbers a
   const wait = (reason: string, later: number) =>
     script.add({ event: 'waiting', node: three[0], state: 'drain', reason }, later);
   for (let count = 70; count > 0; count--) wait(`${count} connections are still open`, 1);
-  wait('2 quorum queues are still led there', 1);
+  wait('2 quorum queues are still led by this node', 1);
   wait('rabbit@mq2 does not see it drained', 1);
   wait('rabbit@mq3 does not see it drained', 1);
   const waits = shown(script.events).match(/waiting: .*/g);
@@ -48,7 +48,7 @@ it('the same reason is told again after 30 s, another one at once, and numbers a
     'waiting: 70 connections are still open',
     'waiting: 40 connections are still open',
     'waiting: 10 connections are still open',
-    'waiting: 2 quorum queues are still led there',
+    'waiting: 2 quorum queues are still led by this node',
     'waiting: rabbit@mq2 does not see it drained',
     'waiting: rabbit@mq3 does not see it drained',
   ]);
@@ -58,7 +58,7 @@ it('ends with what is true of each node and what to do next', () => {
   const text = shown(pausedRun());
   expect(text.slice(text.indexOf('12:16:'))).toBe(`12:16:20 rabbit@mq2  ended: paused
 
-Paused in await-boot of rabbit@mq2: not in 900 s: the node does not answer
+Paused in await-boot of rabbit@mq2: timed out after 900 s: the node does not answer
   done       rabbit@mq1
   half-way   rabbit@mq2 (await-boot)
   untouched  rabbit@mq3
@@ -66,11 +66,11 @@ Paused in await-boot of rabbit@mq2: not in 900 s: the node does not answer
 See its log: journalctl -u rabbitmq-server
 The other two nodes serve.
 
-To go on:        ${commands.resume}
-To look closer:  ${commands.status}
-To give up:      ${commands.abort}
+To resume:   ${commands.resume}
+To inspect:  ${commands.status}
+To abort:    ${commands.abort}
 
-It took 17 min 22 s: 17 min 10 s of waiting for the cluster, 12 s of our own.
+It took 17 min 22 s: 17 min 10 s waiting for the cluster, 12 s in rabbitctl.
 `);
 });
 
@@ -83,8 +83,8 @@ it('what was so already, notes of several lines, overrides', () => {
     .add({ event: 'note', node: three[1], message: 'first line\r\nsecond \x1b[31mline\n' });
   expect(shown(script.events)).toBe(`12:00:00 cluster  override: --allow-unsupported-path was given
 12:00:00 cluster     resumed: rolling-upgrade of prod to 4.0.9, run 20261125-120000-3f2a; 3 nodes, in this order: rabbit@mq1, rabbit@mq2, rabbit@mq3
-12:00:00 rabbit@mq1  was done already
-12:00:00 rabbit@mq2  stop: was so already
+12:00:00 rabbit@mq1  already done
+12:00:00 rabbit@mq2  stop: already done
 12:00:00 rabbit@mq2  first line
                      second \\e[31mline
 `);

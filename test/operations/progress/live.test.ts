@@ -52,7 +52,7 @@ it('shows every node, what is awaited and for how long, and what was said above'
     'rolling-upgrade of prod to 4.0.9 · 1 of 3 done · 1:16 · run 20261125-120000-3f2a',
     '  ✓ rabbit@mq1  done              2:08',
     '  ▸ rabbit@mq2  drain             0:42  12 connections are still open',
-    '  · rabbit@mq3  to come',
+    '  · rabbit@mq3  pending',
     '',
   ]);
   expect(terminal.cursor).toEqual({ row: 1, column: 0 });
@@ -64,7 +64,7 @@ it('what is done once for all nodes has a line of its own, also where it is one 
   const reason = 'downloading';
   play(open(terminal), script.add({ event: 'waiting', node: three[2], state: 'stage', reason }, 3).events);
   expect(terminal.screen[2]).toBe('  ▸ cluster     stage             0:03  rabbit@mq3: downloading');
-  expect(terminal.screen[5]).toBe('  · rabbit@mq3  to come');
+  expect(terminal.screen[5]).toBe('  · rabbit@mq3  pending');
 });
 
 it('is drawn at most ten times a second, and once a second while nothing happens', () => {
@@ -96,7 +96,7 @@ it.each([
   const events = wholeRun();
   play(renderer, events.slice(0, -1), () => {
     expect(titles(terminal.text)).toBeLessThanOrEqual(1);
-    expect(terminal.text.match(/rabbit@mq2 +(to come|done)/g)?.length ?? 0).toBeLessThanOrEqual(1);
+    expect(terminal.text.match(/rabbit@mq2 +(pending|done)/g)?.length ?? 0).toBeLessThanOrEqual(1);
   });
   renderer.close();
   expect(terminal.text).toMatch(/✓ rabbit@m.*\n.*✓ rabbit@m.*\n.*✓ rabbit@m/);
@@ -112,7 +112,7 @@ it('fifty nodes on 24 rows: the one at work, its neighbours, and how many there 
   expect(view[1]).toMatch(/31 of 50 done/);
   expect(view[2]).toBe('  … 25 done');
   expect(view.find((line) => line.includes('▸'))).toMatch(/rabbit@mq32 +drain/);
-  expect(view.at(-2)).toBe('  … 6 to come');
+  expect(view.at(-2)).toBe('  … 6 pending');
   expect(view.at(-1)).toBe('');
 });
 
@@ -160,7 +160,7 @@ it('a question stands below the view, and what happened meanwhile is told afterw
   script.add({ event: 'note', node: three[1], message: 'said meanwhile' });
   play(renderer, script.events.slice(asked));
   vi.advanceTimersByTime(5000);
-  expect(terminal.text).toMatch(/rabbit@mq3 {2}to come\nGo on with 2 more nodes\?$/);
+  expect(terminal.text).toMatch(/rabbit@mq3 {2}pending\nGo on with 2 more nodes\?$/);
   terminal.write('y\r\n');
   renderer.resume();
   expect(terminal.text).toMatch(/nodes\? y\n12:00:34 rabbit@mq2 {2}said meanwhile\n\nrolling-upgrade of prod/);
@@ -177,16 +177,16 @@ it('after the end the last view stays, with the final words below it, and nothin
     '  ✗ rabbit@mq2  await-boot       15:01  the node does not answer',
     '  · rabbit@mq3  untouched',
     '',
-    'Paused in await-boot of rabbit@mq2: not in 900 s: the node does not answer',
+    'Paused in await-boot of rabbit@mq2: timed out after 900 s: the node does not answer',
     '',
     'See its log: journalctl -u rabbitmq-server',
     'The other two nodes serve.',
     '',
-    `To go on:        ${commands.resume}`,
-    `To look closer:  ${commands.status}`,
-    `To give up:      ${commands.abort}`,
+    `To resume:   ${commands.resume}`,
+    `To inspect:  ${commands.status}`,
+    `To abort:    ${commands.abort}`,
     '',
-    'It took 17 min 22 s: 17 min 10 s of waiting for the cluster, 12 s of our own.',
+    'It took 17 min 22 s: 17 min 10 s waiting for the cluster, 12 s in rabbitctl.',
   ]);
   renderer.close();
   vi.advanceTimersByTime(60_000);
@@ -223,10 +223,10 @@ it('before the start there are only words; what the plan has told already is not
   const view = open(terminal);
   play(
     view,
-    new Script().verdicts().add({ event: 'warning', message: 'the lock in the cluster is not up to date' }).events,
+    new Script().verdicts().add({ event: 'warning', message: 'the cluster lock could not be updated' }).events,
   );
   view.close();
-  expect(terminal.text).toBe('12:00:00 cluster     warning: the lock in the cluster is not up to date');
+  expect(terminal.text).toBe('12:00:00 cluster     warning: the cluster lock could not be updated');
 });
 
 it('a run that is given up shows the nodes that go back', () => {
@@ -235,7 +235,7 @@ it('a run that is given up shows the nodes that go back', () => {
   const view = open(terminal);
   play(view, script.events);
   expect(terminal.screen.slice(1, 3)).toEqual([
-    'giving up run 20261125-120000-3f2a',
+    'aborting run 20261125-120000-3f2a',
     '  ▸ rabbit@mq2  install           0:00  installing the package',
   ]);
   const nodes = { [three[0]]: 'done', [three[1]]: 'to-do', [three[2]]: 'to-do' } as const;

@@ -43,9 +43,9 @@ it('what happens to which node in which order, in one sentence, and what comes i
 
 Packages: rabbitmq-server 4.0.5-5 → 4.0.9-1
 
-Each node in turn: checked, drained, stopped, upgraded, started, waited for until its replicas have
-caught up. In the end feature flags that are off are listed, and turned on if you say yes; leaders
-are spread over all nodes; all is compared with how it is now.
+Each node in turn: checked, drained, stopped, upgraded, started, monitored until its replicas have
+caught up. Finally, disabled feature flags are listed, and enabled if you confirm; leaders are
+rebalanced; the cluster is compared with its current state.
 
 2 checks passed: path, alarms
 `);
@@ -72,13 +72,13 @@ it('blockers come first, with the way round them; one for several nodes is one',
     { check: 'ssh', level: 'blocker', node: 'rabbit@mq3', message: 'not reached' },
   ];
   const text = planText(plan, verdicts);
-  expect(text.slice(text.indexOf('3 blockers'))).toBe(`3 blockers: nothing is touched while there is one
+  expect(text.slice(text.indexOf('3 blockers'))).toBe(`3 blockers: nothing is changed while a blocker remains
   ✗ path: 4.0 → 4.3 is not supported
       Go 4.0 → 4.2 → 4.3.
-      --allow-unsupported-path: go on although RabbitMQ does not support this hop
+      --allow-unsupported-path: continue even if RabbitMQ does not support this upgrade path
   ✗ quorum: q1 has 2 replicas
-      Waiting does not help: it lies in how the cluster is built.
-      --allow-unavailable-queues: go on although queues that have too few replicas will not be available for a while
+      Waiting does not help: the cause is the layout of the cluster.
+      --allow-unavailable-queues: continue even if queues with too few replicas will be temporarily unavailable
   ✗ ssh rabbit@mq3: not reached
 
 1 warning
@@ -94,13 +94,13 @@ it('a restart says nothing of packages', () => {
   const nodes = [{ ...node('rabbit@mq1'), changes: [] }].map(({ candidate: _, ...of }) => of);
   expect(
     planText({ ...some, nodes }, []),
-  ).toBe(`rolling-restart of prod: 1 node, one at a time; 2 other members not touched
+  ).toBe(`rolling-restart of prod: 1 node, one at a time; 2 other members not affected
 
   1.  rabbit@mq1  4.0.5  3 leaders
 
-Each node in turn: checked, drained, stopped, started, waited for until its replicas have caught up,
-watched for 60 s. After 1 node the run stops and asks. In the end leaders are spread over all nodes;
-all is compared with how it is now.
+Each node in turn: checked, drained, stopped, started, monitored until its replicas have caught up,
+watched for 60 s. After 1 node the run pauses for confirmation. Finally, leaders are rebalanced; the
+cluster is compared with its current state.
 `);
 });
 

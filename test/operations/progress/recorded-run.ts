@@ -95,7 +95,7 @@ const durations: Readonly<Record<NodeState, number>> = Object.fromEntries(
 
 const reasons: Readonly<Partial<Record<NodeState, readonly string[]>>> = {
   drain: ['12 connections are still open', '3 connections are still open'],
-  install: ['install is under way'],
+  install: ['install is in progress'],
   'await-boot': ['the node does not answer', 'the node does not answer', 'plugins are being started'],
 };
 
@@ -126,7 +126,7 @@ export function pausedRun(): readonly RunEvent[] {
         outcome: 'paused',
         reason: 'await-boot',
         node: 'rabbit@mq2',
-        message: 'not in 900 s: the node does not answer',
+        message: 'timed out after 900 s: the node does not answer',
         hint: 'See its log: journalctl -u rabbitmq-server\nThe other two nodes serve.',
         nodes: { 'rabbit@mq1': 'done', 'rabbit@mq2': 'half-way', 'rabbit@mq3': 'to-do' },
         seconds: 1042,

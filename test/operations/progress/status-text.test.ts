@@ -10,7 +10,7 @@ const status: RunStatus = {
   ...{
     node: 'rabbit@mq2',
     state: 'await-boot',
-    message: 'not in 900 s: the node does not answer',
+    message: 'timed out after 900 s: the node does not answer',
     hint: 'See its log.',
   },
   nodes: [
@@ -25,25 +25,25 @@ const status: RunStatus = {
 
 it('who runs what, where it is, what each node is, and the ways on and back', () => {
   expect(statusText(status, commands)).toBe(`rolling-upgrade of prod to 4.0.9, run 20261125-120000-3f2a
-  begun 2026-11-25 12:00:00 by deploy on bastion (process 4711), last sign of life 12 min 34 s ago
-  paused, in await-boot of rabbit@mq2: not in 900 s: the node does not answer
+  started 2026-11-25 12:00:00 by deploy on bastion (process 4711), last heartbeat 12 min 34 s ago
+  paused, in await-boot of rabbit@mq2: timed out after 900 s: the node does not answer
     See its log.
 
-  node        standing              runs   package  service  drained
-  rabbit@mq1  done                  4.0.9  4.0.9-1  active   no
-  rabbit@mq2  half-way: await-boot  -      4.0.9-1  failed   -
-  rabbit@mq3  to do                 4.0.5  -        -        -        mq3 is not reached
+  node        progress              version  package  service  drained
+  rabbit@mq1  done                  4.0.9    4.0.9-1  active   no
+  rabbit@mq2  half-way: await-boot  -        4.0.9-1  failed   -
+  rabbit@mq3  to do                 4.0.5    -        -        -        mq3 is not reached
 
-The way back of rabbit@mq2 to the packages that it had, as root on its machine:
+To roll rabbit@mq2 back to its previous packages, run as root on its machine:
   apt-get install --allow-downgrades rabbitmq-server=4.0.5-5
 
-To go on:    ${commands.resume}
-To give up:  ${commands.abort}`);
+To resume:  ${commands.resume}
+To abort:   ${commands.abort}`);
 });
 
 it('one that is at work needs nothing', () => {
   const text = statusText({ ...status, standing: 'at-work', nodes: [] }, commands);
-  expect(text).toContain('at work, in await-boot of rabbit@mq2\n');
+  expect(text).toContain('running, in await-boot of rabbit@mq2\n');
   expect(text).not.toContain('rabbitctl');
 });
 

@@ -109,7 +109,7 @@ async function endingOf(of: Campaign, desk: Desk, ending: Promise<Ending>): Prom
   const ended = await ending;
   if (ended.killed) leaveDeadLocks(desk);
   // A lock without a plan: the tool itself says that nothing was done yet, and how to remove it.
-  if (ended.error?.message.includes('before it touched anything')) of.world.parameters.delete(lockParameter);
+  if (ended.error?.message.includes('before it changed anything')) of.world.parameters.delete(lockParameter);
   return ended;
 }
 
