@@ -13,27 +13,27 @@ import { type Answers, administrator, fakeApi } from '../commands/fakes.js';
 
 export const three = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'] as const;
 
-/** What node answered when it was asked: 4.0.5, recorded. */
+/** Responses recorded from a 4.0.5 node. */
 const recorded = JSON.parse(readFileSync(join(import.meta.dirname, '../fixtures/http-answers.json'), 'utf8')) as {
   readonly overview: Readonly<Record<string, unknown>>;
   readonly nodes: readonly Readonly<Record<string, unknown>>[];
 };
 
 export interface Facts {
-  /** Over the answers of a node with which all is well; an error is thrown. */
+  /** Overrides the answers of a healthy node. An error is thrown. */
   readonly answers?: Answers;
-  /** Over its own row in its own view. */
+  /** Overrides the node's own row in its view. */
   readonly row?: Readonly<Record<string, unknown>>;
-  /** In the place of its whole view. */
+  /** Replaces the node's whole view. */
   readonly view?: readonly unknown[];
   readonly version?: string;
-  /** Nobody listens there. */
+  /** The node does not answer. */
   readonly silent?: CliError;
-  /** Who asks it told, which asks no peer; everything else fails so. */
+  /** Only whoami answers, because it needs no peer. Other requests fail with this error. */
   readonly heldUp?: CliError;
   /** Seconds that its clock is ahead. */
   readonly ahead?: number;
-  /** What its own tools answer, by their command. */
+  /** The answers of the node tools, by command. */
   readonly tools?: Readonly<
     Record<string, { readonly code: number; readonly stdout?: string; readonly stderr?: string }>
   >;
@@ -41,13 +41,13 @@ export interface Facts {
 
 export const row = (name: string, more: object = {}) => ({ ...recorded.nodes[0], name, ...more });
 
-/** A row of a node that does not run, as its peers tell it. */
+/** The row of a down node, as its peers report it. */
 export const downRow = (name: string) => ({ name, type: 'disc', running: false, being_drained: false });
 
 export const failed = (answer: Readonly<Record<string, unknown>>) =>
   new ApiRefused('failed', { status: 503, answer: { status: 'failed', ...answer } });
 
-/** One node of a cluster of three, with which all is well but for the facts. */
+/** One node of a cluster of three, healthy except for the given facts. */
 export function nodeOf(name: string, members: readonly string[], facts: Facts = {}): Node {
   const { heldUp, silent = heldUp, version = '4.0.5', view } = facts;
   const overview = {
@@ -87,7 +87,7 @@ export function nodeOf(name: string, members: readonly string[], facts: Facts = 
   return withTool({ name, api, address, host: { name, run }, sudo: false }) as unknown as Node;
 }
 
-/** A cluster of these nodes; its members are told by the first that answers, if any does. */
+/** A cluster of these nodes. The first node that answers reports the members. */
 export function clusterOf(nodes: readonly Node[], members: readonly string[]): Cluster {
   const tell = async () => {
     for (const node of nodes) {

@@ -10,7 +10,7 @@ afterEach(() => {
   for (const server of servers.splice(0)) server.close();
 });
 
-/** A server that answers every path with this; its port. */
+/** Starts a server that gives this answer on every path. Returns its port. */
 function serve(status: number, answers: Readonly<Record<string, unknown>>): Promise<number> {
   const server = createServer((request, response) => {
     const path = request.url?.split('?')[0]?.replace('/api/', '') ?? '';
@@ -34,7 +34,7 @@ test.each([
   ['administrator', 'ok user: ops, tagged administrator'],
   ['monitoring', 'warning user: ops, tagged monitoring'],
   ['management', 'failed user: ops, tagged management: this user cannot list nodes'],
-])('a user tagged %s', async (tag, line) => {
+])('checks a user tagged %s', async (tag, line) => {
   const port = await serve(200, { overview, whoami: { name: 'ops', tags: [tag] } });
   expect(await findingLines(`http://127.0.0.1:${port}`)).toEqual([
     'ok name: 127.0.0.1 is an address',
@@ -44,18 +44,18 @@ test.each([
   ]);
 });
 
-test('a login that is refused', async () => {
+test('reports a refused login', async () => {
   const port = await serve(401, {});
   const lines = await findingLines(`http://127.0.0.1:${port}`);
   expect(lines.slice(2)).toEqual(['ok HTTP: a server answers', expect.stringMatching(/^failed login: /)]);
 });
 
-test('something that speaks no TLS', async () => {
+test('reports a server without TLS', async () => {
   const port = await serve(200, {});
   expect((await findingLines(`https://127.0.0.1:${port}`)).at(-1)).toMatch(/^failed TLS: /);
 });
 
-test('a port on which nothing listens, and a name that does not resolve', async () => {
+test('reports a closed port and an unresolved name', async () => {
   const port = await serve(200, {});
   servers.pop()?.close();
   expect((await findingLines(`http://127.0.0.1:${port}`)).at(-1)).toBe(
@@ -66,7 +66,7 @@ test('a port on which nothing listens, and a name that does not resolve', async 
   ]);
 });
 
-test('through a tunnel only the far side can be asked', async () => {
+test('checks only the far end of a tunnel', async () => {
   const port = await serve(200, { overview, whoami: { name: 'ops', tags: ['administrator'] } });
   expect((await findingLines(`http://127.0.0.1:${port}`, { tunnel: true }))[0]).toBe(
     'skipped port: through a tunnel or a proxy',

@@ -20,7 +20,7 @@ function findingLines({
     .map(({ level, name, message }) => `${level} ${name}: ${message}`);
 }
 
-test('all is well', () => {
+test('passes a healthy machine', () => {
   expect(findingLines({ log: '2026-11-29 [info] fine\n', clock: { offset: 0.2, within: 0.1 } })).toEqual([]);
 });
 
@@ -47,7 +47,7 @@ test.each([
   expect(findingLines(found)).toEqual([line]);
 });
 
-test('the last errors of the log, and what they mean when it does not run', () => {
+test('shows the last log errors, and explains them if the broker is down', () => {
   const log = '2026-11-29 [info] fine\n2026-11-29 [error] <0.9.0> {eaddrinuse, 5672}\nBOOT FAILED\n';
   expect(findingLines({ log })).toEqual([
     'warning log: recent errors:\n2026-11-29 [error] <0.9.0> {eaddrinuse, 5672}\nBOOT FAILED',

@@ -8,7 +8,7 @@ import { clusterOf, downRow, findingLines, healthOf, nodeOf, row, three, usualLi
 const [mq1, mq2, mq3] = three;
 const refused = new ApiUnavailable('refused', 'nothing listens on mq3:15672', { reached: false });
 
-test('a cluster with which all is well', async () => {
+test('passes a healthy cluster', async () => {
   const report = await healthOf();
   expect(report).toMatchObject({ level: 'ok', findings: [], notChecked: [], totals: { connections: 1 } });
   expect(report.passed).toHaveLength(24);
@@ -17,7 +17,7 @@ test('a cluster with which all is well', async () => {
   );
 });
 
-test('a node that is down is told once, by those that see it, and is no failure', async () => {
+test('reports a down node once, from the view of its peers, without failing', async () => {
   const view = [row(mq1), row(mq2), downRow(mq3)];
   const report = await healthOf([{ view }, { view }, { silent: refused }]);
   expect(findingLines(report)).toEqual(['critical running rabbit@mq3: is down']);
@@ -30,7 +30,7 @@ test('a node that is down is told once, by those that see it, and is no failure'
   expect(report.nodes.at(-1)).toMatchObject({ name: mq3, running: false, answers: false });
 });
 
-test('a partition: both run, and each side tells of the other', async () => {
+test('reports a partition from both sides', async () => {
   const here = [row(mq1), row(mq2), downRow(mq3)];
   const there = [downRow(mq1), downRow(mq2), row(mq3)];
   expect(findingLines(await healthOf([{ view: here }, { view: here }, { view: there }])).toSorted()).toEqual([
@@ -41,20 +41,20 @@ test('a partition: both run, and each side tells of the other', async () => {
   ]);
 });
 
-test('a partition that is over in the network, but not for the nodes', async () => {
+test('reports a partition that outlasts the network failure', async () => {
   expect(findingLines(await healthOf([{ row: { partitions: [mq3] } }]))).toEqual([
     'critical partitions rabbit@mq1: does not see rabbit@mq3: the cluster is partitioned',
   ]);
 });
 
-test('a node that was reset counts itself alone; the others are right', async () => {
+test('reports a reset node that lists only itself as a member', async () => {
   const others = { view: [downRow(mq1), row(mq2), row(mq3)] };
   expect(findingLines(await healthOf([{ view: [row(mq1)] }, others, others]))).toEqual([
     'critical members rabbit@mq1: counts rabbit@mq1 as members, unlike the others',
   ]);
 });
 
-test('a node of the config file that is no member and does not answer', async () => {
+test('reports a configured node that is not a member and does not answer', async () => {
   const members = [mq1, mq2];
   const nodes = [...members.map((name) => nodeOf(name, members)), nodeOf(mq3, [], { silent: refused })];
   const report = await takeHealth(clusterOf(nodes, members), { limits: usualLimits, skip: [], apiOnly: false });
@@ -63,7 +63,7 @@ test('a node of the config file that is no member and does not answer', async ()
   ]);
 });
 
-test('a node that runs and does not answer; without the plugin it cannot', async () => {
+test('reports a running node that does not answer, and allows for a missing plugin', async () => {
   expect(findingLines(await healthOf([{}, {}, { silent: refused }]))).toEqual([
     'critical reach rabbit@mq3: is running according to its peers, but does not answer: nothing listens on mq3:15672',
   ]);
@@ -73,7 +73,7 @@ test('a node that runs and does not answer; without the plugin it cannot', async
   ]);
 });
 
-test('without the plugin its peers know no plugins of it, but its listeners', async () => {
+test('detects a missing plugin from the listeners that the peers report', async () => {
   const view = [row(mq1), row(mq2), row(mq3, { enabled_plugins: undefined })];
   const listeners = [{ node: mq3, protocol: 'amqp', port: 5672 }];
   const overview = { node: mq1, rabbitmq_version: '4.0.5', listeners };
@@ -83,7 +83,7 @@ test('without the plugin its peers know no plugins of it, but its listeners', as
   );
 });
 
-test('a drained node, which may not even answer', async () => {
+test('reports a drained node, even if it does not answer', async () => {
   const view = [row(mq1), row(mq2), row(mq3, { being_drained: true })];
   const report = await healthOf([{ view }, { view }, { silent: refused }]);
   expect(findingLines(report)).toEqual([
@@ -92,7 +92,7 @@ test('a drained node, which may not even answer', async () => {
   expect(report.findings[0]?.advice).toContain('rabbitctl -n rabbit@mq3 revive');
 });
 
-test('nobody answers: each node is a finding, and nothing else is said to be well', async () => {
+test('reports every node and passes no check if no node answers', async () => {
   const silent = new Unavailable('no answer within 10 s', { hint: 'Is it on?' });
   const report = await healthOf([{ silent }, { silent }, { silent }], { skip: ['clock'] });
   expect(findingLines(report)).toEqual(
@@ -103,7 +103,7 @@ test('nobody answers: each node is a finding, and nothing else is said to be wel
 
 const late = new TimedOut('no answer to GET /api/overview at mq1:15672 within 10 s');
 
-test('a broker that hangs holds up its peers: it is told, and they are not', async () => {
+test('reports a hanging broker, not the peers that wait for it', async () => {
   const report = await healthOf([{ heldUp: late }, { silent: late }, { heldUp: late }], { skip: ['clock'] });
   expect(findingLines(report)).toEqual([
     'critical reach rabbit@mq2: hangs: its port accepts connections but does not answer, and rabbit@mq1, rabbit@mq3 wait for it',
@@ -116,7 +116,7 @@ test('a broker that hangs holds up its peers: it is told, and they are not', asy
   expect(report.nodes.map(({ running }) => running)).toEqual([true, false, true]);
 });
 
-test('a broker that hangs when its peers have given it up', async () => {
+test('reports a hanging broker that its peers consider down', async () => {
   const view = [row(mq1), row(mq2), downRow(mq3)];
   const report = await healthOf([{ view }, { view }, { silent: late }]);
   expect(findingLines(report)).toEqual([
@@ -125,7 +125,7 @@ test('a broker that hangs when its peers have given it up', async () => {
   expect(report.findings[0]?.advice).toContain('--signal=KILL --pidfile /var/lib/rabbitmq/mnesia/rabbit@mq3.pid');
 });
 
-test('one that is held up by nobody who is known; one whose packets are dropped does not hang', async () => {
+test('reports a node blocked by an unknown peer, and does not treat dropped packets as a hang', async () => {
   const report = await healthOf([{ heldUp: late }, { silent: new NoConnectionInTime('no connection') }], {
     skip: ['clock'],
   });
@@ -135,7 +135,7 @@ test('one that is held up by nobody who is known; one whose packets are dropped 
   ]);
 });
 
-test('suspended listeners: nothing listens where the peers know a listener', async () => {
+test('detects suspended listeners from a closed port that the peers list', async () => {
   const listeners = [{ node: mq3, protocol: 'http', port: 15672 }];
   const overview = { node: mq1, rabbitmq_version: '4.0.5', listeners };
   const report = await healthOf([{ answers: { 'GET overview': overview } }, {}, { silent: refused }]);
@@ -143,7 +143,7 @@ test('suspended listeners: nothing listens where the peers know a listener', asy
   expect(found?.advice).toContain('rabbitctl -n rabbit@mq3 resume_listeners');
 });
 
-test('a login that no node takes is an error, not a finding', async () => {
+test('a login that every node refuses is an error, not a finding', async () => {
   const silent = new LoginRefused('the user ops is refused', { credentialsGiven: true });
   await expect(healthOf([{ silent }, { silent }, { silent }])).rejects.toBe(silent);
 });
@@ -186,7 +186,7 @@ test('nodes that stop-cluster has stopped are left to it, also when it works on 
   expect(advice).toEqual([expect.stringMatching(/^stop-cluster is/), expect.stringMatching(/^stop-cluster is/)]);
 });
 
-test('a run that is paused, or whose owner is gone, is gone on with', async () => {
+test('advises resuming a run that is paused or has lost its owner', async () => {
   const view = [row(mq1), row(mq2, { being_drained: true }), row(mq3)];
   const { user, host } = thisOwner();
   for (const [more, command] of [
@@ -199,7 +199,7 @@ test('a run that is paused, or whose owner is gone, is gone on with', async () =
   }
 });
 
-test('a user who may not see runs is told so', async () => {
+test('reports that the user may not see runs', async () => {
   const hidden = { 'GET global-parameters/rabbitctl_lock': new LoginRefused('no', { credentialsGiven: true }) };
   const view = [row(mq1), downRow(mq2), row(mq3)];
   const report = await healthOf([{ view, answers: hidden }, { silent: refused }, { view }]);

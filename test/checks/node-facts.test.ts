@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { NotPermitted, Unavailable } from '../../src/errors.js';
 import { failed, findingLines, healthOf, nodeOf, notFound, three } from './clusters.js';
 
-test('virtual hosts that are down on a node', async () => {
+test('reports virtual hosts that are down on a node', async () => {
   const answers = {
     'GET health/checks/virtual-hosts': failed({ reason: 'Some virtual hosts are down', 'virtual-hosts': ['shop'] }),
   };
@@ -11,7 +11,7 @@ test('virtual hosts that are down on a node', async () => {
   ]);
 });
 
-test('a metadata store that is not there', async () => {
+test('reports an uninitialised metadata store', async () => {
   const answers = {
     'GET health/checks/metadata-store/initialized/with-data': failed({
       reason: 'Metadata store has not yet been initialized',
@@ -22,7 +22,7 @@ test('a metadata store that is not there', async () => {
   ]);
 });
 
-test('a port that the configuration opens, and the node does not', async () => {
+test('reports a configured port that the node does not listen on', async () => {
   const text =
     '[{rabbit,[{tcp_listeners,[{"127.0.0.1",5673},5672]},{ssl_listeners,[5671]},{default_pass,<<"5999">>}]}]';
   expect(findingLines(await healthOf([{ answers: { 'GET config/effective': text } }]))).toEqual([
@@ -31,7 +31,7 @@ test('a port that the configuration opens, and the node does not', async () => {
   ]);
 });
 
-test('ports that Erlang prints as text, and those of plugins', async () => {
+test('reads plugin ports and ports that Erlang prints as text', async () => {
   const text = '[{rabbit,[{tcp_listeners,"PQ"}]},{rabbitmq_prometheus,[{tcp_config,[{port,15692}]}]}]';
   expect(
     findingLines(await healthOf([{ answers: { 'GET config/effective': text } }])).map((line) => line.split(',')[0]),
@@ -42,7 +42,7 @@ test('ports that Erlang prints as text, and those of plugins', async () => {
   ]);
 });
 
-test('before 3.10.13 the tool of the node tells its configuration; who may not see it is told so', async () => {
+test('reads the configuration with the node tool before 3.10.13, and reports missing access', async () => {
   const old = { answers: { 'GET config/effective': notFound } };
   const tools = { environment: { code: 0, stdout: '[{rabbit,[{tcp_listeners,[5679]}]}]\n' } };
   expect(findingLines(await healthOf([{ ...old, tools }]))).toEqual([expect.stringContaining('port 5679 (amqp)')]);
@@ -52,7 +52,7 @@ test('before 3.10.13 the tool of the node tells its configuration; who may not s
   });
 });
 
-test('feature flags that are off, and deprecated features in use', async () => {
+test('reports disabled feature flags and deprecated features in use', async () => {
   const answers = {
     'GET feature-flags': [
       { name: 'rabbitmq_4.1.0', state: 'disabled', stability: 'stable' },
@@ -70,7 +70,7 @@ test('feature flags that are off, and deprecated features in use', async () => {
   expect(report.findings[0]?.advice).toContain('rabbitctl enable_feature_flag rabbitmq_4.1.0');
 });
 
-test('versions that differ; flags of the newer one are not missed meanwhile', async () => {
+test('reports mixed versions, but not the disabled flags of the newer one', async () => {
   const answers = { 'GET feature-flags': [{ name: 'rabbitmq_4.1.0', state: 'disabled', stability: 'stable' }] };
   const report = await healthOf([{ answers }, {}, { version: '4.1.8' }]);
   expect(findingLines(report)).toEqual([
@@ -90,7 +90,7 @@ test.each([
   [20, 'warning', /expires on \d{4}-\d\d-\d\d, in 20 days$/],
   [3, 'critical', /expires on .*, in 3 days$/],
   [-2, 'critical', /expired on /],
-])('a certificate with %i days to go', async (days, level, words) => {
+])('checks a certificate that expires in %i days', async (days, level, words) => {
   const expired = [listener('/node.pem', inDays(days)), listener('/node.pem', inDays(days))];
   const answers = {
     'GET health/checks/certificate-expiration/30/days': failed({ reason: 'Certificates expiring', expired }),
@@ -101,7 +101,7 @@ test.each([
   ]);
 });
 
-test('before 3.8.10 the tool of the node tells of certificates', async () => {
+test('reads certificates with the node tool before 3.8.10', async () => {
   const answers = { 'GET health/checks/certificate-expiration/30/days': notFound };
   const stdout = JSON.stringify({ result: 'error', expired: [listener('/old.pem', '2026-01-02 3:04:05')] });
   const report = await healthOf([{ answers, tools: { check_certificate_expiration: { code: 69, stdout } } }]);
@@ -110,7 +110,7 @@ test('before 3.8.10 the tool of the node tells of certificates', async () => {
   ]);
 });
 
-test('a clock that goes differently, over SSH; what SSH does not reach is not checked', async () => {
+test('reports clock skew over SSH and skips unreachable machines', async () => {
   expect(findingLines(await healthOf([{}, {}, { ahead: -30 }]))).toEqual([
     expect.stringMatching(
       /^warning clock rabbit@mq3: its clock is (30|29\.\d) s behind the other nodes \(more than 2 s\)$/,

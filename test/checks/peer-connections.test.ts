@@ -3,7 +3,7 @@ import type { InspectedFacts } from '../../src/checks/machine-inspection.js';
 import { checkPeerConnections } from '../../src/checks/peer-connections.js';
 import type { Node } from '../../src/cluster/cluster.js';
 
-/** A node whose machine answers the line script with these words. */
+/** A node whose machine answers the connection script with this output. */
 const looked = (name: string, stdout: string, facts: Partial<InspectedFacts> = {}, code = 0) => ({
   node: { name, host: { name, run: async () => ({ stdout, stderr: '', code, seconds: 0 }) } } as unknown as Node,
   machine: {
@@ -26,7 +26,7 @@ test('names resolve, ports answer, cookies are the same', async () => {
   ]);
 });
 
-test('a name that does not resolve, a port that is shut, a machine that cannot try', async () => {
+test('reports an unresolved name, a closed port and a machine that cannot probe', async () => {
   expect((await findingLines(looked('rabbit@mq1', 'unresolved\n')))[0]).toBe(
     'failed rabbit@mq2: mq2 does not resolve there',
   );
@@ -36,7 +36,7 @@ test('a name that does not resolve, a port that is shut, a machine that cannot t
   expect((await findingLines(looked('rabbit@mq1', '', {}, 127)))[0]).toMatch(/^skipped rabbit@mq2/);
 });
 
-test('another cookie, which is not shown, and another version', async () => {
+test('reports a different cookie without showing it, and a different version', async () => {
   const lines = await findingLines(
     looked('rabbit@mq1', 'address 10.0.0.2\n', { cookieHash: 'c1', version: '4.1.8-1' }),
   );
@@ -47,7 +47,7 @@ test('another cookie, which is not shown, and another version', async () => {
   expect(lines.join()).not.toMatch(/c[01]/);
 });
 
-test('nobody else', async () => {
+test('handles a node without peers', async () => {
   expect(await findingLines(looked('rabbit@mq1', ''), [])).toEqual([
     'skipped others: no other node is known: name at least two',
   ]);

@@ -13,7 +13,7 @@ const queue = (name: string, more: object) => ({
 });
 const of = (...queues: readonly object[]) => healthOf([{ answers: { 'GET queues': queues } }]);
 
-test('queues that are down, or without a leader', async () => {
+test('reports queues that are down or have no leader', async () => {
   const report = await of(
     queue('fine', { messages: 1000 }),
     queue('down', { state: 'down' }),
@@ -25,7 +25,7 @@ test('queues that are down, or without a leader', async () => {
   ]);
 });
 
-test('what 4.1 says itself of leaders is added, and told once', async () => {
+test('adds the leader check of 4.1 without duplicates', async () => {
   const path = 'GET health/checks/quorum-queues-without-elected-leaders/all-vhosts';
   const queues = [
     { name: 'a', virtual_host: '/', type: 'rabbit_quorum_queue' },
@@ -36,7 +36,7 @@ test('what 4.1 says itself of leaders is added, and told once', async () => {
   expect(report.findings).toMatchObject([{ check: 'leaders', names: ['a', 'b'] }]);
 });
 
-test('long queues: the longest first, the level that of the longest', async () => {
+test('lists the longest queue first and takes the level from it', async () => {
   const report = await of(
     queue('a', { messages: 1001 }),
     queue('b', { messages: 12_034 }),
@@ -48,14 +48,14 @@ test('long queues: the longest first, the level that of the longest', async () =
   expect(report.findings[0]).toMatchObject({ value: 12_034, names: ['b', 'a'] });
 });
 
-test('unacknowledged messages', async () => {
+test('reports unacknowledged messages', async () => {
   expect(findingLines(await of(queue('a', { messages: 2000, messages_unacknowledged: 1500 })))).toEqual([
     'warning queue-length: queues have more than 1,000 messages: a (2,000)',
     'warning unacknowledged: queues have more than 1,000 unacknowledged messages: a (1,500)',
   ]);
 });
 
-test('mirrors that are not synchronised', async () => {
+test('reports unsynchronised mirrors', async () => {
   const two = ['rabbit@mq2', 'rabbit@mq3'];
   const report = await of(
     queue('fine', { slave_nodes: two, synchronised_slave_nodes: two }),
@@ -67,7 +67,7 @@ test('mirrors that are not synchronised', async () => {
   ]);
 });
 
-test('a list of queues that does not come is a finding; one that may not be seen is not checked', async () => {
+test('reports a failed queue list and skips a forbidden one', async () => {
   const late = new ApiUnavailable('timeout', 'no answer from mq1:15672 within 10 s', { reached: true });
   expect(findingLines(await healthOf([{ answers: { 'GET queues': late } }]))).toEqual([
     'warning leaders rabbit@mq1: did not answer this check: no answer from mq1:15672 within 10 s',
@@ -77,7 +77,7 @@ test('a list of queues that does not come is a finding; one that may not be seen
   expect(hidden.passed).not.toContain('leaders');
 });
 
-test('nodes that queues cannot lose: for now, and by how they are made', async () => {
+test('reports nodes that are quorum-critical now or by replica count', async () => {
   const critical = (name: string) => ({
     name,
     readable_name: `queue '${name}' in vhost '/'`,

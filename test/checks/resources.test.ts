@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { resolveThreshold } from '../../src/config/health-thresholds.js';
 import { failed, findingLines, healthOf, notFound, three, usualLimits } from './clusters.js';
 
-test('an alarm, told once though all nodes know it, and not measured as well', async () => {
+test('reports an alarm once, without an extra threshold finding', async () => {
   const reason = 'There are alarms in effect in the cluster';
   const answers = { 'GET health/checks/alarms': failed({ reason, alarms: [{ node: three[1], resource: 'memory' }] }) };
   const report = await healthOf([{ answers }, { answers, row: { mem_used: 300, mem_limit: 100, mem_alarm: true } }]);
@@ -12,14 +12,14 @@ test('an alarm, told once though all nodes know it, and not measured as well', a
   expect(report.findings[0]?.advice).toContain('memory_breakdown');
 });
 
-test('a disk alarm, as nodes call it', async () => {
+test('recognises the name that nodes use for a disk alarm', async () => {
   const answers = { 'GET health/checks/alarms': failed({ alarms: [{ node: three[1], resource: 'disk space' }] }) };
   expect(findingLines(await healthOf([{ answers }, { row: { disk_free: 1, disk_free_limit: 2 } }]))).toEqual([
     'critical alarms rabbit@mq2: has a disk alarm: publishers are blocked in the whole cluster',
   ]);
 });
 
-test('before 3.8.10 the rows of the nodes tell alarms', async () => {
+test('reads alarms from the node rows before 3.8.10', async () => {
   const row = { disk_free_alarm: true, disk_free: 0, disk_free_limit: 50e6 };
   const answers = { 'GET health/checks/alarms': notFound };
   expect(findingLines(await healthOf([{ row, answers }, { answers }, { answers }]))).toEqual([
@@ -49,7 +49,7 @@ test.each([
   expect(findingLines(await healthOf([{ row }]))).toEqual(lines);
 });
 
-test('thresholds of the user', async () => {
+test('applies custom thresholds', async () => {
   const limits = { ...usualLimits, memory: resolveThreshold('memory', [10]) };
   expect(findingLines(await healthOf([{ row: { mem_used: 20, mem_limit: 100 } }], { limits }))).toEqual([
     'warning memory rabbit@mq1: uses 20 % of its memory limit (more than 10 %)',
@@ -58,7 +58,7 @@ test('thresholds of the user', async () => {
   expect(findingLines(await healthOf([{ row: { mem_used: 99, mem_limit: 100 } }], { limits: off }))).toEqual([]);
 });
 
-test('churn, as each node counts its own', async () => {
+test('reports connection churn per node', async () => {
   const row = { connection_created_details: { rate: 150.2 }, channel_created_details: { rate: 3 } };
   expect(findingLines(await healthOf([{ row }]))).toEqual([
     'warning connection-churn rabbit@mq1: has 150.2 new connections a second (more than 100 a second)',

@@ -5,9 +5,9 @@ import { commandLinesIn } from './example-words.js';
 import { nodeTool } from './own-tool.js';
 import { run } from './world.js';
 
-// What a user may do over HTTP is tried for each tag by test/hosts/every-tag.test.ts; of these no tag is ever asked.
+// test/hosts/every-tag.test.ts tests HTTP access for each tag. These commands never need a tag.
 it.each(commands.filter(({ definition }) => definition.nodeToolOnly === true))(
-  '$name: with --api-only the way out is told, whoever asks: nothing is asked over HTTP',
+  '$name: advises any user to remove --api-only, without an HTTP request',
   async ({ name, definition }) => {
     const node = await broker();
     const tool = nodeTool(node.url);

@@ -10,7 +10,7 @@ describe('a broker that is down', () => {
     stderr: "Error: unable to perform an operation on node 'rabbit@mq1'. Please see diagnostics\n",
     code: 69,
   };
-  it('another member’s own tool answers for the whole cluster, and nothing of the first one’s words is shown', async () => {
+  it('fails over to the node tool of another member and hides the first output', async () => {
     const { config } = twoOwnTools(down, { stdout: 'Listing users ...\nuser\ttags\n' });
     const { code, stdout, stderr } = await run(['--config', config, 'list_users']);
     expect({ code, stdout }).toEqual({ code: 0, stdout: 'Listing users ...\nuser\ttags\n' });
@@ -19,7 +19,7 @@ describe('a broker that is down', () => {
     );
   });
 
-  it('so does one whose application is stopped, and the output may go into a file', async () => {
+  it('fails over if the application is stopped, also with output to a file', async () => {
     const stopped = { ...down, code: 64, stderr: "Error: this command requires the 'rabbit' app to be running\n" };
     const { config, two } = twoOwnTools(stopped, { stdout: '{"users":[]}' });
     const file = join(dirname(config), 'definitions.json');
@@ -29,7 +29,7 @@ describe('a broker that is down', () => {
     expect(two.calls()).toHaveLength(1);
   });
 
-  it('a write goes no further: the broker may have died under it', async () => {
+  it('does not fail over a write, because the broker may have died during it', async () => {
     const { config, two } = twoOwnTools(down, {});
     const { code, stderr } = await run(['--config', config, 'delete_vhost', 'shop']);
     expect(code).toBe(69);
@@ -37,7 +37,7 @@ describe('a broker that is down', () => {
     expect(two.calls()).toEqual([]);
   });
 
-  it('a write goes on where the application was stopped, and nothing was tried', async () => {
+  it('fails over a write if the application was stopped and nothing was tried', async () => {
     const stopped = { code: 64, stderr: "Error: this command requires the 'rabbit' app to be running\n" };
     const { config, two } = twoOwnTools(stopped, { stdout: 'Deleting vhost "shop" ...\n' });
     const { code, stdout } = await run(['--config', config, 'delete_vhost', 'shop']);
@@ -45,7 +45,7 @@ describe('a broker that is down', () => {
     expect(two.calls()).toHaveLength(1);
   });
 
-  it('and the next machine cannot be reached: the error says what each said', async () => {
+  it('reports both errors if the next machine is unreachable', async () => {
     const { config } = twoOwnTools(down, { stderr: 'rabbitctl-cannot: tool-missing\n', code: 69 });
     const { code, stderr } = await run(['--config', config, 'list_users']);
     expect(code).toBe(69);
@@ -54,7 +54,7 @@ describe('a broker that is down', () => {
     expect(stderr).toContain('Node tool on rabbit@mq2: ');
   });
 
-  it('a failure of another kind stands', async () => {
+  it('does not fail over on other errors', async () => {
     const { config, two } = twoOwnTools({ ...down, stderr: 'Error:\nsomething else\n' }, {});
     const { code, stdout, stderr } = await run(['--config', config, 'list_users']);
     expect({ code, stdout }).toEqual({ code: 69, stdout: 'Listing users ...\n' });
@@ -62,14 +62,14 @@ describe('a broker that is down', () => {
     expect(two.calls()).toEqual([]);
   });
 
-  it('all of them: the last one’s words', async () => {
+  it('prints the output of the last node if all are down', async () => {
     const { config } = twoOwnTools(down, { ...down, stderr: down.stderr.replace('mq1', 'mq2') });
     const { code, stderr } = await run(['--config', config, 'list_users']);
     expect(code).toBe(69);
     expect(stderr).toContain("unable to perform an operation on node 'rabbit@mq2'");
   });
 
-  it('and a command about that node: its own words', async () => {
+  it('prints the output of that node for a node-specific command', async () => {
     const { config, two } = twoOwnTools(down, {});
     const { code, stderr } = await run(['--config', config, '-n', 'rabbit@mq1', 'list_users']);
     expect(code).toBe(69);

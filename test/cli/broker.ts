@@ -3,13 +3,13 @@ import { bodyOf, json, type Serving, serve } from '../api/servers.js';
 
 export interface Seen {
   readonly method: string;
-  /** Decoded, without the query: `queues/%2F` stays, for `/` would split it. */
+  /** Decoded, without the query. `queues/%2F` stays encoded, because `/` would split it. */
   readonly path: string;
   readonly query: Readonly<Record<string, string>>;
   readonly body: unknown;
 }
 
-/** What stands for an answer: a value is JSON with 200, a number a status alone, a function does as it likes. */
+/** A value is sent as JSON with 200, a number as a bare status. A function writes its own response. */
 export type Answer = number | object | ((response: ServerResponse, seen: Seen) => unknown);
 
 export interface Broker extends Serving {
@@ -27,7 +27,7 @@ const overview = {
   cluster_name: 'lab',
 };
 
-/** A node's management listener as a table: `'GET queues/%2F': [...]`. What is not in it does not exist. */
+/** A fake management listener with a route table: `'GET queues/%2F': [...]`. Other paths do not exist. */
 export async function broker(answers: Readonly<Record<string, Answer>> = {}): Promise<Broker> {
   const seen: Seen[] = [];
   const all: Readonly<Record<string, Answer>> = { 'GET overview': overview, ...answers };
@@ -50,7 +50,7 @@ export async function broker(answers: Readonly<Record<string, Answer>> = {}): Pr
   return { ...server, url: `http://127.0.0.1:${server.port}`, seen, requests };
 }
 
-/** A status with the words that RabbitMQ has for it. */
+/** A status with RabbitMQ's error text. */
 export function refuse(response: ServerResponse, status: number, reason?: string): void {
   const words: Readonly<Record<number, readonly [string, string]>> = {
     400: ['bad_request', 'bad'],

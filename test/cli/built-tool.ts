@@ -9,8 +9,8 @@ import { promisify } from 'node:util';
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 
 /**
- * What RABBITCTL_BIN names, else bin/run.js of a build of these very sources: the one in the repository when it is not older than they are,
- * else one made beside it, once for all test files, so that nobody's dist/ is taken away under their feet.
+ * Returns RABBITCTL_BIN, or else bin/run.js of a current build. If the repository's build is older than the sources,
+ * builds a separate one, once for all test files, so that dist/ stays intact for other processes.
  */
 export async function builtTool(): Promise<string> {
   if (process.env.RABBITCTL_BIN) return process.env.RABBITCTL_BIN;
@@ -44,7 +44,7 @@ function removeOldBuilds(): void {
   }
 }
 
-/** mkdir either makes the directory or fails: whoever made it builds. A lock of two minutes ago was left by a crash. */
+/** mkdir is atomic: the process that creates the directory builds. A lock older than two minutes was left by a crash. */
 async function withLock(lock: string, work: () => Promise<void>): Promise<void> {
   for (;;) {
     try {

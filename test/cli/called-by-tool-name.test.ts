@@ -48,13 +48,13 @@ describe('called by the name of a tool', () => {
       code: 64,
       stderr: expect.stringContaining('Usage: rabbitmq-streams grow '),
     });
-    // Nor is the node asked, which might have a plugin with such a command.
+    // rabbitctl also does not ask the node for a plugin command of that name.
     expect(await called(plugins, '-n', 'rabbit@127.0.0.2', 'list_queues')).toMatchObject({
       code: 64,
       stderr: other.stderr,
     });
     expect(await called(join(place, 'rabbitmqctl'), 'health')).toMatchObject({ code: 64 });
-    // Two words of rabbitmqadmin's, of which the first is another tool's command.
+    // A two-word rabbitmqadmin command whose first word is another tool's command.
     expect(await called(join(place, 'rabbitmqctl'), 'list', 'queues')).toMatchObject({
       code: 64,
       stderr: expect.stringContaining("Did you mean 'list_queues'?"),
@@ -70,12 +70,12 @@ describe('called by the name of a tool', () => {
     });
   });
 
-  it('of each tool those that RabbitMQ has there', () => {
+  it('each tool has the same commands as in RabbitMQ', () => {
     const wrong = inventory
       .filter(({ name }) => name !== 'help')
       .flatMap(({ name, tools: known }) => {
         const ours = tools.filter((each) => commandsOfTool(each, table).names.includes(name));
-        // `grow` is of two tools, in two rows.
+        // Two tools have `grow`, so it has two rows.
         const all = inventory.filter((each) => each.name === name).flatMap((each) => each.tools);
         return ours.toSorted().join() === [...new Set([...known, ...all])].toSorted().join()
           ? []
@@ -84,7 +84,7 @@ describe('called by the name of a tool', () => {
     expect(wrong).toEqual([]);
   });
 
-  it('grow of queues and of streams are two', async () => {
+  it('grow is a different command for queues and for streams', async () => {
     const load = async (name: Tool) => (await commandsOfTool(name, table).load('grow')).tool;
     expect(await load('rabbitmq-queues')).toBe('rabbitmq-queues');
     expect(await load('rabbitmq-streams')).toBe('rabbitmq-streams');

@@ -3,7 +3,7 @@ import { splitCommandLine } from '../../src/cli/bridge.js';
 import { table } from './world.js';
 
 const rows: readonly (readonly [string, string | undefined, string])[] = [
-  // typed · the command · what is left
+  // input · command · remaining arguments
   ['list_queues', 'list_queues', ''],
   ['list_queues name messages', 'list_queues', 'name messages'],
   ['-q list_queues', 'list_queues', '-q'],
@@ -40,7 +40,7 @@ it.each(rows)('%j: %j, and %j', (typed, name, left) => {
   expect(splitCommandLine(words(typed), table)).toMatchObject({ name, argv: words(left) });
 });
 
-it('an empty word is a word: no command is called that', () => {
+it('treats an empty argument as an unknown command name', () => {
   expect(splitCommandLine(['', 'list_queues'], table)).toMatchObject({ name: '', argv: ['list_queues'] });
   expect(splitCommandLine(['-p', '', 'list_queues', ''], table)).toMatchObject({
     name: 'list_queues',
@@ -57,7 +57,7 @@ it('a lone - is a word', () => {
 
 const words = (line: string): readonly string[] => (line === '' ? [] : line.split(' '));
 
-it('a command of two words is found behind and between options; one word alone is none', () => {
+it('finds a two-word command after and between options, but not by one word alone', () => {
   const words = { ...table, names: [...table.names, 'plugins list'] };
   expect(splitCommandLine(['-q', 'plugins', '-n', 'rabbit@mq1', 'list', '-m'], words)).toMatchObject({
     name: 'plugins list',

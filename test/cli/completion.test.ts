@@ -12,7 +12,7 @@ const breaks = ' \t\n"\'@><=;|&(:';
 /** Servers in this process may answer late on a busy machine. */
 const patient = { RABBITCTL_PATIENT: '1' };
 
-/** What bash, zsh or fish would be told at the end of a line. */
+/** The completions that bash, zsh or fish get at the end of a line. */
 const bash = async (line: string, env = {}): Promise<readonly string[]> =>
   told(await run(['__complete', 'bash', line, breaks], { env: { ...patient, ...env } }));
 const fish = async (line: string, env = {}): Promise<readonly string[]> => {
@@ -29,7 +29,7 @@ function told({ code, stdout, stderr }: Ran): readonly string[] {
 }
 
 describe('commands', () => {
-  it('by what they begin with, with what they do', async () => {
+  it('completes by prefix, with descriptions', async () => {
     const found = await fish('rabbitctl list_user');
     expect(found.map((line) => line.split('\t')[0])).toEqual([
       'list_user_limits',
@@ -99,7 +99,7 @@ describe('live names', () => {
   const cache = () => mkdtempSync(join(tmpdir(), 'rabbitctl-names-'));
   const page = (...names: readonly string[]) => ({ page_count: 1, items: names.map((name) => ({ name })) });
 
-  it('of queues, in the virtual host that is named; a second TAB asks nobody', async () => {
+  it('completes queues of the named virtual host; a second TAB sends no request', async () => {
     const node = await broker({ 'GET queues/shop': page('orders', 'orders eu') });
     const folder = cache();
     const env = { RABBITCTL_URL: node.url, XDG_CACHE_HOME: folder };
@@ -111,7 +111,7 @@ describe('live names', () => {
     expect(statSync(join(folder, 'rabbitctl/names', file)).mode & 0o777).toBe(0o600);
   });
 
-  it('of what else there is', async () => {
+  it('completes other kinds of objects', async () => {
     const named = (...names: readonly string[]) => names.map((name) => ({ name }));
     const node = await broker({
       'GET vhosts': named('/', 'shop'),
@@ -131,7 +131,7 @@ describe('live names', () => {
     expect(await words('rabbitctl enable_feature_flag ', env)).toEqual(['khepri_db']);
   });
 
-  it('clusters and nodes of the config file, whoever answers', async () => {
+  it('completes clusters and nodes of the config file, whether or not they answer', async () => {
     const folder = cache();
     const config = join(folder, 'config.toml');
     writeFileSync(
@@ -143,7 +143,7 @@ describe('live names', () => {
     expect(await words('rabbitctl -C test -n ', env)).toEqual(['rabbit@127.0.0.3']);
   });
 
-  it('more than a page: what is typed on is asked for anew', async () => {
+  it('asks again for a longer prefix if there is more than one page', async () => {
     const node = await broker({ 'GET queues/%2F': { page_count: 2, items: [{ name: 'a1' }] } });
     const env = { RABBITCTL_URL: node.url, XDG_CACHE_HOME: cache() };
     await words('rabbitctl purge_queue a', env);
@@ -152,7 +152,7 @@ describe('live names', () => {
     expect(node.seen.map(({ query }) => query.name)).toEqual(['^a', '^a1']);
   });
 
-  it('who hangs is not waited for: what was known is offered, and what comes late is there for the next TAB', async () => {
+  it('offers cached names if the node hangs, and keeps a late answer for the next TAB', async () => {
     let answers = true;
     const node = await broker({ 'GET users': (response) => answers && json(response, [{ name: 'alice' }]) });
     const folder = cache();
@@ -166,10 +166,10 @@ describe('live names', () => {
     const before = performance.now();
     expect(await atPrompt()).toMatchObject({ code: 0, stdout: 'alice\n' });
     expect(performance.now() - before).toBeLessThan(1000);
-    // And is left alone for a while.
+    // The node is not asked again for a while.
     expect(await atPrompt()).toMatchObject({ code: 0, stdout: 'alice\n' });
     expect(node.requests()).toHaveLength(2);
-    // But by the run that the first TAB leaves behind.
+    // Only the background process of the first TAB asks it.
     answers = true;
     await words('rabbitctl delete_user ', env);
     expect(node.requests()).toHaveLength(3);
@@ -177,7 +177,7 @@ describe('live names', () => {
     expect(node.requests()).toHaveLength(3);
   });
 
-  it('nobody is asked for a password, and no command that could ask is run', async () => {
+  it('never prompts for a password or runs a command that could prompt', async () => {
     const node = await broker({ 'GET users': [{ name: 'alice' }] });
     const folder = cache();
     const config = join(folder, 'config.toml');
@@ -198,7 +198,7 @@ describe('bash', () => {
   };
 
   it.each([
-    // the name · what is typed · what bash puts there, without what readline holds for the word before
+    // name · typed text · text that bash inserts, without the part that readline treats as the previous word
     ['my queue', 'm', ['my\\ queue']],
     ['my queue', '"m', ['my queue']],
     ['my queue', "'m", ['my queue']],
@@ -223,13 +223,13 @@ describe('bash', () => {
   });
 });
 
-it('zsh gets colons of names apart from the one before the description', async () => {
+it('escapes colons in names for zsh', async () => {
   const node = await broker({ 'GET users': [{ name: 'a:b\\c' }] });
   const env = { RABBITCTL_URL: node.url, XDG_CACHE_HOME: mkdtempSync(join(tmpdir(), 'rabbitctl-names-')) };
   expect(told(await run(['__complete', 'zsh', '=', 'delete_user'], { env }))).toEqual(['a\\:b\\\\c']);
 });
 
-it('what goes wrong is one line on stderr, which the scripts throw away', async () => {
+it('reports an error as one line on stderr, which the scripts discard', async () => {
   const ran = await run(['__complete', 'fish', '=', '--config', '/dev/null/x', 'delete_user']);
   expect(ran).toMatchObject({
     code: 1,
@@ -238,7 +238,7 @@ it('what goes wrong is one line on stderr, which the scripts throw away', async 
   });
 });
 
-it('a shell that there is no script for is refused', async () => {
+it('refuses an unsupported shell', async () => {
   expect(await run(['completion', 'tcsh'])).toMatchObject({ code: 64, stdout: '' });
   expect(completion.section).toBe('help');
 });

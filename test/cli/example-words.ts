@@ -1,6 +1,6 @@
 import { splitBashLine } from '../../src/cli/completion/run-completion.js';
 
-/** The words of each `rabbitctl` in a line of a shell: behind pipes, in `<(…)` and `"$(…)"`, before `>`. */
+/** Extracts the arguments of each `rabbitctl` in a shell line: after pipes, in `<(…)` and `"$(…)"`, before `>`. */
 export function commandLinesIn(example: string): readonly (readonly string[])[] {
   const { words } = splitBashLine(`${example.replace(/"\$(\(.*\))"/, '<$1')} `);
   const starts = words.flatMap((word, index) => (/^(<\()?rabbitctl$/.test(word) ? [index] : []));

@@ -7,7 +7,7 @@ import { commandLinesIn } from './example-words.js';
 
 describe.each(commands)('$name', ({ definition }) => {
   it.each(definition.examples)('%s', async (example) => {
-    // A shell has it from a variable.
+    // A shell takes this value from a variable.
     const lines = commandLinesIn(example.replace('"$ENCRYPTED"', `'{encrypted,<<"rZ8y">>}'`));
     expect(lines.length).toBeGreaterThan(0);
     for (const words of lines) {
@@ -15,7 +15,7 @@ describe.each(commands)('$name', ({ definition }) => {
       expect(table.names).toContain(line.name);
       const found = await table.load(line.name ?? '');
       const { args, flags } = await parseInput(found, line.name ?? '', line.argv);
-      // Which files there are is nothing of the example.
+      // The files of an example do not have to exist.
       if (line.name !== 'import_definitions' && line.name !== 'create-cluster')
         instanceOf(found, { args, flags }).validate();
     }

@@ -1,10 +1,10 @@
-// Stands in for `docker exec -i NAME`: writes down what it is given, and answers as the files beside say.
+// A fake `docker exec -i NAME`: records its input and answers from the files next to it.
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 
 const [place, ...argv] = process.argv.slice(2);
 const answer = (name) => (existsSync(`${place}/${name}`) ? readFileSync(`${place}/${name}`, 'utf8') : '');
 
-// `sh -c SCRIPT sh MARK …` first says the mark and its process ids.
+// `sh -c SCRIPT sh MARK …` first prints the mark and its process ids.
 const mark = argv.find((word) => /^rabbitctl-mark-/.test(word));
 for (const stream of mark === undefined ? [] : [process.stdout, process.stderr]) {
   stream.write(`${mark} ${process.pid} ${process.pid}\n`);

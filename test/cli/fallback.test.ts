@@ -19,8 +19,8 @@ beforeEach(async () => {
 const ask = (words: readonly string[], options?: WorldOptions): Promise<Ran> =>
   run(['--config', tool.config, ...words], options);
 
-describe('what HTTP cannot give, the node’s own tool does', () => {
-  it('its output is ours, unchanged, with one line on stderr that says why', async () => {
+describe('fallback to the node tool', () => {
+  it('passes the output on unchanged and prints the reason on stderr', async () => {
     expect(await ask(['list_queues', 'name', 'pid'])).toEqual({
       code: 0,
       stdout: 'what the tool prints\n',
@@ -40,12 +40,12 @@ describe('what HTTP cannot give, the node’s own tool does', () => {
     ...formatterNames.map(
       (name) => [`list_queues pid --formatter ${name}`, ['list_queues', '--formatter', name, 'pid']] as const,
     ),
-  ])('%s: the same words, without ours', async (line, words) => {
+  ])('%s: passes the arguments on without rabbitctl-only options', async (line, words) => {
     await ask(line.split(' '));
     expect(tool.calls()).toEqual([{ tool: 'rabbitmqctl', words: ['--node', 'rabbit@mq1', ...words], stdin: '' }]);
   });
 
-  it('a formatter that one tool alone has: its commands take it, the others refuse it', async () => {
+  it('accepts a tool-specific formatter only for commands of that tool', async () => {
     expect((await ask(['plugins', 'list', '--formatter', 'plugins'])).code).toBe(0);
     expect((await ask(['runtime_thread_stats', '--formatter', 'msacc'])).code).toBe(0);
     expect(tool.calls().map(({ words }) => words.slice(-2))).toEqual([
@@ -55,13 +55,13 @@ describe('what HTTP cannot give, the node’s own tool does', () => {
     expect((await ask(['list_queues', '--formatter', 'plugins'])).code).toBe(64);
   });
 
-  it('words stay words, whatever is in them', async () => {
+  it('keeps arguments with special characters intact', async () => {
     const odd = '$HOME `id` "quoted" \'single\' \\ back\nline';
     await ask(['list_queues', '-p', odd, 'pid']);
     expect(tool.calls()[0]?.words).toEqual(['--node', 'rabbit@mq1', 'list_queues', '--vhost', odd, 'pid']);
   });
 
-  it('a command that is none of ours may be a plugin’s: the node that is named is asked, word for word', async () => {
+  it('passes an unknown command unchanged to the named node, where a plugin may have it', async () => {
     const done = await ask(['-n', 'rabbit@mq1', 'frobnicate', '--deep', '-n 3', 'é']);
     expect(done).toEqual({ code: 0, stdout: 'what the tool prints\n', stderr: '' });
     const words = ['--node', 'rabbit@mq1', 'frobnicate', '--deep', '-n 3', 'é'];
@@ -74,7 +74,7 @@ describe('what HTTP cannot give, the node’s own tool does', () => {
     [['-n', 'rabbit@mq1', 'list_qeues']],
     [['-n', 'rabbit@mq1', '']],
     [['-n', 'rabbit@mq1', 'plugins', 'frobnicate']],
-  ])('%j asks nobody', async (words) => {
+  ])('%j asks no node', async (words) => {
     expect(await ask(words)).toMatchObject({ code: 64, stdout: '' });
     expect(tool.calls()).toEqual([]);
   });
@@ -84,13 +84,13 @@ describe('what HTTP cannot give, the node’s own tool does', () => {
     expect(tool.calls()).toMatchObject([{ tool: 'rabbitmq-diagnostics' }]);
   });
 
-  it('a node with a full host name is named so', async () => {
+  it('addresses a node with a full host name by its long name', async () => {
     tool = nodeTool(node.url, { node: 'rabbit@mq1.example.com' });
     await ask(['stop_app']);
     expect(tool.calls()[0]?.words).toEqual(['--longnames', '--node', 'rabbit@mq1.example.com', 'stop_app']);
   });
 
-  it('its exit code and its errors are ours', async () => {
+  it('passes on the exit code and the errors', async () => {
     tool = nodeTool(node.url, { stderr: 'Error:\n{:bad, "thing"}\n', code: 70 });
     expect(await ask(['list_queues', 'pid'])).toEqual({
       code: 70,
@@ -100,13 +100,13 @@ describe('what HTTP cannot give, the node’s own tool does', () => {
     });
   });
 
-  it('a command that always belongs to the tool says nothing of its own', async () => {
+  it('prints no notice for a command that always uses the node tool', async () => {
     expect(await ask(['stop_app'])).toEqual({ code: 0, stdout: 'what the tool prints\n', stderr: '' });
     expect(node.seen).toEqual([]);
   });
 });
 
-it('a banner that came early, on a terminal, is not printed again by the tool', async () => {
+it('does not repeat a banner that is already on the terminal', async () => {
   node = await broker({ 'GET users': (response) => void setTimeout(() => refuse(response, 401), 700) });
   tool = nodeTool(node.url, { stdout: 'what the tool prints\n' });
   const ran = await ask(['list_users'], { terminal: true });
@@ -114,7 +114,7 @@ it('a banner that came early, on a terminal, is not printed again by the tool', 
   expect(tool.calls()).toMatchObject([{ words: ['--node', 'rabbit@mq1', 'list_users', '--quiet'] }]);
 });
 
-it('nor is that of export_definitions into a file', async () => {
+it('does not repeat the banner of export_definitions to a file', async () => {
   node = await broker({ 'GET definitions': (response) => void setTimeout(() => refuse(response, 401), 700) });
   tool = nodeTool(node.url, { stdout: '{}' });
   const file = join(dirname(tool.config), 'definitions.json');
@@ -124,7 +124,7 @@ it('nor is that of export_definitions into a file', async () => {
 });
 
 describe('no usable HTTP at all', () => {
-  it('nobody listens: the tool answers', async () => {
+  it('falls back if the connection is refused', async () => {
     await node.stop();
     const ran = await ask(['list_users']);
     expect(ran).toMatchObject({ code: 0, stdout: 'what the tool prints\n' });
@@ -132,12 +132,12 @@ describe('no usable HTTP at all', () => {
     expect(tool.calls()).toHaveLength(1);
   });
 
-  it('guest is refused, and nobody gave a login: the tool answers', async () => {
+  it('falls back if the default guest login is refused', async () => {
     const ran = await ask(['list_users']);
     expect(ran).toMatchObject({ code: 0, stdout: 'what the tool prints\n' });
   });
 
-  it('a login that was given and refused is an error: nobody goes round it', async () => {
+  it('does not fall back if an explicit login is refused', async () => {
     const ran = await ask(['--username', 'ops', 'list_users'], { env: { RABBITCTL_PASSWORD: 'wrong' } });
     expect(ran).toMatchObject({ code: 77, stdout: '' });
     expect(tool.calls()).toEqual([]);
@@ -154,7 +154,7 @@ describe('no usable HTTP at all', () => {
     expect(tool.calls()).toEqual([]);
   });
 
-  it('neither way: one error that says both, with the code of the second', async () => {
+  it('reports both failures in one error, with the exit code of the second', async () => {
     await node.stop();
     tool = nodeTool(node.url, { stderr: 'rabbitctl-cannot: tool-missing\n', code: 69 });
     const ran = await ask(['list_users']);
@@ -166,7 +166,7 @@ describe('no usable HTTP at all', () => {
 });
 
 describe('a server that fails', () => {
-  it('the tool answers a read', async () => {
+  it('falls back for a read', async () => {
     node = await broker({ 'GET users': 500 });
     tool = nodeTool(node.url, { stdout: 'what the tool prints\n' });
     expect(await ask(['list_users'])).toMatchObject({
@@ -178,7 +178,7 @@ describe('a server that fails', () => {
   });
 
   it.each(['table', 'csv', 'json'])(
-    'once rows are printed as %s the tool is not asked: its own would follow them',
+    'does not fall back once rows are printed as %s, which would repeat them',
     async (formatter) => {
       const world = new World();
       node = await broker({
@@ -199,14 +199,14 @@ describe('a server that fails', () => {
     },
   );
 
-  it('a change is not asked for again', async () => {
+  it('does not repeat a write', async () => {
     node = await broker({ 'GET whoami': { name: 'guest' }, 'GET vhosts/v': 404, 'PUT vhosts/v': 500 });
     tool = nodeTool(node.url);
     expect((await ask(['add_vhost', 'v'])).code).toBe(69);
     expect(tool.calls()).toEqual([]);
   });
 
-  describe('at definitions, because the cluster is named Köln', () => {
+  describe('to export definitions, because the cluster is named Köln', () => {
     const definitions = { vhosts: [{ name: 'Läden' }], queues: [] };
     let file: string;
     beforeEach(async () => {
@@ -219,7 +219,7 @@ describe('a server that fails', () => {
     });
     const named = 'RabbitMQ\'s HTTP API cannot export definitions while the cluster is named "Köln"';
 
-    it('the tool exports them for every command that reads them, which is said once', async () => {
+    it('falls back for every command that reads definitions, with one notice', async () => {
       const stderr = `Using rabbitmqctl on the node: ${named}\n`;
       const exported = await ask(['export_definitions', '-']);
       expect({ ...exported, stdout: JSON.parse(exported.stdout) }).toEqual({ code: 0, stdout: definitions, stderr });
@@ -229,7 +229,7 @@ describe('a server that fails', () => {
       expect(tool.calls()).toEqual(Array(3).fill({ tool: 'rabbitmqctl', words, stdin: '' }));
     });
 
-    it('--api-only: the name is the cause, and a way out is told', async () => {
+    it('--api-only: reports the name as the cause and suggests a fix', async () => {
       const ran = await ask(['--api-only', 'diff-definitions', file]);
       expect(ran).toMatchObject({ code: 69, stdout: '' });
       expect(ran.stderr).toContain(named);
@@ -237,7 +237,7 @@ describe('a server that fails', () => {
       expect(tool.calls()).toEqual([]);
     });
 
-    it('the tool fails as well: both reasons are told', async () => {
+    it('reports both reasons if the node tool also fails', async () => {
       tool = nodeTool(node.url, { stderr: 'no such luck\n', code: 70 });
       const ran = await ask(['export_definitions', '-']);
       expect(ran).toMatchObject({ code: 69, stdout: '' });
@@ -253,7 +253,7 @@ describe('--api-only', () => {
     expect(tool.calls()).toEqual([]);
   });
 
-  it('the rest is an error, and the tool is not asked', async () => {
+  it('fails otherwise, without asking the node tool', async () => {
     const refused = await ask(['--api-only', 'list_users']);
     expect(refused).toMatchObject({ code: 77 });
     expect((await ask(['--api-only', 'stop_app'])).code).toBe(69);
@@ -263,7 +263,7 @@ describe('--api-only', () => {
 });
 
 describe('secrets', () => {
-  it('a password on stdin leaves no room for options that nobody typed', async () => {
+  it('adds no implicit options when a password goes on stdin', async () => {
     node = await broker({ 'GET users/alice': (response) => void setTimeout(() => refuse(response, 401), 700) });
     tool = nodeTool(node.url);
     const ran = await ask(['add_user', 'alice', 's3cret'], { terminal: true, env: { RABBITCTL_TIMEOUT: '7' } });
@@ -271,7 +271,7 @@ describe('secrets', () => {
     expect(tool.calls()).toMatchObject([{ words: ['--node', 'rabbit@mq1', 'add_user', 'alice'], stdin: 's3cret\n' }]);
   });
 
-  it('a password goes to the tool on stdin, never in its words', async () => {
+  it('sends a password to the node tool on stdin, never as an argument', async () => {
     await node.stop();
     await ask(['add_user', 'alice', 's3cret']);
     expect(tool.calls()).toEqual([
@@ -279,19 +279,22 @@ describe('secrets', () => {
     ]);
   });
 
-  it.each(['s3cret ', 's3\ncret'])('%j does not, for the tool would take another', async (password) => {
-    await node.stop();
-    const ran = await ask(['add_user', 'alice', password]);
-    expect([ran.code, tool.calls()]).toEqual([65, []]);
-  });
+  it.each(['s3cret ', 's3\ncret'])(
+    'does not send %j on stdin, because the node tool would read a different password',
+    async (password) => {
+      await node.stop();
+      const ran = await ask(['add_user', 'alice', password]);
+      expect([ran.code, tool.calls()]).toEqual([65, []]);
+    },
+  );
 
-  it('so does one that came on stdin', async () => {
+  it('forwards a password from stdin on stdin', async () => {
     await node.stop();
     await ask(['add_user', 'alice'], { input: 's3cret\n' });
     expect(tool.calls()).toMatchObject([{ words: ['--node', 'rabbit@mq1', 'add_user', 'alice'], stdin: 's3cret\n' }]);
   });
 
-  it('--debug shows none', async () => {
+  it('--debug shows no secret', async () => {
     await node.stop();
     const ran = await ask(['--debug', 'add_user', 'alice', 's3cret']);
     expect(ran.stderr + ran.stdout).not.toContain('s3cret');

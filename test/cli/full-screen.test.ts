@@ -21,7 +21,7 @@ function terminal(env: Record<string, string> = { TERM: 'xterm' }, isTTY = true)
 
 const silent = { typed: () => {}, resized: () => {}, gone: () => {} };
 
-test('it is taken, typed into, resized, and given back with what was noted meanwhile', async () => {
+test('opens the screen, handles keys and resizing, then restores it and prints the queued notices', async () => {
   const { terminal: one, stdin, stdout, seen, raw } = terminal();
   const heard: string[] = [];
   const screen = await one.fullScreen({
@@ -47,7 +47,7 @@ test('it is taken, typed into, resized, and given back with what was noted meanw
 
 const before = process.listenerCount('exit');
 
-test('a process that ends without closing it gives it back all the same', async () => {
+test('restores the screen if the process exits without closing it', async () => {
   const { terminal: one, seen } = terminal();
   const screen = await one.fullScreen(silent);
   process.listeners('exit').at(-1)?.call(process, 0);
@@ -56,16 +56,16 @@ test('a process that ends without closing it gives it back all the same', async 
   expect(seen.stdout).toBe(taken + givenBack);
 });
 
-test('a terminal that was hung up cannot be set back, which is no crash', async () => {
+test('does not crash if a hung-up terminal cannot be restored', async () => {
   const { terminal: one, stdin } = terminal();
   const screen = await one.fullScreen(silent);
   stdin.setRawMode = () => stdin.emit('error', new Error('setRawMode EIO')) as never;
   expect(() => screen?.close()).not.toThrow();
-  // The system says so once more, when nobody waits for it.
+  // The system reports the error again later, asynchronously.
   expect(stdin.listenerCount('error')).toBe(1);
 });
 
-test('there is none in a pipe, nor where a terminal takes lines alone', async () => {
+test('is unavailable in a pipe and on a line-only terminal', async () => {
   expect(await terminal({ TERM: 'xterm' }, false).terminal.fullScreen(silent)).toBeUndefined();
   expect(await terminal({ TERM: 'dumb' }).terminal.fullScreen(silent)).toBeUndefined();
   expect(await terminal({}).terminal.fullScreen(silent)).toBeUndefined();

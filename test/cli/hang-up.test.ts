@@ -6,9 +6,9 @@ import { abortOnHangUp } from '../../src/cli/process.js';
 import { World } from './world.js';
 
 it.each([
-  ['is listened to', '0000000001001000', 1],
-  ['is left alone where the process was started to ignore it, as by nohup', '0000000001001001', 0],
-])('a terminal that goes away %s', (_, ignored, listeners) => {
+  ['is handled', '0000000001001000', 1],
+  ['stays ignored under nohup', '0000000001001001', 0],
+])('SIGHUP %s', (_, ignored, listeners) => {
   const place = mkdtempSync(join(tmpdir(), 'rabbitctl-hang-up-'));
   const before = process.listenerCount('SIGHUP');
   try {

@@ -33,14 +33,14 @@ describe('on a terminal', () => {
     expect(lines.filter((line) => line.length > columns)).toEqual([]);
   });
 
-  it('a folded example is the same to a shell', () => {
+  it('a shell reads a wrapped example like the original', () => {
     const [, line = ''] = /^EXAMPLES\n(.*)\nGUIDE/ms.exec(helpOf('publish_message', onTerminal(80))) ?? [];
     expect(line).toContain(' \\\n');
     expect(commandLinesIn(line.replaceAll('\\\n', ' ')).flat()).toContain('{"delivery_mode":2}');
   });
 });
 
-describe('all of it', () => {
+describe('full help', () => {
   const all = helpOf('plugins list');
   it.each([
     ['help', 'plugins', 'list', '--all'],
@@ -52,7 +52,7 @@ describe('all of it', () => {
     expect({ code, stdout }).toEqual({ code: 0, stdout: words.includes('plugins') ? all : helpOf('list_queues') });
   });
 
-  it('--all means nothing where no help is asked for', async () => {
+  it('--all has no effect outside help', async () => {
     for (const words of [
       ['list_users', '--all'],
       ['delete_queue', '--all', '--', '--help'],
@@ -91,7 +91,7 @@ describe('called by the name of a tool', () => {
     process.argv[1] = program;
   });
 
-  it.each(tools)('%s shows commands that it has', async (tool) => {
+  it.each(tools)('%s shows its own commands', async (tool) => {
     process.argv[1] = linkTo(program, tool);
     const known = commandsOfTool(tool, table);
     for (const name of known.names) {
@@ -113,17 +113,17 @@ describe('the guide', () => {
     (guide) => !guide.startsWith('https:'),
   );
 
-  it('is a page that there is, and that the npm package brings', async () => {
+  it('exists and is part of the npm package', async () => {
     const {
       default: { files },
     } = await import('../../package.json', { with: { type: 'json' } });
     expect(pages.filter((page) => !existsSync(join(root, page)))).toEqual([]);
-    // npm takes README.md always.
+    // npm always includes README.md.
     expect(files).toContain('docs');
     expect(pages.filter((page) => page !== 'README.md' && !page.startsWith('docs/'))).toEqual([]);
   });
 
-  it('is named by where this installation has it', () => {
+  it('is named by its path in this installation', () => {
     const place = realpathSync(mkdtempSync(join(tmpdir(), 'rabbitctl-guide-')));
     for (const folder of ['bin', 'docs', 'share/doc/rabbitctl/docs'])
       mkdirSync(join(place, folder), { recursive: true });

@@ -8,11 +8,11 @@ it.each(['{"max-length":10000}', '[]', ' 1 ', '"é☃"', 'null'])('%s is kept as
   expect(document.parse()).toEqual(JSON.parse(typed));
 });
 
-it('nothing is refused before it is used', () => {
+it('does not refuse invalid JSON until it is used', () => {
   expect(jsonText('{', 'definition').text).toBe('{');
 });
 
-describe('what is no JSON: 69, and a caret under the character', () => {
+describe('invalid JSON gives exit code 69 and a caret under the character', () => {
   it.each<readonly [string, string, string]>([
     ["{'a':1}", `unexpected "'" at character 2`, "'"],
     ['{"a":1,}', 'unexpected "}" at character 8', '}'],
@@ -45,11 +45,11 @@ describe('what is no JSON: 69, and a caret under the character', () => {
     expect(underCaret(error)).toBe('o');
   });
 
-  it('a character of two halves before it does not move the caret off', () => {
+  it('a preceding surrogate pair does not shift the caret', () => {
     expect(underCaret(refusal('{"🐇🐇":x}'))).toBe('x');
   });
 
-  it('the faulty character is named whole', () => {
+  it('quotes the whole invalid character', () => {
     expect(refusal('{🐇}').message).toBe('definition is not valid JSON: unexpected "🐇" at character 2');
   });
 
@@ -67,7 +67,7 @@ function refusal(typed: string): DataError {
   return expect.fail(`${typed} was taken`);
 }
 
-/** Counting what a terminal counts: characters, not halves of them. */
+/** Counts code points like a terminal, not UTF-16 units. */
 function underCaret({ hint = '' }: DataError): string | undefined {
   const [shown = '', caret = ''] = hint.split('\n');
   return [...shown][caret.length - 1];

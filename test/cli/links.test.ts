@@ -27,7 +27,7 @@ const folder = () => mkdtempSync(join(tmpdir(), 'rabbitctl-links-'));
 const links = (...argv: readonly string[]) => runTool(tool, ['install-links', ...argv]);
 
 describe('install-links', () => {
-  it('makes six links, once and again, and takes them away', async () => {
+  it('creates six links idempotently and removes them', async () => {
     const place = folder();
     expect(await links(place)).toMatchObject({ code: 0, stderr: '' });
     expect(await links(place)).toMatchObject({ code: 0, stderr: '' });
@@ -38,7 +38,7 @@ describe('install-links', () => {
     expect(readdirSync(place)).toEqual(['other']);
   });
 
-  it('replaces no file that is not ours, but with --force, and makes nothing then', async () => {
+  it('creates nothing if a foreign file is in the way, unless --force is given', async () => {
     const place = folder();
     writeFileSync(join(place, 'rabbitmq-queues'), 'the real one');
     symlinkSync('/usr/sbin/rabbitmqctl', join(place, 'rabbitmqctl'));
@@ -53,7 +53,7 @@ describe('install-links', () => {
     expect(lstatSync(join(place, 'rabbitmq-queues')).isSymbolicLink()).toBe(true);
   });
 
-  it('a rabbitctl that has moved, and that of another Node, has its links still', async () => {
+  it('recognises the links of a moved rabbitctl or of another Node installation', async () => {
     const place = folder();
     const [queues = '', plugins = '', streams = ''] = ['queues', 'plugins', 'streams'].map((name) =>
       join(place, `rabbitmq-${name}`),
@@ -80,9 +80,9 @@ describe('install-links', () => {
     expect(readlinkSync(queues)).toBe(tool);
   });
 
-  it("what may be another tool's is none of ours: gone under another name, out of sight, or a bin/run.js", async () => {
+  it('treats a link as foreign if its target is missing under another name, unreadable, or a bin/run.js', async () => {
     const [place, other] = [folder(), folder()];
-    // Without end: nobody can tell what is there, as in a folder that is closed to us.
+    // A link loop: the target is unreadable, as in a folder without permission.
     symlinkSync('rabbitctl', join(other, 'rabbitctl'));
     mkdirSync(join(other, 'rabbitctl-like/bin'), { recursive: true });
     writeFileSync(join(other, 'rabbitctl-like/package.json'), '{"name":"like-rabbitctl"}');
@@ -106,7 +106,7 @@ describe('install-links', () => {
     expect(readlinkSync(join(place, 'rabbitmqctl'))).toBe(tool);
   });
 
-  it('never replaces a folder, and makes none', async () => {
+  it('never replaces or creates a folder', async () => {
     const place = folder();
     mkdirSync(join(place, 'rabbitmqctl'));
     expect(await links('--force', place)).toMatchObject({
@@ -120,8 +120,8 @@ describe('install-links', () => {
   });
 });
 
-describe("where the links are all there is of a node's tools", () => {
-  /** HTTP is refused: the node's own tool is looked for, on this machine. */
+describe('a node that has the links instead of node tools', () => {
+  /** HTTP is refused, so rabbitctl looks for the node tool on this machine. */
   const asked = (place: string, file: string, env = {}) =>
     ended(
       start(file, ['--url', 'http://127.0.0.1:9', '--ssh', 'none', 'list_queues'], {
@@ -131,7 +131,7 @@ describe("where the links are all there is of a node's tools", () => {
     );
 
   it.skipIf(existsSync('/usr/lib/rabbitmq/bin'))(
-    'we do not start ourselves as the tool, nor without end',
+    'does not start itself recursively as the node tool',
     async () => {
       const place = folder();
       await links(place);
@@ -144,7 +144,7 @@ describe("where the links are all there is of a node's tools", () => {
     30_000,
   );
 
-  it('one that was started by ourselves all the same refuses', async () => {
+  it('refuses to run if rabbitctl itself started the link', async () => {
     const place = folder();
     await links(place);
     expect(await asked(place, join(place, 'rabbitmqctl'), { RABBITCTL_ASKS: '1' })).toEqual({
@@ -155,7 +155,7 @@ describe("where the links are all there is of a node's tools", () => {
     });
   });
 
-  it('the script passes them over, finds the real tool behind them, and marks what it starts', async () => {
+  it('the script skips the links, finds the node tool and marks the process that it starts', async () => {
     const [place, real] = [folder(), folder()];
     await links(place);
     writeFileSync(join(real, 'rabbitmqctl'), '#!/bin/sh\necho "real $RABBITCTL_ASKS $*"\n', { mode: 0o755 });
@@ -170,7 +170,7 @@ describe("where the links are all there is of a node's tools", () => {
     const own = { RABBITCTL_PROGRAM: realpathSync(tool) };
     expect(await found(`${place}:${real}`, own)).toMatchObject({ code: 0, stdout: 'real 1 a b\n' });
     expect(await found(place, own)).toMatchObject({ code: 69, stderr: 'rabbitctl-cannot: rabbitmq-missing\n' });
-    // On another machine, where nobody tells what we are: by what the file is called, or by the mark.
+    // On another machine the path of rabbitctl is unknown: the file name or the mark identifies it.
     expect(await found(place)).toMatchObject({ code: 69, stderr: 'rabbitctl-cannot: rabbitmq-missing\n' });
   });
 });

@@ -4,7 +4,7 @@ import { broker, refuse } from './broker.js';
 import { nodeTool } from './own-tool.js';
 import { run } from './world.js';
 
-it('a login that the broker never took, as of guest from afar, is not said to be lost', async () => {
+it('does not report a login as lost if it never worked, such as a remote guest', async () => {
   const node = await broker({
     'GET overview': 401,
     'GET whoami': 401,
@@ -18,7 +18,7 @@ it('a login that the broker never took, as of guest from afar, is not said to be
   expect(tool.calls()).toHaveLength(1);
 });
 
-it('a login that ends with the command is said to be lost, and how to go on', async () => {
+it('reports that the command ended the login, and how to continue', async () => {
   let isThere = true;
   const node = await broker({
     'GET whoami': (response) =>
@@ -38,7 +38,7 @@ it('a login that ends with the command is said to be lost, and how to go on', as
   );
 });
 
-it('a user that was no administrator before is not said to have been one', async () => {
+it('does not report a lost administrator tag that the user never had', async () => {
   const node = await broker({
     'GET whoami': { name: 'me', tags: ['management'] },
     'GET users/me': { name: 'me' },

@@ -4,7 +4,7 @@ import { run } from './world.js';
 it.each<readonly [string, readonly string[], number, string]>([
   ['an unknown command', ['list_qeues'], 64, "Error: Command 'list_qeues' not found.\n  Did you mean 'list_queues'?\n"],
   [
-    'nothing like it',
+    'a name that resembles no command',
     ['frobnicate'],
     64,
     "Error: Command 'frobnicate' not found.\n  rabbitctl help lists all commands.\n  For a plugin command, specify the node: rabbitctl -n NODE frobnicate …\n",
@@ -28,13 +28,13 @@ it.each<readonly [string, readonly string[], number, string]>([
     "Error: Command 'streams' needs a subcommand\n  Available subcommands: grow, shrink,",
   ],
   [
-    'an option that there is not, whose value is not the command',
+    'does not take the value of an unknown option for the command',
     ['--password', 's3cret', 'list_users'],
     64,
     'Error: unknown option --password\n  Command lines are visible to all local users. Use --password-file,',
   ],
   [
-    'its value is not shown, wherever it stands',
+    'never shows the value of an unknown option',
     ['list_users', '--password=s3cret'],
     64,
     'Error: invalid options for this command: --password\n  Command lines are visible to all local users',
@@ -52,7 +52,12 @@ it.each<readonly [string, readonly string[], number, string]>([
     'Error: Bad argument: File /none.json does not exist',
   ],
   ['the noun alone', ['users'], 64, "Error: Command 'users' not found.\n  Did you mean 'list_users'?\n"],
-  ['a word too little', ['plugin', 'list'], 64, "Error: Command 'plugin' not found.\n  Did you mean 'plugins list'?\n"],
+  [
+    'a topic in the singular',
+    ['plugin', 'list'],
+    64,
+    "Error: Command 'plugin' not found.\n  Did you mean 'plugins list'?\n",
+  ],
   [
     'rabbitmqadmin’s key=value, which would be a part of the name',
     ['declare', 'queue', 'name=orders'],
@@ -60,14 +65,14 @@ it.each<readonly [string, readonly string[], number, string]>([
     "Error: Command 'declare queue' not found.\n  Did you mean 'declare_queue'?\n  Its arguments take no name= prefix.",
   ],
   [
-    'and where the command is right',
+    'key=value after a valid command',
     ['declare_queue', 'name=orders'],
     64,
     'Error: pass the name without a prefix: "orders"',
   ],
-  ['no harm is guessed where more is meant', ['top'], 64, "Error: Command 'top' not found.\n  Did you mean 'watch'?\n"],
+  ['suggests watch for top, not stop', ['top'], 64, "Error: Command 'top' not found.\n  Did you mean 'watch'?\n"],
   [
-    'nor a policy where a node is meant',
+    'does not suggest a policy command for a node command',
     ['remove', 'rabbit@mq4'],
     64,
     "Error: Command 'remove' not found.\n  Did you mean 'remove-node'?\n",
@@ -78,7 +83,12 @@ it.each<readonly [string, readonly string[], number, string]>([
     64,
     "Error: Command 'forget' not found.\n  Did you mean 'forget_cluster_node'?\n",
   ],
-  ['no harm is guessed', ['exit'], 64, "Error: Command 'exit' not found.\n  rabbitctl help lists all commands.\n"],
+  [
+    'does not suggest a destructive command',
+    ['exit'],
+    64,
+    "Error: Command 'exit' not found.\n  rabbitctl help lists all commands.\n",
+  ],
   [
     'an option alone',
     ['--verison'],
@@ -92,7 +102,7 @@ it.each<readonly [string, readonly string[], number, string]>([
     'Error: invalid options for this command: --tags\n',
   ],
   [
-    'a time before now',
+    'a negative timeout',
     ['list_users', '--timeout', '-1'],
     64,
     'Error: --timeout must be a number of seconds, 0 or more\n',

@@ -10,7 +10,7 @@ export interface Call {
 }
 
 export interface OwnTool {
-  /** A config file whose only node is rabbit@mq1, with this API and a fake of the node's own tools behind `exec`. */
+  /** A config file whose only node is rabbit@mq1, with this API and fake node tools behind `exec`. */
   readonly config: string;
   calls(): readonly Call[];
 }
@@ -22,7 +22,7 @@ interface Says {
   readonly node?: string;
 }
 
-/** The own tools of one node: what they print, and the code they end with. */
+/** The output and exit code of one node's tools. */
 export function nodeTool(url: string, { node = 'rabbit@mq1', ...says }: Says = {}): OwnTool {
   const place = mkdtempSync(join(tmpdir(), 'rabbitctl-own-tool-'));
   onTestFinished(() => rmSync(place, { recursive: true, force: true }));

@@ -42,7 +42,7 @@ const failure = (...words: readonly string[]): Promise<UsageError> =>
   );
 
 describe('values', () => {
-  it('what is left out is what the declaration says', async () => {
+  it('uses the declared defaults for omitted values', async () => {
     const { args, flags } = await parse('q');
     expect(args).toEqual({ name: 'q', columns: ['name'] });
     expect(flags).toMatchObject({ vhost: '/', priority: 0, offline: false, unit: 'gb', 'table-headers': true });
@@ -87,18 +87,18 @@ describe('values', () => {
     expect(flags[name]).toEqual(value);
   });
 
-  it('letters of switches may stand together, the last one with its value', async () => {
+  it('accepts combined short switches, the last one with a value', async () => {
     expect((await parse('-qs', 'q')).flags).toMatchObject({ quiet: true, silent: true });
     expect((await parse('-qp', 'shop', 'q')).flags).toMatchObject({ quiet: true, vhost: 'shop' });
   });
 
-  it('options between and after the arguments', async () => {
+  it('accepts options between and after the arguments', async () => {
     const { args, flags } = await parse('q', '-p', 'shop', 'name', '--offline', 'messages', '-q');
     expect(args).toEqual({ name: 'q', columns: ['name', 'messages'] });
     expect(flags).toMatchObject({ vhost: 'shop', offline: true, quiet: true });
   });
 
-  it('columns by words and by commas', async () => {
+  it('splits columns at spaces and commas', async () => {
     expect((await parse('q', 'name,messages', 'name')).args.columns).toEqual(['name', 'messages', 'name']);
   });
 
@@ -159,13 +159,13 @@ describe('refused with 64', () => {
     expect((await failure('q', ...words)).message).toContain(message);
   });
 
-  it('nothing is refused where help is asked for', async () => {
+  it('refuses nothing if help is requested', async () => {
     expect((await parse('--help')).flags.help).toBe(true);
     expect((await parse('-?')).flags.help).toBe(true);
   });
 });
 
-describe('for the node’s own tool', () => {
+describe('arguments for the node tool', () => {
   it.each<readonly [string, string]>([
     ['q', 'q'],
     ['-p shop q', '--vhost shop q'],
@@ -189,11 +189,11 @@ describe('for the node’s own tool', () => {
     expect((await parse(...typed.split(' '))).forward).toEqual(forward.split(' '));
   });
 
-  it('words stay words', async () => {
+  it('keeps each argument intact', async () => {
     expect((await parse('', '-p', '$HOME `x` "y"', 'a b')).forward).toEqual(['--vhost', '$HOME `x` "y"', '', 'a b']);
   });
 
-  it('a secret is taken out of them', async () => {
+  it('removes a secret', async () => {
     const withSecret = sampleCommand({
       section: 'user_management',
       summary: 'test',
@@ -203,7 +203,7 @@ describe('for the node’s own tool', () => {
     expect(input).toMatchObject({ forward: ['--quiet', 'alice'], secret: 's3cret' });
   });
 
-  it('what is left over after the tool’s name goes as it is', async () => {
+  it('passes everything after the tool name unchanged', async () => {
     const open = sampleCommand({
       section: 'whole_cluster',
       summary: 'test',

@@ -39,18 +39,18 @@ describe('the banner', () => {
     expect((await ask('list_queues', '--formatter', formatter)).stdout).not.toContain('Listing');
   });
 
-  it('is there for erlang and for a command that has nothing to say', async () => {
+  it('is printed for erlang and for a command without output', async () => {
     expect((await ask('list_users', '--formatter', 'erlang')).stdout).toMatch(/^Listing users \.\.\.\n\[/);
     expect(await ask('delete_user', 'eve')).toEqual({ code: 0, stdout: 'Deleting user "eve" ...\n', stderr: '' });
   });
 
-  it('is out although the broker then refuses, as with the real tool', async () => {
+  it('is printed even if the broker then refuses, as in rabbitmqctl', async () => {
     const { code, stdout, stderr } = await ask('delete_vhost', 'bob');
     expect({ code, stdout }).toEqual({ code: 65, stdout: 'Deleting vhost "bob" ...\n' });
     expect(stderr).toBe("Error: Virtual host 'bob' does not exist\n");
   });
 
-  it('is not out when the command line is wrong', async () => {
+  it('is not printed for an invalid command line', async () => {
     expect(await ask('list_queues', 'nmae')).toMatchObject({ code: 64, stdout: '' });
   });
 });
@@ -61,18 +61,18 @@ describe('JSON', () => {
     expect(JSON.parse(stdout)).toEqual(queues.map(({ name, messages }) => ({ name, messages })));
   });
 
-  it('says who did it, where there is nothing to say', async () => {
+  it('names the node if the command has no output', async () => {
     const { stdout } = await ask('delete_user', 'eve', '--formatter', 'json');
     expect(JSON.parse(stdout)).toEqual({ node: 'rabbit@mq1', result: 'ok' });
   });
 
-  it('errors are JSON on stderr, and the code is 69 as with the real tool', async () => {
+  it('errors are JSON on stderr with exit code 69, as in rabbitmqctl', async () => {
     const { code, stdout, stderr } = await ask('add_user', 'eve', 'p', '--json');
     expect({ code, stdout }).toEqual({ code: 69, stdout: '' });
     expect(JSON.parse(stderr)).toMatchObject({ result: 'error', message: 'User "eve" already exists' });
   });
 
-  it('of a node that was named they tell its name', async () => {
+  it('errors include the node if one was named', async () => {
     const { stderr } = await ask('add_user', 'eve', 'p', '--json', '-n', 'rabbit@mq1');
     expect(JSON.parse(stderr)).toEqual({
       result: 'error',
@@ -81,7 +81,7 @@ describe('JSON', () => {
     });
   });
 
-  it('so are those of the command line itself, with their own code', async () => {
+  it('usage errors are JSON too, with their own exit code', async () => {
     const { code, stderr } = await ask('list_queues', 'nmae', '--json');
     expect(code).toBe(64);
     expect(JSON.parse(stderr)).toMatchObject({ result: 'error', message: 'Info key(s) nmae are not supported' });
@@ -97,7 +97,7 @@ describe('JSON', () => {
   });
 });
 
-describe('what ends with which code', () => {
+describe('exit codes', () => {
   it.each<readonly [string, readonly string[], number, string]>([
     [
       'an unknown column',
@@ -127,7 +127,7 @@ describe('what ends with which code', () => {
     expect(ran.stderr).toMatch(/^Error: .*jsn.*\n {2}Did you mean '?json'?\?/);
   });
 
-  it('--timeout 0 fails at once with 75, nothing asked', async () => {
+  it('--timeout 0 fails at once with 75 and sends no request', async () => {
     const ran = await ask('list_users', '--timeout', '0');
     expect(ran).toMatchObject({ code: 75, stdout: '' });
     expect(ran.stderr).toContain('operation list_users timed out. Timeout value used: 0');
@@ -149,7 +149,7 @@ describe('what ends with which code', () => {
     expect(ran.stderr).not.toContain('s3cret');
   });
 
-  it('a port that nobody listens on is 69', async () => {
+  it('a refused connection is 69', async () => {
     await node.stop();
     expect((await ask('list_users')).code).toBe(69);
   });
@@ -196,7 +196,7 @@ describe('help', () => {
     expect(stderr).toContain('\n  list_queues ');
   });
 
-  it('--version is ours', async () => {
+  it('--version prints the version of rabbitctl', async () => {
     expect((await run(['--version'])).stdout).toMatch(/^\d+\.\d+\.\d+\n$/);
   });
 });
@@ -211,7 +211,7 @@ describe('Ctrl-C', () => {
   });
 });
 
-it('the reader that leaves early (EPIPE) is no error', async () => {
+it('a reader that closes early (EPIPE) is not an error', async () => {
   const world = new World();
   (world.outside.stdout as Writable).destroy(Object.assign(new Error('write EPIPE'), { code: 'EPIPE' }));
   world.outside.stdout.on('error', () => {});
@@ -229,7 +229,7 @@ it('--debug prints requests to stderr, without the password', async () => {
 
 afterEach(() => node.stop());
 
-it('an answer that is no list is an error of the server, not a stack', async () => {
+it('reports a response that is not a list as a server error, without a stack trace', async () => {
   const odd = await broker({ 'GET users': (response) => json(response, 'hello') });
   const ran = await run(['--url', odd.url, '--api-only', 'list_users']);
   expect(ran.code).toBe(69);

@@ -48,7 +48,7 @@ describe('in a shell', () => {
     expect(node.requests().filter((request) => request.startsWith('PUT'))).toEqual(['PUT vhosts/a', 'PUT vhosts/b']);
   });
 
-  it('a pipe that stays open holds nobody up once the password is read', async () => {
+  it('an open pipe does not block once the password is read', async () => {
     const node = await broker({ 'PUT users/alice': 201 });
     const running = startTool(tool, ['--url', node.url, '--api-only', '-q', 'add_user', 'alice']);
     const code = new Promise((resolve) => running.once('exit', resolve));
@@ -91,7 +91,7 @@ describe('the command line', () => {
       ['add_vhost'],
       /^Error: not enough arguments: vhost is missing\n {2}Usage: rabbitctl add_vhost /,
     ],
-  ])('%s: 64, and words on stderr', async (_, argv, stderr) => {
+  ])('%s: exits with 64 and a message on stderr', async (_, argv, stderr) => {
     const ran = await runTool(tool, argv);
     expect(ran).toMatchObject({ code: 64, stdout: '' });
     expect(ran.stderr).toMatch(stderr);
@@ -106,7 +106,7 @@ describe('the command line', () => {
   it
     .skipIf(!existsSync('/dev/full'))
     .each([[['help']], [['--version']], [['list_queues', '--help']], [['version', '--client']]])(
-    '%j on a full disk is no success',
+    '%j fails on a full disk',
     async (argv) => {
       const full = await ended(start('/bin/sh', ['-c', 'exec "$@" > /dev/full', 'sh', ...programArgv(argv, tool)]));
       expect(full).toMatchObject({
@@ -127,7 +127,7 @@ describe('a terminal that goes away', () => {
   const night = join(place, 'night.ndjson');
   writeFileSync(night, Array.from({ length: 100 }, (_, at) => `${JSON.stringify(record(at * 2))}\n`).join(''));
 
-  /** What watch has drawn on a real terminal when that is gone from one moment to the next; `before` stands before it. */
+  /** Returns the output of watch on a real terminal that closes abruptly. `before` is a prefix for the command. */
   async function watchedUntilGone(page: string, before: string): Promise<void> {
     const program = programArgv(['watch', '--replay', night, '--speed', '20', '--report', page], tool);
     const line = `stty rows 30 cols 100; exec ${before} ${program.map((word) => `'${word}'`).join(' ')}`;
@@ -142,18 +142,18 @@ describe('a terminal that goes away', () => {
     child.kill('SIGKILL');
   }
 
-  /** When the page is whole. */
+  /** Waits until the page is complete. */
   const written = (page: string) =>
     expect.poll(() => readFileSync(page, 'utf8'), { timeout: 20_000, interval: 100 }).toContain('</html>');
 
-  it('leaves the page of what was seen', async () => {
+  it('still writes the report page', async () => {
     const page = join(place, 'seen.html');
     await watchedUntilGone(page, '');
     await written(page);
     expect(readFileSync(page, 'utf8')).not.toContain('100 records');
   });
 
-  it('watch in a session of its own goes on to its end', async () => {
+  it('does not stop a watch that runs in its own session', async () => {
     const page = join(place, 'all.html');
     await watchedUntilGone(page, 'setsid -w');
     await written(page);
@@ -161,7 +161,7 @@ describe('a terminal that goes away', () => {
   });
 });
 
-describe('a config file that is wrong: 78, and the line is named', () => {
+describe('an invalid config file gives exit code 78 and the line number', () => {
   const place = mkdtempSync(join(tmpdir(), 'rabbitctl-config-'));
   it.each<readonly [string, string, RegExp]>([
     ['a syntax error', '[clusters.prod]\nnodes = ["a"\n\n[clusters.x]\n', /config\.toml:[234]/],

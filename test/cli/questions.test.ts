@@ -25,7 +25,7 @@ describe('a question', () => {
     return { code, stdout: world.stdout, stderr: world.stderr };
   };
 
-  it('without a terminal is an error with 64, nothing touched', async () => {
+  it('fails with 64 without a terminal and changes nothing', async () => {
     const ran = await ask([]);
     expect(ran).toMatchObject({ code: 64, stdout: '' });
     expect(ran.stderr).toContain('Add --yes to confirm. Nothing was changed.');
@@ -63,7 +63,7 @@ it('two questions at once are asked one after the other, each with its own answe
   expect(world.stderr).toBe('of mq1: \nof mq2: \n');
 });
 
-it('Ctrl-C at one question is the answer to those behind it', async () => {
+it('Ctrl-C at one question also cancels the queued questions', async () => {
   const world = new World({ terminal: true });
   const terminal = new Terminal(world.outside);
   const answers = Promise.allSettled([terminal.readSecret('of mq1: '), terminal.readSecret('of mq2: ')]);
@@ -81,7 +81,7 @@ describe('a password', () => {
     expect(sent()).toEqual([{ password: 's3cret', tags: '' }]);
   });
 
-  it('may be an empty line, may have no line end, may be Unicode; blanks at its ends are not of it', async () => {
+  it('may be empty, unterminated or Unicode, and is trimmed', async () => {
     for (const input of ['\n', ' \tpässwörd ☃ ']) expect((await add(new World({ input }))).code).toBe(0);
     expect(sent()).toEqual([
       { password: '', tags: '' },
@@ -89,7 +89,7 @@ describe('a password', () => {
     ]);
   });
 
-  it('missing from an empty pipe is an error, nothing sent', async () => {
+  it('fails on an empty pipe and sends nothing', async () => {
     const ran = await add(new World());
     expect(ran).toMatchObject({ stdout: '', stderr: expect.stringContaining('no password on stdin') });
     expect(ran.code).not.toBe(0);
@@ -112,7 +112,7 @@ describe('a password', () => {
     expect(await running).toMatchObject({ code: 130, stderr: 'Error: interrupted\n' });
   });
 
-  it('of the API and of the new user come one after the other: two lines of one pipe', async () => {
+  it('is read for the API and then for the new user, as two lines of one pipe', async () => {
     const world = new World({ input: 'mine\ntheirs\n' });
     const ran = await world.run([
       '--url',
@@ -140,7 +140,7 @@ describe('a password', () => {
   });
 });
 
-/** Types when the question stands there, as a person would. */
+/** Types once the question appears, as a person would. */
 async function whenAsked(world: World, question: string, typed: string): Promise<void> {
   while (!world.stderr.includes(question)) await sleep(10);
   world.stdin.write(typed);

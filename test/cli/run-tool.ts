@@ -8,7 +8,7 @@ export interface Ended {
   readonly stderr: string;
 }
 
-/** A program in a world of its own: no config file, no variables of ours, nothing on stdin. */
+/** Starts a program in isolation: no config file, no rabbitctl variables, empty stdin. */
 export function start(
   program: string,
   argv: readonly string[],
@@ -22,7 +22,7 @@ export async function ended(child: ChildProcessWithoutNullStreams, input = ''): 
   const err: Buffer[] = [];
   child.stdout.on('data', (chunk: Buffer) => out.push(chunk));
   child.stderr.on('data', (chunk: Buffer) => err.push(chunk));
-  // A program that does not read its stdin may be gone before we have written.
+  // A program that does not read stdin may exit before the write.
   child.stdin.on('error', () => {}).end(input);
   const [code, signal] = await new Promise<[number | null, NodeJS.Signals | null]>((resolve, reject) => {
     child.once('error', reject);
@@ -31,7 +31,7 @@ export async function ended(child: ChildProcessWithoutNullStreams, input = ''): 
   return { code, signal, stdout: Buffer.concat(out).toString(), stderr: Buffer.concat(err).toString() };
 }
 
-/** The tool: a script runs in the Node that runs the tests. */
+/** Starts rabbitctl. A script runs in the same Node as the tests. */
 export function startTool(
   tool: string,
   argv: readonly string[],
@@ -41,7 +41,7 @@ export function startTool(
   return start(program, rest, env);
 }
 
-/** The tool, to its end. */
+/** Runs rabbitctl until it exits. */
 export function runTool(
   tool: string,
   argv: readonly string[],

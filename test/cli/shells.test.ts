@@ -10,13 +10,13 @@ import { installMissing, labUnavailable } from '../lab/debian-packages.js';
 import { reportToStderr } from '../lab/report.js';
 import { builtTool } from './built-tool.js';
 
-// TAB in real shells. What they would run then is shown by a program that prints the words it is given, each in brackets.
+// Tests TAB in real shells. A stub program prints each argument of the completed line in brackets.
 
 const place = mkdtempSync(join(tmpdir(), 'rabbitctl-shells-'));
 let env: Record<string, string> = {};
 
 beforeAll(async () => {
-  // Where they cannot be installed, those that are there are tested.
+  // If the shells cannot be installed, only the existing ones are tested.
   if (labUnavailable() === undefined) await installMissing(['zsh', 'fish', 'bsdutils'], reportToStderr);
   const tool = await builtTool();
   const called = process.env.RABBITCTL_BIN ? `"${tool}"` : `"${process.execPath}" "${tool}"`;
@@ -26,7 +26,7 @@ beforeAll(async () => {
   });
   const bin = join(place, 'bin');
   mkdirSync(bin);
-  // As npm lays it down; rabbitmq-queues is a link to it, rabbitmqctl a tool of its own.
+  // The layout of an npm installation. rabbitmq-queues links to rabbitctl; rabbitmqctl is a separate tool.
   const program = join(place, 'rabbitctl/bin/run.js');
   mkdirSync(dirname(program), { recursive: true });
   symlinkSync(program, join(bin, 'rabbitctl'));
@@ -66,7 +66,7 @@ beforeAll(async () => {
   );
 }, 180_000);
 
-/** A shell in a terminal (`script`), and what it has shown. */
+/** A shell in a terminal (`script`), and its output. */
 class TypedShell {
   readonly #child;
   #shown = '';
@@ -80,14 +80,14 @@ class TypedShell {
     this.#child.stdout.on('data', (chunk: Buffer) => (this.#shown += chunk));
   }
 
-  /** Types keys, and waits for what they make the shell show. */
+  /** Types keys and waits for the expected output. */
   async type(keys: string, expected: string): Promise<void> {
     const before = this.#shown.length;
     this.#child.stdin.write(keys);
     await vi.waitFor(() => expect(this.#shown.slice(before)).toContain(expected), { timeout: 40_000, interval: 50 });
   }
 
-  /** Resolves to all that was on the screen. */
+  /** Resolves to the whole screen output. */
   async leave(): Promise<string> {
     const closed = new Promise((resolve) => this.#child.once('close', resolve));
     this.#child.stdin.end('exit\r');
@@ -96,7 +96,7 @@ class TypedShell {
   }
 }
 
-/** Keys, what the shell makes of them on its line, and what then runs. */
+/** The keys, the completed line, and the command that then runs. */
 const typed = [
   ['rabbitctl list_que\t', 'list_queues', 'ran:[list_queues]'],
   ['rabbitctl list_queues --formatter json_\t', 'json_stream', 'ran:[list_queues][--formatter][json_stream]'],
@@ -113,10 +113,10 @@ const typed = [
   ['rabbitctl install-links config-fo\t', 'config-folder', 'ran:[install-links][config-folder'],
   ['rabbitctl diff-definitions config-fi\t', 'config-file', 'ran:[diff-definitions][config-file]'],
   ['rabbitctl list_queues name < config-fi\t', 'config-file', 'ran:[list_queues][name]'],
-  // A link of ours; and the real tool, whose completion is none of ours.
+  // A link to rabbitctl, and the node tool, which rabbitctl must not complete.
   ['rabbitmq-queues purge_queue my\t', 'my\\ queue', 'ran:[purge_queue][my queue]'],
   ['rabbitmqctl config-fi\t', 'config-file', 'real:[config-file]'],
-  // The real one by its path, while the name alone is a link of ours, and stays one.
+  // The node tool by its path. The bare name is still a link to rabbitctl.
   ['real/rabbitmq-queues config-fi\t', 'config-file', 'real:[config-file]'],
   ['rabbitmq-queues purge_queue my\t', 'my\\ queue', 'ran:[purge_queue][my queue]'],
 ] as const;
@@ -133,7 +133,7 @@ describe.each([
       const shell = new TypedShell(command);
       await shell.type('', 'ready$ ');
       for (const [keys, completed, ran] of typed) {
-        // fish draws its line in pieces: there what runs tells it.
+        // fish draws its line in pieces, so only the command that runs is checked.
         await shell.type(keys, name === 'fish' ? '' : completed);
         await shell.type('\r', ran);
       }
@@ -143,7 +143,7 @@ describe.each([
   );
 });
 
-it('a cluster that answers late keeps no prompt waiting, and has its names for the next TAB', async () => {
+it('a slow cluster does not block the prompt, and the next TAB offers its names', async () => {
   const server = await serve(async (_, response) => {
     await sleep(700);
     json(response, [{ name: 'rabbit@late' }]);
@@ -154,7 +154,7 @@ it('a cluster that answers late keeps no prompt waiting, and has its names for t
   const complete = async () =>
     (await tryRun(['rabbitctl', '__complete', 'fish', '=', ...line], { env: late, deadline: 30 })).stdout;
   expect(await complete()).toBe('');
-  // What goes on in the background shows nobody what was typed.
+  // The background process does not expose the typed line.
   const { stdout: processes } = await tryRun(['ps', '-ww', '-eo', 'args']);
   const asking = processes.split('\n').filter((words) => words.includes(' __complete'));
   expect(asking).not.toEqual([]);
@@ -162,7 +162,7 @@ it('a cluster that answers late keeps no prompt waiting, and has its names for t
   await vi.waitFor(async () => expect(await complete()).toBe('rabbit@late\n'), { timeout: 20_000, interval: 300 });
 }, 60_000);
 
-it('a cache in a place where nothing can be made keeps no prompt waiting', async () => {
+it('an unwritable cache does not block the prompt', async () => {
   const server = await serve((_, response) => json(response, [{ name: 'alice' }]));
   const unkept = { ...env, RABBITCTL_URL: `http://127.0.0.1:${server.port}`, XDG_CACHE_HOME: '/proc/nix' };
   const options = { env: unkept, deadline: 20 };

@@ -13,13 +13,13 @@ async function lab(stdout = 'said\n') {
 }
 
 describe('on-node', () => {
-  it('from the tool on, every option is the tool’s', async () => {
+  it('passes every option after the tool name to the tool', async () => {
     const tool = await lab();
     await run(['--config', tool.config, 'on-node', 'rabbitmqctl', 'purge_queue', 'q', '-p', 'shop', '-q']);
     expect(tool.calls()[0]?.words).toEqual(['--node', 'rabbit@mq1', 'purge_queue', 'q', '-p', 'shop', '-q']);
   });
 
-  it('--dry-run runs nothing, on all nodes either', async () => {
+  it('--dry-run runs nothing, even on all nodes', async () => {
     const tool = await lab();
     const { code, stderr } = await run([
       '--config',
@@ -35,11 +35,11 @@ describe('on-node', () => {
   });
 });
 
-describe('which node', () => {
+describe('node selection', () => {
   it.each([
     ['one node listed of a cluster elsewhere', 'nodes = ["rabbit@mq2"]\napi = { url = "http://127.0.0.1:1" }'],
     ['a balancer and a machine', 'api = { url = "http://127.0.0.1:1" }\nssh = { host = "mq2" }'],
-  ])('%s: what changes a node wants it named all the same', async (_, entry) => {
+  ])('%s: a command that changes a node still requires a named node', async (_, entry) => {
     const tool = await lab();
     writeFileSync(tool.config, `default = "prod"\n[clusters.prod]\n${entry}\n`);
     for (const words of [['reset'], ['on-node', '--', 'rabbitmqctl', 'reset']]) {
@@ -49,7 +49,7 @@ describe('which node', () => {
     }
   });
 
-  it.each(['reset', 'stop_app', 'force_reset'])('%s wants a node named where there are several', async (name) => {
+  it.each(['reset', 'stop_app', 'force_reset'])('%s requires a named node if there are several', async (name) => {
     const tool = await lab();
     writeFileSync(tool.config, 'default = "prod"\n[clusters.prod]\nnodes = ["rabbit@mq1", "rabbit@mq2"]\n');
     const { code, stderr } = await run(['--config', tool.config, name]);
@@ -59,14 +59,14 @@ describe('which node', () => {
 });
 
 describe('--all-nodes', () => {
-  it('members are named by the own tool where guest, which nobody gave, may not log in', async () => {
+  it('asks the node tool for the members if the default guest login is refused', async () => {
     const node = await broker({ 'GET overview': 401, 'GET nodes': 401 });
     const tool = nodeTool(node.url, { stdout: '{"running_nodes":["rabbit@mq1"]}' });
     const { code, stdout } = await run(['--config', tool.config, 'on-node', '--all-nodes', '--', 'rabbitmqctl', 'x']);
     expect({ code, stdout }).toEqual({ code: 0, stdout: 'rabbit@mq1: {"running_nodes":["rabbit@mq1"]}\n' });
   });
 
-  it('says once why the nodes’ own tools answer', async () => {
+  it('reports the reason for the fallback once', async () => {
     const tool = await lab('Status\n');
     const { stdout, stderr } = await run(['--config', tool.config, 'status', '--all-nodes']);
     expect(stdout).toBe('rabbit@mq1: Status\n');
@@ -77,21 +77,24 @@ describe('--all-nodes', () => {
 describe('--nodes', () => {
   const two = () => twoOwnTools({ stdout: 'one\n' }, { stdout: 'other\n', code: 69 });
 
-  it.each(['rabbit@mq1,rabbit@mq2', 'mq1, mq2,mq1'])('%s: each once, and who failed', async (names) => {
-    const { config, one, two: other } = two();
-    const { code, stdout, stderr } = await run(['--config', config, 'rotate_logs', '--nodes', names]);
-    expect(stdout.split('\n').toSorted()).toEqual(['', 'rabbit@mq1: one', 'rabbit@mq2: other']);
-    expect({ code, stderr }).toEqual({
-      code: 69,
-      stderr: 'Failed on 1 of 2 nodes: rabbit@mq2 (exit code 69)\n',
-    });
-    expect([one.calls(), other.calls()].map((calls) => calls[0]?.words)).toEqual([
-      ['--node', 'rabbit@mq1', 'rotate_logs'],
-      ['--node', 'rabbit@mq2', 'rotate_logs'],
-    ]);
-  });
+  it.each(['rabbit@mq1,rabbit@mq2', 'mq1, mq2,mq1'])(
+    '%s: runs once on each node and names the nodes that failed',
+    async (names) => {
+      const { config, one, two: other } = two();
+      const { code, stdout, stderr } = await run(['--config', config, 'rotate_logs', '--nodes', names]);
+      expect(stdout.split('\n').toSorted()).toEqual(['', 'rabbit@mq1: one', 'rabbit@mq2: other']);
+      expect({ code, stderr }).toEqual({
+        code: 69,
+        stderr: 'Failed on 1 of 2 nodes: rabbit@mq2 (exit code 69)\n',
+      });
+      expect([one.calls(), other.calls()].map((calls) => calls[0]?.words)).toEqual([
+        ['--node', 'rabbit@mq1', 'rotate_logs'],
+        ['--node', 'rabbit@mq2', 'rotate_logs'],
+      ]);
+    },
+  );
 
-  it('as JSON, one at a time', async () => {
+  it('prints JSON when it runs on one node at a time', async () => {
     const { config } = two();
     const argv = ['rotate_logs', '--nodes', 'mq1,mq2', '--parallel', '1', '--json'];
     const { code, stdout } = await run(['--config', config, ...argv]);
@@ -102,13 +105,13 @@ describe('--nodes', () => {
     });
   });
 
-  it('what is on stdin goes to each of them', async () => {
+  it('sends stdin to every node', async () => {
     const { config, one, two: other } = two();
     await run(['--config', config, 'eval', '--nodes', 'mq1,mq2'], { input: 'node().' });
     expect([...one.calls(), ...other.calls()].map(({ stdin }) => stdin)).toEqual(['node().', 'node().']);
   });
 
-  it('where nobody tells the members, --all-nodes are those of the config file', async () => {
+  it('--all-nodes uses the config file if no node reports the members', async () => {
     const { config } = two();
     const { stdout, stderr } = await run(['--config', config, 'start_app', '--all-nodes']);
     expect(stdout.split('\n').toSorted()).toEqual(['', 'rabbit@mq1: one', 'rabbit@mq2: other']);
@@ -130,7 +133,7 @@ describe('--nodes', () => {
     expect(one.calls().filter(({ words: said }) => said.includes('rotate_logs'))).toEqual([]);
   });
 
-  it('of a rolling operation is one operation on these nodes, not one for each', async () => {
+  it('starts one rolling operation for all named nodes', async () => {
     const { config } = two();
     const { code, stderr } = await run(['--config', config, 'rolling-restart', 'plan', '--nodes', 'mq1,mq7']);
     expect(code).toBe(64);
@@ -138,14 +141,14 @@ describe('--nodes', () => {
   });
 });
 
-describe('limits of time', () => {
-  it('one of the environment reaches the node’s own tool', async () => {
+describe('timeouts', () => {
+  it('passes a timeout from the environment to the node tool', async () => {
     const tool = await lab();
     await run(['--config', tool.config, 'list_queues', 'pid'], { env: { RABBITCTL_TIMEOUT: '7' } });
     expect(tool.calls()[0]?.words).toEqual(['--node', 'rabbit@mq1', 'list_queues', '--timeout', '7', 'pid']);
   });
 
-  it('and the banner', async () => {
+  it('shows the timeout in the banner', async () => {
     const node = await broker({ 'GET overview': overview, 'GET queues/%2F': [] });
     const { stdout } = await run(['--url', node.url, 'list_queues'], { env: { RABBITCTL_TIMEOUT: '7' } });
     expect(stdout).toContain('Timeout: 7.0 seconds ...\n');

@@ -8,15 +8,15 @@ export const table = createCommandTable(await sourceConfig());
 
 export interface WorldOptions {
   readonly env?: Readonly<Record<string, string>>;
-  /** On stdin, which then ends. */
+  /** The text on stdin, followed by EOF. */
   readonly input?: string;
   /** stdin stays open. */
   readonly open?: boolean;
-  /** A person sits there: stdin stays open for what they type. */
+  /** Simulates a terminal: stdin stays open for typing. */
   readonly terminal?: boolean;
 }
 
-/** A process of its own for the pipeline: streams, environment, Ctrl-C. */
+/** A fake process for the pipeline: streams, environment, Ctrl-C. */
 export class World {
   readonly outside: CliProcess;
   readonly stdin: PassThrough & { isTTY?: boolean } = new PassThrough();

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { failure, ok } from '../../src/checks/diagnosis.js';
 import { treeText } from '../../src/doctor/tree-text.js';
 
-test('what works, what does not, and the first thing to mend', () => {
+test('shows passed and failed checks and the first thing to fix', () => {
   const broken = {
     node: 'rabbit@mq3',
     branches: [

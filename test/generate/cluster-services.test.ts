@@ -18,14 +18,14 @@ const at = (node: string, protocol: string, port: number, ip_address = '0.0.0.0'
   ip_address,
 });
 
-test('every protocol with its nodes; the ports between nodes are nobody else’s', async () => {
+test('lists every protocol with its nodes, without the inter-node ports', async () => {
   const found = await servicesOf(three.flatMap(listenersOf));
   expect(found).toHaveLength(13);
   expect(found[0]).toBe('amqp 5672 mq1:5672 mq2:5672 mq3:5672');
   expect(found.join()).not.toContain('25672');
 });
 
-test('a node that is down is taken to listen where the others do', async () => {
+test('assumes that a down node uses the same ports as the others', async () => {
   const cluster = clusterOf([at(three[0], 'amqp', 5673), at(three[2], 'amqp', 5673)]);
   const { services } = await clusterServices(cluster);
   expect(shown(services)).toEqual(['amqp 5673 mq1:5673 mq2:5673? mq3:5673']);
@@ -46,13 +46,13 @@ test('a node that is down is left out where the others do not agree on a port, o
   ]);
 });
 
-test('a node that runs and does not speak it is none of its servers', async () => {
+test('omits a running node from a protocol that it does not serve', async () => {
   expect(
     await servicesOf([at(three[0], 'amqp', 5672), at(three[1], 'amqp', 5672), at(three[1], 'mqtt', 1883)]),
   ).toEqual(['amqp 5672 mq1:5672 mq2:5672 mq3:5672?', 'mqtt 1883 mq2:1883 mq3:1883?']);
 });
 
-test('addresses: where settings reach a node, where it listens alone, never a loopback', async () => {
+test('uses the configured or the bound address of a node, never a loopback', async () => {
   const hosts = { [three[0]]: '10.0.0.1', [three[1]]: '[fe80::2]', [three[2]]: '127.0.0.1' };
   const listeners = [
     at(three[0], 'amqp', 5672),
@@ -64,12 +64,12 @@ test('addresses: where settings reach a node, where it listens alone, never a lo
   expect(await servicesOf(listeners, { hosts })).toEqual(['amqp 5672 10.0.0.1:5672 fe80::2:5672 192.168.7.3:5672']);
 });
 
-test('a balancer’s address is no node’s own', async () => {
+test('does not use the address of a balancer for a node', async () => {
   const hosts = Object.fromEntries(three.map((name) => [name, 'balancer']));
   expect(await servicesOf([at(three[0], 'amqp', 5672)], { hosts })).toEqual(['amqp 5672 mq1:5672 mq2:5672? mq3:5672?']);
 });
 
-test('nodes of one machine have ports of their own; a second port is a service of its own', async () => {
+test('keeps separate ports for nodes on one machine, and makes a second port a separate service', async () => {
   const local = ['a@box', 'b@box'];
   const listeners = [
     at('a@box', 'amqp', 5672),
@@ -90,19 +90,19 @@ test.each<readonly [string, object]>([
   ['5672\\n', { port: '5672\n' }],
   ['70000', { port: 70_000 }],
   ['1.5', { port: 1.5 }],
-])('what could end a line of the file is refused, and its node named: %s', async (shownAs, odd) => {
+])('refuses a value that could end a line of the file, and names its node: %s', async (shownAs, odd) => {
   const listener = { ...at(three[1], 'amqp', 5672), ...odd };
   const error = await servicesOf([at(three[0], 'amqp', 5672), listener]).catch((thrown: unknown) => thrown);
   expect(error).toBeInstanceOf(DataError);
   expect(error).toMatchObject({ node: three[1], message: expect.stringContaining(shownAs) });
 });
 
-test('so is a host out of a node’s name', async () => {
+test('refuses an unsafe host in a node name', async () => {
   const members = ['rabbit@mq1;}'];
   const cluster = clusterOf([at('rabbit@mq1;}', 'amqp', 5672)], { members, hosts: { 'rabbit@mq1;}': '127.0.0.1' } });
   await expect(clusterServices(cluster)).rejects.toThrow(DataError);
 });
 
-test('who may not see listeners is told which tag it takes', async () => {
+test('names the required tag if the user may not see listeners', async () => {
   await expect(clusterServices(clusterOf([]))).rejects.toThrow(CheckFailed);
 });

@@ -10,11 +10,11 @@ const ports = {
   ...{ 'http/prometheus': 15_692, 'https/prometheus': 15_691, 'http/web-mqtt': 15_675 },
 };
 
-/** All that a node with every plugin listens on. */
+/** The listeners of a node with every plugin. */
 export const listenersOf = (node: string): readonly Listener[] =>
   Object.entries(ports).map(([protocol, port]) => ({ node, protocol, port, ip_address: '::' }));
 
-/** A cluster that is told by one node. `hosts`: of each node's HTTP API, as settings have it. */
+/** A cluster as one node reports it. `hosts`: the configured host of each node's HTTP API. */
 export function clusterOf(
   listeners: readonly Listener[],
   {

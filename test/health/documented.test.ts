@@ -24,7 +24,7 @@ it.each(thresholdNames)('the threshold %s is described, with its default', (name
   expect(row?.[3]).toBe(thresholds[name].usual.join(','));
 });
 
-it('exit codes are those of the levels', () => {
+it('the documented exit codes match the levels', () => {
   const told = rows.filter(([, , code = '']) => /^\d$/.test(code)).map(([, level, code]) => [level, Number(code)]);
   expect(told).toEqual(Object.entries(exitCodeOf));
 });

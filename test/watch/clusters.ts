@@ -24,7 +24,7 @@ const whole = {
   object_totals: { queues: 3, connections: 4, channels: 5, consumers: 6 },
 };
 
-/** A node that answers as one of a cluster of these members; what is given here stands over it, and may change meanwhile. */
+/** A fake member of a cluster. The given answers override the defaults and may change during the test. */
 export function fakeNode(name: string, members: readonly string[], over: Answers = {}) {
   const seen: Seen[] = [];
   const answers: Record<string, unknown> = {
@@ -51,7 +51,7 @@ export function fakeCluster(fakes: readonly Fake[], configured = fakes): Cluster
   } as unknown as Cluster;
 }
 
-/** Time that goes by when somebody sleeps, after whatever was to be done at once. */
+/** A fake clock that advances on sleep, after pending work has run. */
 export class QuickClock implements Clock {
   #now = noon;
   now(): number {
@@ -66,7 +66,7 @@ export class QuickClock implements Clock {
   }
 }
 
-/** The first records; before each of the later ones something may happen. */
+/** Collects the first records. A callback may run between them. */
 export async function recordsOf(
   cluster: Cluster,
   changes: readonly (() => void)[],

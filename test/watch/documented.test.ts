@@ -24,7 +24,7 @@ test('docs/watch.md names every key of a record', () => {
   expect(keys.filter((key) => !new RegExp(`\`${key}(\\[\\])?\``).test(text))).toEqual([]);
 });
 
-test('and every kind of event', () => {
+test('docs/watch.md names every kind of event', () => {
   const source = readFileSync(join(import.meta.dirname, '../../src/watch/record.ts'), 'utf8');
   const kinds = [...(source.split('export type EventKind =')[1]?.split(';')[0] ?? '').matchAll(/'(\w+)'/g)].map(
     ([, kind]) => kind,

@@ -8,7 +8,7 @@ import { Grid } from './screen.js';
 const size: Size = { columns: 20, rows: 3 };
 const lines = (...texts: readonly string[]): readonly Line[] => texts.map((text) => [segment(text)]);
 
-test('only what differs is sent', () => {
+test('sends only the differences', () => {
   const frame = new Frame(false);
   expect(frame.update(lines('one 1', 'two', 'three'), size)).toBe(
     '\x1b[0m\x1b[2J\x1b[1;1Hone 1\x1b[2;1Htwo\x1b[3;1Hthree',
@@ -19,13 +19,13 @@ test('only what differs is sent', () => {
   expect(frame.update(lines('one', 'two', 'threefold'), { columns: 21, rows: 3 })).toMatch(/^\x1b\[0m\x1b\[2J/);
 });
 
-test('colours only where they are wanted; bold and reverse are none', () => {
+test('sends colours only if enabled, but always bold and reverse', () => {
   const tones: readonly Line[] = [[segment('a', 'bad'), segment('b', 'title'), segment('c', 'chosen')]];
   expect(new Frame(true).update(tones, size)).toContain('\x1b[31ma\x1b[39m\x1b[1mb\x1b[22m\x1b[7mc\x1b[27m');
   expect(new Frame(false).update(tones, size)).toContain('Ha\x1b[1mb\x1b[22m\x1b[7mc\x1b[27m');
 });
 
-test('whatever comes after whatever: the screen is as if it were drawn anew', () => {
+test('any sequence of frames gives the same screen as a full redraw', () => {
   const random = seeded(7);
   const names = ['注文キュー', 'orders', 'e\u0301le\u0300ve', 'a注b文c', 'x'.repeat(70), '   ', 'キ', 'ab'];
   const at = { columns: 80, rows: 24 };
@@ -43,7 +43,7 @@ test('whatever comes after whatever: the screen is as if it were drawn anew', ()
   }
 });
 
-/** The same numbers each time (mulberry32). */
+/** Deterministic random numbers (mulberry32). */
 function seeded(seed: number): () => number {
   let state = seed;
   return () => {

@@ -20,7 +20,7 @@ const all = async (records: AsyncIterable<WatchRecord>) => {
   return found;
 };
 
-test('what is recorded is what is played, and a second recording is appended', async () => {
+test('replays the recorded data and appends a second recording', async () => {
   const path = file();
   for (const after of [0, 2]) {
     const recording = await Recording.open(path);
@@ -30,7 +30,7 @@ test('what is recorded is what is played, and a second recording is appended', a
   expect(await all(readRecording(path))).toEqual([0, 2].map((after) => record(after, { cluster: 'a\nb \u2028' })));
 });
 
-test('a recorder that was killed left half a line: the rest is played', async () => {
+test('skips the partial line of a killed recorder', async () => {
   const path = file(`${JSON.stringify(record())}\n\n${JSON.stringify(record(2)).slice(0, 90)}`);
   expect(await all(readRecording(path))).toEqual([record()]);
 });
@@ -43,7 +43,7 @@ test.each([
     /line 2 of .* is not a valid rabbitctl watch record/,
   ],
   [`{"version":2,"time":"x","nodes":[]}\n`, /line 1/],
-])('no recording: %j', async (text, message) => {
+])('refuses %j as a recording', async (text, message) => {
   await expect(all(readRecording(file(text)))).rejects.toThrow(message);
   await expect(all(readRecording(file(text)))).rejects.toBeInstanceOf(DataError);
 });
@@ -62,7 +62,7 @@ test.each<readonly [string, object]>([
     { ...record(2), queues: { ...record(2).queues, longest: [queueRecord('q', 'x' as never)] } },
   ],
   ['events.time', { ...record(2), events: [{ time: 'soon', kind: 'up', node: null, message: '' }] }],
-])('a line with another %s is named, whatever would become of it', async (key, odd) => {
+])('names the line that has an invalid %s', async (key, odd) => {
   const error = await all(readRecording(file(`${JSON.stringify(record())}\n${JSON.stringify(odd)}\n`))).catch(
     (thrown: unknown) => thrown,
   );
@@ -73,19 +73,19 @@ test.each<readonly [string, object]>([
   });
 });
 
-test('a chart of what is no time ends', () => {
+test('finishes a chart with an invalid time', () => {
   expect(() => new Slots(Number.NaN, 1000)).toThrow(Defect);
   expect(() => new Slots(0, Number.NaN)).toThrow(Defect);
   expect(() => new Slots(0, 0)).toThrow(Defect);
   expect(() => new Slots(0, 1000).add('x', Number.NaN, 1)).toThrow(Defect);
 });
 
-test('a file that is not there', async () => {
+test('reports a missing file', async () => {
   await expect(all(readRecording('/dev/null/x'))).rejects.toThrow(/cannot be read/);
   await expect(Recording.open('/dev/null/x')).rejects.toThrow(/cannot be written/);
 });
 
-test('it is played as fast as is asked; where nobody recorded nobody waits for hours', async () => {
+test('replays at the requested speed and skips long gaps', async () => {
   const path = file([0, 2, 4, 7200].map((after) => `${JSON.stringify(record(after))}\n`).join(''));
   const took = async (speed: number) => {
     const clock = new QuickClock();

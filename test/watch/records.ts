@@ -20,7 +20,7 @@ export const queueRecord = (name: string, messages: number, more: Partial<QueueR
   ...more,
 });
 
-/** A record of a cluster with which all is well. `after`: seconds since noon. */
+/** A record of a healthy cluster. `after`: seconds since noon. */
 export function record(after = 0, more: Partial<WatchRecord> = {}): WatchRecord {
   const time = new Date(noon + after * 1000).toISOString();
   return {

@@ -17,7 +17,7 @@ async function pageOf(records: readonly WatchRecord[]): Promise<string> {
 
 const hour = Array.from({ length: 1800 }, (_, at) => record(at * 2));
 
-test('an hour becomes one page that needs nothing else', async () => {
+test('turns an hour into one self-contained page', async () => {
   const page = await pageOf(hour);
   const text = page.replaceAll(/<svg.*?<\/svg>/gs, '');
   expect(text).toContain(
@@ -30,7 +30,7 @@ test('an hour becomes one page that needs nothing else', async () => {
   expect(page).not.toMatch(/NaN|undefined|Infinity|null/);
 });
 
-test('names that others chose are text', async () => {
+test('escapes untrusted names', async () => {
   const evil = '<img src=x onerror=alert(1)>"\'&\u202e';
   const page = await pageOf([
     record(0, {
@@ -46,7 +46,7 @@ test('names that others chose are text', async () => {
   expect(page).toContain('<tr class="bad"><td>2026-11-30 12:00:00</td><td>&lt;img');
 });
 
-test('charts of what is not known are left out; gaps stay gaps', async () => {
+test('omits charts without data and keeps gaps', async () => {
   const nothing = record(2, { answered_by: null, statistics_time: null, queues: null, problem: 'connection refused' });
   const empty = Object.fromEntries(Object.keys(nothing.rates).map((name) => [name, null])) as WatchRecord['rates'];
   expect(await pageOf([{ ...nothing, rates: empty }])).not.toContain('Messages per second');
@@ -54,11 +54,11 @@ test('charts of what is not known are left out; gaps stay gaps', async () => {
   expect(page).toMatch(/<path class="line c0" d="M64 [\d.]+h0\.1M712 [\d.]+h0\.1"\/>/);
 });
 
-test('nothing was seen: no page', async () => {
+test('writes no page without records', async () => {
   expect(await new ReportWriter('/dev/null/x').write()).toBe(false);
 });
 
-test('slots: however long it lasts there are at most 600, and the worst of each stays', () => {
+test('keeps at most 600 slots, each with its worst value', () => {
   const slots = new Slots(noon, 1000);
   for (let at = 0; at < 10_000; at++) {
     slots.add('most', noon + at * 1000, at === 5000 ? 99 : 1);

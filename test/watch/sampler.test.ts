@@ -15,7 +15,7 @@ const silence = ({ answers }: Fake) => {
   for (const request of Object.keys(answers)) answers[request] = refused;
 };
 
-test('one record has it all: who told it, rates, totals, nodes, queues', async () => {
+test('a record has its source, rates, totals, nodes and queues', async () => {
   const [record] = await recordsOf(fakeCluster(three()), []);
   expect(record).toMatchObject({
     ...{ version: 1, cluster: 'lab', interval: 2, answered_by: names[0], problem: null, events: [], alarms: [] },
@@ -31,7 +31,7 @@ test('one record has it all: who told it, rates, totals, nodes, queues', async (
   });
 });
 
-test('few requests an interval: one of every node, four more of one of them', async () => {
+test('sends one request to every node per interval, and four more to one node', async () => {
   const fakes = three();
   await recordsOf(fakeCluster(fakes), [same, () => fakes.forEach(forget)]);
   expect(requests(fakes[0].seen).toSorted()).toEqual([
@@ -45,7 +45,7 @@ test('few requests an interval: one of every node, four more of one of them', as
   for (const { query } of fakes.flatMap(({ seen }) => seen)) expect(query?.columns).toMatch(/^[a-z_.,]+$/);
 });
 
-test('a node goes down and comes back: another one tells it, and no record is missing', async () => {
+test('fails over without losing a record when a node goes down and returns', async () => {
   const fakes = three();
   const [first, second, third] = fakes;
   const answers = { ...first.answers };
@@ -72,7 +72,7 @@ test('a node goes down and comes back: another one tells it, and no record is mi
   });
 });
 
-test('a node that hangs costs nobody else anything', async () => {
+test('a hanging node does not delay the others', async () => {
   const fakes = three();
   for (const request of Object.keys(fakes[0].answers)) fakes[0].answers[request] = never;
   const [first, second] = await recordsOf(fakeCluster(fakes, [fakes[1], fakes[0], fakes[2]]), [same]);
@@ -80,7 +80,7 @@ test('a node that hangs costs nobody else anything', async () => {
   expect(second?.nodes[0]).toMatchObject({ running: true, http: null });
 });
 
-test('statistics that do not come leave the last ones, with their time; who is there is told all the same', async () => {
+test('keeps the last statistics and their time if new ones are missing, and still reports the nodes', async () => {
   const fakes = three();
   const [first] = fakes;
   const members = ({ query }: { query?: Record<string, unknown> }) =>
@@ -97,11 +97,11 @@ test('statistics that do not come leave the last ones, with their time; who is t
     [true, 10],
     [false, null],
   ]);
-  // Half a minute later they say nothing any more.
+  // The statistics expire after half a minute.
   expect(records.at(-1)).toMatchObject({ answered_by: names[0], statistics_time: null, totals: { messages: null } });
 });
 
-test('nobody answers: records go on, and say why', async () => {
+test('keeps recording, with the reason, if no node answers', async () => {
   const fakes = three();
   const records = await recordsOf(fakeCluster(fakes), [() => fakes.forEach(silence), same]);
   expect(records[1]).toMatchObject({ answered_by: null, problem: 'connection refused' });
@@ -109,7 +109,7 @@ test('nobody answers: records go on, and say why', async () => {
   expect(records[2]?.events).toEqual([]);
 });
 
-test('nobody answers at first either: the nodes of the config file are looked at', async () => {
+test('probes the nodes of the config file if no node answers at the start', async () => {
   const fakes = three();
   fakes.forEach(silence);
   const [record] = await recordsOf(fakeCluster(fakes, fakes.slice(0, 2)), []);
@@ -134,14 +134,14 @@ test('members that the config file does not name are found, also later', async (
   expect(records[2]?.nodes[2]).toMatchObject({ http: { answers: true } });
 });
 
-test('without statistics there are no rates, and not zeros', async () => {
+test('omits rates instead of reporting zeros if statistics are off', async () => {
   const fakes = three();
   fakes[0].answers['GET overview'] = { node: names[0], rates_mode: 'none', object_totals: {} };
   const [record] = await recordsOf(fakeCluster(fakes), []);
   expect(record?.rates.publish).toBeNull();
 });
 
-test('a long list of queues is asked for a tenth of the time alone', async () => {
+test('spends at most a tenth of the time on a long queue list', async () => {
   const fakes = three();
   const clock = new QuickClock();
   fakes[0].answers['GET queues'] = async () => {
@@ -154,14 +154,14 @@ test('a long list of queues is asked for a tenth of the time alone', async () =>
   expect(asked).toBeLessThanOrEqual(4);
 });
 
-test('who is not let in is told so at once', async () => {
+test('reports a refused login at once', async () => {
   const fakes = three();
   const stranger = new NotPermitted('not_authorised');
   for (const { answers } of fakes) for (const request of Object.keys(answers)) answers[request] = stranger;
   await expect(recordsOf(fakeCluster(fakes), [])).rejects.toBe(stranger);
 });
 
-test('--for: no record after that', async () => {
+test('stops recording after --for', async () => {
   const records = await recordsOf(fakeCluster(three()), Array(50).fill(same), { until: noon + 10_000 });
   expect(records.length).toBeGreaterThanOrEqual(4);
   expect(records.length).toBeLessThanOrEqual(6);

@@ -61,7 +61,7 @@ describe.each(Object.entries(states))('%s', (_, state) => {
   });
 });
 
-test('three nodes on 80×24', () => {
+test('shows three nodes on 80×24', () => {
   const lines = textOf(states['three nodes'] as ScreenState, usual);
   expect(lines[0]).toMatch(/^prod {2}3 of 3 nodes up +rabbit@mq1 · \d\d:\d\d:\d\d · every 2 s$/);
   expect(lines[1]).toMatch(/^published +4\.0\/s .*█ {2}messages +12,034 +███$/);
@@ -74,7 +74,7 @@ test('three nodes on 80×24', () => {
   expect(lines[23]).toMatch(/^q quit .* \? help$/);
 });
 
-test('of many nodes those that are not well come first, and what is not seen is counted', () => {
+test('lists unhealthy nodes first and counts the hidden ones', () => {
   const lines = textOf(states['fifty nodes, 10,000 queues'] as ScreenState, usual);
   expect(lines[6]).toMatch(/^rabbit@mq42 +down/);
   expect(lines[5]).toMatch(/\d+ below$|up$/);
@@ -92,7 +92,7 @@ test('a wide screen has more columns: types, rates, longer sparklines', () => {
   expect(lines.find((line) => line.startsWith('longest'))).toMatch(/type +state +messages▾ .*in\/s +out\/s +trend$/);
 });
 
-test('names that others chose cannot move the cursor; wide ones keep the columns straight', () => {
+test('untrusted names cannot move the cursor, and wide names keep the columns aligned', () => {
   const longest = [
     queueRecord('注文キュー', 5),
     queueRecord('a\x1b[2J', 4),
@@ -105,7 +105,7 @@ test('names that others chose cannot move the cursor; wide ones keep the columns
   expect(new Set(rows.map(column)).size).toBe(1);
 });
 
-test('what is not well is said in the first line and in its row', () => {
+test('shows a problem in the first line and in its row', () => {
   const nodes = [
     nodeRecord('rabbit@mq1', { http: { answers: false, milliseconds: 5000, problem: 'no answer in time' } }),
     nodeRecord('rabbit@mq2', { partitions: ['rabbit@mq3'] }),
@@ -133,7 +133,7 @@ test('what is not well is said in the first line and in its row', () => {
   ]);
 });
 
-test('a list of queues that is old says so', () => {
+test('marks a stale queue list', () => {
   const { queues } = record();
   const lines = textOf(stateOf([record(24, { queues })]), usual);
   expect(lines[10]).toMatch(/^longest of 120, 24s ago +messages/);

@@ -1,6 +1,6 @@
 import { displayWidth } from '../../src/format/display-width.js';
 
-/** A terminal of what a full screen is sent: places, text, colours (dropped), erasing. Anything else is an error. */
+/** A minimal terminal emulator: cursor positions, text, colours (dropped), erasing. Anything else is an error. */
 export class Grid {
   rows: string[][];
   #row = 0;

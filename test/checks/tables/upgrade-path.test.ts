@@ -27,7 +27,7 @@ it.each([
   ['4.2.10', '4.3.0-rc.1'],
   ['4.0.5-1', '4.0.5-2'],
   ['4.4.0', '4.4.1'],
-])('%s → %s may be rolled', (from, to) => {
+])('%s → %s allows a rolling upgrade', (from, to) => {
   expect(checkUpgradePath(from, to, mnesia)).toEqual({ kind: 'legal' });
 });
 
@@ -40,7 +40,7 @@ it.each([
   ['4.1.0', '4.3.0', ['4.1', '4.2', '4.3']],
   ['3.9.13', '3.11.0', ['3.9', '3.10', '3.11']],
   ['3.10.8', '4.0.5', ['3.10', '3.11', '3.12', '3.13', '4.0']],
-])('%s → %s leaves series out: %j', (from, to, chain) => {
+])('%s → %s skips series: %j', (from, to, chain) => {
   expect(checkUpgradePath(from, to, mnesia)).toMatchObject({ kind: 'illegal', chain });
   expect(legalChain(from, to)).toEqual(chain);
 });
@@ -57,7 +57,7 @@ it.each([
   expect(checkUpgradePath(from, to, mnesia)).toEqual({ kind: 'downgrade' });
 });
 
-it('3.13 with Khepri has no way to 4.x, and 4.x has', () => {
+it('with Khepri, refuses 3.13 → 4.x but allows upgrades within 4.x', () => {
   for (const to of ['4.0.1', '4.1.8', '4.2.10', '4.3.5']) {
     expect(checkUpgradePath('3.13.7', to, { khepri: true })).toMatchObject({
       ...{ kind: 'illegal', chain: [], reason: expect.stringContaining('khepri_db') },
@@ -67,7 +67,7 @@ it('3.13 with Khepri has no way to 4.x, and 4.x has', () => {
   expect(checkUpgradePath('3.13.6', '3.13.7', { khepri: true })).toEqual({ kind: 'legal' });
 });
 
-it('an old patch must first become a newer one', () => {
+it('requires a newer patch release first', () => {
   expect(checkUpgradePath('3.11.17', '3.12.0', mnesia)).toMatchObject({
     kind: 'illegal',
     chain: ['3.11.18 or a later 3.11', '3.12'],
@@ -91,7 +91,7 @@ it.each([
   });
 });
 
-it('there is no chain back, and none from or to a series that is not in the table', () => {
+it('finds no chain for a downgrade or an unknown series', () => {
   expect([legalChain('4.2.0', '3.13.7'), legalChain('4.3.0', '4.4.0'), legalChain('3.6.0', '3.8.0')]).toEqual([
     [],
     [],
@@ -109,7 +109,7 @@ it.each([
   ['3.8.9', '3.9.29', /rather than 3\.8\.9 \(3\.8\.35 is available\)$/],
   ['3.8.35', '3.9.0', /rather than 3\.9\.0 \(3\.9\.29 is available\)$/],
   ['3.8.9', '3.9.0', /rather than 3\.8\.9 .* and 3\.9\.0 /],
-])('%s → %s has an edge: %s', (from, to, message) => {
+])('%s → %s has a caveat: %s', (from, to, message) => {
   expect(pathWarnings(from, to)).toContainEqual(expect.stringMatching(message));
 });
 

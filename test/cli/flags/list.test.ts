@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { applyListOptions, parseFilter, parseLimit } from '../../src/cli/flags/list.js';
-import { UsageError } from '../../src/errors.js';
-import { nothing, type Result, type Row } from '../../src/format/result.js';
-import { Atom, Float } from '../../src/format/term.js';
-import { type Broker, broker } from './broker.js';
-import { run } from './world.js';
+import { applyListOptions, parseFilter, parseLimit } from '../../../src/cli/flags/list.js';
+import { UsageError } from '../../../src/errors.js';
+import { nothing, type Result, type Row } from '../../../src/format/result.js';
+import { Atom, Float } from '../../../src/format/term.js';
+import { type Broker, broker } from '../broker.js';
+import { run } from '../world.js';
 
 const rows: readonly Row[] = [
   ['b', 20, new Atom('running')],
@@ -25,7 +25,7 @@ describe('--sort', () => {
   it.each([
     ['name', 'abcé'],
     ['-name', 'écba'],
-    // Numbers as numbers, and what is empty last in either direction.
+    // Numbers sort numerically. Empty values come last in both directions.
     ['messages', 'acbé'],
     ['-messages', 'bcaé'],
     ['state', 'ébac'],
@@ -53,9 +53,9 @@ describe('--filter', () => {
     ['name~^[a-b]$', 'ba'],
   ])('%s', async (text, order) => expect(await names({ filter: filter(text) })).toBe(order));
 
-  it.each(['messages', '>3', 'name~(', ''])('%j is none', (text) => expect(() => filter(text)).toThrow(UsageError));
+  it.each(['messages', '>3', 'name~(', ''])('refuses %j', (text) => expect(() => filter(text)).toThrow(UsageError));
 
-  it('refuses a word where there are numbers, and a column that is not listed', async () => {
+  it('refuses text for a numeric column, and a column that is not listed', async () => {
     await expect(applyListOptions(list, { filter: filter('messages>many') })).rejects.toBeInstanceOf(UsageError);
     await expect(applyListOptions(list, { filter: filter('nmae=a') })).rejects.toMatchObject({
       message: '--filter: column "nmae" is not in the output',
@@ -63,7 +63,7 @@ describe('--filter', () => {
   });
 });
 
-it('filters first, then sorts, then cuts, also rows that come some at a time', async () => {
+it('filters, sorts and limits in that order, also for streamed rows', async () => {
   expect(await names({ filter: filter('messages>0'), sort: '-messages', limit: 2 })).toBe('bc');
   expect(await names({ limit: 0 })).toBe('');
   async function* slowly() {
@@ -73,9 +73,9 @@ it('filters first, then sorts, then cuts, also rows that come some at a time', a
   expect(result).toMatchObject({ rows: [['a', 3, { name: 'running' }]], streamed: true });
 });
 
-it.each(['-1', 'some', '1.5', ''])('--limit %j is none', (word) => expect(() => parseLimit(word)).toThrow(UsageError));
+it.each(['-1', 'some', '1.5', ''])('refuses --limit %j', (word) => expect(() => parseLimit(word)).toThrow(UsageError));
 
-it('what is no list of rows has nothing to sort', async () => {
+it('does not sort a Result that is not a list of rows', async () => {
   expect(await applyListOptions(nothing, {})).toBe(nothing);
   await expect(applyListOptions(nothing, { limit: 1 })).rejects.toBeInstanceOf(UsageError);
   const passed: Result = { kind: 'passed', start: async () => 0 };
@@ -91,18 +91,18 @@ describe('on a command line', () => {
   afterEach(() => node.stop());
   const ask = (...words: string[]) => run(['--url', node.url, 'list_queues', '-s', ...words]);
 
-  it('--sort takes a minus before the column as a word of its own', async () => {
+  it('--sort accepts -COLUMN as a separate argument', async () => {
     expect((await ask('--sort', '-messages', '--limit', '2')).stdout).toBe('b\t3\nc\t2\n');
     expect((await ask('--sort=-messages', '--filter', 'messages<3')).stdout).toBe('c\t2\na\t1\n');
   });
 
-  it('also where the column begins like an option', async () => {
+  it('--sort accepts -COLUMN even if it begins like an option', async () => {
     expect((await ask('--sort', '-name')).stdout).toBe('c\t2\nb\t3\na\t1\n');
     expect((await ask('--sort=-name', '--limit', '1')).stdout).toBe('c\t2\n');
     expect((await ask('--sort', '--limit', '1')).code).toBe(64);
   });
 
-  it('is refused where only the node’s own tool could answer, which is then not asked', async () => {
+  it('is refused without a fallback if only the node tool could answer', async () => {
     const { code, stdout, stderr } = await ask('pid', '--sort', 'pid');
     expect({ code, stdout }).toEqual({ code: 64, stdout: '' });
     expect(stderr).toContain("--sort cannot be applied to the node tool's output");

@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { afterAll, expect, test, vi } from 'vitest';
 import { writeFileAtomically } from '../../src/cli/export-file.js';
 
-/** A disk that takes its time to make a file. */
+/** Simulates a disk that creates files slowly. */
 vi.mock('node:fs', async (original) => {
   const fs = await original<typeof import('node:fs')>();
   const slow = {
@@ -21,7 +21,7 @@ vi.mock('node:fs', async (original) => {
 const place = mkdtempSync(join(tmpdir(), 'rabbitctl-whole-'));
 afterAll(() => rmSync(place, { recursive: true }));
 
-test('what breaks off before the file is there leaves none behind', async () => {
+test('leaves no file if the write fails before the file exists', async () => {
   const chunks = Readable.from([new Uint8Array(1)]).map(() => Promise.reject(new Error('cut short')));
   await expect(writeFileAtomically(join(place, 'backup.json'), chunks)).rejects.toThrow('cut short');
   await new Promise((resolve) => setTimeout(resolve, 300));

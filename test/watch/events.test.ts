@@ -21,7 +21,7 @@ test.each<[string, WatchRecord | undefined, WatchRecord, readonly string[]]>([
     one(),
     [`up ${name}: ${name} is running again`, `answers ${name}: ${name} answers over HTTP again`],
   ],
-  ['was restarted between two looks', one(), one({ uptime: 1000 }), [`restarted ${name}: ${name} was restarted`]],
+  ['was restarted between two samples', one(), one({ uptime: 1000 }), [`restarted ${name}: ${name} was restarted`]],
   ['hangs', one(), one({ http: silent }), [`silent ${name}: ${name} does not answer over HTTP: no answer in time`]],
   ['drained, revived', one({ drained: true }), one(), [`revived ${name}: ${name} is back in service`]],
   ['drained', one(), one({ drained: true }), [`drained ${name}: ${name} is under maintenance`]],
@@ -68,7 +68,7 @@ test.each<[string, WatchRecord | undefined, WatchRecord, readonly string[]]>([
   expect(told(before, after)).toEqual(events);
 });
 
-test('what could not be known for a while is not told anew', () => {
+test('does not repeat an event after a gap in the data', () => {
   const down = one(
     { running: false, uptime: null, http: silent },
     { alarms: [{ node: 'rabbit@mq2', resource: 'disk' }] },
@@ -87,7 +87,7 @@ test('what could not be known for a while is not told anew', () => {
   ]);
 });
 
-test('a node that comes back was not restarted as well, when its statistics come later', () => {
+test('does not also report a restart when the statistics of a returning node arrive late', () => {
   const known = [one({ running: false, uptime: null }), one({ uptime: null })].reduce<WatchSample>(
     mergeLastKnown,
     one(),

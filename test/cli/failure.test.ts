@@ -18,14 +18,14 @@ it.each([
   ],
   ['health', wholeCluster, 'management', 'ops', 'monitoring\n'],
   ['list_queues', queues, 'management', 'ops', 'management\n'],
-  // A version may want more than others do.
+  // Some versions require a higher tag.
   ['cluster_status', queues, 'administrator', 'ops', 'administrator\n'],
-])('%s: who lacks a tag is told of the one that all of it needs', async (name, definition, tag, username, hint) => {
+])('%s: names the tag that the whole command needs', async (name, definition, tag, username, hint) => {
   const told = await withRequiredTag(refused(tag, username), name, definition);
   expect(told).toMatchObject({ message: 'not so', exitCode: 77, hint: expect.stringContaining(`the tag ${hint}`) });
 });
 
-it('a login that is refused stays what it is', async () => {
+it('leaves a refused login unchanged', async () => {
   const error = new LoginRefused('no', { credentialsGiven: true, hint: 'the password is wrong' });
   expect(await withRequiredTag(error, 'rolling-restart', wholeCluster)).toBe(error);
 });

@@ -5,7 +5,7 @@ import type { PassThroughResult, Sink } from '../../src/format/result.js';
 
 const passed = (start: (sink: Sink) => Promise<number>): PassThroughResult => ({ kind: 'passed', start });
 
-/** What a slow reader gets, in its order. */
+/** The output that a slow reader gets, in order. */
 async function seen(tool: PassThroughResult): Promise<{ readonly code: number; readonly text: string }> {
   let text = '';
   let taking: Promise<void> = Promise.resolve();
@@ -19,7 +19,7 @@ async function seen(tool: PassThroughResult): Promise<{ readonly code: number; r
   return { code: await throwIfNodeDown(tool, 'rabbit@mq1', true).start(sink), text };
 }
 
-it('what was held comes out in its order, and nothing overtakes it', async () => {
+it('writes buffered output in order, before later output', async () => {
   const tool = passed(async (sink) => {
     await sink('stderr', Buffer.from('one '));
     await sink('stderr', Buffer.from('two '));
@@ -30,7 +30,7 @@ it('what was held comes out in its order, and nothing overtakes it', async () =>
   expect(await seen(tool)).toEqual({ code: 0, text: 'one two a row\nthree ' });
 });
 
-it('more than a banner passes at once, and a failure after it is the tool’s', async () => {
+it('streams output longer than a banner at once, and passes on a later failure', async () => {
   const tool = passed(async (sink) => {
     await sink('stdout', Buffer.from('Listing users ...\nuser\ttags\n'));
     await sink('stderr', Buffer.from('Error: unable to perform an operation on node\n'));

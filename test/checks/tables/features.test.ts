@@ -50,6 +50,6 @@ it.each([
   ['4.0.5', '4.3.6', of43],
   ['4.0.5', '5.0.0', of43],
   ['3.6.16', '3.11.0', of311],
-])('%s → %s, which leaves series out, requires those of all that it passes', (from, to, flags) => {
+])('%s → %s also requires the flags of the skipped series', (from, to, flags) => {
   expect(flagsRequiredBefore(from, to).toSorted()).toEqual(flags.toSorted());
 });

@@ -10,7 +10,7 @@ test('amounts have at most six characters', () => {
   expect([0, 0.2, 9.9, 12.4, null].map(formatRate)).toEqual(['0', '0.2', '9.9', '12', '–']);
 });
 
-test('bytes, shares, ages', () => {
+test('formats bytes, percentages and ages', () => {
   expect([0, 1023, 1024, 1e9, 81_540_403_200, null].map(formatBytes)).toEqual([
     '0 B',
     '1.0 KiB',
@@ -23,7 +23,7 @@ test('bytes, shares, ages', () => {
   expect([5000, 120_000, 7_200_000, 20 * 86_400_000, null].map(formatAge)).toEqual(['5s', '2m', '2h', '20d', '–']);
 });
 
-test('sparklines: from zero to the largest, the newest to the right, a blank where nothing is known', () => {
+test('sparklines scale from zero to the maximum, newest on the right, blank for unknown values', () => {
   expect(sparkline([0, 1, 2, 4, 8], 8)).toBe('   ▁▁▂▄█');
   expect(sparkline([null, 3, null], 3)).toBe(' █ ');
   expect(sparkline([1, 2, 3], 2)).toBe('▆█');

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { configFindings } from '../../../src/checks/tables/config-rules.js';
 
-/** Of a file that sets max_message_size, so that only the setting in question is found. */
+/** The file sets max_message_size, so that only the tested setting is found. */
 const ofConf = (text: string, from: string, to: string) =>
   configFindings({ 'rabbitmq.conf': `max_message_size = 1\n${text}`, 'advanced.config': '' }, from, to);
 
@@ -70,12 +70,12 @@ describe('advanced.config', () => {
     expect(ofTerms(`%% ${text}`, from, to)).toEqual([]);
   });
 
-  it('has nothing to say of the internal backend', () => {
+  it('accepts the internal backend', () => {
     expect(ofTerms('[{rabbit, [{auth_backends, [rabbit_auth_backend_internal]}]}].', '4.1.8', '4.2.0')).toEqual([]);
   });
 });
 
-it('says that a default changes to whoever has not set it, in either file', () => {
+it('reports a changed default unless either file sets the value', () => {
   const found = (conf: string, advanced: string) =>
     configFindings({ 'rabbitmq.conf': conf, 'advanced.config': advanced }, '3.13.7', '4.2.0');
   expect(found('', '')).toMatchObject([{ level: 'warning', message: expect.stringContaining('16 MiB') }]);
@@ -83,7 +83,7 @@ it('says that a default changes to whoever has not set it, in either file', () =
   expect(found('', '[{rabbit, [{max_message_size, 33554432}]}].')).toEqual([]);
 });
 
-it('a path that leaves series out has the findings of all of them', () => {
+it('includes the findings of skipped series', () => {
   const text = 'mqtt.subscription_ttl = 1\ncluster_partition_handling = autoheal\nframe_max = 4096';
   expect(ofConf(text, '3.12.14', '4.3.5').map(({ level }) => level)).toEqual(['blocker', 'blocker', 'warning']);
 });

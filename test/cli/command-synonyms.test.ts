@@ -121,7 +121,7 @@ describe.each([
     },
   ],
 ] as const)('%s', (_, rows) => {
-  it.each(Object.entries(rows))('%s is %s here', async (typed, meant) => {
+  it.each(Object.entries(rows))('maps %s to %s', async (typed, meant) => {
     expect(translateSynonym(typed.split(' '), table.names)).toBe(meant);
     const known = table.names.some((name) => `${meant} `.startsWith(`${name} `));
     expect({ meant, known }).toEqual({ meant, known: true });
@@ -130,11 +130,11 @@ describe.each([
   });
 });
 
-it.each(['frobnicate', 'frobnicate queues', ''])('%j is nobody’s word', (typed) => {
+it.each(['frobnicate', 'frobnicate queues', ''])('%j is not a synonym', (typed) => {
   expect(translateSynonym(typed.split(' '), table.names)).toBeUndefined();
 });
 
-it('words of rabbitmqadmin behind -n NODE are not taken for a command of a plugin', async () => {
+it('does not treat a rabbitmqadmin command after -n NODE as a plugin command', async () => {
   expect(await run(['-n', 'rabbit@mq1', 'cluster', 'rabbit@mq2'])).toMatchObject({
     code: 64,
     stderr: expect.stringContaining('join_cluster'),

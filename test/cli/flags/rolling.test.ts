@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { parseInput } from '../../src/cli/parse.js';
-import RollingUpgrade from '../../src/commands/rolling-upgrade.js';
-import { UsageError } from '../../src/errors.js';
+import { parseInput } from '../../../src/cli/parse.js';
+import RollingUpgrade from '../../../src/commands/rolling-upgrade.js';
+import { UsageError } from '../../../src/errors.js';
 
 const parse = (word: string) => parseInput(RollingUpgrade, 'rolling-upgrade', [word]);
 const parsed = async (word: string, name: string) => (await parse(`--${name}=${word}`)).flags[name];
@@ -13,7 +13,7 @@ it.each([
   ['/opt/x --name=\'a b\'c ""', ['/opt/x', '--name=a bc', '']],
   ['["/opt/check","a b","c"]', ['/opt/check', 'a b', 'c']],
   [' [ "/opt/check" ]', ['/opt/check']],
-])('a program and its arguments: %s', async (word, argv) => {
+])('splits a program and its arguments: %s', async (word, argv) => {
   expect(await hook(word)).toEqual(argv);
 });
 
@@ -32,7 +32,7 @@ it('names are separated by commas', async () => {
   expect(await parsed('rabbit@mq1, rabbit@mq2,', 'nodes')).toEqual(['rabbit@mq1', 'rabbit@mq2']);
 });
 
-it('times go by state', async () => {
+it('parses timeouts per state', async () => {
   const times = (word: string) => parsed(word, 'state-timeout');
   expect(await times('install=900, await-boot=1800')).toEqual({ install: 900, 'await-boot': 1800 });
   for (const word of ['install', 'install=', 'install=1m', 'install=-1']) {
@@ -44,11 +44,11 @@ it.each([
   [() => parsed('0', 'canary'), '--canary must be at least 1, not 0'],
   [() => parsed('-1', 'soak'), '--soak must be at least 0, not -1'],
   [() => parsed('0', 'parallel-stage'), '--parallel-stage must be at least 1, not 0'],
-])('numbers have their least', async (parse, said) => {
+])('enforces the minimum of a number', async (parse, said) => {
   await expect(parse).rejects.toThrow(said);
 });
 
-it('a sub-form that there is not is refused with those that there are', async () => {
+it('refuses an unknown action and lists the valid ones', async () => {
   await expect(parse('rezume')).rejects.toMatchObject({
     message: 'unknown action rezume',
     hint: expect.stringContaining('plan, run, status, resume, abort, history'),

@@ -14,12 +14,12 @@ it('names the command, the node and its version', async () => {
   expect(await explainMissingCommand('streams grow', on('4.0.5'))).toContain('streams grow is available from 4.2.3 on');
 });
 
-it('says nothing of a command that is there: it was refused for another reason', async () => {
+it('adds nothing if the command exists and was refused for another reason', async () => {
   expect(await explainMissingCommand('schema_info', on('4.0.5'))).toBeUndefined();
   expect(await explainMissingCommand('status', silent)).toBeUndefined();
 });
 
-it('where HTTP does not tell the version it says which versions have it', async () => {
+it('names the versions that have the command if HTTP does not report the version', async () => {
   expect(await explainMissingCommand('peek', silent)).toBe('RabbitMQ has peek from 3.8.10 on.');
   await expect(
     explainMissingCommand(

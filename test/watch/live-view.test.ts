@@ -9,7 +9,7 @@ const after = (keys: string, view: View = initialView): View =>
     return typeof effect === 'string' ? seen : effect;
   }, view);
 
-test('keys that come in one piece are told apart', () => {
+test('splits keys that arrive in one chunk', () => {
   expect(splitKeys('q\x1b[A\x1bOB\x1b[5~é\x1b[1;5C?')).toEqual([
     'q',
     '\x1b[A',
@@ -29,19 +29,19 @@ test('arrows and pages stay in the list', () => {
   expect(after('\x1b[A').scroll.queues).toBe(0);
 });
 
-test('tab goes round, shift and tab the other way', () => {
+test('Tab cycles forwards and Shift-Tab backwards', () => {
   expect(after('\t').focus).toBe('nodes');
   expect(after('\t\t\x1b[B').scroll).toEqual({ queues: 0, nodes: 0, events: 1 });
   expect(after('\t\t\t').focus).toBe('queues');
   expect(after('\x1b[Z').focus).toBe('events');
 });
 
-test('help goes with any key, which then does nothing else', () => {
+test('any key closes the help and does nothing else', () => {
   expect(after('?').help).toBe(true);
   expect(after('?\t')).toEqual(initialView);
 });
 
-test('wishes', () => {
+test('maps keys to actions', () => {
   const wish = (key: string) => applyKey(key, initialView, reach);
   expect(['q', '\x03', '\x0c', 's', '\x1b[C', '\x1b[D'].map(wish)).toEqual([
     'quit',

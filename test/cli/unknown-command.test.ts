@@ -8,7 +8,7 @@ const asked = (line: string, env = {}) => {
   return buildOnNodeArgv(words, words.indexOf('greet'), undefined, env)?.join(' ');
 };
 
-describe('the words that a node is asked', () => {
+describe('the arguments sent to the node', () => {
   it.each([
     ['-n mq1 greet you', '-n mq1 -- rabbitmqctl greet you'],
     ['greet you -n mq1', '-n mq1 -- rabbitmqctl greet you'],
@@ -34,9 +34,12 @@ describe('the words that a node is asked', () => {
   );
 });
 
-it.each(['greet', 'list_greetings', 'auth_status', 'sharding_status', 'greeter'])('%s may be of a plugin', (name) => {
-  expect(mayBePluginCommand(name, [], table)).toBe(true);
-});
+it.each(['greet', 'list_greetings', 'auth_status', 'sharding_status', 'greeter'])(
+  '%s may be a plugin command',
+  (name) => {
+    expect(mayBePluginCommand(name, [], table)).toBe(true);
+  },
+);
 
 it.each(['list_qeues', 'lst_quues', 'rest', 'top', 'join', 'enable', 'stop-app', 'listqueues', 'Greet', 'plugins'])(
   '%s is taken for a slip, or none of a tool',
@@ -51,21 +54,21 @@ it.each([
   ['greet', 'reset', 2],
   ['', 'ab', 2],
   ['same', 'same', 0],
-])('%j is %j with slips: %i… counted', (one, other, count) => {
+])('counts the typos between %j and %j: %i', (one, other, count) => {
   expect(editDistance(one, other)).toBe(count);
   expect(editDistance(other, one)).toBe(count);
 });
 
-describe('what is said of one that nobody was asked for', () => {
+describe('the error for an unknown command that no node was asked for', () => {
   const says = async (...words: string[]) => (await run(words)).stderr;
 
-  it('is somewhat like ours, and no node is named: both are said', async () => {
+  it('mentions a similar command and plugins if no node is named', async () => {
     expect(await says('greet', 'you')).toBe(
       "Error: Command 'greet' not found.\n  Did you mean 'reset'?\n  For a plugin command, specify the node: rabbitctl -n NODE greet …\n",
     );
   });
 
-  it('is a slip, and a node is named: it was not asked, and how it would be', async () => {
+  it('says that the named node was not asked for a likely typo, and how to ask it', async () => {
     expect(await says('-n', 'rabbit@mq1', 'list_qeues')).toBe(
       "Error: Command 'list_qeues' not found.\n  Did you mean 'list_queues'?\n  The command was not sent to the node. If a plugin adds it: rabbitctl -n NODE on-node rabbitmqctl list_qeues …\n",
     );

@@ -4,7 +4,7 @@ import { settingsOfConf, settingsOfTerms } from '../../../src/checks/tables/conf
 const pairs = (settings: readonly { name: string; value: string }[]) =>
   settings.map(({ name, value }) => [name, value]);
 
-it('reads rabbitmq.conf: comments are nothing, and the last of a name counts', () => {
+it('reads rabbitmq.conf: ignores comments, and the last value of a key wins', () => {
   const text =
     '# frame_max = 1\n  ## x = y\nframe_max = 4096 # low\r\nlisteners.tcp.1=5672\nframe_max = 8192\n\nnonsense\n';
   expect(pairs(settingsOfConf(text))).toEqual([
@@ -20,7 +20,7 @@ it('reads a value in quotes, and one with an equals sign', () => {
   ]);
 });
 
-it('reads advanced.config by the atoms around', () => {
+it('names the settings of advanced.config by their enclosing atoms', () => {
   const text = `%% {rabbit, [{frame_max, 1}]}
 [
   {rabbit, [
@@ -47,6 +47,6 @@ it('reads advanced.config by the atoms around', () => {
   expect(settings.filter(([name]) => name === 'rabbit.frame_max')).toHaveLength(1);
 });
 
-it.each(['', '[].', '%% nothing', '[{rabbit', '}}]]', '"'])('takes %j for no settings', (text) => {
+it.each(['', '[].', '%% nothing', '[{rabbit', '}}]]', '"'])('finds no settings in %j', (text) => {
   expect(settingsOfTerms(text)).toEqual([]);
 });
