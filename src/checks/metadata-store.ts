@@ -23,7 +23,7 @@ export function metadataStoreFinding(name: string, problem: string): HealthFindi
  * Returns the server's description of a problem with this member's metadata store. Undefined if there is none, and
  * before 4.0.6, which lacks the check.
  */
-export async function metadataStoreProblem(member: NamedNode): Promise<string | undefined> {
+async function metadataStoreProblem(member: NamedNode): Promise<string | undefined> {
   const answer = await failedServerCheck(member, path`health/checks/metadata-store/initialized/with-data`);
   return answer === undefined || answer === 'unknown' ? undefined : String(answer.reason ?? 'not initialised');
 }

@@ -49,7 +49,7 @@ export interface CriticalQueue {
 }
 
 /**
- * Asks the node for its quorum-critical queues (facts §1: the check is node-local) over HTTP, or through the node tool
+ * Asks the node for its quorum-critical queues (the check is node-local) over HTTP, or through the node tool
  * before 3.8.10. A drained node is inherently critical, so call this before draining. Throws API and node tool errors.
  */
 export async function quorumCritical(member: NamedNode): Promise<readonly CriticalQueue[]> {
@@ -116,7 +116,7 @@ export async function findUnderReplicated(
 }
 
 /** Like `findUnderReplicated`, with the queues and their members already fetched. */
-export function underReplicated(
+function underReplicated(
   critical: readonly CriticalQueue[],
   queues: readonly Queue[],
   nodes: readonly string[],

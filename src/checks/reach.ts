@@ -104,7 +104,7 @@ export const hangs = ({ problem, speaks }: FailedAnswer): boolean =>
   !speaks && problem instanceof TimedOut && !(problem instanceof NoConnectionInTime);
 
 /** True if the node answers `whoami` but cluster-wide requests time out: a peer is blocking them. */
-export const waitsForPeer = ({ problem, speaks }: FailedAnswer): boolean => speaks && problem instanceof TimedOut;
+const waitsForPeer = ({ problem, speaks }: FailedAnswer): boolean => speaks && problem instanceof TimedOut;
 
 /** The pid file is named after the node, so other brokers on the machine are unaffected. `beam` guards against a reused pid. */
 const killArgv = (node: string) => [

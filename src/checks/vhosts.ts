@@ -23,8 +23,8 @@ export async function checkVhosts({ node, name }: NamedNode): Promise<readonly H
   ];
 }
 
-/** Virtual hosts that are not up on this member. Throws what the API throws. */
-export async function vhostsDown(member: NamedNode): Promise<readonly string[]> {
+/** Virtual hosts that are not up on this member. Throws API errors. */
+async function vhostsDown(member: NamedNode): Promise<readonly string[]> {
   const answer = await failedServerCheck(member, path`health/checks/virtual-hosts`);
   if (answer !== 'unknown') {
     const names = answer?.['virtual-hosts'];

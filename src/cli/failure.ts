@@ -38,7 +38,7 @@ function argvRequestsJson(argv: readonly string[]): boolean {
 }
 
 /** True if a JSON formatter or --json was requested. */
-export function wantsJson(input: ParsedInput): boolean {
+function wantsJson(input: ParsedInput): boolean {
   return ['json', 'json_stream'].includes(requestedFormatter(input.flags) ?? '');
 }
 

@@ -20,12 +20,12 @@ export interface CliProcess {
   readonly signal: AbortSignal;
 }
 
-/** Returns `proc` with overrides. Keeps stdin lazy; a spread (`...outside`) would open it immediately. */
+/** Returns `proc` with overrides. Keeps stdin lazy; a spread (`...proc`) would open it immediately. */
 export const overrideProcess = (proc: CliProcess, overrides: Partial<CliProcess>): CliProcess =>
   Object.assign(Object.create(proc) as CliProcess, overrides);
 
 /**
- * Returns an Outside whose signal also aborts on SIGHUP, so that the collected data is still written. `leave` removes
+ * Returns a process whose signal also aborts on SIGHUP, so that the collected data is still written. `leave` removes
  * the handler and re-raises a received SIGHUP. Does nothing under `nohup`, which is detected from the kernel's `status`
  * file.
  */

@@ -17,7 +17,7 @@ export type Tool = (typeof tools)[number];
 type ProcessIdentity = Pick<NodeJS.Process, 'argv' | 'argv0' | 'versions'>;
 
 /** Returns the name the program was invoked by, possibly a link's. Node has it in argv[1], a Bun executable in argv0. */
-export function invokedName({ argv, argv0, versions }: ProcessIdentity): string {
+function invokedName({ argv, argv0, versions }: ProcessIdentity): string {
   return basename((versions.bun === undefined ? argv[1] : argv0) ?? '');
 }
 

@@ -37,7 +37,7 @@ export async function rowsOverHttp<Item>(
   }
   const answer = await fetchItems([...new Set(columns.flatMap(({ fields }) => fields ?? []))]);
   const row = (item: Item) => columns.map((column) => column.term(item));
-  if (!columns.some(({ isExact: told }) => told !== undefined) && Symbol.asyncIterator in answer)
+  if (!columns.some(({ isExact }) => isExact !== undefined) && Symbol.asyncIterator in answer)
     return { kind: 'rows', columns: names, rows: mapBatches(answer, (batch) => batch.map(row)), streamed: true };
   const items = Symbol.asyncIterator in answer ? await collectItems(answer) : answer;
   handleMissingColumns(

@@ -193,7 +193,7 @@ const fallbackNotice = (command: CommandClass, reason: string): string =>
   `Asking the node's own ${command.tool}: ${reason}`;
 
 /** Wraps streamed rows to call `onRows` before the first one is printed. */
-export function notifyOnRows(result: Result, onRows: () => void): Result {
+function notifyOnRows(result: Result, onRows: () => void): Result {
   if (result.kind !== 'rows' || !(Symbol.asyncIterator in result.rows)) return result;
   const rows = mapBatches(result.rows, (batch) => {
     if (batch.length > 0) onRows();

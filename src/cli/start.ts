@@ -14,13 +14,13 @@ export async function start(config: Config): Promise<void> {
   process.once('SIGINT', onSignal).once('SIGTERM', onSignal);
   process.env.RABBITCTL_PROGRAM = programPath();
   const words = process.argv.slice(2);
-  const { proc: outside, closeStdin } = wrapProcess(interruption.signal);
-  process.exitCode = await main(words, config, outside);
+  const { proc, closeStdin } = wrapProcess(interruption.signal);
+  process.exitCode = await main(words, config, proc);
   // Printing a result reports a full disk itself; printing help does not.
   const error = await outputError();
   if (error !== undefined && process.exitCode === 0) {
     const { reportFailure } = await import('./failure.js');
-    process.exitCode = await reportFailure(fileError(error, 'the output', 'write'), undefined, outside, words);
+    process.exitCode = await reportFailure(fileError(error, 'the output', 'write'), undefined, proc, words);
   }
   closeStdin();
   process.off('SIGINT', onSignal).off('SIGTERM', onSignal);

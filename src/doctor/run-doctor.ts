@@ -55,7 +55,7 @@ const diagnosisJson = ({ name, level, message, advice }: Diagnosis): object => (
  * Examines nodes read-only: their machines, the connections between them, and HTTP from this machine. Failures become
  * items of the result. Throws DataError for a name that matches no member.
  */
-export async function examine(
+async function examine(
   cluster: Cluster,
   settings: Settings,
   names: readonly string[],

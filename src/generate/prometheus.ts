@@ -63,13 +63,13 @@ export function prometheus(topology: ClusterServices, options: PrometheusOptions
 }
 
 /** Returns the nodes that have no target because their plugin is disabled. */
-export function nodesWithoutMetrics(topology: ClusterServices, tls: boolean): readonly string[] {
+function nodesWithoutMetrics(topology: ClusterServices, tls: boolean): readonly string[] {
   const { servers, leftOut } = selectMetricsService(topology, tls);
   return topology.members.filter((name) => !leftOut.includes(name) && !servers.some(({ node }) => node === name));
 }
 
 /** The listeners that Prometheus reads from. Throws DataError where no node has one. */
-export function selectMetricsService({ services, cluster }: ClusterServices, tls: boolean): Service {
+function selectMetricsService({ services, cluster }: ClusterServices, tls: boolean): Service {
   const find = (name: string) => services.find((service) => service.name === name);
   const service = tls ? find('prometheus-tls') : (find('prometheus') ?? find('prometheus-tls'));
   if (service !== undefined) return service;

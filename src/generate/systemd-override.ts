@@ -60,13 +60,13 @@ export interface OverrideOptions {
 const minDescriptors = 65_536;
 
 /** File descriptors: twice what the busiest node has open now, at least 65,536, a power of two. */
-export function recommendedDescriptors(nodes: readonly ClusterNode[]): number {
+function recommendedDescriptors(nodes: readonly ClusterNode[]): number {
   const busiest = Math.max(0, ...nodes.map(({ fd_used }) => (typeof fd_used === 'number' ? fd_used : 0)));
   return Math.max(minDescriptors, 2 ** Math.ceil(Math.log2(Math.max(1, busiest * 2))));
 }
 
 /** Generates a drop-in for rabbitmq-server.service, with each node's current limits as comments. */
-export function systemdOverride(cluster: string, nodes: readonly ClusterNode[], options: OverrideOptions): string {
+function systemdOverride(cluster: string, nodes: readonly ClusterNode[], options: OverrideOptions): string {
   const { fileDescriptors, memoryMax, tasks, startSeconds, stopSeconds, restart, coreDumps } = options;
   const usageComments = nodes.map(
     ({ name, fd_used, fd_total }) =>

@@ -73,7 +73,7 @@ export interface RunUnderWay {
 }
 
 /** Returns the run that holds the cluster lock, if any. Needs the policymaker tag. Throws API errors. */
-export async function runUnderWay(api: ManagementApi, members: readonly string[]): Promise<RunUnderWay | undefined> {
+async function runUnderWay(api: ManagementApi, members: readonly string[]): Promise<RunUnderWay | undefined> {
   const held = lockRecordOf(await getGlobalParameter(api, lockParameter), members);
   if (held === undefined) return undefined;
   const { run, kind, owner, started, node, state } = held;

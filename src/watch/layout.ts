@@ -22,7 +22,7 @@ export function cell(text: string, width: number, tone: Tone = 'plain', align: '
   return { text: align === 'right' ? blank + kept : kept + blank, tone };
 }
 
-export const widthOf = (line: Line): number => line.reduce((sum, { text }) => sum + displayWidth(text), 0);
+const widthOf = (line: Line): number => line.reduce((sum, { text }) => sum + displayWidth(text), 0);
 
 /** Truncates a line to the screen width. */
 export function clipLine(line: Line, columns: number): Line {

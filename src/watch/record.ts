@@ -32,7 +32,7 @@ export interface NodeRecord {
   readonly http: HttpRecord | null;
   readonly version: string | null;
   readonly drained: boolean | null;
-  /** ms. */
+  /** In milliseconds. */
   readonly uptime: number | null;
   /** Bytes. */
   readonly memory: UsedRecord;

@@ -105,7 +105,7 @@ function ratesOf({ message_stats, churn_rates, rates_mode }: Fields): RatesRecor
 }
 
 /** Reads a rate such as `publish_details.rate`. */
-export const rateIn = (stats: Fields, name: string): number | null => numberOf(asRecord(stats[`${name}_details`]).rate);
+const rateIn = (stats: Fields, name: string): number | null => numberOf(asRecord(stats[`${name}_details`]).rate);
 
 const sum = (one: number | null, other: number | null): number | null =>
   one === null && other === null ? null : (one ?? 0) + (other ?? 0);

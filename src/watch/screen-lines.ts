@@ -105,7 +105,7 @@ export type RowAllocation = Readonly<Record<ScreenSection, number>> & { readonly
  * Divides the rows among the lists. Nodes come first, because they are usually few; many nodes get two fifths. Events
  * get a fifth, or the rows that queues do not need. A short screen drops events first, then queues.
  */
-export function allocateRows(room: number, wanted: Readonly<Record<ScreenSection, number>>): RowAllocation {
+function allocateRows(room: number, wanted: Readonly<Record<ScreenSection, number>>): RowAllocation {
   const parts = room >= 10 ? 3 : room >= 6 ? 2 : 1;
   const blank = room >= 14;
   const rows = Math.max(0, room - parts - (blank ? parts - 1 : 0));
@@ -137,7 +137,7 @@ const helpNotes: readonly string[] = [
 ];
 
 /** The keys and what they do. */
-export function helpLines(rows: number): readonly Line[] {
+function helpLines(rows: number): readonly Line[] {
   const lines: readonly Line[] = [
     [],
     ...keyHelp.map(([key, action]): Line => [segment(key.padEnd(26), 'title'), segment(action)]),

@@ -50,7 +50,7 @@ export interface ConfigRule {
 }
 
 /** A key that was removed from the schema prevents the boot if it is in rabbitmq.conf. In advanced.config it is ignored. */
-export const configRules: readonly ConfigRule[] = [
+const configRules: readonly ConfigRule[] = [
   {
     ...{ since: '3.12.0', key: /^management\.(enable_uaa|uaa_(client_id|client_secret|location))$/, level: 'blocker' },
     ...{
@@ -136,7 +136,7 @@ export interface ConfigDefault {
   readonly source: string;
 }
 
-export const configDefaults: readonly ConfigDefault[] = [
+const configDefaults: readonly ConfigDefault[] = [
   {
     ...{ since: '4.0.0', key: /^(rabbit\.)?max_message_size$/, source: 'release notes 4.0.1' },
     says: 'max_message_size is not set: its default falls from 128 MiB to 16 MiB, and larger messages are refused',

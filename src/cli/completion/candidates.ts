@@ -62,10 +62,10 @@ export async function findCandidates(
 async function namesFor(
   kind: Extract<CompletionSource, { from: 'names' }>['kind'],
   typed: string,
-  { parsed, proc: outside }: CompletionContext,
+  { parsed, proc }: CompletionContext,
 ): Promise<readonly string[]> {
   const flags = settingsFlags(parsed.flags);
-  const config = await readConfig(flags, outside.env);
+  const config = await readConfig(flags, proc.env);
   if (kind === 'cluster') return [...config.clusters.keys()];
   const comma = kind === 'node' ? typed.lastIndexOf(',') + 1 : 0;
   const wanted = { kind, vhost: parsed.flags.get('vhost') ?? '/', beginning: typed.slice(comma) };
@@ -73,11 +73,11 @@ async function namesFor(
   const { node: _, ...others } = flags;
   const settings = resolveSettings({
     flags: kind === 'node' ? others : flags,
-    env: outside.env,
+    env: proc.env,
     config,
-    machine: outside.machine ?? (await thisMachine(false)),
+    machine: proc.machine ?? (await thisMachine(false)),
   });
-  const live = await liveNames(wanted, settings, outside.env, () => refreshInBackground(outside.env));
+  const live = await liveNames(wanted, settings, proc.env, () => refreshInBackground(proc.env));
   if (kind !== 'node') return live;
   return [...configuredNodes(config, flags), ...live].map((node) => `${typed.slice(0, comma)}${node}`);
 }

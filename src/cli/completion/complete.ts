@@ -134,7 +134,7 @@ export interface PartialLine {
 }
 
 /** Parses the arguments up to the cursor, excluding the command name. */
-export function parsePartialLine(
+function parsePartialLine(
   argv: readonly string[],
   specs: Readonly<Record<string, Flag>>,
   untilFirstWord = false,

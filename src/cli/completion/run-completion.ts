@@ -7,7 +7,7 @@ import { complete } from './complete.js';
  * Implements `rabbitctl __complete SHELL …`, which the `completion` scripts call on each TAB. Prints one candidate per
  * line, and `:files` or `:directories` if the shell should complete paths.
  * bash passes the line up to the cursor and $COMP_WORDBREAKS. Other shells pass the current word prefixed with `=`,
- * then the preceding words. Without arguments, uses those from `askLater`.
+ * then the preceding words. Without arguments, uses those from `refreshInBackground`.
  * An error is one line on stderr, which the scripts discard to keep the prompt clean.
  */
 export async function runCompletion(words: readonly string[], table: CommandTable, proc: CliProcess): Promise<number> {
@@ -44,7 +44,7 @@ async function buildReply(
  * Formats candidates for bash, in the typed word's quoting style. Drops the prefix that readline treats as an earlier
  * word (up to one of `breaks`).
  */
-export function bashReply({ found, files }: Candidates, current: TypedWord, breaks: string): string {
+function bashReply({ found, files }: Candidates, current: TypedWord, breaks: string): string {
   const { quote } = current;
   if (quote !== undefined) {
     return formatReply(
@@ -61,7 +61,7 @@ export function bashReply({ found, files }: Candidates, current: TypedWord, brea
 }
 
 /** Formats candidates as `word:description` for zsh's _describe, which does its own quoting. */
-export const zshReply = ({ found, files }: Candidates): string =>
+const zshReply = ({ found, files }: Candidates): string =>
   formatReply(
     found.map(({ word, description }) => {
       const safe = word.replace(/[\\:]/g, '\\$&');
@@ -71,7 +71,7 @@ export const zshReply = ({ found, files }: Candidates): string =>
   );
 
 /** Formats candidates as word, tab, description for fish and PowerShell, which do their own quoting. */
-export const plainReply = ({ found, files }: Candidates): string => formatReply(found.map(withTab), files);
+const plainReply = ({ found, files }: Candidates): string => formatReply(found.map(withTab), files);
 
 const withTab = ({ word, description }: Candidate): string =>
   description === undefined ? word : `${word}\t${description}`;
@@ -125,7 +125,7 @@ export function splitBashLine(line: string): TypedLine {
 }
 
 /** Unquotes a single word from any of the shells. */
-export const unquoteWord = (raw: string): string => readWord(raw, 0, true).text;
+const unquoteWord = (raw: string): string => readWord(raw, 0, true).text;
 
 function readWord(line: string, start: number, whole = false): TypedWord & { readonly end: number } {
   let text = '';

@@ -20,8 +20,7 @@ const formatters = words(
 );
 
 /**
- * Returns the source for an option's value: its declared choices, or else one chosen by its name and the other `otherFlags`
- * options.
+ * Returns the source for an option's value: its declared choices, or else one chosen by its name and `otherFlags`.
  */
 export function sourceOfFlag(
   name: string,

@@ -79,7 +79,7 @@ export async function encryptArgument({ args, flags, readSecret, version }: Encr
 }
 
 /** Parses an Erlang term. Throws DataError if it is invalid. */
-export function parseTermArgument(text: string): Term {
+function parseTermArgument(text: string): Term {
   try {
     return parseErlang(text);
   } catch (error) {

@@ -15,7 +15,7 @@ import {
 } from '../input.js';
 
 /** The subcommands of a rolling operation. */
-export const operationActions = ['plan', 'run', 'status', 'resume', 'abort', 'history'] as const;
+const operationActions = ['plan', 'run', 'status', 'resume', 'abort', 'history'] as const;
 export type OperationAction = (typeof operationActions)[number];
 
 /** `rolling-upgrade [plan|run|status|resume|abort|history] [RUN]`. */

@@ -80,7 +80,7 @@ const plugins: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Lists a whole-cluster command's requirements, one per line, in order of use. */
-export function wholeClusterRequirements(name: string): readonly string[] {
+function wholeClusterRequirements(name: string): readonly string[] {
   const [first = ''] = name.split(/[ :]/);
   const needs = first === 'generate' ? monitoringRequirements : requirementsByCommand[first];
   if (needs === undefined) throw new Error(`${name}: add its requirements to help/requirements.ts`);

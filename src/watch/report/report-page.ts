@@ -156,7 +156,7 @@ const colourVariables = (palette: readonly string[]): string =>
   palette.map((colour, at) => `--c${at}:${colour};`).join('');
 
 /** CSS for light and dark system themes and for print. */
-export const reportStyle = `
+const reportStyle = `
 :root{color-scheme:light dark;--text:#1c2228;--back:#fff;--faint:#66707a;--grid:#dfe3e7;--bad:#b3261e;${colourVariables(light)}}
 @media (prefers-color-scheme:dark){:root{--text:#e4e8ec;--back:#14181c;--faint:#9aa4ae;--grid:#333b43;--bad:#ff8a80;${colourVariables(dark)}}}
 body{margin:1.5rem auto;max-width:96rem;padding:0 1rem;font:15px/1.45 system-ui,sans-serif;color:var(--text);background:var(--back)}
