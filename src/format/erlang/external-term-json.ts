@@ -41,10 +41,10 @@ class TermJsonReader {
         return this.#big(this.#unsigned(tag === 110 ? 1 : 4));
       case 100:
       case 118:
-        return atomText(this.#take(this.#unsigned(2)));
+        return atomText(this.#take(this.#unsigned(2)).toString(tag === 100 ? 'latin1' : 'utf8'));
       case 115:
       case 119:
-        return atomText(this.#take(this.#unsigned(1)));
+        return atomText(this.#take(this.#unsigned(1)).toString(tag === 115 ? 'latin1' : 'utf8'));
       case 109:
         return JSON.stringify(this.#take(this.#unsigned(4)).toString('utf8'));
       case 106:
@@ -100,8 +100,7 @@ class TermJsonReader {
   }
 }
 
-function atomText(bytes: Buffer): string {
-  const name = bytes.toString('utf8');
+function atomText(name: string): string {
   if (name === 'true' || name === 'false') return name;
   return name === 'undefined' || name === 'null' ? 'null' : JSON.stringify(name);
 }
