@@ -46,17 +46,17 @@ describe('answers', () => {
       const { error, where } = await refused(401, { error: 'not_authorized', reason });
       expect(error).toBeInstanceOf(LoginRefused);
       expect(error).toMatchObject({ credentialsGiven: true, exitCode: 77 });
-      expect(error.message).toBe(`${where} refuses the login of user "ops"`);
+      expect(error.message).toBe(`${where} refused the login of user "ops"`);
     }
     const { error } = await refused(401, { error: 'not_authorised', reason: 'Not administrator user' });
     expect(error).toBeInstanceOf(NotPermitted);
     expect(error).not.toBeInstanceOf(LoginRefused);
-    expect(error.message).toContain('user "ops" may not do PUT /api/users/u');
+    expect(error.message).toContain('user "ops" is not allowed to PUT /api/users/u');
     expect(error.hint).toBe(
       [
         'the user needs the tag administrator',
-        'log in as one that has it, by --username',
-        'or have an administrator give "ops" that tag, in the place of those that it has: rabbitctl set_user_tags --username ADMINISTRATOR ops administrator',
+        'log in as a user with that tag: use --username',
+        'or have an administrator give "ops" that tag (this replaces its current tags): rabbitctl set_user_tags --username ADMINISTRATOR ops administrator',
       ].join('\n'),
     );
     const monitor = await refused(401, { error: 'not_authorised', reason: 'Not monitor user' });

@@ -54,7 +54,7 @@ describe('faults', () => {
 
   test('a body shorter than content-length', async () => {
     const { error } = await at((socket) => socket.end(`${head('content-length: 100')}{"node":"a"`));
-    expect(error).toMatchObject({ why: 'cut', reached: true, message: expect.stringContaining('ended too early') });
+    expect(error).toMatchObject({ why: 'cut', reached: true, message: expect.stringContaining('was truncated') });
   });
 
   test('a chunked body without its end, though what came is whole JSON', async () => {
@@ -88,7 +88,7 @@ describe('faults', () => {
   test('AMQP answers', async () => {
     const { error, where } = await at((socket) => socket.end('AMQP\0\0\t\u0001'));
     expect(error).toMatchObject({ why: 'not-management', reached: true });
-    expect(error.message).toContain(`${where} does not speak HTTP; it says: AMQP`);
+    expect(error.message).toContain(`${where} does not speak HTTP; it sent: AMQP`);
     expect(error.hint).toContain('15672');
   });
 
@@ -118,7 +118,7 @@ describe('faults', () => {
   test('slower than the patience: not reached where there was no connection', async () => {
     const mute = await serve(() => {});
     const url = `http://127.0.0.1:${mute.port}`;
-    const limits = { deadline: 5_000, patience: 80 };
+    const limits = { deadline: 5_000, failoverTimeout: 80 };
     const waiting = failure(api({ url }).request('GET', path`overview`, limits));
     expect(await waiting).toMatchObject({
       why: 'timeout',

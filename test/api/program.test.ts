@@ -102,9 +102,9 @@ describe.each(noSshd ? ['direct', 'proxy'] : ['direct', 'proxy', 'ssh2', 'openss
   });
 
   test.each([
-    ['an authority that is not known here', { cert: client.certFile, key: client.keyFile }],
+    ['an unknown CA', { cert: client.certFile, key: client.keyFile }],
     ['is for mq1.internal, not for mq2.internal', { ...identified, server_name: 'mq2.internal' }],
-    ['speaks no TLS as new as TLSv1.3', { ...identified, tls_min_version: 'TLSv1.3' }],
+    ['does not support TLSv1.3 or later', { ...identified, tls_min_version: 'TLSv1.3' }],
     ['client certificate', trusted],
   ])('TLS fails: %s', async (says, api) => {
     const { port } = await serveSecurely({ ...mutualTls, maxVersion: 'TLSv1.2' }, broker());

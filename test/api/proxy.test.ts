@@ -45,7 +45,7 @@ describe('through a proxy', () => {
     for (const at of [secureUrl, plainUrl]) {
       const error = await failure(ask(at, url.replace(/\/\/.*@/, '//me:wrong@')));
       expect(error).toMatchObject({ why: 'unreachable', reached: false });
-      expect(error.message).toMatch(/^the proxy .*127\.0\.0\.1|mq1\.internal.* wants to know who we are/);
+      expect(error.message).toMatch(/^the proxy .*127\.0\.0\.1|mq1\.internal.* requires credentials/);
     }
     stop();
   });
@@ -58,8 +58,8 @@ describe('through a proxy', () => {
     const at = (port: number) => `http://127.0.0.1:${port}`;
     for (const [through, says] of [
       [at(1), /^no connection to the proxy 127\.0\.0\.1:1: /],
-      [url, /does not connect to mq1\.internal:1: HTTP 503$/],
-      [at(other.port), /does not connect to mq1\.internal:1: it does not speak HTTP$/],
+      [url, /did not connect to mq1\.internal:1: HTTP 503$/],
+      [at(other.port), /did not connect to mq1\.internal:1: it does not speak HTTP$/],
       [at(rude.port), /^no connection to the proxy 127\.0\.0\.1:\d+: /],
       [at(silent.port), /^no connection to mq1\.internal:1 within 0\.2 s$/],
     ] as const) {

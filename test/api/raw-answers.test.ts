@@ -48,7 +48,7 @@ test.each([
   expect(await failure(ask(text))).toMatchObject({
     why: 'not-management',
     reached: true,
-    message: expect.stringMatching(/^127\.0\.0\.1:\d+ answers with more than 16 KiB of headers$/),
+    message: expect.stringMatching(/^127\.0\.0\.1:\d+ sent more than 16 KiB of headers$/),
   });
 });
 

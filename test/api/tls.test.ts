@@ -32,10 +32,10 @@ describe('TLS', () => {
     const { port } = await serveSecurely(good, (_request, response) => json(response, {}));
     const unknown = await failure(ask({ url: `https://localhost:${port}` }));
     expect(unknown).toMatchObject({ why: 'tls', reached: false });
-    expect(unknown.message).toContain('signed by an authority that is not known here');
+    expect(unknown.message).toContain('signed by an unknown CA');
     expect(unknown.hint).toMatch(/ca = "ca.pem".*--ca/);
     const other = await failure(ask({ url: `https://localhost:${port}`, ca: stranger.ca }));
-    expect(other.message).toContain(`not signed by the authority in ${stranger.ca}`);
+    expect(other.message).toContain(`not signed by the CA in ${stranger.ca}`);
   });
 
   test('NODE_TLS_REJECT_UNAUTHORIZED does not switch verification off', async () => {
@@ -73,7 +73,7 @@ describe('TLS', () => {
     const { port } = await serveSecurely(old, (_request, response) => json(response, {}));
     const error = await failure(ask({ url: `https://localhost:${port}`, ca: authority.ca }));
     expect(error).toMatchObject({ why: 'tls', reached: false });
-    expect(error.message).toMatch(/has expired \(valid to .* GMT\)/);
+    expect(error.message).toMatch(/has expired \(valid until .* GMT\)/);
   });
 
   test('a server that speaks nothing as new as wanted', async () => {
@@ -82,7 +82,7 @@ describe('TLS', () => {
     expect(await ask(settings)).toEqual({});
     const error = await failure(ask({ ...settings, tlsMinVersion: 'TLSv1.3' }));
     expect(error).toMatchObject({ why: 'tls', reached: false });
-    expect(error.message).toBe(`localhost:${old.port} speaks no TLS as new as TLSv1.3`);
+    expect(error.message).toBe(`localhost:${old.port} does not support TLSv1.3 or later`);
     expect(error.hint).toContain('tls_min_version = "TLSv1.2"');
     const { port } = await serveSecurely(good, (request, response) => {
       json(response, { version: (request.socket as import('node:tls').TLSSocket).getProtocol() });

@@ -86,7 +86,7 @@ describe('a bearer token', () => {
     const { management } = withTokens(url, [password], (line) => lines.push(line));
     const error = await failure(management.request('GET', path`whoami`));
     expect(error).toMatchObject({ credentialsGiven: true });
-    expect(error.message).toMatch(/^127\.0\.0\.1:\d+ refuses the token$/);
+    expect(error.message).toMatch(/^127\.0\.0\.1:\d+ refused the token$/);
     expect(error.hint).toContain('resource_server_id');
     expect(lines).toHaveLength(1);
     noSecretIn(lines.join('\n'));
@@ -98,7 +98,7 @@ describe('a bearer token', () => {
     );
     const { management, asked } = withTokens(`http://127.0.0.1:${port}`, ['one', 'two']);
     const error = await failure(management.request('GET', path`users`));
-    expect(error.message).toContain('the user of the token may not do GET /api/users');
+    expect(error.message).toContain('the user of the token is not allowed to GET /api/users');
     expect(error.hint).toContain('rabbitmq.tag:administrator');
     expect(asked).toEqual([undefined]);
   });

@@ -79,7 +79,7 @@ describe('the tunnel', () => {
   test('a greeting that arrives before the request is not HTTP', async () => {
     const connect = async () => new PassThrough().end('SSH-2.0-OpenSSH');
     const error = await failure(api({ url: 'http://mq1:15672', connect }).request('GET', path`overview`));
-    expect(error.message).toBe('mq1:15672 does not speak HTTP; it says: SSH-2.0-OpenSSH');
+    expect(error.message).toBe('mq1:15672 does not speak HTTP; it sent: SSH-2.0-OpenSSH');
   });
 
   test('ends in the middle of an answer', async () => {

@@ -27,7 +27,7 @@ describe('prose', () => {
     const bug = new TypeError('x is not a function');
     const short = errorText(bug, prose);
     expect(short).toBe(
-      'Error: x is not a function\n  This is a bug in rabbitctl; --print-stacktrace shows where it is\n',
+      'Error: x is not a function\n  This is a bug in rabbitctl; --print-stacktrace shows the stack trace\n',
     );
     const long = errorText(bug, { ...prose, stack: true });
     expect(long).toContain('This is a bug in rabbitctl\n');

@@ -21,7 +21,7 @@ it('others run it through sudo, which is asked first and speaks English', async 
 });
 
 it.each([
-  ['sudo: a password is required', 'sudo on mq1 wants a password before it runs install'],
+  ['sudo: a password is required', 'sudo on mq1 requires a password to run install'],
   ['Sorry, user ops is not allowed to execute install', 'sudo on mq1 does not allow install'],
 ])('a refusal says what is missing: %s', async (said, message) => {
   const host = machine();

@@ -28,7 +28,7 @@ it('of many complaints the first and the last are kept, and what is left out is 
   const complaints = new StderrCollector();
   const lines = Array.from({ length: 50_000 }, (_, number) => `line ${number}\n`);
   for (const line of lines) complaints.take(Buffer.from(line));
-  const [first = '', gap = '', last = ''] = complaints.text.split(/\n(… \d+ bytes left out …)\n/);
+  const [first = '', gap = '', last = ''] = complaints.text.split(/\n(… \d+ bytes omitted …)\n/);
   const all = lines.join('');
   expect(all.startsWith(first)).toBe(true);
   expect(all.endsWith(last)).toBe(true);

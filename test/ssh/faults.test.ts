@@ -152,7 +152,7 @@ describe('a misbehaving server', () => {
         },
       }),
     );
-    await expect(host.run(['x'])).rejects.toThrow(/not run commands/);
+    await expect(host.run(['x'])).rejects.toThrow(/refuses to run commands/);
   });
 
   it('that forbids tunnels', async () => {
@@ -164,8 +164,8 @@ describe('a misbehaving server', () => {
     const host = await listen(misbehaving({ login: (context) => context.reject(['publickey', 'password']) }));
     await expect(host.run(['x'])).rejects.toMatchObject({
       name: 'NotPermitted',
-      message: expect.stringContaining('does not let joe log in'),
-      hint: expect.stringMatching(/Tried: publickey .*key.*The server takes: publickey, password/s),
+      message: expect.stringContaining('refused the login as joe'),
+      hint: expect.stringMatching(/Tried: publickey .*key.*The server accepts: publickey, password/s),
     });
   });
 
@@ -211,7 +211,7 @@ describe('a misbehaving server', () => {
       createServer(() => {}),
       { connectDeadline: 300 },
     );
-    await expect(host.run(['x'])).rejects.toThrow(/does not answer within 0\.3 seconds/);
+    await expect(host.run(['x'])).rejects.toThrow(/did not answer within 0\.3 seconds/);
   });
 
   it('that goes silent while a command runs', async () => {

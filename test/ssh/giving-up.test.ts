@@ -186,7 +186,7 @@ describe('a login that is given up', () => {
   it('does not wait longer for a jump host’s tunnel than for a connection', async () => {
     const port = await slow(0);
     const host = hostAt(await silent(), { jump: `joe@127.0.0.1:${port}`, connectDeadline: 500 });
-    await expect(host.run(['x'])).rejects.toThrow(/does not answer within 0\.5 seconds/);
+    await expect(host.run(['x'])).rejects.toThrow(/did not answer within 0\.5 seconds/);
   });
 
   it.each(['sleep 4717.1', 'sleep 4717.2 | cat'])('ends the ProxyCommand %s', async (command) => {

@@ -16,12 +16,14 @@ it('what does not begin after the login is told of, then given up', async () => 
   late.start(soon);
   const failure: unknown = await limits.race(never()).catch((error: unknown) => error);
   expect(lines).toEqual([
-    expect.stringMatching(/^ops@mq1:2222: logged in, but nothing has begun there for 0\.02 seconds\.\n.*~\/\.bashrc.*/),
+    expect.stringMatching(
+      /^ops@mq1:2222: logged in, but the command has not started after 0\.02 seconds\.\n.*~\/\.bashrc.*/,
+    ),
   ]);
   expect(lines[0]).toMatch(/Try: ssh ops@mq1 -p 2222 true$/);
   expect(failure).toBeInstanceOf(Unavailable);
   expect(failure).toMatchObject({
-    message: 'rabbitmqctl status on ops@mq1:2222 has not begun within 0.06 seconds of the login',
+    message: 'rabbitmqctl status on ops@mq1:2222 did not start within 0.06 seconds of the login',
     hint: expect.stringContaining('~/.bashrc'),
     // What has not begun has no effect, but a line that is only slow may have begun just now.
     reached: true,

@@ -133,7 +133,7 @@ it('an engine that hangs is told from a command that takes long', async () => {
   const stuck = prefixedHost(localHost(), ['sh', '-c', 'sleep 4716', 'exec', '-i', 'mq1']);
   await expect(stuck.run(['true'], { deadline: 700 })).rejects.toMatchObject({
     name: 'TimedOut',
-    hint: 'Nothing has begun inside: does sh answer there?',
+    hint: 'The command has not started in the container. Is sh responding on the host?',
   });
   expect(await eventually(() => processesWith('sleep 4716').length === 0)).toBe(true);
   const well = prefixedHost(localHost(), ['env', 'IN=1']);

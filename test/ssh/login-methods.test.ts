@@ -42,7 +42,7 @@ describe.skipIf(noSshd)(`a real sshd that takes few tries${noSshd ? `: skipped, 
       expect(sshd.log).not.toContain('publickey');
       await expect(sayHello(scratch, sshd, [line], { identity: strangers })).rejects.toMatchObject({
         name: 'NotPermitted',
-        hint: expect.stringMatching(/^No key was tried: .*ssh\/config.*\nThe server takes: publickey, password\n/),
+        hint: expect.stringMatching(/^No key was tried: .*ssh\/config.*\nThe server accepts: publickey, password\n/),
       });
     },
   );

@@ -92,8 +92,8 @@ describe.skipIf(noSshd)(`only the command’s own output${noSshd ? `: skipped, $
   });
 
   it('what was left out is told with --debug', () => {
-    expect(debug.join('\n')).toContain('left out of stdout, from before the command began: "Last login: Monday\\n"');
-    expect(debug.join('\n')).toContain('left out of stderr, from after the command ended: "Bye\\n');
+    expect(debug.join('\n')).toContain('discarded stdout from before the command started: "Last login: Monday\\n"');
+    expect(debug.join('\n')).toContain('discarded stderr from after the command ended: "Bye\\n');
   });
 
   it('a login that runs no command is an error, whatever its exit code', async () => {

@@ -88,8 +88,8 @@ describe.skipIf(noSshd)(`logging in to a real sshd${noSshd ? `: skipped, ${noSsh
       const path = scratch.keygen('refused');
       await expect(hello([], { identity: [path] })).rejects.toMatchObject({
         name: 'NotPermitted',
-        message: expect.stringContaining(`let ${me} log in`),
-        hint: expect.stringMatching(/refused \(SHA256:.*\n.*The server takes: publickey/s),
+        message: expect.stringContaining(`refused the login as ${me}`),
+        hint: expect.stringMatching(/refused \(SHA256:.*\n.*The server accepts: publickey/s),
       });
     });
 
@@ -201,7 +201,7 @@ describe.skipIf(noSshd)(`logging in to a real sshd${noSshd ? `: skipped, ${noSsh
       const port = await freePort();
       await expect(hello([], { port })).rejects.toThrow(/refuses connections/);
       const nowhere = openHost({ host: 'no-such-host.invalid', configFile: '/dev/null' });
-      await expect(nowhere.run(['true'])).rejects.toThrow(/no address is known/);
+      await expect(nowhere.run(['true'])).rejects.toThrow(/cannot resolve/);
       await expect(hello([], { port })).rejects.toThrow(Unavailable);
     });
   });

@@ -53,7 +53,7 @@ describe.skipIf(noSshd)(`what only the system’s ssh can enter${noSshd ? `: ski
   ])('is what takes a key in PKCS#8: %s %j', async (type, options) => {
     const path = scratch.keygen(`pkcs8-${type}-${options.length}`, '-t', type, '-m', 'PKCS8', ...options);
     const settings = { ...(await settingsWith()), identity: [path] };
-    expect(await reason(settings)).toBe(`${path} is in PKCS#8`);
+    expect(await reason(settings)).toBe(`${path} is in PKCS#8 format`);
     await allow(`pkcs8-${type}-${options.length}`);
     if (options.length === 0) expect(await hello(settings)).toBe('hello\n');
     else

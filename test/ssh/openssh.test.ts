@@ -105,7 +105,7 @@ describe.skipIf(noSshd)(`the system’s ssh as a host${noSshd ? `: skipped, ${no
           port: sshd.port,
           user: 'nobody',
         },
-        /not known|let us log in/,
+        /not known|refused the login/,
       ],
     ];
     for (const [settings, message] of cases) {

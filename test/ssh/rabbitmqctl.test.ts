@@ -42,13 +42,13 @@ const complaints: [string, number, string, Partial<CliError> & { message: unknow
     'a password for sudo',
     1,
     'sudo: a password is required\n',
-    { exitCode: 77, message: expect.stringContaining('wants a password') },
+    { exitCode: 77, message: expect.stringContaining('requires a password') },
   ],
   [
     'a terminal for sudo',
     1,
     'sudo: a terminal is required to read the password; either use the -S option\nsudo: a password is required\n',
-    { exitCode: 77, message: expect.stringContaining('wants a password') },
+    { exitCode: 77, message: expect.stringContaining('requires a password') },
   ],
   [
     'a right for sudo',
@@ -66,7 +66,7 @@ const complaints: [string, number, string, Partial<CliError> & { message: unknow
     'a right, after a warning',
     1,
     'sudo: unable to resolve host mq1: Name or service not known\nsudo: a password is required\n',
-    { exitCode: 77, message: expect.stringContaining('wants a password') },
+    { exitCode: 77, message: expect.stringContaining('requires a password') },
   ],
   ['sudo', 69, 'rabbitctl-cannot: sudo-missing\n', { exitCode: 69, message: expect.stringContaining('has no sudo') }],
   [
@@ -205,11 +205,11 @@ describe('on a terminal', () => {
   }
 
   it('says what sudo lacks in its own words, before the terminal is given away', async () => {
-    const lacking = '77: sudo on mq1 wants a password before it runs rabbitmqctl';
+    const lacking = '77: sudo on mq1 requires a password to run rabbitmqctl';
     expect(await run('none')).toMatchObject({ code: lacking, terminals: [undefined] });
     expect(await run('password')).toMatchObject({ code: lacking, terminals: [undefined] });
     expect(await run('all', 'rabbitmq-none')).toMatchObject({
-      code: '69: mq1 has no rabbitmq-none: its RabbitMQ does not bring that tool',
+      code: '69: mq1 has no rabbitmq-none: its RabbitMQ version does not include that tool',
       terminals: [undefined],
     });
   });

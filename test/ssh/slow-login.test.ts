@@ -37,7 +37,7 @@ describe('a login that takes longer than the connection may', () => {
   it('says, when the server ends it, that it may have waited for somebody', async () => {
     const host = await servers.start({ login: (_context, connection) => cut(connection) });
     await expect(host.run(['x'])).rejects.toMatchObject({
-      message: expect.stringContaining('closed the connection before the login was done'),
+      message: expect.stringContaining('closed the connection before the login completed'),
       hint: expect.stringContaining('LoginGraceTime'),
     });
   });

@@ -124,7 +124,7 @@ describe('the user’s ssh config', () => {
   });
 
   it.each(['a\\', 'a\\\\', '\\-a', 'a\\;b', 'a\\$b'])('never sees %j as a user', async (user) => {
-    await expect(resolveHost({ host: 'mq', user })).rejects.toThrow(`"${user}" cannot be a user name`);
+    await expect(resolveHost({ host: 'mq', user })).rejects.toThrow(`"${user}" is not a valid user name`);
     await expect(resolveHost({ host: 'a\\b' })).rejects.toThrow(ConfigError);
   });
 

@@ -75,7 +75,7 @@ describe('a server', () => {
     const { stdout, stderr, code } = await host.run(['x']);
     expect({ stdout, code }).toEqual({ stdout: 'the answerdone', code: 0 });
     expect(stderr.length).toBeLessThan(1024 * 1024);
-    expect(stderr).toMatch(/… \d+ bytes left out …/);
+    expect(stderr).toMatch(/… \d+ bytes omitted …/);
     expect(watch.end()).toBeLessThan(gigabyte / 2);
   }, 180_000);
 });

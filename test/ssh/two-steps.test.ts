@@ -49,7 +49,7 @@ describe('a login in two steps', () => {
     const host = await servers.start({ login: keyAnd('keyboard-interactive', []) });
     await expect(host.run(['x'])).rejects.toMatchObject({
       name: 'NotPermitted',
-      hint: expect.stringMatching(/key \(SHA256:\S+ \(accepted, .*\n.*The server takes: keyboard-interactive/s),
+      hint: expect.stringMatching(/key \(SHA256:\S+ \(accepted, .*\n.*The server accepts: keyboard-interactive/s),
     });
   });
 });
@@ -77,7 +77,7 @@ describe.skipIf(noSshd)(`a login in two steps at a real sshd${noSshd ? `: skippe
       },
     });
     await expect(host.run(['true'])).rejects.toMatchObject({
-      hint: expect.stringMatching(/The server takes: password/),
+      hint: expect.stringMatching(/The server accepts: password/),
     });
     await host.close();
     expect(prompts).toEqual(Array(3).fill(`${me}@127.0.0.1's password: `));

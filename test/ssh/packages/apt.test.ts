@@ -77,9 +77,9 @@ describe('candidate', () => {
       .catch((reason: unknown) => reason);
     expect(error).toBeInstanceOf(DataError);
     expect(error).toMatchObject({
-      message: 'mq1 knows no rabbitmq-server 4.1.0',
+      message: 'rabbitmq-server 4.1.0 is not available on mq1',
       hint: expect.stringContaining(
-        '4.1.0~rc.1-1, 1:4.0.9-2, 4.0.9-1, 4.0.5-6+deb13u2. To look for newer ones: apt-get update',
+        '4.1.0~rc.1-1, 1:4.0.9-2, 4.0.9-1, 4.0.5-6+deb13u2. To refresh them, run apt-get update',
       ),
     });
   });

@@ -40,13 +40,13 @@ test.each([
 });
 
 test.each([
-  ['nothing', {}, 'knows rabbitmq-server'],
-  ['no such package', { 'dpkg-query': 'exit 1', rpm: 'exit 1' }, 'knows rabbitmq-server'],
-  ['an RPM and no dnf', { rpm: '' }, 'knows rabbitmq-server (it is of rpm, but there is no dnf)'],
+  ['nothing', {}, 'is not installed with apt or dnf on mq1'],
+  ['no such package', { 'dpkg-query': 'exit 1', rpm: 'exit 1' }, 'is not installed with apt or dnf on mq1'],
+  ['an RPM and no dnf', { rpm: '' }, 'is not installed with apt or dnf on mq1 (it is an RPM, but dnf is missing)'],
 ])('shows the way out where there is %s', async (_, programs, message) => {
   await expect(detectPackageManager(machineWith(programs))).rejects.toMatchObject({
     name: 'CheckFailed',
-    message: `no package manager of mq1 ${message}`,
+    message: `rabbitmq-server ${message}`,
     hint: expect.stringContaining('--packages command'),
   });
 });

@@ -137,7 +137,7 @@ test('a machine without it', async () => {
 test('a machine without rpm', async () => {
   const error = await caught(dnfOf({ code: 127, stderr: 'sh: 1: rpm: not found\n' }).installed());
   expect(error).toMatchObject({
-    message: 'dnf on mq1 cannot ask rpm what is installed',
+    message: 'dnf on mq1 cannot list installed packages with rpm',
     hint: 'sh: 1: rpm: not found',
   });
 });
@@ -158,7 +158,7 @@ test('a disk that is full is no fault of the repository', async () => {
 
 test('holding wants the plugin of dnf 4, and says how to get it', async () => {
   const error = await caught(dnfOf(transcript('dnf4/hold-without-plugin')).hold(true));
-  expect(error.message).toContain('no versionlock');
+  expect(error.message).toContain('the versionlock plugin is missing');
   expect(error.hint).toContain("dnf install 'dnf-command(versionlock)'");
 });
 

@@ -31,7 +31,7 @@ it.each(['inactive', 'failed'])('a broker that is %s stays down', (state) => {
 it.each(['active', 'activating', 'deactivating'])('nothing is installed under one that is %s', (state) => {
   const { status, stdout, stderr, called } = run(state);
   expect({ status, stdout }).toEqual({ status: 1, stdout: '' });
-  expect(stderr).toContain('r.service runs: it must be stopped first');
+  expect(stderr).toContain('r.service is running: stop it first');
   // So that systemd can start it again, should it fail.
   expect(called).toContain('unmask --runtime r.service');
 });
