@@ -60,7 +60,7 @@ export async function planBackup(console: RunConsole, options: RunOptions, json:
 }
 
 /** Returns a human-readable summary of a backup, ending with a newline. */
-export function backupText(directory: string, { definitions, nodes }: Manifest): string {
+function backupText(directory: string, { definitions, nodes }: Manifest): string {
   const rows = nodes.map((node) => {
     const parts = [
       `${node.name}: ${counted(node.files.length, 'file')}`,

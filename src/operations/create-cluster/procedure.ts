@@ -119,7 +119,7 @@ async function importAndVerify({ cluster, emit }: Engine, file: string): Promise
  * Returns the setup steps still needed once all nodes have joined. Changes nothing. Throws DataError for an invalid
  * definitions file.
  */
-export async function pendingSetupSteps(
+async function pendingSetupSteps(
   cluster: Cluster,
   first: QueryableMember,
   options: RunOptions,
@@ -145,7 +145,7 @@ export async function pendingSetupSteps(
 }
 
 /** Returns the current definitions. Throws API errors. */
-export async function fetchCurrentDefinitions({ api }: Cluster): Promise<Readonly<Record<string, unknown>>> {
+async function fetchCurrentDefinitions({ api }: Cluster): Promise<Readonly<Record<string, unknown>>> {
   const chunks: Uint8Array[] = [];
   for await (const chunk of exportDefinitions(api)) chunks.push(chunk);
   return parseJson(Buffer.concat(chunks).toString(), true) as Readonly<Record<string, unknown>>;

@@ -26,10 +26,12 @@ export async function abortRun(
     const { run, plan } = await findResumableRun(console, kind, takeOver, changed);
     const engine = openEngine(console, run, plan, await openRunNodes(console.cluster, plan.options));
     try {
-      const { planRollback: retreat, rollsBackInReverse: retreatsFromTheEnd } = procedureOf(kind);
-      const nodes = retreatsFromTheEnd === true ? plan.nodes.toReversed() : plan.nodes;
+      const { planRollback, rollsBackInReverse } = procedureOf(kind);
+      const nodes = rollsBackInReverse === true ? plan.nodes.toReversed() : plan.nodes;
       const rollbacks = await Promise.all(
-        nodes.map((node) => retreat(engine, node).catch((error) => skipUnreachableNode(engine, node, error, takeOver))),
+        nodes.map((node) =>
+          planRollback(engine, node).catch((error) => skipUnreachableNode(engine, node, error, takeOver)),
+        ),
       );
       if (!(await console.confirm(abortQuestion(rollbacks)))) {
         console.print('Nothing was changed: the run is still open.\n');
@@ -49,11 +51,11 @@ async function rollBackAndRelease(engine: Engine, rollbacks: readonly Rollback[]
   const { plan, stopwatch } = engine;
   try {
     for (const rollback of rollbacks) await rollback.go();
-    const { stateAfterAbort: endOf } = procedureOf(plan.options.kind);
+    const { stateAfterAbort } = procedureOf(plan.options.kind);
     const ends = await Promise.all(
       plan.nodes.map(async (node) => ({
         name: node.name,
-        ...(await endOf(engine, node).catch((error: unknown): NodeAfterAbort => {
+        ...(await stateAfterAbort(engine, node).catch((error: unknown): NodeAfterAbort => {
           if (!maySkipNode(engine, error)) throw error;
           return { standing: 'half-way', inService: false };
         })),

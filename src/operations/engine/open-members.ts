@@ -111,7 +111,7 @@ function customCommandMember(
 }
 
 /** Detects the package manager on first use, so an unreachable machine fails only then. */
-export function lazyPackages(name: PackageManager['name'], find: () => Promise<PackageManager>): PackageManager {
+function lazyPackages(name: PackageManager['name'], find: () => Promise<PackageManager>): PackageManager {
   let detected: PackageManager | undefined;
   let detection: Promise<PackageManager> | undefined;
   const manager = async (): Promise<PackageManager> => {

@@ -173,7 +173,7 @@ export const fixedOptionsIn = (flags: Partial<OperationFlags>): readonly string[
  * Applies the option changes of earlier `resume` calls (from the journal) and of this call to the plan. Drops from the
  * baseline the queues that the operator confirmed as deleted on purpose.
  */
-export function withChangedOptions(plan: Plan, events: readonly RunEvent[], changed: ChangedOptions): Plan {
+function withChangedOptions(plan: Plan, events: readonly RunEvent[], changed: ChangedOptions): Plan {
   const { options } = plan;
   const timeouts = events.map((event) => (event.event === 'note' ? event.timeouts : undefined));
   const overrides = events.flatMap((event) =>

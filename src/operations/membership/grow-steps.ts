@@ -63,11 +63,9 @@ export async function awaitSync(context: NodeContext): Promise<void> {
     if (offline.length > 0) return `the replica of ${offline[0]?.name} is not online yet`;
     const behind = await engine.fromPeers(member, (peer) => lag.describe(copies, peer));
     if (behind !== undefined) return behind;
-    const { syncing: filling, manual: left } = await engine.fromPeers(member, (peer) =>
-      listUnsyncedMirrors(member.name, peer),
-    );
-    if (filling.length > 0) return `mirrors of ${filling.join(', ')} are synchronising`;
-    if (left.length > 0) unsynchronised = left;
+    const { syncing, manual } = await engine.fromPeers(member, (peer) => listUnsyncedMirrors(member.name, peer));
+    if (syncing.length > 0) return `mirrors of ${syncing.join(', ')} are synchronising`;
+    if (manual.length > 0) unsynchronised = manual;
     return true;
   };
   let unsynchronised: readonly string[] = [];
@@ -83,7 +81,7 @@ export async function awaitSync(context: NodeContext): Promise<void> {
  * queues. For streams and older versions, compares log positions with the leader's position at the first query, because
  * followers of a busy queue always lag.
  */
-export class ReplicaLag {
+class ReplicaLag {
   readonly #member: Member;
   readonly #goals = new Map<string, number>();
   readonly #reached = new Set<string>();
@@ -153,7 +151,7 @@ export interface UnsyncedMirrors {
 }
 
 /** Returns the node's unsynchronised mirrors, according to `via`. Throws API errors. */
-export async function listUnsyncedMirrors(node: string, via: QueryableMember): Promise<UnsyncedMirrors> {
+async function listUnsyncedMirrors(node: string, via: QueryableMember): Promise<UnsyncedMirrors> {
   const queues = await listQueues(via.node.api, undefined, [
     'type',
     'state',

@@ -15,9 +15,9 @@ import { runStepTool } from './run-step-tool.js';
 /** Rollback of a join: a member stays a member. A node that was stopped for joining is started standalone, possibly empty. */
 export async function joinRollback(engine: Engine, node: NodePlan): Promise<Rollback> {
   const context = joiningNodeContext(engine, node);
-  const { isMember: listed, runs } = await readJoinFacts(context);
-  if (listed ? runs : await isApplicationRunning(context.member)) return { words: undefined, go: async () => {} };
-  const description = listed
+  const { isMember, runs } = await readJoinFacts(context);
+  if (isMember ? runs : await isApplicationRunning(context.member)) return { words: undefined, go: async () => {} };
+  const description = isMember
     ? `${node.name} is a member; RabbitMQ will be started on it`
     : `${node.name} is not a member; it will be started standalone, without its old data if it was reset`;
   return { words: description, go: () => startAgain(context) };
@@ -34,8 +34,11 @@ async function startAgain(context: NodeContext): Promise<void> {
 /** A node that has become a member is done. */
 export async function joinEnd(engine: Engine, node: NodePlan): Promise<NodeAfterAbort> {
   const context = joiningNodeContext(engine, node);
-  const { isMember: listed, runs } = await readJoinFacts(context);
-  return { standing: listed ? 'done' : 'to-do', inService: listed ? runs : await isApplicationRunning(context.member) };
+  const { isMember, runs } = await readJoinFacts(context);
+  return {
+    standing: isMember ? 'done' : 'to-do',
+    inService: isMember ? runs : await isApplicationRunning(context.member),
+  };
 }
 
 /** Returns a joining node's progress, according to a member and the node itself. */

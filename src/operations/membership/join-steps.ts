@@ -111,7 +111,7 @@ export const joinSteps: readonly Step<JoinFacts>[] = [gate, syncCookie, reset, j
  * Stops the broker, installs the cluster's Erlang cookie and starts the broker. The cookie passes from stdout to stdin,
  * never through argv, a local file or a log. Throws CheckFailed if it cannot be read or written.
  */
-export async function installCookie(context: NodeContext): Promise<void> {
+async function installCookie(context: NodeContext): Promise<void> {
   const { member, peers, engine } = context;
   const [from] = peers;
   if (from === undefined) return;

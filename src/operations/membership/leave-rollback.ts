@@ -19,22 +19,22 @@ import { runStepTool } from './run-step-tool.js';
 export async function leaveRollback(engine: Engine, node: NodePlan): Promise<Rollback> {
   const context = leavingNodeContext(engine, node, 'drain');
   const { name } = node;
-  const { isMember: listed, runs, drained } = await readLeaveFacts(context);
+  const { isMember, runs, drained } = await readLeaveFacts(context);
   const replicasHint = `its removed replicas are not restored automatically. To add all replicas to it: ${allReplicasCommand(name)}`;
-  if (listed && drained) {
+  if (isMember && drained) {
     return {
       words: `${name} is drained and will be revived; ${replicasHint}`,
       go: () => runInState(context, 'drain', revive),
     };
   }
   // A running runtime means that this run stopped the node. If it was stopped earlier, the runtime is down too.
-  if (listed && !runs && (await probeIfReachable(context.member))?.service === 'active') {
+  if (isMember && !runs && (await probeIfReachable(context.member))?.service === 'active') {
     return {
       words: `${name} is stopped and will be started; ${replicasHint}`,
       go: () => runInState(context, 'start-app', startAgain),
     };
   }
-  return { words: listed ? undefined : `${name} has left the cluster and stays as it is`, go: async () => {} };
+  return { words: isMember ? undefined : `${name} has left the cluster and stays as it is`, go: async () => {} };
 }
 
 /** The maintenance status may survive the stop. */
@@ -57,8 +57,8 @@ async function runInState(
 
 /** A node that has left is done. */
 export async function leaveEnd(engine: Engine, node: NodePlan): Promise<NodeAfterAbort> {
-  const { isMember: listed, runs, drained } = await readLeaveFacts(leavingNodeContext(engine, node, 'gate'));
-  return { standing: listed ? 'to-do' : 'done', inService: runs && !drained };
+  const { isMember, runs, drained } = await readLeaveFacts(leavingNodeContext(engine, node, 'gate'));
+  return { standing: isMember ? 'to-do' : 'done', inService: runs && !drained };
 }
 
 /** Returns a leaving node's progress, according to a peer. */

@@ -34,7 +34,7 @@ export interface EventText {
  * Returns an event's text without time and node. `before` are the node's previous packages. For `ended`, returns only a
  * headline (see ended-text.ts).
  */
-export function eventText(event: RunEvent, before?: readonly Package[]): EventText {
+function eventText(event: RunEvent, before?: readonly Package[]): EventText {
   switch (event.event) {
     case 'started': {
       const nodes = `${counted(event.nodes.length, 'node')}, in this order: ${event.nodes.join(', ')}`;

@@ -46,7 +46,7 @@ export interface RunSession {
 }
 
 /** Splits a run's events into sittings. A new one begins after an `ended` event or a killed process. */
-export function splitSessions(events: readonly RunEvent[]): readonly RunSession[] {
+function splitSessions(events: readonly RunEvent[]): readonly RunSession[] {
   const found: RunSession[] = [];
   let begun = false;
   for (const event of events) {

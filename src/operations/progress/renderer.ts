@@ -63,7 +63,7 @@ export function openRenderer(kind: RendererKind, screen: Screen, clock: Clock, l
 const repeatAfterMs = 30_000;
 
 /** Prints one line per event, for a pipe or a log. */
-export function linesRenderer(screen: Screen, look: DisplayStyle): Renderer {
+function linesRenderer(screen: Screen, look: DisplayStyle): Renderer {
   const board = new Board();
   const paint = painter(look.colour);
   const passedChecks = new Set<string>();

@@ -116,7 +116,7 @@ const textsByKind: Readonly<Record<RunKind, RunTexts>> = {
   'remove-node': {
     course: () =>
       'Replicas of queues and streams are removed from the node. It is drained and stopped, leaves the cluster and is reset; a dead node is forgotten by the others. Finally, no other node may still refer to it.',
-    question: (plan) => `Remove ${nameOf(plan)} from ${plan.cluster}, and delete all its data?`,
+    question: (plan) => `Remove ${nameOf(plan)} from ${plan.cluster}, and delete all data on the node?`,
     nothing: (plan) => `${nameOf(plan)} is not a member of ${plan.cluster}`,
     done: (plan) => ({ message: `${nameOf(plan)} is no longer a member, and no other node refers to it` }),
   },
@@ -149,7 +149,7 @@ const textsByKind: Readonly<Record<RunKind, RunTexts>> = {
       ].join(' '),
     question: (plan) =>
       joinsFirst(plan)
-        ? `Add ${nameOf(plan)} to ${plan.cluster}, and delete all its data?`
+        ? `Add ${nameOf(plan)} to ${plan.cluster}, and delete all data on the node?`
         : `Give ${nameOf(plan)} the replicas that it lacks (${plan.replicasMissing})?`,
     nothing: (plan) => `${nameOf(plan)} is already a member, and every other member sees it running`,
     done: (plan, closing) => ({

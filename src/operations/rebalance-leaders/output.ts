@@ -50,7 +50,7 @@ const moveLines = (moves: readonly LeaderMove[]): readonly string[] => {
 };
 
 /** `quorum queue orders in shop`, `stream events in /`. */
-export const describeQueue = ({ type, name, vhost }: QueueWithLeader): string =>
+const describeQueue = ({ type, name, vhost }: QueueWithLeader): string =>
   `${type === 'stream' ? 'stream' : `${type} queue`} ${name} in ${vhost}`;
 
 /** Lists the first ten queues and counts the rest. */

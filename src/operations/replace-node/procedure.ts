@@ -41,7 +41,7 @@ import { saveInitialDefinitions } from '../steps/before-nodes.js';
 import { verify } from '../steps/verify.js';
 
 /** The new node joins and gets replicas of the leaving node's queues. */
-export const newNodeTurn = (): Turn<JoinFacts> => ({
+const newNodeTurn = (): Turn<JoinFacts> => ({
   steps: [...joinSteps, ...growSteps(({ plan }) => hasReplicaOn(replacedNode(plan.options) ?? ''))],
   look: readJoinFacts,
   isBegun: ({ isMember: listed }) => listed,
@@ -50,7 +50,7 @@ export const newNodeTurn = (): Turn<JoinFacts> => ({
 });
 
 /** The old node leaves after a second check that the new node is running and has all its replicas. */
-export const oldNodeTurn = (): Turn<LeaveFacts> => ({
+const oldNodeTurn = (): Turn<LeaveFacts> => ({
   steps: [recheckReplacement, ...leaveSteps],
   look: readLeaveFacts,
   isBegun: ({ isMember: listed, drained }) => !listed || drained,

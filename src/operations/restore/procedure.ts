@@ -86,8 +86,8 @@ export const restore: Procedure = {
   stateAfterAbort: async (engine, node) => {
     const member = engine.members.find(({ name }) => name === node.name);
     if (member === undefined) return { standing: 'to-do', inService: false };
-    const { imported, changedFiles: others } = await readRestoreFacts(nodeContext(engine, member, node, 'gate'));
-    return { standing: imported && others.length === 0 ? 'done' : 'to-do', inService: true };
+    const { imported, changedFiles } = await readRestoreFacts(nodeContext(engine, member, node, 'gate'));
+    return { standing: imported && changedFiles.length === 0 ? 'done' : 'to-do', inService: true };
   },
 };
 
@@ -145,10 +145,10 @@ async function verifyRestored(engine: Engine): Promise<void> {
   for (const node of engine.plan.nodes) {
     const member = engine.members.find(({ name }) => name === node.name);
     if (member === undefined) continue;
-    const { imported, changedFiles: others } = await readRestoreFacts(nodeContext(engine, member, node, 'gate'));
+    const { imported, changedFiles } = await readRestoreFacts(nodeContext(engine, member, node, 'gate'));
     if (!imported) throw new Paused('verify', 'some definitions still differ from the backup after the import');
-    if (others.length > 0)
-      throw new Paused('verify', `files differ from the backup: ${others.join(', ')}`, { node: node.name });
+    if (changedFiles.length > 0)
+      throw new Paused('verify', `files differ from the backup: ${changedFiles.join(', ')}`, { node: node.name });
   }
   const { backupDir = '', restores = [] } = engine.plan.options;
   if (!restores.includes('definitions')) return;

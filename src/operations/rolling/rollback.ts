@@ -72,7 +72,7 @@ type ThisRun = Pick<Engine, 'run' | 'plan'>;
  * Chooses the rollback action from the node's state once no job runs there. Throws Paused if that takes too long. Probe
  * errors propagate.
  */
-export async function chooseRollback(engine: Engine, node: NodePlan): Promise<RollbackAction> {
+async function chooseRollback(engine: Engine, node: NodePlan): Promise<RollbackAction> {
   const context = contextOf(engine, node, 'gate');
   const facts = await awaitIdle(context);
   if (facts.drained) return 'revive';
@@ -167,7 +167,7 @@ export async function rollbackCommands(
 }
 
 /** Performs the rollback. Throws Locked before the next action if the lock is lost. */
-export async function rollBack(engine: Engine, node: NodePlan, action: RollbackAction): Promise<void> {
+async function rollBack(engine: Engine, node: NodePlan, action: RollbackAction): Promise<void> {
   if (action === 'nothing') return;
   if (action === 'revive') {
     await engine.lock.check();

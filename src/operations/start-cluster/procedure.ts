@@ -101,7 +101,7 @@ async function cleanUp(engine: Engine): Promise<void> {
  * Removes the lock that an interrupted stop-cluster left in the data. The cluster runs again, so that run cannot be
  * resumed. Warns on failure.
  */
-export async function removeStaleLock({ run, lock, cluster, members, emit }: Engine): Promise<void> {
+async function removeStaleLock({ run, lock, cluster, members, emit }: Engine): Promise<void> {
   try {
     const held = await lock.read();
     // It may also be this run's lock, if the cluster stored it but could not confirm the write.

@@ -110,7 +110,7 @@ async function clearJobUnits({ launcher, name }: Member, engine: Engine): Promis
  * Enables the disabled stable flags one by one, after a prompt that lists them. khepri_db always has its own prompt,
  * because it irreversibly migrates all metadata. Reports the flags that stay disabled.
  */
-export async function enableFlags(engine: Engine, timeout: number): Promise<void> {
+async function enableFlags(engine: Engine, timeout: number): Promise<void> {
   const { options } = engine.plan;
   const disabled = await listDisabledFlags(engine);
   const stable = disabled

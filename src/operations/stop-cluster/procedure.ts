@@ -26,7 +26,7 @@ export interface StopFacts {
 }
 
 /** The steps for each node of stop-cluster. */
-export const stopTurn: Turn<StopFacts> = {
+const stopTurn: Turn<StopFacts> = {
   steps: [
     { state: 'gate', isDone: ({ down }) => down, perform: gate },
     { state: 'stop', isDone: ({ down }) => down, perform: stop },

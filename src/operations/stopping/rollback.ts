@@ -72,7 +72,7 @@ export async function stopStatus({ plan, node, member, done }: NodeStatusInput):
   }
 }
 
-export function startContext(engine: Engine, node: NodePlan) {
+function startContext(engine: Engine, node: NodePlan) {
   const member = memberNamed(engine, node.name);
   if (member === undefined) throw new Paused('gate', `unknown node ${node.name}`, { node: node.name });
   return nodeContext(engine, member, node, 'start');

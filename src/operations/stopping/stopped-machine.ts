@@ -100,7 +100,7 @@ export interface StopRecord {
 }
 
 /** Stored beside the data, so that it survives a reboot. */
-export const stopRecordFile = '/var/lib/rabbitmq/rabbitctl-stop.json';
+const stopRecordFile = '/var/lib/rabbitmq/rabbitctl-stop.json';
 
 /** Parses a record. Returns undefined if it is missing or invalid. */
 export function parseStopRecord(text: string | undefined): StopRecord | undefined {
