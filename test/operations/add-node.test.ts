@@ -20,7 +20,7 @@ vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
 }));
 
 let scene: Scene | undefined;
-/** Three members, and a fourth node that is by itself. */
+/** Three members and a standalone fourth node. */
 function open(more: Partial<RunOptions> = {}, old = '4.0.5-1'): Scene {
   scene = openScene({
     ...{ size: 4, shape: { old, new: old, khepri: false } },
@@ -45,7 +45,7 @@ function expectJoined(of: Scene): void {
   expect(of.world.parameters.size).toBe(0);
 }
 
-it('makes it a member, and gives the cluster back', async () => {
+it('joins the node and releases the lock', async () => {
   const of = open();
   expect(await of.use('run')).toMatchObject({ code: 0 });
   expectJoined(of);
@@ -61,7 +61,7 @@ describe('replicas', () => {
     return of;
   };
 
-  it('are given with --with-replicas, also to a node that is a member already', async () => {
+  it('are added with --with-replicas, even if the node is already a member', async () => {
     const of = withStream();
     expect(await of.use('run')).toMatchObject({ code: 0 });
     expect(queues(of)).toEqual({ q: 3, log: 1 });
@@ -81,7 +81,7 @@ describe('replicas', () => {
     expect(endedOf(of)).toContain('nothing-to-do');
   });
 
-  it('that nobody can list are not taken for given', async () => {
+  it('are not assumed to exist if the queues cannot be listed', async () => {
     const of = open();
     expect(await of.use('run')).toMatchObject({ code: 0 });
     const cutShort = () => {
@@ -94,14 +94,14 @@ describe('replicas', () => {
     of.world.queues.shift();
   });
 
-  it('are given by whoever goes on with a run that was to give them', async () => {
+  it('are added on resume if the run asked for them', async () => {
     const of = withStream({ withReplicas: true });
     await of.use('run', { killedIn: 'grow' });
     expect(await of.use('resume --take-over', {}, of.other)).toMatchObject({ code: 0 });
     expect(queues(of)).toEqual({ q: 4, log: 2 });
   });
 
-  it('are offered to a person, where there are any to give', async () => {
+  it('are offered at a prompt if any are missing', async () => {
     const asked: string[] = [];
     const answer = (yes: boolean) => async (question: string) => {
       asked.push(question);
@@ -121,7 +121,7 @@ describe('replicas', () => {
 });
 
 it.each(['4.0.5-1', '3.8.9-1', '3.10.8-1'])(
-  'by its short name, and the second time there is nothing to do (%s)',
+  'accepts a short name, and does nothing the second time (%s)',
   async (old) => {
     const of = open({ nodes: ['mq4'] }, old);
     expect(await of.use('run')).toMatchObject({ code: 0, error: undefined });
@@ -132,53 +132,53 @@ it.each(['4.0.5-1', '3.8.9-1', '3.10.8-1'])(
   },
 );
 
-describe('is refused, and nothing is touched,', () => {
-  it('where it would lose queues', async () => {
+describe('is refused without changes', () => {
+  it('if it would lose queues', async () => {
     const of = open();
     fourth(of).ownQueues = ['orders'];
     await expectRefused(of);
     expect(fourth(of).ownQueues).toEqual(['orders']);
   });
 
-  it('where its cookie is another one', async () => {
+  it('if its cookie differs', async () => {
     const of = open();
     fourth(of).cookie = 'another';
     await expectRefused(of);
   });
 
-  it.each(['unknown mq1', 'closed mq1:25672'])('where its machine has no way to a member: %s', async (way) => {
+  it.each(['unknown mq1', 'closed mq1:25672'])('if its machine cannot reach a member: %s', async (way) => {
     const of = open();
     fourth(of).ways.push(way);
     await expectRefused(of);
   });
 
-  it('where a member has no way to it', async () => {
+  it('if a member cannot reach it', async () => {
     const of = open();
     of.world.node('rabbit@mq2').ways.push('closed mq4:4369');
     await expectRefused(of);
   });
 
-  it('and the end counts the blockers as the plan does: the same words about two nodes once', async () => {
+  it('and counts the same blocker on two nodes once, as the plan does', async () => {
     const of = open();
     for (const name of ['rabbit@mq1', 'rabbit@mq2']) of.world.node(name).ways.push('closed mq4:4369');
     await expectRefused(of);
     expect(endedOf(of)).toContain('the checks found 1 blocker"');
   });
 
-  it('where RabbitMQ does not run there', async () => {
+  it('if RabbitMQ does not run there', async () => {
     const of = open();
     fourth(of).appStopped = true;
     await expectRefused(of);
   });
 
-  it('where it runs another series', async () => {
+  it('if it runs another series', async () => {
     const of = open();
     const { broker } = fourth(of);
     if (broker !== undefined) fourth(of).broker = { ...broker, package: '3.13.7-1' };
     await expectRefused(of);
   });
 
-  it('where a member is down', async () => {
+  it('if a member is down', async () => {
     const of = open();
     of.world.node('rabbit@mq3').appStopped = true;
     of.world.changed();
@@ -200,7 +200,7 @@ describe('with --sync-cookie', () => {
     return of;
   };
 
-  it('it gets the cookie of the cluster, which is told to nobody', async () => {
+  it('copies the cluster cookie without printing it', async () => {
     const of = another();
     expect(await of.use('run')).toMatchObject({ code: 0 });
     expectJoined(of);
@@ -208,7 +208,7 @@ describe('with --sync-cookie', () => {
     expect(of.world.story.join('\n')).not.toContain('secret cookie');
   });
 
-  it('a run that dies in it is gone on with', async () => {
+  it('resumes a run that was killed in sync-cookie', async () => {
     const of = another();
     await of.use('run', { killedIn: 'sync-cookie' });
     expect(await of.use('resume')).toMatchObject({ code: 0 });
@@ -227,7 +227,7 @@ describe('with --sync-cookie', () => {
 
 describe('a run that dies', () => {
   const reached: readonly StateName[] = ['gate', 'reset', 'join', 'start-app', 'await-rejoin', 'verify', 'release'];
-  it.each(reached)('in %s is gone on with', async (state) => {
+  it.each(reached)('in %s can be resumed', async (state) => {
     const of = open();
     expect(await of.use('run', { killedIn: state })).toMatchObject({ killed: true });
     expect(await of.use('resume')).toMatchObject({ code: 0 });
@@ -235,10 +235,10 @@ describe('a run that dies', () => {
     expect(of.world.story.filter((line) => line.endsWith('rabbit@mq4: join_cluster'))).toHaveLength(1);
   });
 
-  it('at any step is gone on with, here or elsewhere', { timeout: 120_000 }, () => killedAtAnyStep(open, 3));
+  it('at any step can be resumed, from this or another machine', { timeout: 120_000 }, () => killedAtAnyStep(open, 3));
 
   it.each(['gate', 'reset', 'join', 'start-app'] as const)(
-    'in %s is given up: the node runs, a member or by itself',
+    'in %s can be aborted: the node runs, as a member or standalone',
     async (state) => {
       const of = open();
       await of.use('run', { killedIn: state });
@@ -249,7 +249,7 @@ describe('a run that dies', () => {
   );
 });
 
-it('a join that fails pauses, with what the tool said and what is true, and can be tried again', async () => {
+it('a failed join pauses with the tool output and the current state, and can be retried', async () => {
   const of = open();
   fourth(of).mishaps.add('join-fails');
   expect(await of.use('run')).toMatchObject({ code: 75 });
@@ -260,14 +260,14 @@ it('a join that fails pauses, with what the tool said and what is true, and can 
   expectJoined(of);
 });
 
-it('a join of which nobody heard the end has come to its end', async () => {
+it('detects that a join finished after the connection was lost', async () => {
   const of = open();
   fourth(of).mishaps.add('join-is-cut');
   expect(await of.use('run')).toMatchObject({ code: 0 });
   expectJoined(of);
 });
 
-it('the node itself cannot be the one that is asked about the cluster', async () => {
+it('refuses to ask the joining node about the cluster', async () => {
   const of = open();
   for (const name of three) of.world.strangers.add(name);
   of.world.strangers.delete('rabbit@mq4');

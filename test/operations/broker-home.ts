@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import type { Host } from '../../src/ssh/host.js';
 import { localHost } from '../../src/ssh/local.js';
 
-/** The user id that stands for rabbitmq, whom not every machine has. */
+/** The user id used instead of rabbitmq, which not every machine has. */
 export const nobody = 65_534;
 
 /**
- * This machine with another directory in the place of /var/lib/rabbitmq, which belongs to `nobody`, and programs of our own
- * before those of the PATH. Needs root.
+ * This machine, with /var/lib/rabbitmq replaced by a directory that `nobody` owns, and with fake programs
+ * first in the PATH. Needs root.
  */
 export class BrokerHome {
   readonly place = mkdtempSync(join(tmpdir(), 'rabbitctl-home-'));

@@ -20,7 +20,7 @@ vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
 
 const all = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'];
 let scene: Scene | undefined;
-/** Three nodes, each by itself. */
+/** Three standalone nodes. */
 function open(more: Partial<RunOptions> = {}): Scene {
   scene = openScene({ options: { kind: 'create-cluster', nodes: all, overrides: [], ...more } });
   scene.world.queues.length = 0;
@@ -40,7 +40,7 @@ function expectFormed(of: Scene): void {
   expect(of.world.parameters.size).toBe(0);
 }
 
-it('the others join the first one in turn, and it gets its name', async () => {
+it('joins the nodes to the first one in turn and names the cluster', async () => {
   const of = open({ clusterName: 'prod' });
   expect(await of.use('run')).toMatchObject({ code: 0 });
   expectFormed(of);
@@ -49,7 +49,7 @@ it('the others join the first one in turn, and it gets its name', async () => {
   expect(endedOf(of)).toContain('rabbit@mq1, rabbit@mq2, rabbit@mq3 form a cluster, as confirmed by each node');
 });
 
-it('the second time there is nothing to do', async () => {
+it('does nothing the second time', async () => {
   const of = open();
   await of.use('run');
   const before = of.world.revision;
@@ -58,7 +58,7 @@ it('the second time there is nothing to do', async () => {
   expect(of.world.revision).toBe(before);
 });
 
-it('a node that is a member already has no turn', async () => {
+it('skips a node that is already a member', async () => {
   const of = open();
   of.world.strangers.delete('rabbit@mq2');
   expect(await of.use('run')).toMatchObject({ code: 0 });
@@ -66,7 +66,7 @@ it('a node that is a member already has no turn', async () => {
   expect(joins(of)).toEqual(['rabbit@mq3']);
 });
 
-it('what stands against one of them stands against all: no node is touched', async () => {
+it('a blocker on one node leaves all nodes unchanged', async () => {
   const of = open();
   of.world.node('rabbit@mq3').ownQueues = ['orders'];
   const before = of.world.revision;
@@ -90,7 +90,7 @@ it('all get the cookie of the first one', async () => {
 });
 
 const states: readonly StateName[] = ['reset', 'join', 'start-app', 'await-rejoin', 'verify'];
-it.each(states)('a run that dies in %s is gone on with', async (state) => {
+it.each(states)('a run that dies in %s can be resumed', async (state) => {
   const of = open();
   expect(await of.use('run', { killedIn: state })).toMatchObject({ killed: true });
   expect(await of.use('resume')).toMatchObject({ code: 0 });
@@ -98,11 +98,11 @@ it.each(states)('a run that dies in %s is gone on with', async (state) => {
   expect(joins(of)).toEqual(['rabbit@mq2', 'rabbit@mq3']);
 });
 
-it('a run that dies at any step is gone on with, here or elsewhere', { timeout: 120_000 }, () =>
+it('a run that dies at any step can be resumed, from this or another machine', { timeout: 120_000 }, () =>
   killedAtAnyStep(open, 5),
 );
 
-it('a join that fails leaves the others alone, and is gone on with', async () => {
+it('a join that fails leaves the others alone, and can be resumed', async () => {
   const of = open();
   of.world.node('rabbit@mq2').mishaps.add('join-fails');
   expect(await of.use('run')).toMatchObject({ code: 75 });
@@ -112,7 +112,7 @@ it('a join that fails leaves the others alone, and is gone on with', async () =>
   expectFormed(of);
 });
 
-describe('what else it gets', () => {
+describe('the cluster setup', () => {
   const directory = mkdtempSync(join(tmpdir(), 'rabbitctl-gifts-'));
   afterAll(() => rmSync(directory, { recursive: true, force: true }));
   const file = (name: string, text: string) => {
@@ -131,7 +131,7 @@ describe('what else it gets', () => {
     expect(JSON.stringify([of.world.story, of.told])).not.toContain('of the boss');
   }
 
-  it('is given once: the second time there is nothing to do', async () => {
+  it('is applied only once', async () => {
     const of = open(gifts());
     expect(await of.use('run')).toMatchObject({ code: 0, error: undefined });
     expectGiven(of);
@@ -141,14 +141,14 @@ describe('what else it gets', () => {
     expect(of.world.story.slice(before).join()).not.toContain('user boss');
   });
 
-  it('is given to a cluster that is one already, and its password is asked for', async () => {
+  it('is applied to an existing cluster, with a password prompt', async () => {
     const of = open({ admin: 'boss' });
     of.world.strangers.clear();
     expect(await of.use('run')).toMatchObject({ code: 0 });
     expect(of.world.users.get('boss')).toEqual({ password: 'a secret', tags: 'administrator' });
   });
 
-  it('a user that is there keeps its password', async () => {
+  it('an existing user keeps its password', async () => {
     const of = open(gifts());
     of.world.users.set('boss', { password: 'old', tags: 'monitoring' });
     expect(await of.use('run')).toMatchObject({ code: 0 });
@@ -163,7 +163,7 @@ describe('what else it gets', () => {
     expect(endedOf(of)).toContain('"outcome":"nothing-to-do"');
   });
 
-  it('without its password file nothing is touched but the lock', async () => {
+  it('changes only the lock if the password file is missing', async () => {
     const of = open({ ...gifts(), adminPasswordFile: join(directory, 'nowhere') });
     expect(await of.use('run')).toMatchObject({ code: 75 });
     expect(endedOf(of)).toContain('cannot be read: ENOENT');
@@ -171,7 +171,7 @@ describe('what else it gets', () => {
   });
 
   it.each(['name', 'import', 'admin', 'verify', 'release', 'guest'] as const)(
-    'a run that dies in %s is gone on with',
+    'a run that dies in %s can be resumed',
     async (state) => {
       const of = open(gifts());
       expect(await of.use('run', { killedIn: state })).toMatchObject({ killed: true });

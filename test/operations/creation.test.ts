@@ -20,7 +20,7 @@ describe('definitions that a cluster lacks', () => {
     arguments: { 'x-queue-type': 'quorum' },
   };
 
-  it('are those that are not there, and those that are there otherwise', () => {
+  it('include missing and different objects', () => {
     const wanted = { vhosts: [{ name: '/' }, { name: 'shop' }], queues: [queue, { ...queue, name: 'new' }] };
     const there = { vhosts: [{ name: '/', limits: [] }], queues: [{ ...queue, durable: false }] };
     expect(findMissingDefinitions(wanted, there)).toEqual([
@@ -30,7 +30,7 @@ describe('definitions that a cluster lacks', () => {
     ]);
   });
 
-  it('are none for what 4.0 adds to a queue, or for another order of keys', () => {
+  it('ignore key order and the fields that 4.0 adds to a queue', () => {
     const old = {
       queues: [{ ...queue, arguments: {} }],
       bindings: [
@@ -52,14 +52,14 @@ describe('definitions that a cluster lacks', () => {
     expect(findMissingDefinitions(there, { ...there, queues: old.queues })).toEqual(['queues: orders / (arguments)']);
   });
 
-  it('tells a password that would lock us out', () => {
+  it('include a password that would lock rabbitctl out', () => {
     const users = [{ name: 'ops', password_hash: 'new' }];
     expect(changesPassword({ users }, 'ops', 'old')).toBe(true);
     expect(changesPassword({ users }, 'ops', 'new')).toBe(false);
     expect(changesPassword({ users }, 'boss', 'old')).toBe(false);
   });
 
-  it('are none when the server has written more than was asked for, or its own name', () => {
+  it('ignore fields that the server added, and its own name', () => {
     const wanted = {
       queues: [{ name: 'orders', vhost: '/', durable: true }],
       global_parameters: [{ name: 'cluster_name', value: 'old' }],
@@ -76,7 +76,7 @@ describe('a file of definitions', () => {
     return join(directory, name);
   };
 
-  it('may be packed; a lock of ours in it is left out', async () => {
+  it('may be compressed; a rabbitctl lock in it is dropped', async () => {
     const text = JSON.stringify({
       global_parameters: [
         { name: 'rabbitctl_lock', value: {} },
@@ -98,8 +98,8 @@ describe('a file of definitions', () => {
   });
 });
 
-describe('how far a replica is', () => {
-  it('of a quorum queue, by the names of each version', () => {
+describe('the replica position', () => {
+  it('of a quorum queue, with the field names of each version', () => {
     const rows = (log: string) => [
       { 'Node Name': 'a', 'Raft State': 'leader', [log]: 12, 'Commit Index': 11 },
       { 'Node Name': 'b', 'Raft State': 'follower', [log]: 7, 'Commit Index': 7 },

@@ -32,7 +32,7 @@ const out = 'active, active drained, active';
 const quorumQueue = (name: string, ...members: readonly string[]) =>
   ({ name, type: 'quorum', members, leader: members[0] ?? '' }) as const;
 
-it('takes the node out, and gives the cluster back', async () => {
+it('drains the node and releases the lock', async () => {
   const of = open();
   of.world.queues.push(quorumQueue('orders', 'rabbit@mq2', 'rabbit@mq1', 'rabbit@mq3'));
   expect(await of.use('run')).toMatchObject({ code: 0 });
@@ -44,7 +44,7 @@ it('takes the node out, and gives the cluster back', async () => {
   expect(endedOf(of)).toContain('rabbitctl -n rabbit@mq2 revive');
 });
 
-it.each(['4.0.5-1', '3.10.8-1'])('the second time there is nothing to do (%s)', async (old) => {
+it.each(['4.0.5-1', '3.10.8-1'])('does nothing the second time (%s)', async (old) => {
   const of = open({}, { shape: { old, new: old, khepri: false } });
   of.world.flags.push({ name: 'maintenance_mode_status', state: 'enabled', stability: 'stable' });
   await of.use('run');
@@ -54,7 +54,7 @@ it.each(['4.0.5-1', '3.10.8-1'])('the second time there is nothing to do (%s)', 
   expect([of.world.revision, nodes(of)]).toEqual([before, out]);
 });
 
-it('is refused for what would lose its majority, and nothing is touched', async () => {
+it('refuses without changes if a queue would lose its majority', async () => {
   const of = open();
   of.world.queues.push(quorumQueue('pair', 'rabbit@mq1', 'rabbit@mq2'));
   const before = of.world.revision;
@@ -63,31 +63,28 @@ it('is refused for what would lose its majority, and nothing is touched', async 
   expect([of.world.revision, of.world.parameters.size, nodes(of)]).toEqual([before, 0, well]);
 });
 
-it('goes on for queues that the operator accepts to be without their majority', async () => {
+it('continues if the operator accepts that queues lose their majority', async () => {
   const of = open({ overrides: ['unavailable-queues'] });
   of.world.queues.push(quorumQueue('pair', 'rabbit@mq1', 'rabbit@mq2'));
   expect(await of.use('run')).toMatchObject({ code: 0 });
   expect(nodes(of)).toBe(out);
 });
 
-it('is refused where nobody could take over what the node has', async () => {
+it('refuses if no other node can take over', async () => {
   const of = open({ nodes: ['mq1'] }, { size: 1 });
   expect(await of.use('run')).toMatchObject({ code: 69 });
   expect(of.world.node('rabbit@mq1').drained).toBe(false);
 });
 
-it.each(['3.8.7-1', '3.8.9-1'])(
-  'is refused where there is no maintenance mode, or its flag is off (%s)',
-  async (old) => {
-    const of = open({}, { shape: { old, new: old, khepri: false } });
-    of.world.flags.push({ name: 'maintenance_mode_status', state: 'disabled', stability: 'stable' });
-    expect(compareVersions(versionOf(of.world.node('rabbit@mq2')), '3.8.10')).toBeLessThan(0);
-    expect(await of.use('run')).toMatchObject({ code: 69 });
-    expect(nodes(of)).toBe(well);
-  },
-);
+it.each(['3.8.7-1', '3.8.9-1'])('is refused if there is no maintenance mode, or its flag is off (%s)', async (old) => {
+  const of = open({}, { shape: { old, new: old, khepri: false } });
+  of.world.flags.push({ name: 'maintenance_mode_status', state: 'disabled', stability: 'stable' });
+  expect(compareVersions(versionOf(of.world.node('rabbit@mq2')), '3.8.10')).toBeLessThan(0);
+  expect(await of.use('run')).toMatchObject({ code: 69 });
+  expect(nodes(of)).toBe(well);
+});
 
-it('an alarm is no reason against it', async () => {
+it('is not blocked by an alarm', async () => {
   const of = open();
   of.world.alarms.add('memory rabbit@mq2');
   expect(await of.use('run')).toMatchObject({ code: 0 });
@@ -95,7 +92,7 @@ it('an alarm is no reason against it', async () => {
 
 describe('a run that dies', () => {
   const reached: readonly StateName[] = ['gate', 'await-quorum', 'drain', 'verify-drain', 'verify', 'release'];
-  it.each(reached)('in %s is gone on with', async (state) => {
+  it.each(reached)('in %s can be resumed', async (state) => {
     const of = open();
     expect(await of.use('run', { killedIn: state })).toMatchObject({ killed: true });
     expect(await of.use('resume')).toMatchObject({ code: 0 });
@@ -104,7 +101,7 @@ describe('a run that dies', () => {
     expect(of.world.story.filter((line) => line.includes('is drained (tool)'))).toHaveLength(1);
   });
 
-  it.each(reached.slice(0, -1))('in %s can be given up: the node is back in service', async (state) => {
+  it.each(reached.slice(0, -1))('in %s can be aborted: the node is back in service', async (state) => {
     const of = open();
     await of.use('run', { killedIn: state });
     expect(await of.use('abort')).toMatchObject({ code: 76 });
@@ -112,7 +109,7 @@ describe('a run that dies', () => {
     expect(of.world.parameters.size).toBe(0);
   });
 
-  it('is gone on with from another machine', async () => {
+  it('can be resumed from another machine', async () => {
     const of = open();
     await of.use('run', { killedIn: 'verify-drain' });
     expect(await of.use('resume --take-over', {}, of.other)).toMatchObject({ code: 0 });
@@ -120,7 +117,7 @@ describe('a run that dies', () => {
   });
 });
 
-it('another node that dies first keeps this one in service, until it is back', async () => {
+it('keeps the node in service until another failed node is back', async () => {
   const of = open();
   const third = of.world.node('rabbit@mq3');
   let down = false;

@@ -17,9 +17,9 @@ const [mq1, mq2, mq3, mq4] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3', 'rabbit@
 
 interface Kind {
   readonly scene: SceneOptions;
-  /** Nodes that are in no cluster with the others yet. */
+  /** Nodes that have not joined the cluster yet. */
   readonly strangers?: readonly string[];
-  /** Is done before. */
+  /** Runs first. */
   readonly first?: (of: Scene) => Promise<unknown>;
 }
 
@@ -68,7 +68,7 @@ afterEach(() => {
   scene = undefined;
 });
 
-/** The commands that `status` offers, in its order: on, then back. */
+/** The commands that `status` offers, in order: resume, then abort. */
 const offered = (printed: string): readonly Action[] =>
   [...printed.matchAll(/^To .*?: {2,}(.+)$/gm)].map(([, command]) => command as Action);
 

@@ -41,7 +41,7 @@ const once = (work: () => void) => {
 const wasStopped = (of: Scene) => of.world.story.some((line) => /mq3 (is stopped|job .*-stop)/.test(line));
 const after = (of: Scene, seconds: number, work: () => void) => of.world.timeline.after(seconds * 1000, work);
 
-/** Runs, while that happens as the first node's state is announced. */
+/** Runs the operation and injects the fault when the first node enters the state. */
 const runWhile = (of: Scene, state: StateName, work: () => void) =>
   of.use('run', { meanwhile: { [state]: once(work) } });
 
@@ -63,7 +63,7 @@ it('a node that dies before the stop brings the drained one back', async () => {
   expect(endedOf(of)).toContain('"rabbit@mq3":"to-do"');
 });
 
-it('a stop that could not be begun for a while is not begun when another node has died meanwhile', async () => {
+it('does not start a delayed stop if another node has died meanwhile', async () => {
   const of = open();
   const { first, second } = nodesOf(of);
   const cut = () => {
@@ -84,7 +84,7 @@ const reboot = (of: Scene, node: SimulatedNode) => () => {
 };
 
 it.each(['install', 'backup'] as const)(
-  'a machine that reboots in %s starts its broker: it is drained and stopped anew',
+  'a machine that reboots in %s starts its broker: it is drained and stopped again',
   async (state) => {
     const of = open({ shape: series });
     const { first } = nodesOf(of);
@@ -107,7 +107,7 @@ it('a machine that reboots before it is started comes up with the new version by
   expect(again).toHaveLength(2);
 });
 
-it('an installation goes on when the line is cut, and is found again', async () => {
+it('an installation survives a lost connection and is found again', async () => {
   const of = open();
   const { first } = nodesOf(of);
   const cut = () =>
@@ -146,7 +146,7 @@ it('replicas that fall behind as leaders are moved are waited for before the dra
   expect(Date.parse(`2026-${drained?.slice(0, 18)}Z`)).toBeGreaterThan(Date.UTC(2026, 10, 25, 12, 1));
 });
 
-it('a node that somebody else has drained is waited for', async () => {
+it('waits for a node that another user has drained', async () => {
   const of = open();
   const { second } = nodesOf(of);
   const byHand = () => {
@@ -161,7 +161,7 @@ it('a node that somebody else has drained is waited for', async () => {
 });
 
 it.each(['await-quorum', 'drain', 'verify-drain', 'stop', 'install', 'await-boot'] as const)(
-  'whoever was taken over in %s does nothing more, not even a revive',
+  'a process that was taken over in %s does nothing more, not even a revive',
   async (state) => {
     const of = open();
     let before = '';
@@ -179,7 +179,7 @@ it.each(['await-quorum', 'drain', 'verify-drain', 'stop', 'install', 'await-boot
   },
 );
 
-it('peers that do not see a node do not tell whether it is drained', async () => {
+it('ignores the drain status from peers that do not see the node', async () => {
   const of = open();
   const { first, second } = nodesOf(of);
   const apart = () => {
@@ -201,7 +201,7 @@ it('a node that its peers still count as drained after its start is revived', as
   expect(first).toMatchObject({ markStays: false, service: 'active' });
 });
 
-it('a queue elsewhere that has too few replicas for ever is not waited for', async () => {
+it('does not wait for an unrelated queue that always has too few replicas', async () => {
   const of = open({ options: { nodes: ['rabbit@mq3'] } });
   of.world.queues.push({
     ...{ name: 'two', type: 'quorum', leader: 'rabbit@mq1' },
@@ -210,7 +210,7 @@ it('a queue elsewhere that has too few replicas for ever is not waited for', asy
   expect(await of.use('run')).toMatchObject({ code: 0 });
 });
 
-it('a queue that expires while the run goes on is not missed', async () => {
+it('does not report a queue that expires during the run', async () => {
   const of = open();
   of.world.queues.push({
     ...{ name: 'mqtt-subscription-x', type: 'classic', leader: 'rabbit@mq1', members: ['rabbit@mq1'] },
@@ -219,7 +219,7 @@ it('a queue that expires while the run goes on is not missed', async () => {
   expect(await runWhile(of, 'await-catchup', () => of.world.queues.pop())).toMatchObject({ code: 0 });
 });
 
-it('a queue that is lost while the run goes on is', async () => {
+it('reports a queue that is lost during the run', async () => {
   const of = open();
   of.world.queues.push({ name: 'orders', type: 'classic', leader: 'rabbit@mq1', members: ['rabbit@mq1'] });
   expect(await runWhile(of, 'await-catchup', () => of.world.queues.pop())).toMatchObject({ code: 75 });

@@ -26,7 +26,7 @@ function fillDisk(): void {
   });
 }
 
-it('a run whose journal cannot be written any more says which node is stopped, and is gone on with', async () => {
+it('a run with an unwritable journal names the stopped node and can be resumed', async () => {
   scene = openScene({ options: { kind: 'restart' } });
   expect(await scene.use('run', { meanwhile: { 'prove-down': fillDisk } })).toMatchObject({ code: 75 });
   expect(scene.world.node('rabbit@mq3').service).toBe('inactive');
@@ -38,7 +38,7 @@ it('a run whose journal cannot be written any more says which node is stopped, a
   expect(await scene.use('resume')).toMatchObject({ code: 0 });
 });
 
-it('so does one that had only to let go, and resume ends it', async () => {
+it('resume also finishes such a run if only the lock release was left', async () => {
   scene = openScene({ options: { kind: 'restart' } });
   const soon = () => scene?.world.timeline.after(1, fillDisk);
   expect(await scene.use('run', { meanwhile: { release: soon } })).toMatchObject({ code: 75 });

@@ -18,7 +18,7 @@ afterEach(() => {
   scene?.end();
 });
 
-/** Three nodes, and a queue with a backlog whose mirrors nobody fills by himself: `ha-sync-mode: manual`. */
+/** Three nodes, and a queue with a backlog and `ha-sync-mode: manual`. */
 function open(syncMirrors: boolean): Scene {
   const shape = { old: '3.12.13-1', new: '3.12.14-1', khepri: false };
   scene = openScene({ shape, options: syncMirrors ? { syncMirrors } : {} });
@@ -33,16 +33,16 @@ function open(syncMirrors: boolean): Scene {
 const told = ({ world }: Scene, event: string): readonly string[] =>
   world.told.flatMap((one) => (one.event === event ? [JSON.stringify(one)] : []));
 
-it('a run that was asked to synchronises what would be left without a mirror, and no more', async () => {
+it('on request, synchronises only the queues that would be left without a mirror', async () => {
   const of = open(true);
   expect(await of.use('run')).toMatchObject({ code: 0 });
   expect(of.world.story.filter((line) => line.includes('are being filled'))).toHaveLength(1);
   expect(told(of, 'waiting').join()).toContain('mirrors of orders are synchronising: clients cannot use it meanwhile');
-  // Of the node that was restarted last: another mirror has all, so the run does not block the queue for it.
+  // The mirror on the last restarted node stays empty: another mirror is in sync, so the run does not block the queue.
   expect(told(of, 'verdict').join()).toContain('some mirrors of orders are no longer synchronised');
 });
 
-it('one that was not asked to says how it is done, and goes on when somebody has done it', async () => {
+it('by default, explains how to synchronise and continues once that is done', async () => {
   const of = open(false);
   const [queue] = of.world.queues;
   const byHand = () => {
@@ -54,7 +54,7 @@ it('one that was not asked to says how it is done, and goes on when somebody has
   expect(told(of, 'waiting').join()).toContain('rabbitctl sync_queue');
 });
 
-it('and pauses with that when nobody does', async () => {
+it('pauses with that advice if the queue is never synchronised', async () => {
   const of = open(false);
   expect(await of.use('run')).toMatchObject({ code: 75 });
   expect(endedOf(of)).toContain('"reason":"await-catchup"');

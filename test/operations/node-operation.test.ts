@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { Cluster } from '../../src/cluster/cluster.js';
 import { type NodeOperationInput, nodeOperation } from '../../src/operations/node-operation.js';
 
-it.each(['drain-node', 'create-cluster'] as const)('%s takes of its context only what it may look at', (kind) => {
+it.each(['drain-node', 'create-cluster'] as const)('%s reads only the permitted parts of its context', (kind) => {
   const context = {
     args: { node: ['mq1', 'mq2'].slice(0, kind === 'drain-node' ? 1 : 2) },
     flags: {},

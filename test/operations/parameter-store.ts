@@ -12,7 +12,7 @@ export function membersWith(store: Map<string, unknown>, names: readonly string[
 interface StoreHooks {
   /** What this member fails with. */
   readonly failing?: (name: string) => CliError | undefined;
-  /** Told of every request, before it is answered. */
+  /** Called for every request before it is answered. */
   readonly asked?: (name: string, method: string, path: string) => void;
 }
 
@@ -36,7 +36,7 @@ function apiOf(name: string, store: Map<string, unknown>, { failing, asked }: St
   };
 }
 
-/** Time that stands still: sleeping passes it at once, and heartbeats come when they are called. */
+/** A fake clock: sleep returns at once, and the test triggers the heartbeats. */
 export function handClock(onSleep: (ms: number) => void = () => {}) {
   let now = Date.UTC(2026, 10, 25, 12);
   const beats = new Set<() => void>();

@@ -12,8 +12,8 @@ import { createDataCopy } from '../../src/operations/steps/data-copy.js';
 import { writeStopRecord } from '../../src/operations/stopping/stopped-machine.js';
 import { BrokerHome, nobody } from './broker-home.js';
 
-/** Whoever can write in the directories of a broker is to gain nothing by what root does there. Only root can try that. */
-describe.skipIf(process.getuid?.() !== 0)('links that the user rabbitmq has put where we write', () => {
+/** A user who can write to the broker's directories must gain nothing from root's actions there. These tests need root. */
+describe.skipIf(process.getuid?.() !== 0)('symlinks that the rabbitmq user planted where rabbitctl writes', () => {
   let [place, home, settings, victim] = ['', '', '', ''];
   let machine: BrokerHome;
   let member: Member;
@@ -38,7 +38,7 @@ describe.skipIf(process.getuid?.() !== 0)('links that the user rabbitmq has put 
     expect([readFileSync(victim, 'utf8'), statSync(victim).uid]).toEqual(['of root', 0]);
   };
 
-  it('the cookie is written as it is to be, and nothing else', async () => {
+  it('writes the cookie correctly and changes no other file', async () => {
     plant('.erlang.cookie.new');
     await copyCookie({ from: member, sha256 }, member);
     untouched();
@@ -46,7 +46,7 @@ describe.skipIf(process.getuid?.() !== 0)('links that the user rabbitmq has put 
     expect([readFileSync(join(home, '.erlang.cookie'), 'utf8'), uid, mode & 0o777]).toEqual(['COOKIE', nobody, 0o400]);
   });
 
-  it('no file of root is read as if it were the cookie', async () => {
+  it('does not read a file of root as the cookie', async () => {
     rmSync(join(home, '.erlang.cookie'));
     plant('.erlang.cookie');
     await expect(copyCookie({ from: member, sha256 }, member)).rejects.toThrow(
@@ -61,7 +61,7 @@ describe.skipIf(process.getuid?.() !== 0)('links that the user rabbitmq has put 
     untouched();
   });
 
-  it('neither does an archive that is sent', async () => {
+  it('an uploaded archive overwrites nothing', async () => {
     plant('rabbitctl-SUM.tar.gz');
     plant('rabbitctl-restore.lock');
     const argv = ['sh', '-c', appendScript, 'rabbitctl', home, 'SUM', '0'];
@@ -69,7 +69,7 @@ describe.skipIf(process.getuid?.() !== 0)('links that the user rabbitmq has put 
     untouched();
   });
 
-  it('a copy of the data goes nowhere else, however fast the link is put there', async () => {
+  it('a symlink race cannot redirect the data copy', async () => {
     const plan = { options: { overrides: [] } };
     const stopwatch = { waiting: <T>(work: () => T) => work() };
     const context = {
@@ -87,7 +87,7 @@ describe.skipIf(process.getuid?.() !== 0)('links that the user rabbitmq has put 
     expect(statSync(join(home, 'rabbitctl-run/data')).uid).toBe(nobody);
   });
 
-  it('settings are put back beside others, and not where a link leads', async () => {
+  it('restores settings next to existing files and does not follow symlinks', async () => {
     const archive = (file: string) => {
       mkdirSync(join(place, 'then', settings, 'conf.d'), { recursive: true });
       writeFileSync(join(place, 'then', settings, file), 'then', { mode: 0o640 });

@@ -53,7 +53,7 @@ function expectGone(of: Scene): void {
   expect(of.world.parameters.size).toBe(0);
 }
 
-it.each(['4.0.5-1', '3.10.8-1', '3.8.9-1'])('takes its replicas, drains it, and has it leave (%s)', async (old) => {
+it.each(['4.0.5-1', '3.10.8-1', '3.8.9-1'])('removes its replicas, drains it and makes it leave (%s)', async (old) => {
   const of = open({}, old);
   expect(await of.use('run')).toMatchObject({ code: 0 });
   expectGone(of);
@@ -76,7 +76,7 @@ it.each(['4.0.5-1', '3.10.8-1', '3.8.9-1'])('takes its replicas, drains it, and 
   ]);
 });
 
-it('the second time there is nothing to do', async () => {
+it('does nothing the second time', async () => {
   const of = open();
   await of.use('run');
   const before = of.world.revision;
@@ -85,8 +85,8 @@ it('the second time there is nothing to do', async () => {
   expect(of.world.revision).toBe(before);
 });
 
-describe('one that is dead', () => {
-  it('is forgotten by the others, when its machine tells that it is down', async () => {
+describe('a dead node', () => {
+  it('is forgotten by the others if its machine confirms that it is down', async () => {
     const of = open();
     of.world.queues.splice(1, 1);
     Object.assign(fourth(of), { broker: undefined, service: 'inactive', registered: false });
@@ -96,7 +96,7 @@ describe('one that is dead', () => {
     expect(statesOf(of)).not.toContain('drain');
   });
 
-  it('is counted by a stream that does not let go of it: that is told, and it is done', async () => {
+  it('is removed with a warning if a stream still lists it', async () => {
     const of = open({}, '3.10.8-1');
     of.world.streamsKeepTheDead = true;
     of.world.queues.splice(1, 1);
@@ -110,7 +110,7 @@ describe('one that is dead', () => {
     expect(warnings).toContainEqual(expect.stringContaining('as a replica of events until a broker with its name'));
   });
 
-  it('and whose machine is not reached needs somebody to say that it is', async () => {
+  it('needs an override if its machine is unreachable', async () => {
     const of = open();
     of.world.queues.splice(1, 1);
     powerOff(of.world, fourth(of));
@@ -120,8 +120,8 @@ describe('one that is dead', () => {
   });
 });
 
-describe('is refused, and nothing is touched,', () => {
-  it('where queues are nowhere else: each is named', async () => {
+describe('is refused without changes', () => {
+  it('if queues exist only on that node, and names them', async () => {
     const of = open();
     for (const name of ['one', 'two', 'three', 'four', 'five', 'six']) {
       of.world.queues.push({ name, type: 'classic', members: [mq4], leader: mq4 });
@@ -132,7 +132,7 @@ describe('is refused, and nothing is touched,', () => {
     for (const name of ['one', 'two', 'three', 'four', 'five', 'six', 'single']) expect(message).toContain(`${name} (`);
   });
 
-  it('where the rest of a queue would be no majority', async () => {
+  it('if the remaining replicas of a queue would have no majority', async () => {
     const of = open();
     Object.assign(of.world.node(mq1), { appStopped: true });
     of.world.changed();
@@ -140,13 +140,13 @@ describe('is refused, and nothing is touched,', () => {
     expect(verdicts(of, 'majority')).toMatchObject([{ level: 'blocker', message: expect.stringContaining('orders') }]);
   });
 
-  it('where it runs and its machine is not reached', async () => {
+  it('if it runs and its machine is unreachable', async () => {
     const of = open();
     fourth(of).sshCut = true;
     await expectRefused(of);
   });
 
-  it('where it runs apart from the others', async () => {
+  it('if it runs apart from the others', async () => {
     const of = open();
     fourth(of).apart = true;
     of.world.changed();
@@ -154,7 +154,7 @@ describe('is refused, and nothing is touched,', () => {
   });
 });
 
-it('loses the queues that the operator gives up, and no other', async () => {
+it('loses only the queues that the operator agreed to lose', async () => {
   const of = open({ overrides: ['queue-loss'] });
   of.world.queues.push({ name: 'given-up', type: 'classic', members: [mq4], leader: mq4 });
   expect(await of.use('run')).toMatchObject({ code: 0 });
@@ -162,7 +162,7 @@ it('loses the queues that the operator gives up, and no other', async () => {
   expect(of.world.queues.map(({ name }) => name)).toEqual(['orders', 'pair', 'events', 'plain']);
 });
 
-it('a queue that is declared there meanwhile stops it while the node is a member still', async () => {
+it('pauses before the node leaves if a queue is declared on it meanwhile', async () => {
   const of = open();
   const declare = () => of.world.queues.push({ name: 'late', type: 'classic', members: [mq4], leader: mq4 });
   expect(await of.use('run', { meanwhile: { 'verify-drain': declare } })).toMatchObject({ code: 75 });
@@ -187,17 +187,17 @@ describe('a run that dies', () => {
       'release',
     ] as const),
   ];
-  it.each(reached)('in %s is gone on with', async (state) => {
+  it.each(reached)('in %s can be resumed', async (state) => {
     const of = open();
     expect(await of.use('run', { killedIn: state })).toMatchObject({ killed: true });
     expect(await of.use('resume')).toMatchObject({ code: 0 });
     expectGone(of);
   });
 
-  it('at any step is gone on with, here or elsewhere', { timeout: 120_000 }, () => killedAtAnyStep(open, 3));
+  it('at any step can be resumed, from this or another machine', { timeout: 120_000 }, () => killedAtAnyStep(open, 3));
 
   it.each(['gate', 'shrink', 'drain', 'verify-drain', 'stop-app', 'leave'] as const)(
-    'in %s is given up: the node is in service',
+    'in %s can be aborted: the node is in service',
     async (state) => {
       const of = open();
       await of.use('run', { killedIn: state });

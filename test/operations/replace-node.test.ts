@@ -19,7 +19,7 @@ vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
 
 const [mq1, mq2, mq3, mq4] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3', 'rabbit@mq4'] as const;
 let scene: Scene | undefined;
-/** Three members; the fourth node, by itself, takes the place of the third. */
+/** Three members; a standalone fourth node replaces the third. */
 function open(more: Partial<RunOptions> = {}, old = '4.0.5-1'): Scene {
   scene = openScene({
     ...{ size: 4, shape: { old, new: old, khepri: false } },
@@ -69,13 +69,13 @@ it.each(['4.0.5-1', '3.10.8-1', '3.8.9-1'])('grows, waits, and only then shrinks
     'await-sync',
   ]);
   expect(all.indexOf('await-sync')).toBeLessThan(all.indexOf('shrink'));
-  // A replica that is being filled is not what the old one was.
+  // A replica that is still synchronising cannot replace the old one.
   const { story } = of.world;
   const at = (text: string) => story.findIndex((line) => line.includes(text));
   expect(at('"state":"await-sync","seconds"')).toBeLessThan(at('has no replica on rabbit@mq3'));
 });
 
-it('the second time there is nothing to do', async () => {
+it('does nothing the second time', async () => {
   const of = open();
   await of.use('run');
   const before = of.world.revision;
@@ -86,7 +86,7 @@ it('the second time there is nothing to do', async () => {
   expect(of.world.revision).toBe(before);
 });
 
-it('a dead one is replaced as well', async () => {
+it('also replaces a dead node', async () => {
   const of = open();
   of.world.queues.splice(1, 1);
   of.world.queues.splice(3, 1);
@@ -97,8 +97,8 @@ it('a dead one is replaced as well', async () => {
   expect(statesOf(of)).not.toContain('drain');
 });
 
-describe('is refused, and nothing is touched,', () => {
-  it('where classic queues are on the old node alone: each is named', async () => {
+describe('is refused without changes', () => {
+  it('if classic queues are on the old node alone: each is named', async () => {
     const of = open();
     of.world.queues.push({ name: 'lonely', type: 'classic', members: [mq3], leader: mq3 });
     await expectRefused(of);
@@ -107,19 +107,19 @@ describe('is refused, and nothing is touched,', () => {
     expect(JSON.stringify(only)).not.toContain('single');
   });
 
-  it('where the only replica of a queue is on a node that is dead', async () => {
+  it('if the only replica of a queue is on a node that is dead', async () => {
     const of = open({ overrides: ['unreached-node'] });
     powerOff(of.world, of.world.node(mq3));
     await expectRefused(of);
   });
 
-  it('where the new node would lose queues', async () => {
+  it('if the new node would lose queues', async () => {
     const of = open();
     of.world.node(mq4).ownQueues = ['of-its-own'];
     await expectRefused(of);
   });
 
-  it('where a queue has no majority', async () => {
+  it('if a queue has no majority', async () => {
     const of = open();
     Object.assign(of.world.node(mq1), { appStopped: true });
     of.world.changed();
@@ -127,7 +127,7 @@ describe('is refused, and nothing is touched,', () => {
   });
 });
 
-describe('by a node that is a member already', () => {
+describe('by a node that is already a member', () => {
   const refusal = (of: Scene) =>
     of.told.flatMap((event) => (event.event === 'verdict' && event.check === 'replacement' ? [event.message] : []))[0];
 
@@ -139,7 +139,7 @@ describe('by a node that is a member already', () => {
     );
   });
 
-  it('goes on where an earlier run of it has added that node', async () => {
+  it('continues if an earlier replace-node run added that node', async () => {
     const of = open();
     await of.use('run', { killedIn: 'await-sync' });
     expect(await of.use('abort')).toMatchObject({ code: 76 });
@@ -148,7 +148,7 @@ describe('by a node that is a member already', () => {
     expectReplaced(of);
   });
 
-  it('goes on where the lock was removed, and the plan tells of such a run', async () => {
+  it('continues if the lock was removed but the stored plan shows such a run', async () => {
     const of = open();
     await of.use('run', { killedIn: 'await-sync' });
     of.world.parameters.delete('rabbitctl_lock');
@@ -156,7 +156,7 @@ describe('by a node that is a member already', () => {
     expectReplaced(of);
   });
 
-  it('is refused again once that run has come to its end', async () => {
+  it('is refused again once that run has finished', async () => {
     const of = open();
     expect(await of.use('run')).toMatchObject({ code: 0 });
     of.world.strangers.delete(mq3);
@@ -167,7 +167,7 @@ describe('by a node that is a member already', () => {
   });
 });
 
-it('neither the same node twice, nor one that is no member', async () => {
+it('rejects the same node twice, and an old node that is not a member', async () => {
   expect((await open({ nodes: [mq3, mq3] }).use('run')).error?.message).toBe(
     'the old node and the new one are the same',
   );
@@ -178,7 +178,7 @@ it('neither the same node twice, nor one that is no member', async () => {
   expect((await of.use('run')).error?.message).toBe('rabbit@mq3 is not a member of simulated');
 });
 
-it('what is declared on the old node meanwhile gets its replica, too', async () => {
+it('also replicates a queue that is declared on the old node meanwhile', async () => {
   const of = open();
   const declare = () => of.world.queues.push({ name: 'late', type: 'quorum', members: [mq3, mq1], leader: mq3 });
   expect(await of.use('run', { meanwhile: { 'await-sync': declare } })).toMatchObject({ code: 0 });
@@ -197,20 +197,23 @@ describe('a run that dies', () => {
     'leave',
     'verify',
   ];
-  it.each(reached)('in %s is gone on with', async (state) => {
+  it.each(reached)('in %s can be resumed', async (state) => {
     const of = open();
     expect(await of.use('run', { killedIn: state })).toMatchObject({ killed: true });
     expect(await of.use('resume')).toMatchObject({ code: 0 });
     expectReplaced(of);
   });
 
-  it('at any step is gone on with, here or elsewhere', { timeout: 120_000 }, () => killedAtAnyStep(open, 9));
+  it('at any step can be resumed, from this or another machine', { timeout: 120_000 }, () => killedAtAnyStep(open, 9));
 
-  it.each(['grow', 'await-sync', 'drain'] as const)('in %s is given up: both are members in service', async (state) => {
-    const of = open();
-    await of.use('run', { killedIn: state });
-    expect(await of.use('abort')).toMatchObject({ code: 76 });
-    expect(of.world.nodes.every((node) => serves(node) && !node.drained)).toBe(true);
-    expect(of.world.parameters.size).toBe(0);
-  });
+  it.each(['grow', 'await-sync', 'drain'] as const)(
+    'in %s can be aborted: both are members in service',
+    async (state) => {
+      const of = open();
+      await of.use('run', { killedIn: state });
+      expect(await of.use('abort')).toMatchObject({ code: 76 });
+      expect(of.world.nodes.every((node) => serves(node) && !node.drained)).toBe(true);
+      expect(of.world.parameters.size).toBe(0);
+    },
+  );
 });

@@ -35,14 +35,14 @@ it('restarts that node, and no other', async () => {
 });
 
 const states: readonly StateName[] = ['drain', 'stop', 'prove-down', 'start', 'await-catchup', 'verify'];
-it.each(states)('a run that dies in %s is gone on with, and restarts nothing twice', async (state) => {
+it.each(states)('a run that dies in %s can be resumed, and restarts nothing twice', async (state) => {
   const of = open();
   expect(await of.use('run', { killedIn: state })).toMatchObject({ killed: true });
   expect(await of.use('resume')).toMatchObject({ code: 0 });
   expect(restarted(of)).toEqual(['rabbit@mq2']);
 });
 
-it('is not gone on with by another operation, which says whose it is', async () => {
+it('another operation refuses to resume the run and names the right command', async () => {
   const of = open();
   await of.use('run', { killedIn: 'await-boot' });
   const other = { kind: 'drain-node', nodes: ['mq3'] } as const;

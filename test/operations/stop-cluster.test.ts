@@ -42,7 +42,7 @@ function expectStarted(of: Scene): void {
   expect(of.world.parameters.size).toBe(0);
 }
 
-it('stops all in turn, and starts them the other way about; a second time there is nothing to do', async () => {
+it('stops the nodes in turn, starts them in reverse, and does nothing the second time', async () => {
   const of = open('stop-cluster');
   expect(await of.use('run')).toMatchObject({ code: 0 });
   expectStopped(of);
@@ -57,7 +57,7 @@ it('stops all in turn, and starts them the other way about; a second time there 
   expect(endedOf(of)).toContain('"outcome":"nothing-to-do","message":"every node of simulated is already running"');
 });
 
-it('compares with how it was before the stop, wherever it is started from', async () => {
+it('compares with the state before the stop, from any machine', async () => {
   const of = open('stop-cluster');
   await of.use('run');
   const [lost] = of.world.queues.splice(0, 1);
@@ -65,7 +65,7 @@ it('compares with how it was before the stop, wherever it is started from', asyn
   expect(endedOf(of)).toContain(`queues that existed before are missing: ${lost?.name}`);
 });
 
-it('with Khepri all are started side by side', async () => {
+it('with Khepri all are started in parallel', async () => {
   const of = open('stop-cluster', { shape: { old: '4.2.3-1', new: '4.2.3-1', khepri: true } });
   expect(await of.use('run')).toMatchObject({ code: 0 });
   expectStopped(of);
@@ -79,7 +79,7 @@ it('with Khepri all are started side by side', async () => {
   ]);
 });
 
-it('after a power cut nobody was the last: all are started side by side', async () => {
+it('starts all nodes in parallel after a power cut', async () => {
   const of = open('start-cluster');
   const { nodes } = of.world;
   const names = nodes.map(({ name }) => name);
@@ -89,7 +89,7 @@ it('after a power cut nobody was the last: all are started side by side', async 
   expectStarted(of);
 });
 
-describe('a stop is refused, and nothing is touched,', () => {
+describe('a stop is refused without changes', () => {
   const refused = async (of: Scene) => {
     const before = of.world.revision;
     expect(await of.use('run')).toMatchObject({ code: 69 });
@@ -97,13 +97,13 @@ describe('a stop is refused, and nothing is touched,', () => {
     expect([of.world.revision, of.world.parameters.size]).toEqual([before, 0]);
   };
 
-  it('where a machine is not reached', async () => {
+  it('if a machine is unreachable', async () => {
     const of = open('stop-cluster');
     of.world.node('rabbit@mq2').sshCut = true;
     await refused(of);
   });
 
-  it('where the cluster is partitioned', async () => {
+  it('if the cluster is partitioned', async () => {
     const of = open('stop-cluster');
     of.world.node('rabbit@mq2').apart = true;
     of.world.changed();
@@ -137,7 +137,7 @@ describe('a start', () => {
     expect(of.world.nodes.filter((node) => !serves(node)).map(({ name }) => name)).toEqual([first]);
   });
 
-  it('that fails leaves the node stopped, says why, and is gone on with', async () => {
+  it('that fails leaves the node stopped, says why, and can be resumed', async () => {
     const of = open('stop-cluster');
     await of.use('run');
     const node = of.world.node(moments(of, /(\S+) is stopped$/)[0] ?? '');
@@ -154,7 +154,7 @@ describe('a start', () => {
 
 describe('a run that dies', () => {
   const stops: readonly StateName[] = ['remember', 'gate', 'stop', 'prove-down', 'verify', 'release'];
-  it.each(stops)('as it stops, in %s, is gone on with', async (state) => {
+  it.each(stops)('as it stops, in %s, can be resumed', async (state) => {
     const of = open('stop-cluster');
     expect(await of.use('run', { killedIn: state })).toMatchObject({ killed: true });
     expect(await of.use('resume')).toMatchObject({ code: 0 });
@@ -162,7 +162,7 @@ describe('a run that dies', () => {
   });
 
   it.each(['stop', 'prove-down', 'verify'] as const)(
-    'as it stops, in %s, is given up: all run again',
+    'as it stops, in %s, can be aborted: all run again',
     async (state) => {
       const of = open('stop-cluster');
       await of.use('run', { killedIn: state });
@@ -173,7 +173,7 @@ describe('a run that dies', () => {
     },
   );
 
-  it('with Khepri, when none runs any more, is given up as well', async () => {
+  it('can be aborted with Khepri after all nodes have stopped', async () => {
     const of = open('stop-cluster', { shape: { old: '4.2.3-1', new: '4.2.3-1', khepri: true } });
     await of.use('run', { killedIn: 'verify' });
     expect(await of.use('abort')).toMatchObject({ code: 76 });
@@ -181,7 +181,7 @@ describe('a run that dies', () => {
   });
 
   it.each(['start', 'await-boot', 'verify', 'release'] as const)(
-    'as it starts, in %s, is gone on with',
+    'as it starts, in %s, can be resumed',
     async (state) => {
       const of = open('stop-cluster');
       await of.use('run');
@@ -191,8 +191,8 @@ describe('a run that dies', () => {
     },
   );
 
-  it('at any step is begun anew from elsewhere', { timeout: 120_000 }, async () => {
-    // Which ones, another time others.
+  it('at any step can be started again from another machine', { timeout: 120_000 }, async () => {
+    // The chosen steps vary between test runs.
     for (let step = 1 + (Date.now() % 4); ; step += 4) {
       const of = open('stop-cluster');
       const { code } = await of.use('run', { killedAt: step });
@@ -200,7 +200,7 @@ describe('a run that dies', () => {
       const held = of.world.parameters.size;
       const running = of.world.nodes.some(serves);
       const action = held === 2 && running ? 'resume --take-over' : 'run';
-      // Between the lock and the plan, or the other way about, somebody must look.
+      // A kill that leaves only one of the lock and the plan needs manual repair.
       if (held !== 1) expect({ step, ...(await of.use(action, {}, of.other)) }).toMatchObject({ step, code: 0 });
       if (held !== 1) expect(of.world.nodes.every(({ service }) => service === 'inactive')).toBe(true);
       expect(of.world.violations, `step ${step}`).toEqual([]);

@@ -25,14 +25,14 @@ afterEach(() => {
 const services = () =>
   scene.world.nodes.map(({ service, appStopped }) => (service === 'active' && appStopped ? 'paused' : service));
 
-it('a node that would take the other one with it is not stopped unasked', async () => {
+it('needs an override to stop a node that would take the other one down', async () => {
   scene.world.pausesMinority = true;
   expect(await scene.useWith('run', { overrides: [] })).toMatchObject({ code: 69 });
   expect(services()).toEqual(['active', 'active']);
   expect(scene.world.story.join('\n')).not.toContain('job');
 });
 
-it('and where it may be, both come back', async () => {
+it('brings both nodes back with the override', async () => {
   scene.world.pausesMinority = true;
   expect(await scene.use('run'), endedOf(scene)).toMatchObject({ code: 0 });
   expect(services()).toEqual(['active', 'active']);

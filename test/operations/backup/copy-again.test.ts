@@ -54,7 +54,7 @@ const archivedEntries = () =>
     .match(/[^/]+(?=\/schema\.DAT)/g)
     ?.toSorted();
 
-it('the copy leaves out nodes whose names begin alike', async () => {
+it('the copy excludes nodes whose names have the same prefix', async () => {
   await copy(0);
   expect([copies, archivedEntries()]).toEqual([1, ownEntries]);
 });

@@ -21,7 +21,7 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(place, { recursive: true, force: true }));
 
-it('is written for its owner alone, read again, and a file that changed since is told', async () => {
+it('is readable only by its owner, can be read back, and reveals a changed file', async () => {
   const directory = join(place, 'backup');
   await makeBackupDirectory(directory);
   writeFileSync(join(directory, 'definitions.json'), '{}');
@@ -58,13 +58,13 @@ it.each([
   await expect(readManifest(place)).rejects.toMatchObject({ exitCode: 65, message: expect.stringContaining(reason) });
 });
 
-it('a directory without one is no backup', async () => {
+it('rejects a directory without a manifest', async () => {
   mkdirSync(join(place, 'empty'));
   await expect(readManifest(join(place, 'empty'))).rejects.toMatchObject({ exitCode: 65 });
   await expect(readManifest(join(place, 'nowhere'))).rejects.toMatchObject({ exitCode: 66 });
 });
 
-it('a backup that failed leaves nothing in the way of the next one, and nothing else is taken away', async () => {
+it('a failed backup removes its own files and no others', async () => {
   const failure = new Error('no');
   const made = join(place, 'made', 'below');
   expect(await makeBackupDirectory(made)).toBe(true);
@@ -85,7 +85,7 @@ it.each([
   [['definitions.json', 'manifest.unfinished.json'], 'rabbitctl backup resume'],
   [['definitions.json', 'manifest.json'], 'Specify a new directory'],
   [['definitions.json', 'letter.txt'], 'Specify a new directory'],
-])('a directory with %j is not empty, and what to do is said', async (names, hint) => {
+])('rejects a directory with %j and gives the next step', async (names, hint) => {
   const directory = mkdtempSync(join(place, 'full-'));
   for (const name of names) writeFileSync(join(directory, name), '');
   await expect(assertEmptyDirectory(directory)).rejects.toMatchObject({
@@ -94,7 +94,7 @@ it.each([
   });
 });
 
-it('a file is no directory for a backup', async () => {
+it('rejects a file as the backup directory', async () => {
   writeFileSync(join(place, 'file'), '');
   await expect(makeBackupDirectory(join(place, 'file'))).rejects.toMatchObject({ exitCode: 73 });
   await expect(makeBackupDirectory(join(place, 'file', 'below'))).rejects.toMatchObject({ exitCode: 73 });

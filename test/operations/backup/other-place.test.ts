@@ -9,10 +9,13 @@ it.each([
   'MNESIA_BASE=/var/lib/rabbitmq/mnesia',
   'export RABBITMQ_MNESIA_BASE="/var/lib/rabbitmq/mnesia/"',
   "RABBITMQ_MNESIA_DIR='/var/lib/rabbitmq/mnesia/rabbit@mq1'",
-])('%s is where packages have them', async (line) => {
+])('%s is the default data location', async (line) => {
   expect(await placeBy(`${line}\n`)).toBe('');
 });
 
-it.each(['MNESIA_BASE=/srv/rabbitmq', 'MNESIA_DIR=/var/lib/rabbitmq/mnesia/other@mq1'])('%s is not', async (line) => {
-  expect(await placeBy(`${line}\n`)).toBe(line);
-});
+it.each(['MNESIA_BASE=/srv/rabbitmq', 'MNESIA_DIR=/var/lib/rabbitmq/mnesia/other@mq1'])(
+  '%s is a custom data location',
+  async (line) => {
+    expect(await placeBy(`${line}\n`)).toBe(line);
+  },
+);

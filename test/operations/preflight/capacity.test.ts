@@ -35,27 +35,27 @@ const judge = async (facts: object, target: string, more = {}) =>
     await disk(three({ candidate: `${target}-1`, disk: { ...room, ...facts } }), upgradeTo(target, more)),
   )[0];
 
-test('room for packages', async () => {
+test('checks disk space for packages', async () => {
   expect(await judge({}, '4.0.9')).toBe('ok: every disk has enough free space');
   expect(await judge({ freeForPackages: 50 * 1024 ** 2 }, '4.0.9')).toMatch(
     /^blocker rabbit@mq1: 50 MB are free for packages, 300 MB are needed.* \[small-disk\]$/,
   );
 });
 
-test('room for the copy of the data that a new series may convert', async () => {
+test('checks disk space for the data copy before a new series', async () => {
   expect(await judge({ free: 400e6 }, '4.1.8')).toMatch(/^blocker rabbit@mq1: its data takes 477 MB.*\[small-disk\]$/);
   expect(await judge({ free: 400e6 }, '4.0.9')).toMatch(/^ok/);
   expect(await judge({ free: 400e6 }, '4.1.8', { packages: 'command' })).toMatch(/^ok/);
 });
 
-test('the copy leaves as much free as RabbitMQ wants: with less it blocks whoever publishes', async () => {
+test('the copy must leave the free space below which RabbitMQ blocks publishers', async () => {
   expect(await judge({ free: 900e6, freeLimit: 300e6 }, '4.1.8')).toMatch(/^ok/);
   expect(await judge({ free: 900e6, freeLimit: 500e6 }, '4.1.8')).toMatch(
     /^blocker rabbit@mq1: .*With less than 477 MB free \(disk_free_limit\) RabbitMQ blocks publishers.*\[small-disk\]$/,
   );
 });
 
-test('room here for the backups of all', async () => {
+test('checks local disk space for all backups', async () => {
   const backups = { backupDir: join(tmpdir(), 'not', 'there', 'yet'), coldBackup: true };
   expect(await judge({}, '4.0.9', backups)).toMatch(/^ok/);
   expect(await judge({ data: 1e15 }, '4.0.9', backups)).toMatch(
@@ -64,6 +64,6 @@ test('room here for the backups of all', async () => {
   expect(await judge({ data: undefined }, '4.0.9', backups)).toMatch(/^warning rabbit@mq1: the size of its data/);
 });
 
-test('a disk that was not looked at is not called large enough', async () => {
+test('does not pass an unchecked disk', async () => {
   expect(await disk(three({ disk: undefined }), upgradeTo('4.0.9'))).toEqual([]);
 });

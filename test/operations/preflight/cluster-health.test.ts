@@ -11,7 +11,7 @@ import { failedCheck, member, restart, survey, three, verdictLines } from './sur
 
 const unelected = 'health/checks/quorum-queues-without-elected-leaders/all-vhosts';
 
-test('an alarm anywhere, told once', async () => {
+test('reports an alarm on any node once', async () => {
   const answers = { 'health/checks/alarms': failedCheck({ alarms: [{ node: 'rabbit@mq2', resource: 'memory' }] }) };
   expect(verdictLines(await alarms(three({ answers }), restart()))).toEqual([
     expect.stringMatching(/^blocker: rabbit@mq2 has a memory alarm: publishers are blocked/),
@@ -33,7 +33,7 @@ test.each([
   ['a node alone', { type: 'classic', node: 'rabbit@mq1' }, true],
   ['no statistics yet', { state: undefined }, true],
   ['no leader', {}, false],
-  // Seen: 4.0.5 goes on naming the last leader of a queue that has lost its majority.
+  // Observed: 4.0.5 still names the last leader of a queue that has lost its majority.
   ['a leader without a majority', { state: 'minority', leader: 'rabbit@mq1' }, false],
   ['a node that is down', { type: 'classic', state: 'down', node: 'rabbit@mq1' }, false],
 ] as const)('a queue with %s', async (_what, more, fine) => {
@@ -41,7 +41,7 @@ test.each([
   expect(verdict).toMatch(fine ? /^ok/ : /^blocker: queues without a leader, or down: q\n/);
 });
 
-test('what 4.1 says of leaders counts, too, each queue once', async () => {
+test('includes the leader check of 4.1 and lists each queue once', async () => {
   const queues = ['a', 'b'].map((name) => ({ name, virtual_host: '/shop', type: 'quorum' }));
   const answers = { [unelected]: failedCheck({ queues }) };
   const known = [{ name: 'a', vhost: '/shop', type: 'quorum', state: 'minority' }];
@@ -50,7 +50,7 @@ test('what 4.1 says of leaders counts, too, each queue once', async () => {
   );
 });
 
-test('queues that cannot be listed are no queues with leaders', async () => {
+test('blocks if the queues cannot be listed', async () => {
   const problems = [{ what: 'queues' as const, error: new Unavailable('cut short') }];
   expect(verdictLines(await leaders(three({}, { queues: undefined, problems }), restart()))).toEqual([
     'blocker: could not be checked: cut short',
@@ -59,7 +59,7 @@ test('queues that cannot be listed are no queues with leaders', async () => {
 
 const sync = 'check_if_new_quorum_queue_replicas_have_finished_initial_sync';
 
-test('new replicas that are being filled: from 3.13 on', async () => {
+test('blocks on synchronising replicas from 3.13 on', async () => {
   const busy = { version: '3.13.7', tools: { [sync]: { code: 69 } } };
   expect(verdictLines(await initialSync(survey([member('rabbit@mq1', busy)]), restart()))).toEqual([
     'blocker rabbit@mq1: new replicas of quorum queues are still synchronising: wait until they finish',

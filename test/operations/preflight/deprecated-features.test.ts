@@ -6,7 +6,7 @@ import { member, restart, survey, three, upgradeTo, verdictLines } from './surve
 const uses = (name: string) => ({ answers: { 'deprecated-features/used': [{ name }] } });
 const permits = (conf: string) => ({ files: { 'rabbitmq.conf': conf, 'advanced.config': '', enabled_plugins: '' } });
 
-test('none', async () => {
+test('passes if no deprecated feature is in use', async () => {
   expect(verdictLines(await deprecatedFeatures(three(), upgradeTo('4.3.5')))).toEqual([
     'ok: no deprecated feature is in use',
   ]);
@@ -19,7 +19,7 @@ test.each(Object.entries(deniedSince))('%s: denied from its version on, deprecat
   expect(await judge('3.13.7')).toBe(`warning: ${name} is in use but deprecated: a later version will remove it`);
 });
 
-test('one that every node permits is a warning; what is gone cannot be permitted', async () => {
+test('only warns if every node permits the feature, unless it was removed', async () => {
   const queue = {
     ...uses('transient_nonexcl_queues'),
     ...permits('deprecated_features.permit.transient_nonexcl_queues = true'),
@@ -32,7 +32,7 @@ test('one that every node permits is a warning; what is gone cannot be permitted
   expect(await judge(three(ram))).toMatch(/^blocker/);
 });
 
-test('one that nobody knows is a warning, and versions that cannot tell are passed over', async () => {
+test('warns about an unknown feature, and skips versions that cannot report features', async () => {
   expect(verdictLines(await deprecatedFeatures(three(uses('new_one')), upgradeTo('4.3.5')))[0]).toMatch(
     /^warning: new_one/,
   );

@@ -55,6 +55,6 @@ function installed(erlangBase: string): NonNullable<Facts['installed']> {
   return { version: '4.0.5-1', rabbitmq: '4.0.5', installedAt: 0, held: false, packages };
 }
 
-test('a node without a turn is not judged', async () => {
+test('skips a node without a turn', async () => {
   expect(await erlang(three(runs('28.1')), upgradeTo('4.0.9', { nodes: [] }))).toEqual([]);
 });

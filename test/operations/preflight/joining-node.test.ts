@@ -29,11 +29,11 @@ const check = async (name: string, of: JoiningNode, options: RunOptions = restar
   (await newcomerChecks([of])[name]?.(survey, options)) ?? [];
 const levels = async (...of: Parameters<typeof check>) => (await check(...of)).map(({ level }) => level);
 
-test('a node by itself with nothing of its own may join', async () => {
+test('an empty standalone node may join', async () => {
   for (const name of Object.keys(newcomerChecks([]))) expect(await levels(name, newcomer()), name).toEqual(['ok']);
 });
 
-test('one that cannot be looked at is told once, and nothing else is said of it', async () => {
+test('reports only one finding for a node that cannot be checked', async () => {
   const problem = new Unavailable('mq4 is not reached');
   const unseen = {
     probe: undefined,
@@ -52,14 +52,14 @@ test('one that cannot be looked at is told once, and nothing else is said of it'
   }
 });
 
-test('one that is in another cluster is not taken from there', async () => {
+test('refuses a member of another cluster', async () => {
   const view = { members: ['rabbit@mq4', 'rabbit@other'], running: {}, partitioned: [] };
   const [found] = await check('newcomer', newcomer({ view }));
   expect(found).toMatchObject({ level: 'blocker', message: expect.stringContaining('rabbit@other') });
   expect(found).not.toHaveProperty('override');
 });
 
-test('queues stand against it, users and virtual hosts are told', async () => {
+test('blocks on queues, and reports users and virtual hosts', async () => {
   const data = { queues: [{ name: 'orders', vhost: '/shop' }], users: ['alice'], vhosts: ['/shop'] };
   expect(await check('newcomer-data', newcomer({ data }))).toMatchObject([
     { level: 'blocker', override: 'data-loss', message: expect.stringContaining('orders in /shop') },
@@ -77,7 +77,7 @@ test.each([
   expect([found?.level, found?.override]).toEqual([level, override]);
 });
 
-test('another cookie stands against it, unless it is given that of the cluster', async () => {
+test('blocks on a different cookie, unless the cluster cookie will be copied', async () => {
   const other = newcomer({ machine: machine('rabbit@mq4', { cookie: 'c2' }) });
   expect(await levels('cookie', other)).toEqual(['blocker']);
   expect(await levels('cookie', other, restart({ syncCookie: true }))).toEqual(['warning']);
@@ -107,24 +107,24 @@ test.each([
   expect(found[0]?.message).toMatch(new RegExp(`${advice}\\s*$`));
 });
 
-test('closed ports of a node say something only while its broker runs', async () => {
+test('reports closed ports only while the broker runs', async () => {
   const around = [machine('rabbit@mq1', { closed: ['mq4:25672'] }), machine('rabbit@mq2', { unknown: ['mq4'] })];
   const nodes = async (more: Partial<JoiningNode>) =>
     (await check('network', newcomer({ around, ...more }))).map(({ node }) => node);
   const stopped = { runs: false, probe: { ...probe, service: 'inactive', processes: 0 } } as const;
   expect(await nodes(stopped)).toEqual(['rabbit@mq2']);
   expect(await nodes({ runs: false })).toEqual(['rabbit@mq1', 'rabbit@mq2']);
-  // Not "all is well": they were not tried.
+  // No ok verdict, because they were not tested.
   expect(await nodes({ ...stopped, around: around.slice(0, 1) })).toEqual([]);
 });
 
-test('members that differ among themselves say no cookie', async () => {
+test('picks no cluster cookie if the members disagree', async () => {
   const around = [machine('rabbit@mq1'), machine('rabbit@mq2', { cookie: 'c2' })];
   const [found] = await check('cookie', newcomer({ around }), restart({ syncCookie: true }));
   expect(found).toMatchObject({ level: 'blocker', message: expect.stringContaining('rabbit@mq2') });
 });
 
-test('each machine that lacks a way is named, with the way', async () => {
+test('names each machine and the address that it cannot reach', async () => {
   const around = [machine('rabbit@mq1', { closed: ['mq4:4369'] }), machine('rabbit@mq2', { unknown: ['mq4'] })];
   expect(await check('network', newcomer({ around }))).toMatchObject([
     { level: 'blocker', node: 'rabbit@mq1', message: expect.stringContaining('mq4:4369') },
@@ -132,7 +132,7 @@ test('each machine that lacks a way is named, with the way', async () => {
   ]);
 });
 
-test('plugins that all others have are told', async () => {
+test('reports missing plugins that all members have', async () => {
   const plugins = ['rabbitmq_management', 'rabbitmq_mqtt'];
   const around = [machine('rabbit@mq1', { plugins }), machine('rabbit@mq2', { plugins })];
   const [found] = await check('plugins', newcomer({ around }));

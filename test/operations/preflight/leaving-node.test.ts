@@ -25,7 +25,7 @@ const survey = (conf = '') =>
 const check = async (name: string, of: LeavingNode, conf?: string) =>
   (await leaverChecks(of)[name]?.(survey(conf), restart())) ?? [];
 
-test('a node that has nothing may go', async () => {
+test('an empty node may leave', async () => {
   for (const name of Object.keys(leaverChecks(leaver()))) {
     expect(
       (await check(name, leaver())).map(({ level }) => level),
@@ -34,7 +34,7 @@ test('a node that has nothing may go', async () => {
   }
 });
 
-test('whatever is there alone is named, with its messages', async () => {
+test('names the queues that exist only on the node, with message counts', async () => {
   const all = [
     copies('plain', 'classic', ['mq4']),
     copies('mirrored', 'classic', ['mq4', 'mq1']),
@@ -60,7 +60,7 @@ test.each([
   expect(found?.level).toBe(level);
 });
 
-test('what to type is told: a replica elsewhere, and for a classic queue another one in its place', async () => {
+test('suggests commands to add a replica or to replace a classic queue', async () => {
   const all = [
     copies('plain', 'classic', ['mq4']),
     copies('lonely', 'quorum', ['mq4']),
@@ -86,7 +86,7 @@ test.each([
   expect([found?.level, found?.override]).toEqual([level, override]);
 });
 
-test('settings that name it for peer discovery are told, other lines are not', async () => {
+test('reports only the peer discovery settings that name the node', async () => {
   const node = 'cluster_formation.classic_config.nodes.4 = rabbit@mq4';
   expect(await check('discovery', leaver(), node)).toMatchObject([{ level: 'warning' }]);
   expect(await check('discovery', leaver(), '# mq4 is gone\nlog.file = mq4.log')).toMatchObject([{ level: 'ok' }]);

@@ -16,11 +16,11 @@ const all = names.map((name) => seen(name));
 const found = async (...facts: readonly Facts[]) =>
   verdictLines(await membership(survey(names.map((name, at) => member(name, facts[at]))), restart()));
 
-test('all agree', async () => {
+test('passes if all members agree', async () => {
   expect(await found()).toEqual(['ok: 3 members, all running, none partitioned, none drained']);
 });
 
-test('one is down, told once though two see it', async () => {
+test('reports a down node once, although two nodes see it', async () => {
   const view = [seen(names[0]), seen(names[1]), { name: names[2], running: false }];
   const silent = { overview: undefined, ...problem('http', new Unavailable('nothing listens')) };
   expect(await found({ view }, { view }, silent)).toEqual([
@@ -28,7 +28,7 @@ test('one is down, told once though two see it', async () => {
   ]);
 });
 
-test('one that answers and is not seen by another is apart, not down', async () => {
+test('treats a responding node that a peer cannot see as partitioned, not down', async () => {
   const here = [seen(names[0]), seen(names[1]), { name: names[2], running: false }];
   const there = [{ name: names[0], running: false }, { name: names[1], running: false }, seen(names[2])];
   expect((await found({ view: here }, { view: here }, { view: there })).map((line) => line.split(':')[0])).toEqual([
@@ -36,14 +36,14 @@ test('one that answers and is not seen by another is apart, not down', async () 
   ]);
 });
 
-test('a partition, whoever reports it', async () => {
+test('blocks on a partition that any node reports', async () => {
   const view = [seen(names[0], { partitions: [names[2]] }), seen(names[1]), seen(names[2])];
   expect(await found({ view }, {}, {})).toEqual([
     expect.stringMatching(/^blocker rabbit@mq1: does not see rabbit@mq3: the cluster is partitioned\nFix/),
   ]);
 });
 
-test('one that counts others as members', async () => {
+test('blocks on a node with a different member list', async () => {
   expect(await found({}, {}, { view: all.slice(1) })).toEqual([
     expect.stringMatching(
       /^blocker rabbit@mq3: counts rabbit@mq2, rabbit@mq3 as members, unlike the others\n.*rabbitctl add-node rabbit@mq3\n/,
@@ -51,7 +51,7 @@ test('one that counts others as members', async () => {
   ]);
 });
 
-test('one that is drained, by HTTP or by the own tool of a version whose HTTP does not tell', async () => {
+test('detects a drained node over HTTP or, on older versions, with the node tool', async () => {
   const drained = [
     'blocker rabbit@mq2: is under maintenance: it accepts no clients and leads no queues\nContinue the run that drained it, or end the maintenance: rabbitctl -n rabbit@mq2 revive',
   ];
@@ -69,7 +69,7 @@ test('one that is drained, by HTTP or by the own tool of a version whose HTTP do
   expect(await found({ version: '3.8.9', view, tools }, { view }, { view })).toEqual(drained);
 });
 
-test('what was not seen of all is not called well', async () => {
+test('does not pass unless all nodes were checked', async () => {
   expect(await found({}, {}, { overview: undefined, view: undefined })).toEqual([]);
 });
 

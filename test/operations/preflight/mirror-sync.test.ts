@@ -11,7 +11,7 @@ const found = async (queues: readonly Queue[], more: Partial<RunOptions> = {}, v
   verdictLines(await mirrorSync(three({ version }, { queues }), restart(more)));
 const fine = ['ok: no mirrors have to be synchronised by hand'];
 
-test('queues whose mirrors nobody fills are told with what is in them, the fullest first', async () => {
+test('lists manually synchronised queues with message counts, largest first', async () => {
   const queues = [
     { ...everywhere, name: 'few' },
     { ...everywhere, name: 'many', vhost: '/shop', messages: 120_000 },
@@ -28,7 +28,7 @@ test.each<[string, Queue]>([
   ['empty', { ...everywhere, messages: 0 }],
   ['without mirrors', { ...everywhere, slave_nodes: undefined }],
   ['a quorum queue', { vhost: '/', type: 'quorum', node: 'rabbit@mq1', messages: 9 }],
-])('not one that is %s', async (_, queue) => {
+])('ignores a queue that is %s', async (_, queue) => {
   expect(await found([{ ...queue, name: 'q' }])).toEqual(fine);
 });
 

@@ -6,7 +6,7 @@ import { member, problem, restart, survey, three, upgradeTo, verdictLines } from
 const options = upgradeTo('4.0.9');
 const installed = { version: '4.0.5-1', rabbitmq: '4.0.5', installedAt: 50, held: true, packages: [] };
 
-test('every host has it; that it is held is only noted', async () => {
+test('passes if every host has the package, and only notes a hold', async () => {
   expect(verdictLines(await packages(three({ candidate: '4.0.9-1' }), options))).toEqual([
     'ok: every host can install 4.0.9-1',
   ]);
@@ -16,7 +16,7 @@ test('every host has it; that it is held is only noted', async () => {
   ]);
 });
 
-test('one does not know it, another cannot install it, a third loses a package', async () => {
+test('reports an unknown version, an uninstallable version and a package removal', async () => {
   const members = [
     member('rabbit@mq1', problem('candidate', new DataError('mq1 knows no 4.0.9', { hint: 'apt-get update' }))),
     member('rabbit@mq2', {

@@ -42,7 +42,7 @@ test.each([
   for (const line of blocked) expect(line).toMatch(/\[unavailable-queues\]$/);
 });
 
-test('with Khepri the setting says nothing', async () => {
+test('ignores the setting with Khepri', async () => {
   const khepri = [{ name: 'khepri_db', state: 'enabled' }];
   expect(await partitionHandling(cluster(2, files(minority), khepri), restart())).toEqual([]);
   expect(await partitionHandling(cluster(2, { ...files(minority), version: '4.3.5' }), restart())).toEqual([]);

@@ -24,7 +24,7 @@ test('a restart has no path, no Erlang, no packages', async () => {
   ]);
 });
 
-test('a blocker that is taken upon oneself is a warning that says so; no other one is', async () => {
+test('an override turns only its own blocker into a marked warning', async () => {
   const answers = { 'health/checks/alarms': failedCheck({ alarms: [{ node: 'rabbit@mq1', resource: 'disk' }] }) };
   const options = upgradeTo('4.3.5', { overrides: ['unsupported-path'] });
   const verdicts = await preflight(three({ candidate: '4.3.5-1', answers }), options);
@@ -33,12 +33,12 @@ test('a blocker that is taken upon oneself is a warning that says so; no other o
   expect(of('alarms')[0]).toMatch(/^blocker/);
 });
 
-test('what is no blocker is left as it is', () => {
+test('an override does not change other verdicts', () => {
   const verdicts = [{ check: 'path', level: 'warning', message: 'words', override: 'unsupported-path' }] as const;
   expect(applyOverrides(verdicts, upgradeTo('4.0.9', { overrides: ['unsupported-path'] }))).toEqual(verdicts);
 });
 
-test('a check that cannot be made is a blocker, with what can be done about it', async () => {
+test('a check that fails to run is a blocker with a hint', async () => {
   const answers = { 'health/checks/alarms': new Unavailable('cut short', { hint: 'again', node: 'rabbit@mq1' }) };
   const verdicts = await preflight(three({ answers }), restart());
   expect(verdicts.filter(({ check }) => check === 'alarms')).toEqual([
@@ -46,7 +46,7 @@ test('a check that cannot be made is a blocker, with what can be done about it',
   ]);
 });
 
-test('a defect of ours is no finding', async () => {
+test('throws an internal error instead of reporting a finding', async () => {
   const answers = { 'health/checks/alarms': new TypeError('a bug') };
   await expect(preflight(three({ answers }), restart())).rejects.toThrow('a bug');
 });

@@ -6,17 +6,17 @@ import { member, problem, restart, survey, three, upgradeTo, verdictLines } from
 const options = upgradeTo('4.0.9');
 const found = async (facts: ReturnType<typeof survey>, asked = options) => verdictLines(await reach(facts, asked));
 
-test('nothing to tell', async () => {
+test('passes if all nodes are reachable', async () => {
   expect(await found(three())).toEqual(['ok: every node answers over HTTP and SSH, with root access']);
 });
 
-test('what cannot be had of a node, with what can be done about it', async () => {
+test('reports an access problem with its hint', async () => {
   const refused = new NotPermitted('sudo on mq2 does not allow sh', { hint: 'Allow it there.' });
   const one = survey([member('rabbit@mq1'), member('rabbit@mq2', problem('sudo', refused))]);
   expect(await found(one)).toEqual(['blocker rabbit@mq2: sudo on mq2 does not allow sh\nAllow it there.']);
 });
 
-test('packages are another check', async () => {
+test('leaves package problems to another check', async () => {
   const facts = {
     problems: [
       ...problem('candidate', new DataError('no')).problems,
@@ -27,7 +27,7 @@ test('packages are another check', async () => {
 });
 
 test.each([{ running: false }, { running: true, being_drained: true }])(
-  'that a node which is known to be out does not listen is no news: %o',
+  'does not report a closed port on a node that is known to be out of service: %o',
   async (seen) => {
     const view = [{ name: 'rabbit@mq2', ...seen }];
     const silent = problem('http', new Unavailable('nothing listens on mq2:15672'));
@@ -36,7 +36,7 @@ test.each([{ running: false }, { running: true, being_drained: true }])(
   },
 );
 
-test('one that others see in service, and that does not answer us', async () => {
+test('blocks on a node that is in service but does not answer rabbitctl', async () => {
   const silent = { ...problem('http', new Unavailable('nothing listens on mq2:15672')), overview: undefined };
   const facts = survey([member('rabbit@mq1'), member('rabbit@mq2', silent)]);
   expect(await found(facts)).toEqual(['blocker rabbit@mq2: nothing listens on mq2:15672']);
@@ -109,7 +109,7 @@ test("root is the operator's own affair where commands of theirs do it all", asy
   ]);
 });
 
-test('a user who may not do it all', async () => {
+test('blocks on a user with insufficient rights', async () => {
   const user = { name: 'mon', tags: ['monitoring'] };
   expect(await found(three({}, { user }), restart())).toEqual([
     expect.stringMatching(

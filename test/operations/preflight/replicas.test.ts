@@ -14,7 +14,7 @@ test('nothing is critical', async () => {
   ]);
 });
 
-test('too few replicas are told apart from replicas that are away', async () => {
+test('distinguishes too few replicas from offline replicas', async () => {
   const answers = { [critical]: failedCheck({ queues: [queue('lonely', '/shop'), queue('behind')] }) };
   const queues = [
     { name: 'lonely', vhost: '/shop', type: 'quorum', members: members(1) },
@@ -53,7 +53,7 @@ test('the commands that give more replicas: one for each node, for quorum queues
   ]);
 });
 
-test('replicas on nodes that are no members any more are removed first', async () => {
+test('suggests removing replicas on former members first', async () => {
   const answers = { [critical]: failedCheck({ queues: [queue('q'), queue('log', '/', 'stream')] }) };
   const queues = ['quorum', 'stream'].map((type) => ({
     ...{ name: type === 'stream' ? 'log' : 'q', vhost: '/', type },
@@ -89,7 +89,7 @@ test("RabbitMQ's own Raft parts, which have no vhost, are structural in a cluste
   expect(others).toMatchObject({ lasting: 'transient' });
 });
 
-test('before 3.8.10 the own tool tells: what is critical it says on stderr', async () => {
+test('before 3.8.10, reads critical queues from the stderr of the node tool', async () => {
   const answers = { [critical]: undefined };
   const said = { result: 'error', message: 'Node reported local queues', queues: [queue('lonely')] };
   const tools = { check_if_node_is_quorum_critical: { code: 69, stderr: JSON.stringify(said) } };
@@ -103,7 +103,7 @@ test('before 3.8.10 the own tool tells: what is critical it says on stderr', asy
   expect(verdictLines(await quorum(healthy, restart()))[0]).toMatch(/^ok/);
 });
 
-test('a node that cannot be asked is a finding, unless reach tells why', async () => {
+test('reports a node that cannot be asked, unless the reach check already does', async () => {
   const cut = { answers: { [critical]: new Unavailable('cut short', { hint: 'again' }) } };
   expect(verdictLines(await quorum(survey([member('rabbit@mq1', cut), member('rabbit@mq2')]), restart()))).toEqual([
     'blocker rabbit@mq1: could not be checked: cut short\nagain',
@@ -137,7 +137,7 @@ test('mirrors: up to 3.13', async () => {
   expect(await mirrors(three({ version: '4.0.5', answers }), restart())).toEqual([]);
 });
 
-test('what the run synchronises itself is no blocker, but for a queue that has no mirrors at all', async () => {
+test('does not block on queues that the run synchronises, unless they have no mirrors', async () => {
   const answers = { [unsynchronised]: failedCheck({ queues: [queue('ha.q', '/', 'classic')] }) };
   const asked = (mirrorsOn: readonly string[]) =>
     mirrors(

@@ -19,14 +19,14 @@ test('a setting that stops the target, on the node that has it, without its valu
   expect(found[0]).not.toContain('7');
 });
 
-test('a plugin that the target does not bring', async () => {
+test('reports a plugin that the target does not ship', async () => {
   const plugins = three({ version: '4.2.9', ...files('', '', '[rabbitmq_delayed_message_exchange].') });
   expect(verdictLines(await config(plugins, upgradeTo('4.3.5')))[0]).toMatch(
     /^blocker rabbit@mq1: plugin rabbitmq_delayed/,
   );
 });
 
-test('nothing to tell; a restart reads no settings; what was not read is not called well', async () => {
+test('passes clean settings, skips a restart, and does not pass unread settings', async () => {
   expect(verdictLines(await config(three(), upgradeTo('4.0.9')))[0]).toMatch(/^ok/);
   expect(await config(three(files('frame_max = 1')), restart())).toEqual([]);
   expect(await config(survey([member('rabbit@mq1'), member('rabbit@mq2', unread)]), upgradeTo('4.0.9'))).toEqual([]);
@@ -43,7 +43,7 @@ test.each([
   expect(verdict).toMatch(removes ? /^blocker rabbit@mq1: .*\[node-cleanup\]$/ : /^ok/);
 });
 
-test('a RAM node stands against 4.3 only', async () => {
+test('a RAM node blocks only 4.3', async () => {
   const view = [
     { name: 'rabbit@mq1', type: 'disc' },
     { name: 'rabbit@mq2', type: 'ram' },

@@ -19,7 +19,7 @@ export function restart(more: Partial<RunOptions> = {}): RunOptions {
   return { ...options, kind: 'restart' };
 }
 
-/** Answers by path; an error is thrown; what has no answer is not found, as in an old version. */
+/** Responses by path. An error is thrown; a missing path is "not found", as on an old version. */
 export type Answers = Readonly<Record<string, unknown>>;
 
 export function api(answers: Answers, version: string): ManagementApi {
@@ -43,7 +43,7 @@ export function api(answers: Answers, version: string): ManagementApi {
 export const failedCheck = (answer: Readonly<Record<string, unknown>>): ApiRefused =>
   new ApiRefused('failed', { status: 503, answer: { status: 'failed', ...answer } });
 
-/** What a node's own tool answers, by its command; one that has no answer fails. */
+/** Output of the node tool by command. A missing command fails. */
 export type Tools = Readonly<
   Record<string, { readonly code: number; readonly stdout?: string; readonly stderr?: string }>
 >;
@@ -63,7 +63,7 @@ const healthy: Answers = {
   'deprecated-features/used': [],
 };
 
-/** A node with which all is well, but for the given facts. */
+/** A healthy node, except for the given facts. */
 export function member(
   name: string,
   { version = '4.0.5', answers = {}, tools = {}, ...facts }: Facts = {},

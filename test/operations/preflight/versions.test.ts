@@ -19,7 +19,7 @@ test.each([
   expect(verdictLines(await versions(running(...numbers), upgradeTo(target)))[0]).toContain(words);
 });
 
-test('a restart goes on in a mix, and says so', async () => {
+test('allows a restart with mixed versions, and reports them', async () => {
   expect(verdictLines(await versions(running('4.0.5', '4.0.9'), restart()))).toEqual([
     'warning: members run 4.0.5 and 4.0.9: an upgrade is unfinished. Finish it soon: rabbitctl rolling-upgrade --to 4.0.9',
   ]);
@@ -50,7 +50,7 @@ test.each([
   expect(verdictLines(await path(running(...numbers), upgradeTo(target)))[0]).toMatch(words);
 });
 
-test('3.13 with Khepri has no way on', async () => {
+test('3.13 with Khepri has no upgrade path', async () => {
   const flags = [{ name: 'khepri_db', state: 'enabled', stability: 'experimental' }];
   expect(verdictLines(await path(three({ version: '3.13.7' }, { flags }), upgradeTo('4.2.10')))[0]).toMatch(
     /^blocker: .*khepri_db/,

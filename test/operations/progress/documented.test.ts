@@ -38,18 +38,18 @@ const checks = join(root, 'src/operations/preflight');
 it('every check is described', () => {
   const texts = readdirSync(checks).map((file) => readFileSync(join(checks, file), 'utf8'));
   const names = texts.flatMap((text) =>
-    [...text.matchAll(/\bfindings\(\s*'([a-z-]+)'/g)].map(([, name]) => name ?? ''),
+    [...text.matchAll(/\btoVerdicts\(\s*'([a-z-]+)'/g)].map(([, name]) => name ?? ''),
   );
   expect(names.length).toBeGreaterThan(15);
   for (const name of names) expect(row(`\`${name}\``)[2], name).toBeTruthy();
 });
 
-it('every blocker that can be taken upon oneself is among the checks', () => {
+it('every override is listed with the checks', () => {
   const options = rows.map((cells) => cells[3]?.match(/`--allow-([a-z-]+)`$/)?.[1]).filter(Boolean);
   expect([...new Set(options)].toSorted()).toEqual(Object.keys(overrides).toSorted());
 });
 
-it('outcomes have the exit codes that are told', () => {
+it('outcomes have the documented exit codes', () => {
   const code = (name: string) => row(name)[2];
   expect(code('done')).toBe(String(exitCodeOf({ outcome: 'done' }, false)));
   expect(code('nothing to do')).toMatch(
@@ -63,13 +63,13 @@ it('outcomes have the exit codes that are told', () => {
   expect(code('interrupted')).toBe(String(exitCodeOf({ outcome: 'paused', reason: 'interrupted' }, false)));
 });
 
-/** Every event that there is, or this does not compile. */
+/** The type forces this to list every event. */
 const events: Readonly<Record<RunEvent['event'], true>> = {
   ...{ started: true, verdict: true, state: true, 'state-done': true, waiting: true, warning: true, note: true },
   ...{ packages: true, 'node-done': true, override: true, ended: true },
 };
 
-it('every event is described, with an example that is one', () => {
+it('every event is described, with a valid example', () => {
   const examples = [...doc.matchAll(/^\{"version":1,.*\}$/gm)].map(([line]) => JSON.parse(line) as RunEvent);
   const shown = new Set(examples.map(({ event }) => event));
   for (const name of Object.keys(events)) expect(doc).toMatch(new RegExp(`^\\|.*\`${name}\`.* \\|`, 'm'));

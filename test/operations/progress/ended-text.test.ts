@@ -27,13 +27,13 @@ it.each([
   expect(text(told).split('\n')[0]).toBe(headline);
 });
 
-it('only what can go on says how', () => {
+it('shows commands only for a resumable run', () => {
   for (const outcome of ['done', 'nothing-to-do', 'blocked', 'aborted'] as const)
     expect(text({ outcome })).not.toContain('rabbitctl');
   expect(text({ outcome: 'paused' })).toContain(`To resume:   ${commands.resume}\n`);
 });
 
-it('many nodes are listed in lines that can be read', () => {
+it('wraps a long list of nodes', () => {
   const names = Array.from({ length: 50 }, (_, at) => `rabbit@mq${at + 1}`);
   const lines = text({ outcome: 'done' }, Object.fromEntries(names.map((name) => [name, 'done']))).split('\n');
   expect(lines[1]).toMatch(/^ {2}done {7}rabbit@mq1, rabbit@mq2,/);

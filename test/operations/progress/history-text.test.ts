@@ -29,7 +29,7 @@ const recorded = (events: RecordedRun['events']): RecordedRun => ({
   },
 });
 
-it('a row a run: how it ended, how many nodes are done, how long all its sittings took', () => {
+it('shows one row per run: outcome, finished nodes and total time of all sessions', () => {
   const whole = wholeRun();
   const killed = pausedRun().slice(0, -2);
   const resumed = new Script().started(three, true);
@@ -52,7 +52,7 @@ it('a row a run: how it ended, how many nodes are done, how long all its sitting
   ]);
 });
 
-it('what a run did on each node', () => {
+it('shows what a run did on each node', () => {
   const script = new Script().add({ event: 'override', override: 'flags-off', message: '--allow-flags-off was given' });
   const events = script
     .started(three)

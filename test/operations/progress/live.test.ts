@@ -24,7 +24,7 @@ function open(terminal: Terminal): Renderer & { readonly writes: readonly string
   return Object.assign(openRenderer('live', screen, systemClock, colourLook), { writes });
 }
 
-/** Time goes by as the events say. */
+/** The clock follows the event times. */
 function play(renderer: Renderer, events: readonly RunEvent[], each: () => void = () => {}): void {
   for (const event of events) {
     const wait = Date.parse(event.time) - Date.now();
@@ -36,7 +36,7 @@ function play(renderer: Renderer, events: readonly RunEvent[], each: () => void 
 
 const titles = (text: string): number => text.match(/rolling-upgrade of prod/g)?.length ?? 0;
 
-it('shows every node, what is awaited and for how long, and what was said above', () => {
+it('shows every node, the wait reason and time, and earlier messages above', () => {
   const terminal = new Terminal(100, 24);
   const script = new Script()
     .verdicts()
@@ -58,7 +58,7 @@ it('shows every node, what is awaited and for how long, and what was said above'
   expect(terminal.cursor).toEqual({ row: 1, column: 0 });
 });
 
-it('what is done once for all nodes has a line of its own, also where it is one node that is waited for', () => {
+it('gives a cluster-wide step its own line, even while it waits for one node', () => {
   const terminal = new Terminal(100, 24);
   const script = new Script().started(three).add({ event: 'state', state: 'stage' });
   const reason = 'downloading';
@@ -102,7 +102,7 @@ it.each([
   expect(terminal.text).toMatch(/✓ rabbit@m.*\n.*✓ rabbit@m.*\n.*✓ rabbit@m/);
 });
 
-it('fifty nodes on 24 rows: the one at work, its neighbours, and how many there are besides', () => {
+it('fifty nodes on 24 rows: shows the active node, its neighbours and a count of the rest', () => {
   const terminal = new Terminal(100, 24);
   const script = new Script().started(fifty);
   for (const name of fifty.slice(0, 31)) script.node(name);
@@ -149,7 +149,7 @@ it.each([
   expect(terminal.text.split('\n').filter((line) => /^ {2}[✓▸·✗]/.test(line))).toHaveLength(3);
 });
 
-it('a question stands below the view, and what happened meanwhile is told afterwards', () => {
+it('shows a prompt below the view and holds messages back until it is answered', () => {
   const terminal = new Terminal(100, 24);
   const renderer = open(terminal);
   const script = new Script().started(three).node('rabbit@mq1');
@@ -203,7 +203,7 @@ it('after the end of fifty nodes each has its line, however small the window', (
   expect(titles(terminal.text)).toBe(1);
 });
 
-it('what others wrote cannot take the terminal over, and takes the room that it takes', () => {
+it('escapes control characters in remote text and measures its width correctly', () => {
   const terminal = new Terminal(60, 24);
   const renderer = open(terminal);
   const script = new Script().started(three).add({ event: 'state', node: three[0], state: 'drain' });
@@ -218,7 +218,7 @@ it('what others wrote cannot take the terminal over, and takes the room that it 
   expect(terminal.text).toMatch(/接続がま.*…$/m);
 });
 
-it('before the start there are only words; what the plan has told already is not among them', () => {
+it('prints only messages before the start, without repeating the plan', () => {
   const terminal = new Terminal(100, 24);
   const view = open(terminal);
   play(
@@ -229,7 +229,7 @@ it('before the start there are only words; what the plan has told already is not
   expect(terminal.text).toBe('12:00:00 cluster     warning: the cluster lock could not be updated');
 });
 
-it('a run that is given up shows the nodes that go back', () => {
+it('an aborted run shows the nodes that are rolled back', () => {
   const terminal = new Terminal(100, 24);
   const script = new Script().add({ event: 'state', node: three[1], state: 'install' });
   const view = open(terminal);

@@ -34,7 +34,7 @@ const fine: readonly Verdict[] = [
   { check: 'alarms', level: 'ok', message: 'none' },
 ];
 
-it('what happens to which node in which order, in one sentence, and what comes in the end', () => {
+it('shows the node order, a one-sentence summary and the final steps', () => {
   expect(planText(plan, fine)).toBe(`rolling-upgrade of prod to 4.0.9: 3 nodes, one at a time
 
   1.  rabbit@mq2  4.0.9  4.0.9-1            already done
@@ -51,7 +51,7 @@ rebalanced; the cluster is compared with its current state.
 `);
 });
 
-it('blockers come first, with the way round them; one for several nodes is one', () => {
+it('lists blockers first, with their overrides, and merges identical ones', () => {
   const verdicts: readonly Verdict[] = [
     ...fine,
     { check: 'disk', level: 'warning', node: 'rabbit@mq1', message: 'little room' },
@@ -112,7 +112,7 @@ it('nodes with other packages are named', () => {
   );
 });
 
-it('for programs', () => {
+it('prints the plan as JSON', () => {
   const json = planJson(plan, [...fine, { check: 'ssh', level: 'blocker', message: 'not reached' }]);
   expect(json).toMatchObject({ version: 1, blocked: true, cluster: 'prod', options, members: plan.members });
   expect(json).not.toHaveProperty('baseline');

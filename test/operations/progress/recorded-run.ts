@@ -4,7 +4,7 @@ import type { NodeProgress, RunEvent, RunEventBody } from '../../../src/operatio
 /** Noon, in whatever zone the test runs. */
 export const noon = new Date(2026, 10, 25, 12, 0, 0).getTime();
 
-/** The events of runs as they would be, at times that the script tells. */
+/** Builds the events of a run with scripted times. */
 export class Script {
   readonly events: RunEvent[] = [];
   now = noon;
@@ -65,7 +65,7 @@ export class Script {
     });
   }
 
-  /** What is done once for all nodes. */
+  /** A cluster-wide step. */
   cluster(state: 'stage' | 'export' | 'flags' | 'rebalance' | 'verify' | 'release', seconds = 2): this {
     return this.add({ event: 'state', state }).add({ event: 'state-done', state, seconds, waited: seconds }, seconds);
   }

@@ -23,7 +23,7 @@ const status: RunStatus = {
   ],
 };
 
-it('who runs what, where it is, what each node is, and the ways on and back', () => {
+it('shows the owner, the current step, each node, and how to resume or roll back', () => {
   expect(statusText(status, commands)).toBe(`rolling-upgrade of prod to 4.0.9, run 20261125-120000-3f2a
   started 2026-11-25 12:00:00 by deploy on bastion (process 4711), last heartbeat 12 min 34 s ago
   paused, in await-boot of rabbit@mq2: timed out after 900 s: the node does not answer
@@ -41,12 +41,12 @@ To resume:  ${commands.resume}
 To abort:   ${commands.abort}`);
 });
 
-it('one that is at work needs nothing', () => {
+it('suggests no commands for an active run', () => {
   const text = statusText({ ...status, standing: 'at-work', nodes: [] }, commands);
   expect(text).toContain('running, in await-boot of rabbit@mq2\n');
   expect(text).not.toContain('rabbitctl');
 });
 
-it('for programs', () => {
+it('prints the status as JSON', () => {
   expect(statusJson(status)).toEqual({ version: 1, ...status });
 });

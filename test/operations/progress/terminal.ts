@@ -1,13 +1,13 @@
 import { displayWidth } from '../../../src/format/display-width.js';
 
-/** One row of the screen; `wrapped` when the next row goes on with its line. */
+/** One row of the screen; `wrapped` when the next row continues its line. */
 interface Row {
   cells: string[];
   wrapped: boolean;
 }
 
 /**
- * A terminal of what the live view uses: text, CR, LF, cursor up, erase to the right and below, autowrap on and off, colours
+ * Emulates the features that the live view uses: text, CR, LF, cursor up, erase to the right and below, autowrap, colours
  * (which it drops). Anything else is an error. `reflow` as tmux, VTE and kitty do when they are resized; without it xterm.
  */
 export class Terminal {
@@ -31,7 +31,7 @@ export class Terminal {
       .trimEnd();
   }
 
-  /** What is seen. */
+  /** The visible rows. */
   get screen(): readonly string[] {
     return this.#lines.slice(this.#top, this.#top + this.rows).map(({ cells }) => cells.join('').trimEnd());
   }
@@ -106,7 +106,7 @@ export class Terminal {
     return line;
   }
 
-  /** Each line anew at another width; the cursor stays at its character. */
+  /** Rewraps each line to the new width; the cursor stays at its character. */
   #reflow(columns: number): void {
     const rows: Row[] = [];
     let at = { row: 0, column: 0 };

@@ -83,7 +83,7 @@ interface Views {
 
 const views = new WeakMap<World, Views>();
 
-/** What most nodes see is made once for all of them. */
+/** The majority view is computed once and shared. */
 function nodesSeenBy(world: World, node: SimulatedNode): readonly SeenNode[] {
   let known = views.get(world);
   if (known === undefined || known.revision !== world.revision) {
@@ -144,7 +144,7 @@ function queues(world: World) {
   });
 }
 
-/** Two clients a node, which a drained node loses after a while, and a shovel's within the broker, which stays. */
+/** Two clients per node, which a drained node soon loses, and a shovel's internal connection, which stays. */
 function connections(world: World): readonly { readonly node: string; readonly type: string }[] {
   const now = world.timeline.now();
   return world.nodes.flatMap((node) => {
@@ -195,7 +195,7 @@ function rebalance(world: World): void {
   }
 }
 
-/** Every one has all rights in the default virtual host. */
+/** Every user has full permissions in the default virtual host. */
 function user(
   world: World,
   method: string,

@@ -12,7 +12,7 @@ import { makeOptions, makeWorld } from './scenario.js';
 import { Timeline } from './timeline.js';
 import type { World } from './world.js';
 
-/** What came of one schedule. */
+/** The result of one schedule. */
 export interface Outcome {
   readonly violations: readonly string[];
   readonly story: readonly string[];
@@ -26,12 +26,12 @@ interface Campaign {
   readonly draw: Random;
   readonly desks: readonly [Desk, Desk];
   readonly options: RunOptions;
-  /** As packages were held before. */
+  /** The package holds before the run. */
   readonly held: Held;
   readonly endings: string[];
 }
 
-/** Uses of the tool after the last fault within which the run must end; and ms, for a node may boot slowly. */
+/** After the last fault, the run must end within this many invocations and ms (a node may boot slowly). */
 const enough = { uses: (size: number) => 12 + size, ms: 20 * 60_000 };
 
 /**
@@ -87,7 +87,7 @@ async function untilDone(of: Campaign, calmFrom: number): Promise<number> {
   }
 }
 
-/** One use, or two at a time: while the first one's network is gone, somebody else takes the run over. */
+/** One invocation, or two at once: while the first has no network, another user takes the run over. */
 async function use(of: Campaign, desk: Desk, calm: boolean): Promise<Ending> {
   const { world, draw, options } = of;
   const fate = calm ? {} : fateOf(draw, world.nodes.length);
@@ -108,7 +108,7 @@ async function use(of: Campaign, desk: Desk, calm: boolean): Promise<Ending> {
 async function endingOf(of: Campaign, desk: Desk, ending: Promise<Ending>): Promise<Ending> {
   const ended = await ending;
   if (ended.killed) leaveDeadLocks(desk);
-  // A lock without a plan: the tool itself says that nothing was done yet, and how to remove it.
+  // A lock without a plan: rabbitctl reports that nothing was changed, and how to remove the lock.
   if (ended.error?.message.includes('before it changed anything')) of.world.parameters.delete(lockParameter);
   return ended;
 }

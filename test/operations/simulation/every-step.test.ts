@@ -25,7 +25,7 @@ const first = Number(process.env.RABBITCTL_SEED ?? Date.now());
 /** RABBITCTL_SCHEDULES=8 takes every single one. */
 const stride = Math.max(1, Math.round(8 / Number(process.env.RABBITCTL_SCHEDULES ?? 1)));
 
-/** What is done at the steps at which the tool reaches out of itself, until a run ends before that step. */
+/** Calls `act` for the steps at which rabbitctl makes an external call, until a run ends before that step. */
 async function atEveryStep(
   options: SceneOptions,
   act: (scene: Scene, step: number) => Promise<'ended before' | 'went on'>,
@@ -54,7 +54,7 @@ describe.each([
       if (whole === 0) return 'ended before';
       expect(killed).toBe(true);
       await scene.sleep(step % 3 === 0 ? 0 : step % 50);
-      // Without a journal there is but the lock, if that.
+      // Without a journal, at most the lock remains.
       const [first, second] = Math.floor(step / stride) % 2 === 0 ? [scene.one, scene.other] : [scene.other, scene.one];
       const again = first === scene.one ? 'resume' : 'resume --take-over';
       let { code } = await scene.use(scene.world.parameters.size === 0 ? 'run' : again, {}, first);
@@ -72,7 +72,7 @@ describe.each([
     const steps = await atEveryStep(options, async (scene, step) => {
       const ending = await scene.use('run', step % 2 === 0 ? { killedAt: step } : { interruptedAt: step });
       if (ending.code === 0) return 'ended before';
-      // A stop, an installation or a start that is under way comes to its end first.
+      // A running stop, installation or start finishes first.
       await scene.sleep(400);
       if (scene.world.parameters.size < 2) return 'went on';
       const { code } = await scene.use('abort --take-over');

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import { endedOf, type Scene } from './scene.js';
 
-/** Runs what is blocked: all nodes are as they were, and nobody holds a lock. */
+/** Expects a blocked run: all nodes are unchanged and no lock is held. */
 export async function expectRefused(scene: Scene): Promise<void> {
   const { world } = scene;
   const before = [world.revision, 0, world.strangers.size];

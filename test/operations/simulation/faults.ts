@@ -4,7 +4,7 @@ import { crash, powerOff, powerOn, startBroker } from './machine.js';
 import type { Random } from './random.js';
 import { type Mishap, type SimulatedNode, serves, type World } from './world.js';
 
-/** Begins, and its end is what it returns. */
+/** Starts the fault and returns the function that ends it. */
 type Fault = (world: World, node: SimulatedNode, random: Random) => () => void;
 
 const faults: Readonly<Record<string, Fault>> = {
@@ -75,7 +75,7 @@ const mishaps: readonly Mishap[] = [
   ...(['drain-fails', 'revive-fails', 'stage-fails', 'hook-fails'] as const),
 ];
 
-/** Draws up what goes wrong, and when, within so many ms; after that, nothing does any more. */
+/** Schedules random faults within the given ms; none occur later. */
 export function scheduleFaults(world: World, random: Random, count: number, horizon: number): void {
   const start = world.timeline.now();
   for (let index = 0; index < count; index += 1) {
@@ -95,7 +95,7 @@ export function scheduleFaults(world: World, random: Random, count: number, hori
   }
 }
 
-/** Somebody who starts brokers that failed by themselves, where the tool is not at work. */
+/** Simulates an administrator who starts crashed brokers that rabbitctl is not working on. */
 export function keepWatch(world: World, until: () => boolean): void {
   const look = () => {
     if (until()) return;

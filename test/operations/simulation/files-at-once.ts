@@ -1,7 +1,7 @@
 import { closeSync, copyFileSync, mkdirSync, openSync, readFileSync, renameSync, statfsSync, writeSync } from 'node:fs';
 
-// In place of node:fs/promises: real files, but nothing to wait for. Simulated time passes when nobody has anything left to
-// do, and a disk that is waited for would look like that.
+// Replaces node:fs/promises with synchronous access to real files. Simulated time advances when all tasks are
+// idle, and waiting for the disk would look idle.
 
 export const open = async (file: string, flags: string, mode?: number) => {
   const descriptor = openSync(file, flags, mode);

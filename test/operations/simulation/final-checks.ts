@@ -12,7 +12,7 @@ export type Held = ReadonlyMap<string, boolean>;
 export function checkDone(world: World, options: RunOptions, held: Held, calm: boolean): void {
   for (const node of chosen(world, options)) {
     const { name, disk, broker } = node;
-    // What a fault does in the last second, nobody sees.
+    // rabbitctl cannot see a fault in the last second.
     const affects = calm || node.takenOut;
     if (affects && (!serves(node) || node.drained)) world.violated(`done, but ${name} is not in service`);
     if (
@@ -46,7 +46,7 @@ function checkLeftBehind(world: World, options: RunOptions, held: Held): void {
 const chosen = ({ nodes }: World, options: RunOptions): readonly SimulatedNode[] =>
   nodes.filter(({ name }) => options.nodes === undefined || options.nodes.includes(name));
 
-/** What the journal says in the end is true of every node. */
+/** The final journal entry matches the actual state of every node. */
 export function checkTruth(world: World, { desk, code, error, action }: Ending): void {
   const run = recordedRuns(desk.stateDirectory).at(-1);
   const last = run?.events.at(-1);

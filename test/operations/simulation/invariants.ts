@@ -1,12 +1,12 @@
 import { majorityOf, type SimulatedNode, type SimulatedQueue, serves, type World } from './world.js';
 
 /**
- * ms: what happened so shortly before an action of the tool, it cannot have seen. Answers take less than half of this in
+ * ms: rabbitctl cannot have seen a change this shortly before its action. Responses take less than half of this in
  * the simulation.
  */
 const unseen = 1000;
 
-/** The tool drains or stops a node in service: all others must be in service, and no queue may lose its majority by a drain. */
+/** When rabbitctl drains or stops a node, all others must be in service, and a drain must not cost a queue its majority. */
 export function toolTakesOut(world: World, node: SimulatedNode, how: 'drain' | 'stop'): void {
   const now = world.timeline.now();
   if (world.mayStop) return;
@@ -23,18 +23,18 @@ export function toolTakesOut(world: World, node: SimulatedNode, how: 'drain' | '
   node.takenOut = true;
 }
 
-/** The tool stops a broker: never one that it started itself in the same run, and is up. */
+/** rabbitctl must never stop a running broker that it started in the same run. */
 export function toolStops(world: World, node: SimulatedNode, run: string | undefined): void {
   toolTakesOut(world, node, 'stop');
-  // An upgrade starts the old package only on the way back, and whoever was on it may go on after all.
+  // An upgrade starts the old package only in a rollback, after which the run may still be resumed.
   const goesBack = !world.restartOnly && node.broker?.package !== world.shape.new;
   const again = node.broker !== undefined && node.broker.run !== undefined && node.broker.run === run && !goesBack;
   if (again && serves(node)) world.violated(`${node.name} is restarted twice by ${run}`);
 }
 
-/** Files change under no broker, nothing is installed twice, and no old version gets what a new one has written. */
+/** No files change under a running broker, nothing is installed twice, and no old version gets data of a new one. */
 export function toolInstalls(world: World, node: SimulatedNode, version: string, back: boolean): void {
-  // The script finds out by itself; the tool must not even try, unless it cannot know.
+  // The script checks this too, but rabbitctl must not even try, unless it cannot know.
   const since = node.broker && world.timeline.now() - node.broker.startedAt * 1000;
   if (since !== undefined && since > 2 * unseen)
     world.violated(`${version} is installed on ${node.name} while its broker runs`);

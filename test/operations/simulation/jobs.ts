@@ -3,10 +3,10 @@ import { toolInstalls, toolStops } from './invariants.js';
 import { later, startBroker, stopBroker } from './machine.js';
 import type { SimulatedJob, SimulatedNode, World } from './world.js';
 
-/** What installs packages in the simulation: the words after it are `install VERSION` or `restore VERSION`. */
+/** The simulated installer. Its arguments are `install VERSION` or `restore VERSION`. */
 export const installer = 'simulated-packages';
 
-/** Starts a transient unit, as the launcher's script does: one that runs is left alone, one that has ended makes room. */
+/** Starts a transient unit like the launcher's script: a running unit is kept, a finished unit is replaced. */
 export function beginJob(world: World, node: SimulatedNode, unit: string, argv: readonly string[]): void {
   if (node.jobs.get(unit)?.state === 'running') return;
   const job: SimulatedJob = { state: 'running', code: 0, output: '' };

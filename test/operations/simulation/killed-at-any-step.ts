@@ -2,8 +2,8 @@ import { expect } from 'vitest';
 import type { Scene } from './scene.js';
 
 /**
- * A run that is killed at each step of its own is gone on with, here or elsewhere, and breaks nothing. Of every `stride`
- * steps one is tried, another time others. `open` makes the scene anew.
+ * Checks that a run killed at any step can be resumed safely, from this or another machine. One in every `stride`
+ * steps is tried, with a varying offset. `open` creates a fresh scene.
  */
 export async function killedAtAnyStep(open: () => Scene, stride: number): Promise<void> {
   for (let step = 1 + (Date.now() % stride), elsewhere = false; ; step += stride, elsewhere = !elsewhere) {
@@ -14,7 +14,7 @@ export async function killedAtAnyStep(open: () => Scene, stride: number): Promis
     const { code: then, error } = locked
       ? await of.use('resume --take-over', {}, elsewhere ? of.other : of.one)
       : await of.use('run');
-    // Between the lock and the plan, or the other way about, somebody must look.
+    // A kill that leaves only one of the lock and the plan needs manual repair.
     if (of.world.parameters.size !== 1) expect({ step, code: then, error }).toEqual({ step, code: 0 });
     expect(of.world.violations, `step ${step}`).toEqual([]);
     of.end();

@@ -1,12 +1,12 @@
 import { majorityOf, type SimulatedQueue, serves, type World } from './world.js';
 
-/** Gives a queue another leader where its own is out, or none. */
+/** Elects a new leader, if possible, for a queue whose leader is out of service. */
 export function electLeader(world: World, queue: SimulatedQueue): void {
   if (queue.synchronised !== undefined) promoteMirror(world, queue, queue.synchronised);
   if (queue.type === 'classic') return;
   const able = queue.members.filter((name) => world.node(name).outSince === undefined);
   if (able.includes(queue.leader)) return;
-  // A drained node goes on leading streams: drain does not move them.
+  // A drained node keeps leading streams: drain does not move them.
   const { drained = false, outSince } = queue.leader === '' ? {} : world.node(queue.leader);
   if (queue.type === 'stream' && drained && outSince !== undefined && serves(world.node(queue.leader))) return;
   queue.leader = able.length >= majorityOf(queue.members.length) ? (able[0] ?? '') : '';

@@ -6,25 +6,25 @@ import type { ChangedOptions } from '../../../src/operations/engine/resume-run.j
 import type { Random } from './random.js';
 import type { Timeline } from './timeline.js';
 
-/** The process of the tool has died: nothing that it still waits for ever comes. */
+/** The rabbitctl process has died: its pending calls never return. */
 export class Killed extends Error {
   override readonly message = 'killed';
 }
 
 export interface Fate {
-  /** `kill -9` at the so-manieth time that it reaches out of itself. */
+  /** `kill -9` at the nth external call. */
   readonly killedAt?: number;
-  /** As soon as it announces that state, of whichever node is the first. */
+  /** Killed when the first node enters this state. */
   readonly killedIn?: StateName;
-  /** As soon as it tells this, of anything. */
+  /** Killed when any event contains this text. */
   readonly killedOn?: string;
   /** What happens in the world as it announces a state. */
   readonly meanwhile?: Readonly<Partial<Record<StateName, () => void>>>;
   /** Ctrl-C as soon as it announces that state. */
   readonly interruptedIn?: StateName;
-  /** Ctrl-C then. */
+  /** Ctrl-C at this step. */
   readonly interruptedAt?: number;
-  /** Its network is gone then, for so many ms. */
+  /** Loses its network at this step, for the given ms. */
   readonly cutAt?: number;
   readonly cutFor?: number;
   /** Options that are given to `resume` or `abort`. */
@@ -33,13 +33,13 @@ export interface Fate {
   readonly answers?: (question: string) => boolean;
 }
 
-/** One process of the tool, from its start to its end. All that it does outside of itself goes through here. */
+/** One rabbitctl process from start to exit. All its external calls go through this class. */
 export class Life {
   readonly owner: LockRecord['owner'];
   readonly clock: Clock;
   readonly interrupt = new AbortController();
   readonly isPerson: boolean;
-  /** How often it reached out. */
+  /** The number of external calls so far. */
   steps = 0;
   dead = false;
   /** From its start to its end. */
@@ -74,7 +74,7 @@ export class Life {
     };
   }
 
-  /** A question to the outside, or an order: takes a moment before or after its effect, and any moment may be the last one. */
+  /** An external call. It takes time before or after its effect, and the process may die at any point. */
   async ask<T>(effect: () => T | Promise<T>): Promise<T> {
     const last = this.#step();
     const moment = this.#random.pick([2, 2, 2, 5, 20, 100]);
@@ -100,12 +100,12 @@ export class Life {
     return this.#fate.answers?.(question) ?? true;
   }
 
-  /** How many of its heartbeats go on. */
+  /** The number of active heartbeats. */
   get beating(): number {
     return this.#beats.size;
   }
 
-  /** To be told what it announces. */
+  /** Receives the events that the process reports. */
   heard(event: string): void {
     const { killedIn, killedOn, meanwhile } = this.#fate;
     const state = /"event":"state",.*"state":"([^"]+)"/.exec(event)?.[1] as StateName | undefined;

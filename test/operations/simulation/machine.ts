@@ -1,6 +1,6 @@
 import { majorityOf, type SimulatedNode, type World } from './world.js';
 
-// What machines and brokers do by themselves, in their own time.
+// The behaviour of machines and brokers that is independent of rabbitctl.
 
 /** Does the work later, unless the machine went off meanwhile. */
 export function later(world: World, node: SimulatedNode, ms: number, work: () => void): void {
@@ -10,7 +10,7 @@ export function later(world: World, node: SimulatedNode, ms: number, work: () =>
   });
 }
 
-/** Starts the broker as its unit does; `ended` is told how that ended. */
+/** Starts the broker as its unit does; `ended` receives the result. */
 export function startBroker(
   world: World,
   node: SimulatedNode,
@@ -64,7 +64,7 @@ function booted(world: World, node: SimulatedNode, instance: string, ended: (cod
     later(world, node, 5000, () => booted(world, node, instance, ended));
     return;
   }
-  // With Mnesia it waits for one of those that ran on after it.
+  // With Mnesia it waits for a node that stopped later.
   const others = node.ranWith.filter((name) => name !== node.name);
   const waits =
     !world.shape.khepri && others.length > 0 && !others.some((name) => world.node(name).broker !== undefined);
@@ -136,17 +136,17 @@ function lose(world: World, node: SimulatedNode, service: SimulatedNode['service
   world.changed();
 }
 
-/** As its own data tell it afterwards. */
+/** Recorded in the node's own data. */
 function rememberOthers(world: World, node: SimulatedNode): void {
   const running = world.members.filter((other) => other.broker !== undefined && (other === node || !other.apart));
   if (node.broker !== undefined) node.ranWith = running.map(({ name }) => name);
 }
 
-/** Without a word to anybody: transient units, masks of this boot and half of an installation are lost. */
+/** A sudden power loss: transient units, runtime masks and half of an installation are lost. */
 export function powerOff(world: World, node: SimulatedNode): void {
   if (!node.on) return;
   world.tell(`${node.name} loses power`);
-  // What was up until now comes up again by itself.
+  // A broker that was up restarts automatically.
   if (node.broker !== undefined && node.service !== 'deactivating') node.takenOut = false;
   rememberOthers(world, node);
   node.on = false;

@@ -2,13 +2,13 @@ import type { Output } from '../../../src/ssh/host.js';
 import type { Begun } from './simulated-host.js';
 import { majorityOf, type SimulatedNode, serves, type World } from './world.js';
 
-/** What makes a node a member, or ends that. */
+/** The commands that join or remove a node. */
 export const membershipCommands: ReadonlySet<string> = new Set([
   ...['stop_app', 'start_app', 'reset', 'join_cluster', 'forget_cluster_node', 'delete_member', 'delete_replica'],
   ...['add_member', 'add_replica'],
 ]);
 
-/** As RabbitMQ's own tool does it; what the tool of ours must never do is a violation. */
+/** Behaves like the node tool, and records a violation for anything that rabbitctl must never do. */
 export function changeMembership(world: World, node: SimulatedNode, words: readonly string[]): Begun | Partial<Output> {
   const command = words.find((word) => membershipCommands.has(word)) ?? '';
   if (node.broker === undefined || node.service !== 'active') return { code: 69, stderr: 'Error: unable to connect' };
@@ -77,12 +77,12 @@ function join(
   world.strangers.delete(node.name);
   world.tell(`${node.name}: join_cluster`);
   world.changed();
-  // The line is cut, and what was begun goes on.
+  // The connection is lost, but the command continues.
   if (node.mishaps.delete('join-is-cut')) return { code: 69, stderr: 'Error: timeout' };
   return after(3000, () => ({}));
 }
 
-/** Whoever is gone must have nothing that the others still count on. */
+/** A removed node must hold nothing that the others still need. */
 function leaves(world: World, node: SimulatedNode): void {
   const kept = serves(node) ? ['classic'] : ['classic', 'stream'];
   const left = world.queues.find(({ type, members }) => !kept.includes(type) && members.includes(node.name));
@@ -97,7 +97,7 @@ function forget(world: World, node: SimulatedNode): Partial<Output> {
   if (world.strangers.has(node.name)) return { code: 70, stderr: 'Error: not a member' };
   leaves(world, node);
   world.strangers.add(node.name);
-  // Of streams it takes care itself.
+  // The server handles streams automatically.
   for (const queue of world.queues) {
     if (queue.type === 'stream' && !world.streamsKeepTheDead)
       queue.members = queue.members.filter((member) => member !== node.name);
@@ -107,7 +107,7 @@ function forget(world: World, node: SimulatedNode): Partial<Output> {
   return {};
 }
 
-/** Of queues whose majority is there. */
+/** Only for queues that have a majority. */
 function shrink(world: World, kind: 'quorum' | 'stream', from: string, name?: string): Partial<Output> {
   for (const queue of world.queues) {
     const { type, members } = queue;
@@ -123,7 +123,7 @@ function shrink(world: World, kind: 'quorum' | 'stream', from: string, name?: st
   return {};
 }
 
-/** By a majority of what there is. */
+/** Needs a majority of the current replicas. */
 function grow(world: World, on: string, name: string | undefined): Partial<Output> {
   const queue = world.queues.find((one) => one.name === name);
   if (queue === undefined || !serves(world.node(on)) || world.strangers.has(on))

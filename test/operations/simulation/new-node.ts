@@ -1,6 +1,6 @@
 import type { SimulatedNode } from './world.js';
 
-/** One that has been in service for long. */
+/** A node that has been in service for a long time. */
 export function newNode(name: string, version: string, now: number): SimulatedNode {
   const started = Math.floor(now / 1000) - 100_000;
   return {

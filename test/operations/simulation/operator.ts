@@ -14,7 +14,7 @@ import { beOwner } from './owner.js';
 import { simulatedCluster } from './simulated-cluster.js';
 import type { World } from './world.js';
 
-/** A machine from which the tool is used, with what it remembers. */
+/** An operator's machine, with its local state. */
 export interface Desk {
   readonly host: string;
   readonly stateDirectory: string;
@@ -22,7 +22,7 @@ export interface Desk {
 
 export type Action = 'run' | 'status' | 'resume' | 'resume --take-over' | 'abort' | 'abort --take-over';
 
-/** How one use of the tool ended: its exit code, or what it threw. */
+/** The result of one invocation: its exit code or error. */
 export interface Ending {
   readonly desk: Desk;
   readonly action: Action;
@@ -40,7 +40,7 @@ export interface Use {
 
 let processes = 2 ** 28;
 
-/** One use of the tool at one desk. What it throws that is no error of ours is thrown: a defect. */
+/** Invokes rabbitctl at one desk. Unexpected errors are defects and are rethrown. */
 export function useTool(world: World, desk: Desk, action: Action, options: RunOptions, fate: Fate): Use {
   processes += 1;
   const owner = { user: 'ops', host: desk.host, pid: processes };
@@ -115,7 +115,7 @@ function tellEvent(world: World, { host }: Desk, text: string): void {
   world.tell(`${host}: ${JSON.stringify(event)}`);
 }
 
-/** What a killed process leaves: its lock on the machine, which names a process that is no more. */
+/** A killed process leaves its local lock behind, with a dead pid. */
 export function leaveDeadLocks({ stateDirectory }: Desk): void {
   const directory = join(stateDirectory, 'locks');
   mkdirSync(directory, { recursive: true });

@@ -5,7 +5,7 @@ import { mirrorCriticalOn, quorumCriticalOn } from './queues.js';
 import type { Begun } from './simulated-host.js';
 import { type SimulatedNode, serves, versionOf, type World } from './world.js';
 
-/** RabbitMQ's own tools, as far as the engine calls them. */
+/** The node tool commands that the engine calls. */
 export function runOwnTool(
   world: World,
   node: SimulatedNode,
@@ -61,7 +61,7 @@ export function runOwnTool(
   }
 }
 
-/** Whoever has not caught up has half of it. */
+/** A replica that has not caught up is half-way. */
 function placesOf(world: World, name: string | undefined) {
   const queue = world.queues.find((one) => one.name === name);
   return (queue?.members ?? []).map((member) => ({

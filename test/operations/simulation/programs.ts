@@ -13,7 +13,7 @@ import type { SimulatedNode, World } from './world.js';
 
 type Program = (world: World, node: SimulatedNode, words: readonly string[], input: string) => Begun | Partial<Output>;
 
-/** Runs what the engine runs on a machine: its own scripts, each known by a line that no other one has, and a few programs. */
+/** Simulates the engine's scripts, each recognised by a unique line, and a few programs. */
 export function run(world: World, node: SimulatedNode, argv: readonly string[], input = ''): Begun {
   const begun = program(argv)(world, node, wordsOf(argv), input);
   return 'ms' in begun ? begun : { ms: 0, output: () => begun };
@@ -30,7 +30,7 @@ function program(argv: readonly string[]): Program {
   return found?.[1] ?? unknown(argv);
 }
 
-/** What a script gets as $1 and so on; of a program all its words. */
+/** The positional parameters of a script, or the whole argv of a program. */
 const wordsOf = (argv: readonly string[]): readonly string[] => (argv[0] === 'sh' ? argv.slice(4) : argv);
 
 function unknown(argv: readonly string[]): never {

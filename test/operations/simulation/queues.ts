@@ -43,7 +43,7 @@ export function mirrorCriticalOn(world: World, node: SimulatedNode): readonly Cr
     .map(entryOf);
 }
 
-/** All members that run get all of it; it takes a while, in which nobody can use the queue. */
+/** Synchronises all running members. The queue is blocked meanwhile. */
 export function fillMirrors(world: World, queue: SimulatedQueue): void {
   if (queue.isBeingFilled) world.violated(`${queue.name} is synchronised twice at a time`);
   queue.isBeingFilled = true;

@@ -1,12 +1,12 @@
-/** A stream of numbers that one seed decides. */
+/** A seeded random number generator. */
 export interface Random {
-  /** From 0 up to, but not, 1. */
+  /** From 0 inclusive to 1 exclusive. */
   next(): number;
   /** A whole number, both ends included. */
   whole(least: number, most: number): number;
   chance(probability: number): boolean;
   pick<T>(items: readonly T[]): T;
-  /** Another stream: what is drawn from one does not move the other. */
+  /** An independent generator. */
   fork(name: string): Random;
 }
 

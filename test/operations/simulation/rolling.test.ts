@@ -18,14 +18,14 @@ vi.mock('../../../src/cluster/lock/lock-record.js', async (original) => ({
   thisOwner: (await import('./owner.js')).thisSimulatedOwner,
 }));
 
-// The same schedules each time, so that what fails is what was changed. RABBITCTL_SEED=… begins with another one,
+// The schedules are fixed, so a failure points to a code change. RABBITCTL_SEED=… begins with another one,
 // RABBITCTL_SEED=new with any, RABBITCTL_SCHEDULES=3 draws three times as many, and `npm run test:simulation` eight times:
 // RABBITCTL_SEED=… npx vitest run --project unit-alone test/operations/simulation
 const asked = process.env.RABBITCTL_SEED ?? '611234974';
 const first = asked === 'new' ? Date.now() % 1_000_000_000 : Number(asked);
 const times = Number(process.env.RABBITCTL_SCHEDULES ?? 1);
 
-describe('whatever goes wrong, and whenever', () => {
+describe('with random faults at random times', () => {
   let directory = '';
   beforeAll(() => {
     // Journals are synchronised to the disk with every line: in memory that costs nothing.
@@ -37,22 +37,18 @@ describe('whatever goes wrong, and whenever', () => {
     [3, 200],
     [7, 10],
     [50, 1],
-  ])(
-    'two of %i nodes are never out at a time, and the run comes to its end',
-    { timeout: 900_000 },
-    async (size, count) => {
-      console.log(`${count * times} schedules of ${size} nodes: RABBITCTL_SEED=${first}`);
-      const rememberedDepth = Error.stackTraceLimit;
-      // Most errors here are a part of the play.
-      Error.stackTraceLimit = 1;
-      for (let seed = first; seed < first + count * times; seed += 1) {
-        const own = join(directory, `${size}-${seed}`);
-        mkdirSync(own);
-        const { violations, story } = await campaign(seed, size, own);
-        if (violations.length > 0) console.log(story.slice(-300).join('\n'));
-        expect(violations, `RABBITCTL_SEED=${seed}, ${size} nodes`).toEqual([]);
-      }
-      Error.stackTraceLimit = rememberedDepth;
-    },
-  );
+  ])('two of %i nodes are never out at a time, and the run finishes', { timeout: 900_000 }, async (size, count) => {
+    console.log(`${count * times} schedules of ${size} nodes: RABBITCTL_SEED=${first}`);
+    const rememberedDepth = Error.stackTraceLimit;
+    // Most errors here are simulated on purpose.
+    Error.stackTraceLimit = 1;
+    for (let seed = first; seed < first + count * times; seed += 1) {
+      const own = join(directory, `${size}-${seed}`);
+      mkdirSync(own);
+      const { violations, story } = await campaign(seed, size, own);
+      if (violations.length > 0) console.log(story.slice(-300).join('\n'));
+      expect(violations, `RABBITCTL_SEED=${seed}, ${size} nodes`).toEqual([]);
+    }
+    Error.stackTraceLimit = rememberedDepth;
+  });
 });

@@ -4,7 +4,7 @@ import type { Random } from './random.js';
 import type { Timeline } from './timeline.js';
 import { World, type WorldShape } from './world.js';
 
-/** Hops, and what they differ in: health checks, maintenance mode over HTTP, mirrors, Khepri, series. */
+/** Upgrade paths that differ in health checks, maintenance mode over HTTP, mirrors, Khepri and series. */
 const shapes: readonly WorldShape[] = [
   { old: '3.8.9-1', new: '3.9.29-1', khepri: false },
   { old: '3.8.16-1', new: '3.8.35-1', khepri: false },
@@ -15,7 +15,7 @@ const shapes: readonly WorldShape[] = [
   { old: '4.2.3-1', new: '4.3.0-1', khepri: true },
 ];
 
-/** A cluster that is well, but for nodes that an earlier upgrade may have left at the target already. */
+/** A healthy cluster. An earlier upgrade may have left some nodes at the target. */
 export function makeWorld(timeline: Timeline, random: Random, size: number): World {
   const world = new World(timeline, random.fork('world'), random.pick(shapes), size);
   makeQueues(world, random);

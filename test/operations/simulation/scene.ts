@@ -10,16 +10,16 @@ import { random } from './random.js';
 import { Timeline } from './timeline.js';
 import { World, type WorldShape } from './world.js';
 
-/** A cluster on which nothing goes wrong by itself, and two desks from which the tool is used. */
+/** A cluster without random faults, and two operator machines (desks). */
 export interface Scene {
   readonly world: World;
   /** All events so far. */
   readonly told: readonly RunEvent[];
   readonly one: Desk;
   readonly other: Desk;
-  /** Uses the tool, and lets time pass until that has ended. */
+  /** Invokes rabbitctl and advances time until it exits. */
   use(action: Action, fate?: Fate, desk?: Desk): Promise<Ending>;
-  /** The same, asking for something else. */
+  /** The same, with different options. */
   useWith(action: Action, options: Partial<RunOptions>, fate?: Fate): Promise<Ending>;
   sleep(seconds: number): Promise<void>;
   end(): void;
@@ -34,7 +34,7 @@ export interface SceneOptions {
 export const patch: WorldShape = { old: '4.0.5-1', new: '4.0.9-1', khepri: false };
 export const series: WorldShape = { old: '4.1.2-1', new: '4.2.3-1', khepri: true };
 
-/** Opens one; `end` forgets what it left on the disk. */
+/** Opens a scene; `end` removes its files. */
 export function openScene({ size = 3, shape = patch, options = {} }: SceneOptions = {}): Scene {
   const directory = mkdtempSync(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'rabbitctl-scene-'));
   const timeline = new Timeline(Date.UTC(2026, 10, 25, 12));

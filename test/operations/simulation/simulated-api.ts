@@ -7,13 +7,13 @@ import { answerOf } from './answers.js';
 import type { Life } from './life.js';
 import { type SimulatedNode, serves, type World } from './world.js';
 
-/** ms that a request has when nobody says how long: as the rolling commands set it for the real client. */
+/** The default request timeout in ms, as the rolling commands set it for the real client. */
 const patience = 30_000;
 
-/** One node's listener, as one process of the tool reaches it. */
+/** One node's listener, as one rabbitctl process reaches it. */
 export function simulatedApi(world: World, node: SimulatedNode, life: Life): ManagementApi {
   const where = `${node.name.split('@')[1]}:15672`;
-  // A connection that was kept goes on through a drain (facts §1.3).
+  // A kept-alive connection survives a drain.
   const kept = world.random.chance(0.3);
   const request: ManagementApi['request'] = async (method, path, options = {}) => {
     if (hangs(world, node)) return hang(life, where, options);
@@ -48,7 +48,7 @@ async function readAll(chunks: AsyncIterable<Uint8Array>): Promise<unknown> {
   return JSON.parse(Buffer.concat(all).toString());
 }
 
-/** A machine without power says nothing at all; one that is up says at least no. */
+/** A machine without power does not answer; a running machine at least refuses the connection. */
 const hangs = (world: World, node: SimulatedNode): boolean =>
   node.api === 'hangs' || (!node.on && world.random.chance(0.2));
 

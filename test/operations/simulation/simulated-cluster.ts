@@ -11,7 +11,7 @@ import { simulatedHost } from './simulated-host.js';
 import { simulatedPackages } from './simulated-packages.js';
 import type { SimulatedNode, World } from './world.js';
 
-/** The cluster as one process of the tool sees it. */
+/** The cluster as one rabbitctl process sees it. */
 export function simulatedCluster(world: World, life: Life): Cluster {
   const nodes = new Map(world.nodes.map((node) => [node.name, nodeOf(world, node, life)]));
   const all = [...nodes.values()];
@@ -38,12 +38,12 @@ export function simulatedCluster(world: World, life: Life): Cluster {
 
 const offers = new WeakMap<Cluster, string>();
 
-/** In place of `openMembers`: all but the package manager is what a real run has. */
+/** Replaces `openMembers`. Only the package manager differs from a real run. */
 export async function openSimulatedMembers(cluster: Cluster): Promise<readonly Member[]> {
   return (await cluster.members()).map((node) => memberOf(cluster, node));
 }
 
-/** In place of `openOutsiders`. */
+/** Replaces `openOutsiders`. */
 export async function openSimulatedOutsiders(cluster: Cluster, names: readonly string[]): Promise<readonly Member[]> {
   return (await cluster.named(names)).map((node) => memberOf(cluster, node));
 }

@@ -10,7 +10,7 @@ export interface Begun {
   readonly output: () => Partial<Output>;
 }
 
-/** A node's machine, as one process of the tool reaches it over SSH. */
+/** A node's machine, as one rabbitctl process reaches it over SSH. */
 export function simulatedHost(world: World, node: SimulatedNode, life: Life): Host {
   const name = node.name.split('@')[1] ?? '';
   const reach = (since?: number) => {

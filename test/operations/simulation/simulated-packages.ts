@@ -5,7 +5,7 @@ import { runAsRoot } from '../../../src/ssh/sudo.js';
 import { installer } from './jobs.js';
 import type { SimulatedNode } from './world.js';
 
-/** A package manager of the simulated machines: one package, and what is half installed is no version. */
+/** A simulated package manager with one package. A half-installed package has no version. */
 export function simulatedPackages(host: Host, offered: string): PackageManager {
   const installed = async (): Promise<InstalledPackages> => {
     const { stdout } = await host.run([installer, 'installed']);

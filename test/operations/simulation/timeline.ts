@@ -7,11 +7,11 @@ interface Entry {
   cancelled: boolean;
 }
 
-/** Time that passes only when nobody has anything left to do: what waits for ten minutes costs nothing. */
+/** Simulated time. It advances only when all tasks are idle, so long waits cost nothing. */
 export class Timeline {
   #now: number;
   #order = 0;
-  /** A heap: the earliest first, and of the same time whoever came first. */
+  /** A heap, ordered by time and then by insertion. */
   readonly #heap: Entry[] = [];
 
   constructor(start: number) {
@@ -23,7 +23,7 @@ export class Timeline {
     return this.#now;
   }
 
-  /** Does the work so many ms from now; the function takes it back. */
+  /** Schedules the work after the given ms. The returned function cancels it. */
   after(ms: number, work: () => void): () => void {
     const entry = { at: this.#now + Math.max(0, Math.round(ms)), order: this.#order++, work, cancelled: false };
     push(this.#heap, entry);
@@ -50,7 +50,7 @@ export class Timeline {
     return new Promise((resolve) => this.after(ms, resolve));
   }
 
-  /** On to the next moment at which something happens, with all that happens then. */
+  /** Advances to the next scheduled time and runs everything that is due. */
   #advance(): boolean {
     while (this.#heap[0]?.cancelled) pop(this.#heap);
     const first = this.#heap[0];

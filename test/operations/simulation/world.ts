@@ -25,11 +25,11 @@ export interface SimulatedJob {
 
 export type Service = 'active' | 'activating' | 'deactivating' | 'inactive' | 'failed';
 
-/** One machine with its broker, as they are in truth. */
+/** The actual state of one machine and its broker. */
 export interface SimulatedNode {
   readonly name: string;
   on: boolean;
-  /** Counts up when the machine goes off: whatever was going on in it has ended. */
+  /** Incremented at power-off, which cancels all pending work on the machine. */
   life: number;
   service: Service;
   broker: Broker | undefined;
@@ -41,7 +41,7 @@ export interface SimulatedNode {
   apart: boolean;
   /** Its data are gone: it runs as a cluster of its own, and the others count it as down. */
   isEmpty: boolean;
-  /** ms since 1970 from when on its replicas have what the others have. */
+  /** ms since 1970 when its replicas are in sync. */
   caughtUpAt: number;
   disk: { version: string; whole: boolean; installedAt: number; held: boolean };
   /** The package version that was downloaded. */
@@ -51,40 +51,40 @@ export interface SimulatedNode {
   readonly jobs: Map<string, SimulatedJob>;
   /** No SSH to it. */
   sshCut: boolean;
-  /** What its API does in place of answering. */
+  /** How its API fails. */
   api: 'well' | 'fails' | 'hangs' | 'refuses';
-  /** It failed, and not in the hands of the tool. */
+  /** It failed independently of rabbitctl. */
   needsPerson: boolean;
-  /** What comes next goes wrong, once each. */
+  /** The next actions that fail, once each. */
   readonly mishaps: Set<Mishap>;
   /** ms since 1970 when it left running-and-not-drained; undefined while it is there. */
   outSince: number | undefined;
   /** ms since 1970 when it came up. */
   upSince: number;
-  /** The tool's doing: since then the node has not been in service of its own. */
+  /** rabbitctl took the node out, and it has not been in service since. */
   takenOut: boolean;
   /** The new version has been up on its data. */
   hasBootedNew: boolean;
-  /** Who wrote its data last: a package version. And what the tool keeps of it, by run. */
+  /** The package version that last wrote its data, and rabbitctl's copies of the data by run. */
   data: string;
-  /** The time that its data directory bears, in seconds since 1970. */
+  /** The timestamp of its data directory, in seconds since 1970. */
   dataTime: number;
   readonly dataCopies: Map<string, DataCopy>;
-  /** What was moved out of the way when a copy took its place. */
+  /** The data that was moved aside when a copy was restored. */
   readonly dataAside: string[];
   /** stop_app: the runtime is there, RabbitMQ is not. */
   appStopped: boolean;
   /** Of its Erlang cookie. */
   cookie: string;
-  /** What its machine does not know or reach: `unknown mq1`, `closed mq1:4369`. */
+  /** Hosts and ports that its machine cannot resolve or reach: `unknown mq1`, `closed mq1:4369`. */
   readonly ways: string[];
   /** Names of queues that it had before it joined. */
   ownQueues: readonly string[];
-  /** Who ran when it stopped last, itself among them. */
+  /** The nodes that were running when it last stopped, including itself. */
   ranWith: readonly string[];
-  /** What a stop of the cluster has left on its machine. */
+  /** The record that stop-cluster left on its machine. */
   stopRecord: string | undefined;
-  /** Its data are of a backup. */
+  /** Its data was restored from a backup. */
   restored: boolean;
   /** After that was left there. */
   startedSince: boolean;
@@ -117,12 +117,12 @@ export interface SimulatedQueue {
   /** Empty: none. */
   leader: string;
   readonly arguments?: Readonly<Record<string, unknown>>;
-  /** Of a classic queue with mirrors on the other members that nobody fills by himself: those that have all of it. */
+  /** For a classic queue with manually synchronised mirrors: the members that are in sync. */
   synchronised?: readonly string[];
   isBeingFilled?: boolean;
 }
 
-/** What a cluster is when a schedule begins. */
+/** The initial state of the cluster. */
 export interface WorldShape {
   /** Package versions. */
   readonly old: string;
@@ -130,7 +130,7 @@ export interface WorldShape {
   readonly khepri: boolean;
 }
 
-/** A cluster, and what is true of it. Only the functions of `machine.ts`, `jobs.ts` and the faults change it, and they say so by `changed`. */
+/** The actual state of a cluster. Only `machine.ts`, `jobs.ts` and the faults change it, and they then call `changed`. */
 export class World {
   readonly timeline: Timeline;
   readonly random: Random;
@@ -143,18 +143,18 @@ export class World {
   readonly users = new Map([['guest', { password: 'guest', tags: 'administrator' }]]);
   /** Virtual hosts that were imported. */
   readonly vhosts = new Set<string>();
-  /** Nodes that are in no cluster with the others. */
+  /** Nodes outside the cluster. */
   readonly strangers = new Set<string>();
   /** A stream counts a node that is gone among its replicas for good, as 3.10.8 does. */
   streamsKeepTheDead = false;
-  /** Those that may be made to leave. */
+  /** Nodes that may be removed. */
   readonly mayLeave = new Set<string>();
   readonly flags: { name: string; state: string; stability: string }[] = [];
-  /** What happened, for whoever must understand a schedule that went wrong. */
+  /** A log for debugging a failed schedule. */
   readonly story: string[] = [];
-  /** What the tool told, as it told it. */
+  /** The events that rabbitctl reported. */
   readonly told: RunEvent[] = [];
-  /** What must never be and was. */
+  /** The violated invariants. */
   readonly violations: string[] = [];
   /** All nodes may be out at a time, and wait for each other as they start. */
   mayStop = false;
@@ -162,7 +162,7 @@ export class World {
   pausesMinority = false;
   /** The run is a restart: no new package comes. */
   restartOnly = false;
-  /** Counts the changes: what was computed of an earlier one is stale. */
+  /** Counts the changes, to invalidate cached values. */
   revision = 0;
   readonly #byName: ReadonlyMap<string, SimulatedNode>;
 
@@ -197,7 +197,7 @@ export class World {
     this.tell(`!!! ${rule}`);
   }
 
-  /** To be called after every change: who is out, and who leads what, follows from it. */
+  /** Call after every change: recomputes the out-of-service nodes and the leaders. */
   changed(): void {
     this.revision += 1;
     const now = this.timeline.now();
@@ -216,7 +216,7 @@ export class World {
 export const serves = (node: SimulatedNode): boolean =>
   node.on && node.broker !== undefined && node.service === 'active' && !node.appStopped;
 
-/** RabbitMQ's version that runs there; that of the disk when none does. */
+/** The running RabbitMQ version, or the installed version if the broker is down. */
 export const versionOf = (node: SimulatedNode): string => rabbitVersion(node.broker?.package ?? node.disk.version);
 
 /** Members whose replica counts: they run, are not drained, and have caught up. */

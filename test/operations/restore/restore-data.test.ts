@@ -1,0 +1,42 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { Journal, unfinishedRun } from '../../../src/operations/engine/journal.js';
+import type { Plan } from '../../../src/operations/engine/plan.js';
+import { newMemberVerdicts } from '../../../src/operations/restore/data-survey.js';
+import { restoreProgressText } from '../../../src/operations/restore/restore-data.js';
+
+it('reports which nodes are restored, and that none may be started', () => {
+  const said = restoreProgressText(
+    new Map([
+      ['rabbit@mq1', 'done'],
+      ['rabbit@mq2', 'half-way'],
+      ['rabbit@mq3', 'to-do'],
+    ]),
+  );
+  expect(said).toBe(
+    'Restored: rabbit@mq1.\nPossibly restored: rabbit@mq2.\nNot restored yet: rabbit@mq3.\nDo not start any node. Repeat the command to continue.',
+  );
+});
+
+it('reports members that are missing from the backup', () => {
+  expect(newMemberVerdicts(['a', 'b', 'b'], [{ name: 'a' }])).toMatchObject([
+    { message: expect.stringContaining('missing from the backup: b.') },
+  ]);
+  expect(newMemberVerdicts(['a'], [{ name: 'a' }])).toEqual([]);
+});
+
+it.each([
+  [['data'], undefined],
+  [['definitions'], 'one'],
+] as const)('whether a killed restore of %j can be resumed: %s', (restores, expected) => {
+  const state = mkdtempSync(join(tmpdir(), 'rabbitctl-killed-'));
+  try {
+    const plan = { cluster: 'lab', members: ['a'], nodes: [], options: { kind: 'restore', restores } };
+    new Journal(state, 'one', plan as unknown as Plan).close();
+    expect(unfinishedRun(state, 'restore', { cluster: 'lab', members: ['a'] })?.run).toBe(expected);
+  } finally {
+    rmSync(state, { recursive: true, force: true });
+  }
+});

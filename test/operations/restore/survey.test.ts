@@ -1,0 +1,45 @@
+import { expect, it } from 'vitest';
+import type { Cluster } from '../../../src/cluster/cluster.js';
+import { previewImport } from '../../../src/cluster/definitions/import-preview.js';
+import { readDefinitions } from '../../../src/cluster/definitions/read-definitions.js';
+import { importPreviewLines, lockoutVerdicts } from '../../../src/operations/restore/survey.js';
+
+const boss = { name: 'boss', password_hash: 'one', tags: ['administrator'] };
+const other = { name: 'other', password_hash: 'one', tags: ['administrator'] };
+
+/** Logged in as boss, into a cluster that has both. */
+async function saidOf(users: readonly object[]): Promise<readonly string[]> {
+  const api = { request: async () => ({ name: 'boss', tags: ['administrator'] }) };
+  const objects = (of: readonly object[]) => readDefinitions(JSON.stringify({ users: of }), 'definitions');
+  const outlook = previewImport(objects([boss, other]), objects(users));
+  const verdicts = await lockoutVerdicts({ api } as unknown as Cluster, outlook);
+  return verdicts.map(({ level, message }) => `${level}: ${message}`);
+}
+
+it('refuses a backup that changes the password or removes the tag of the logged-in user', async () => {
+  const refusal = 'blocker: the backup gives the logged-in user boss';
+  expect(await saidOf([{ ...boss, password_hash: 'two' }])).toEqual([
+    expect.stringContaining(`${refusal} a different password`),
+  ]);
+  expect(await saidOf([{ ...boss, tags: ['monitoring'] }])).toEqual([
+    expect.stringContaining(`${refusal} no administrator tag`),
+  ]);
+  expect(await saidOf([{ ...boss, tags: '' }])).toEqual([expect.stringContaining(`${refusal} no administrator tag`)]);
+});
+
+it('accepts a backup that leaves the logged-in user unchanged', async () => {
+  expect(await saidOf([boss, other])).toEqual([]);
+  expect(await saidOf([{ ...other, password_hash: 'two', tags: [] }])).toEqual([]);
+  expect(await saidOf([{ ...boss, tags: ['administrator', 'management'] }])).toEqual([]);
+  expect(await saidOf([{ name: 'new', password_hash: 'two', tags: [] }])).toEqual([]);
+});
+
+it('names what a restore leaves in the cluster', () => {
+  const objects = (users: readonly object[]) => readDefinitions(JSON.stringify({ users }), 'definitions');
+  expect(importPreviewLines(previewImport(objects([boss, other]), objects([boss])))).toEqual([
+    'Definitions: 0 to add, 0 to change, 1 already present.',
+    'Not in the backup, but kept in the cluster: user other.',
+  ]);
+  const many = Array.from({ length: 25 }, (_, at) => ({ ...other, name: `u${at}` }));
+  expect(importPreviewLines(previewImport(objects(many), objects([]))).at(-1)).toMatch(/user u19 and 5 more/);
+});

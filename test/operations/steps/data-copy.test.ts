@@ -1,0 +1,101 @@
+import { afterEach, expect, it, vi } from 'vitest';
+import { crash, powerOff, powerOn, startBroker } from '../simulation/machine.js';
+import { openScene, type Scene, series } from '../simulation/scene.js';
+import type { SimulatedNode } from '../simulation/world.js';
+
+vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
+vi.mock('../../../src/operations/engine/open-members.js', async () => ({
+  openMembers: (await import('../simulation/simulated-cluster.js')).openSimulatedMembers,
+}));
+vi.mock('../../../src/cluster/lock/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/lock/lock-record.js')>()),
+  thisOwner: (await import('../simulation/owner.js')).thisSimulatedOwner,
+}));
+
+let scene: Scene | undefined;
+afterEach(() => {
+  expect(scene?.world.violations).toEqual([]);
+  scene?.end();
+});
+
+/** The node that has its turn first. Its data were copied, its machine rebooted, and the old version has served for hours since. */
+async function servedOn(): Promise<{ readonly of: Scene; readonly first: SimulatedNode }> {
+  const of = openScene({ shape: series });
+  scene = of;
+  const first = of.world.node('rabbit@mq3');
+  let rebooted = false;
+  const reboot = () => {
+    if (!rebooted) powerOff(of.world, first);
+    rebooted = true;
+    of.world.timeline.after(20_000, () => powerOn(of.world, first));
+  };
+  expect(await of.use('run', { meanwhile: { install: reboot } })).toMatchObject({ code: 75 });
+  await of.sleep(8 * 3600);
+  expect(first).toMatchObject({ service: 'active', broker: { package: series.old } });
+  expect(first.dataCopies.size).toBe(1);
+  return { of, first };
+}
+
+const today = `${series.old} of today`;
+
+it('abort does not overwrite newer data of the old version with an older copy', async () => {
+  const { of, first } = await servedOn();
+  crash(of.world, first, false);
+  first.data = today;
+  let found = '';
+  const look = () => {
+    found = first.data;
+  };
+  expect(await of.use('abort', { meanwhile: { start: look } })).toMatchObject({ code: 76 });
+  expect(found).toBe(today);
+  expect(first.dataAside).toEqual([]);
+});
+
+it('abort removes a copy that is no longer needed', async () => {
+  const { of, first } = await servedOn();
+  expect(await of.use('abort')).toMatchObject({ code: 76 });
+  expect(first.dataCopies.size).toBe(0);
+});
+
+it.each(['runs', 'is down'])('resume copies the data again while the node %s', async (how) => {
+  const { of, first } = await servedOn();
+  if (how === 'is down') crash(of.world, first, false);
+  first.data = today;
+  first.mishaps.add('boot-fails');
+  expect(await of.use('resume')).toMatchObject({ code: 75 });
+  expect([...first.dataCopies.values()]).toMatchObject([{ data: today }]);
+  first.mishaps.clear();
+  await of.sleep(10);
+  expect(await of.use('abort')).toMatchObject({ code: 76 });
+  expect(first.broker?.package).toBe(series.old);
+});
+
+it('discards the copy after the old package was reinstalled and started manually', async () => {
+  const of = openScene({ shape: series });
+  scene = of;
+  const first = of.world.node('rabbit@mq3');
+  first.mishaps.add('install-fails-half');
+  expect(await of.use('run')).toMatchObject({ code: 75 });
+  Object.assign(first.disk, { version: series.old, whole: true, installedAt: of.world.timeline.now() / 1000 });
+  first.masked = false;
+  startBroker(of.world, first, undefined);
+  await of.sleep(8 * 3600);
+  first.data = today;
+  first.mishaps.add('boot-fails');
+  expect(await of.use('resume')).toMatchObject({ code: 75 });
+  expect([...first.dataCopies.values()]).toMatchObject([{ data: today }]);
+});
+
+it('keeps and reports the data that a copy replaces', async () => {
+  const of = openScene({ shape: series });
+  scene = of;
+  const first = of.world.node('rabbit@mq3');
+  first.mishaps.add('boot-fails');
+  await of.use('run');
+  first.mishaps.clear();
+  expect(await of.use('abort')).toMatchObject({ code: 76 });
+  expect(first.dataAside).toEqual([series.new]);
+  expect(of.told).toContainEqual(
+    expect.objectContaining({ event: 'note', node: first.name, message: expect.stringContaining('.before-1') }),
+  );
+});
