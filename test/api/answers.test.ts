@@ -35,7 +35,7 @@ describe('answers', () => {
     expect((await refused(400, '')).error).toBeInstanceOf(DataError);
   });
 
-  test('400 of somebody else is not RabbitMQ’s', async () => {
+  test('400 from another server is not attributed to RabbitMQ', async () => {
     const text = '<html><body>400 The plain HTTP request was sent to HTTPS port</body></html>';
     const { error, where } = await refused(400, text);
     expect(error).toMatchObject({ why: 'not-management', hint: `url = "https://${where}"`, reached: true });
@@ -64,7 +64,7 @@ describe('answers', () => {
     const unauthorised = { error: 'not_authorised', reason: 'User not authorised to access object' };
     const policymaker = await refused(401, unauthorised, {}, path`global-parameters/${'x'}`);
     expect(policymaker.error.hint).toContain('the tag policymaker');
-    // Of a user without any tag the server says the same wherever it asks.
+    // For a user without tags, the server gives the same answer on every path.
     const tagless = { error: 'not_authorised', reason: 'Not management user' };
     for (const [where, tag] of [
       [path`users/${'x'}`, 'administrator'],
@@ -106,7 +106,7 @@ describe('answers', () => {
     ['the same before', 'Object Not Found', '"Not Found"\n', '"Not Found"'],
     ['a virtual host that a write needs', 'not_found', 'vhost_not_found', 'vhost_not_found'],
     ['AMQP 404', 'not_found', "NOT_FOUND - no queue 'q'", "NOT_FOUND - no queue 'q'"],
-  ])('404 of RabbitMQ is about the thing asked for: %s', async (_when, error, reason, says) => {
+  ])('404 from RabbitMQ means that the object is missing: %s', async (_when, error, reason, says) => {
     const refusal = (await refused(404, { error, reason })).error;
     expect(refusal).toBeInstanceOf(NotFound);
     expect(refusal.message).toBe(says);
@@ -120,14 +120,14 @@ describe('answers', () => {
     ['Spring', { timestamp: '2026-01-01T00:00:00Z', status: 404, error: 'Not Found', path: '/api/users/u' }],
     ['other words', { error: 'no such backend', reason: 'Not Found' }],
     ['no words', {}],
-  ])('404 of somebody else says nothing about it: %s', async (_who, body) => {
+  ])('404 from another server does not mean that the object is missing: %s', async (_who, body) => {
     const { error, where } = await refused(404, body);
     expect(error).toMatchObject({ why: 'not-management', reached: true });
     expect(error.message).toBe(`${where} has no Management HTTP API at this address`);
     expect(error.hint).toContain('rabbitmq-plugins enable rabbitmq_management');
   });
 
-  test('404 of a list that every version has is about the address', async () => {
+  test('404 for a list that every version has means a wrong address', async () => {
     const { error } = await refused(404, { error: 'Object Not Found', reason: 'Not Found' }, {}, path`overview`);
     expect(error).toMatchObject({ why: 'not-management', reached: true });
   });
@@ -151,7 +151,7 @@ describe('answers', () => {
     expect((await refused(429, '')).error).toMatchObject({ why: 'busy', reached: true });
   });
 
-  test('500 with and without words', async () => {
+  test('500 with and without a reason', async () => {
     const { error } = await refused(500, { error: 'Internal Server Error', reason: 'boom' });
     expect(error).toBeInstanceOf(Unavailable);
     expect(error).toMatchObject({ why: 'server', reached: true, exitCode: 69 });
@@ -160,7 +160,7 @@ describe('answers', () => {
     expect((await refused(500, '')).error.message).toMatch(/HTTP 500$/);
   });
 
-  test('3.8.9 tells with a 500 that a node is not well; any other 500 is an outage', async () => {
+  test('3.8.9 reports an unhealthy node with a 500; any other 500 is an outage', async () => {
     const alarm = { error: 'Internal Server Error', reason: 'resource alarm(s) in effect' };
     const { error } = await refused(500, alarm, {}, path`healthchecks/node/${'rabbit@mq1'}`);
     expect(error).toMatchObject({ status: 500, answer: { status: 'failed', reason: alarm.reason } });
@@ -198,7 +198,7 @@ describe('answers', () => {
     expect((await refused(200, 'a\u001b]0;title\u0007b')).error.message).not.toMatch(/\p{Cc}/u);
   });
 
-  test('truncated JSON is cut, not nonsense', async () => {
+  test('reports truncated JSON as a lost connection', async () => {
     expect((await refused(200, '[{"name":"q1"},{"na')).error).toMatchObject({ why: 'cut', reached: true });
   });
 });

@@ -5,7 +5,7 @@ import { ConfigError, NotOverHttp, NotPermitted } from '../../src/errors.js';
 import { api, bodyOf, failure, json, noSecretIn, password, serve } from './servers.js';
 
 describe('client', () => {
-  test('asks below /api/ and the prefix, with holes and queries encoded', async () => {
+  test('requests below the prefix and /api/, and encodes path parameters and queries', async () => {
     const seen: string[] = [];
     const { port } = await serve((request, response) => {
       seen.push(`${request.method} ${request.url}`);
@@ -54,7 +54,7 @@ describe('client', () => {
     });
   });
 
-  test('sends JSON, says so always, and reads empty answers', async () => {
+  test('sends JSON, always sets the content type, and reads empty answers', async () => {
     const seen: unknown[] = [];
     const { port } = await serve(async (request, response) => {
       expect(request.headers.accept).toBe('*/*');
@@ -141,7 +141,7 @@ describe('client', () => {
     }
   });
 
-  test('close gives up what is under way', async () => {
+  test('close aborts pending requests', async () => {
     const { port } = await serve(() => {});
     const management = api({ url: `http://127.0.0.1:${port}` });
     const failing = failure(management.request('GET', path`overview`));

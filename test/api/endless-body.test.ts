@@ -5,7 +5,7 @@ import { Interrupted } from '../../src/errors.js';
 import { api, failure, serveRaw } from './servers.js';
 import { Tunnel } from './tunnel.js';
 
-// A body without a length ends where its line does: only the server may say so.
+// A body without a length is complete only if the server closes the connection.
 
 /** A request whose answer has no length, of which all has come but the end; through a tunnel, or directly. */
 async function begun(way: 'directly' | 'tunnel' | 'in pieces') {
@@ -31,13 +31,16 @@ async function begun(way: 'directly' | 'tunnel' | 'in pieces') {
   return { management, tunnel, error };
 }
 
-test.each(['directly', 'tunnel', 'in pieces'] as const)('our own close is not its end: %s', async (way) => {
-  const { management, error } = await begun(way);
-  await management.close();
-  expect(await error).toBeInstanceOf(Interrupted);
-});
+test.each(['directly', 'tunnel', 'in pieces'] as const)(
+  'closing the client does not complete the body: %s',
+  async (way) => {
+    const { management, error } = await begun(way);
+    await management.close();
+    expect(await error).toBeInstanceOf(Interrupted);
+  },
+);
 
-test('a tunnel that breaks is not its end', async () => {
+test('a broken tunnel does not complete the body', async () => {
   const { tunnel, error } = await begun('tunnel');
   tunnel.streams[0]?.destroy(new Error('the SSH connection broke'));
   expect(await error).toMatchObject({ why: 'cut', reached: true });

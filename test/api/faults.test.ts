@@ -9,7 +9,7 @@ const head = (...headers: string[]) =>
   ['HTTP/1.1 200 OK', 'content-type: application/json', ...headers, '', ''].join('\r\n');
 
 describe('faults', () => {
-  /** What a request ends with at a server that does this with every connection once data has come. */
+  /** Returns the error of a request to a server that reacts to data in this way. */
   async function at(onData: (socket: Socket) => void, method: 'GET' | 'PUT' = 'GET') {
     const server = await serveRaw((socket) => socket.once('data', () => onData(socket)));
     const management = api({ url: `http://127.0.0.1:${server.port}` });
@@ -67,7 +67,7 @@ describe('faults', () => {
     expect(error).toMatchObject({ why: 'cut', reached: true });
   });
 
-  test('a compressed body that ends too early or is none', async () => {
+  test('a truncated or invalid compressed body', async () => {
     const whole = gzipSync(
       JSON.stringify(Array.from({ length: 500 }, (_value, index) => ({ name: `q${index * 7919}` }))),
     );
@@ -115,7 +115,7 @@ describe('faults', () => {
     }
   });
 
-  test('slower than the patience: not reached where there was no connection', async () => {
+  test('a response timeout counts as not reached if there was no connection', async () => {
     const mute = await serve(() => {});
     const url = `http://127.0.0.1:${mute.port}`;
     const limits = { deadline: 5_000, failoverTimeout: 80 };
@@ -132,7 +132,7 @@ describe('faults', () => {
     }
   });
 
-  test('patience cuts off neither an answer that has begun nor a write under way', async () => {
+  test('the response timeout aborts neither a started answer nor a write', async () => {
     const { port } = await serve((request, response) => {
       if (request.method === 'GET') response.writeHead(200).write('{');
       setTimeout(() => response.end(request.method === 'GET' ? '}' : ''), 200);
@@ -142,7 +142,7 @@ describe('faults', () => {
     expect(await management.request('PUT', path`overview`, { failoverTimeout: 100 })).toBeUndefined();
   });
 
-  test('the caller gives up: its own error, or Interrupted', async () => {
+  test('an abort throws the reason of the caller, or Interrupted', async () => {
     const { port } = await serve(() => {});
     const management = api({ url: `http://127.0.0.1:${port}` });
     const stop = new AbortController();
@@ -193,7 +193,7 @@ describe('faults', () => {
       expect(seen).toEqual(['GET', 'GET', 'GET']);
     });
 
-    test('a write never', async () => {
+    test('a write is never repeated', async () => {
       const { management, seen } = await dying();
       const error = await failure(management.request('PUT', path`vhosts/${'v'}`, { body: {} }));
       expect(error).toMatchObject({ why: 'cut', reached: true });

@@ -60,7 +60,7 @@ describe('listItems', () => {
     await expect(itemsIn(text, 1000)).rejects.toThrow(message);
   });
 
-  test('gives what is there before the rest has come', async () => {
+  test('yields items before the body is complete', async () => {
     const seen: unknown[] = [];
     async function* chunks() {
       yield Buffer.from('[{"n":1},{"n":2},{"n"');
@@ -73,7 +73,7 @@ describe('listItems', () => {
 });
 
 describe('items', () => {
-  test('a million rows, in a part of their memory', async () => {
+  test('streams a million rows in bounded memory', async () => {
     const rows = 1_000_000;
     const some = Buffer.from(`,${Array.from({ length: 1000 }, (_, at) => `{"name":"queue ${at}","messages":${at}}`)}`);
     const { port } = await serve(async (_request, response) => {

@@ -7,7 +7,7 @@ import { Interrupted } from '../../src/errors.js';
 import { api, failure, serve, serveRaw } from './servers.js';
 import { Tunnel } from './tunnel.js';
 
-test('a line is given up before the server does, when the server says how long it waits', async () => {
+test('closes an idle connection before the keep-alive timeout of the server', async () => {
   const { port, connections } = await serve((_, response) => {
     response.setHeader('keep-alive', 'timeout=2').end('{}');
   });
@@ -20,7 +20,7 @@ test('a line is given up before the server does, when the server says how long i
   expect(connections()).toBe(2);
 });
 
-test('a line whose request has not left is not used for the next one', async () => {
+test('does not reuse a connection whose request was not fully sent', async () => {
   const { port, connections } = await serveRaw((socket) => {
     // Refused by its first lines; the rest is not read.
     socket.once('data', () => {
@@ -69,7 +69,7 @@ test.each(['close', 'keep-alive'])('a request that is aborted in the queue is ne
   expect(asked).not.toContain('/api/users');
 });
 
-test('what waits for its turn when all is closed needs no line', async () => {
+test('opens no connection for queued requests after close', async () => {
   const { management, tunnel, busy, waiting } = await oneTooMany();
   const failures = busy.map(failure);
   await management.close();
@@ -78,7 +78,7 @@ test('what waits for its turn when all is closed needs no line', async () => {
   expect(tunnel.opened).toHaveLength(maxConnections);
 });
 
-test('a line whose request is given up while it is made is the next one’s', async () => {
+test('reuses a connection whose request was aborted while connecting', async () => {
   const { port } = await serve((_, response) => response.end('{}'));
   const tunnel = new Tunnel(port);
   const connect: Tunnel['connect'] = async (host, at) => {
@@ -94,7 +94,7 @@ test('a line whose request is given up while it is made is the next one’s', as
   expect(tunnel.opened).toHaveLength(1);
 });
 
-test.each(['text', 'pieces'])('given up before it is sent it needs no line: %s', async (kind) => {
+test.each(['text', 'pieces'])('opens no connection for a request aborted before sending: %s', async (kind) => {
   const tunnel = new Tunnel(1);
   const management = api({ url: 'http://mq1:15672', connect: tunnel.connect });
   const pieces = kind === 'pieces' ? { chunks: async function* () {} } : { body: {} };

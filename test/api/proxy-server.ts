@@ -1,7 +1,7 @@
 import { createServer, request as httpRequest } from 'node:http';
 import { connect } from 'node:net';
 
-/** A proxy as squid is one; `mq1.internal` is on this machine for it, at the port that is asked for. */
+/** A proxy like squid. It resolves `mq1.internal` to this machine and keeps the requested port. */
 export async function proxy(login?: string) {
   const seen: string[] = [];
   const right = (given: string | undefined) =>

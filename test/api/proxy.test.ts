@@ -10,7 +10,7 @@ const good = authority.issue('good', 'DNS:mq1.internal');
 afterAll(() => authority.remove());
 
 describe('through a proxy', () => {
-  test('TLS: it opens a line, on which the node itself is verified', async () => {
+  test('opens a tunnel for TLS and verifies the node itself', async () => {
     const node = await serveSecurely(good, (_request, response) => json(response, { node: 'mq1' }));
     const { url, seen, stop } = await proxy();
     const settings = { url: `https://mq1.internal:${node.port}`, ca: authority.ca, proxy: url };
@@ -23,7 +23,7 @@ describe('through a proxy', () => {
     stop();
   });
 
-  test('plain HTTP: it is given the whole address', async () => {
+  test('sends the absolute URL for plain HTTP', async () => {
     const node = await serve((request, response) => json(response, { url: request.url, host: request.headers.host }));
     const { url, seen, stop } = await proxy();
     const management = api({ url: `http://mq1.internal:${node.port}/rabbit`, proxy: url });
@@ -33,7 +33,7 @@ describe('through a proxy', () => {
     stop();
   });
 
-  test('its own login, right and wrong', async () => {
+  test('logs in to the proxy and reports a wrong login', async () => {
     const secure = await serveSecurely(good, (_request, response) => json(response, {}));
     const plain = await serve((request, response) => json(response, request.headers['proxy-authorization'] ?? {}));
     const { url, stop } = await proxy(`me@corp:${password}`);
@@ -50,7 +50,7 @@ describe('through a proxy', () => {
     stop();
   });
 
-  test('one that is not there, has no way, is no proxy, hangs up, or says nothing', async () => {
+  test('reports a proxy that is down, has no route, is not HTTP, hangs up or is silent', async () => {
     const { url, stop } = await proxy();
     const rude = await serveRaw((socket) => socket.once('data', () => socket.destroy()));
     const other = await serveRaw((socket) => socket.end('SSH-2.0-x\r\n\r\n'));
@@ -73,7 +73,7 @@ describe('through a proxy', () => {
   });
 });
 
-test('what is no HTTP proxy is refused, without its password', () => {
+test('refuses an invalid proxy URL without showing its password', () => {
   for (const url of ['socks5://me:hidden@proxy:1080', 'http://me:hidden@', 'proxy']) {
     expect(() => parseProxy(url)).toThrow(/is not the URL of an HTTP proxy/);
     expect(() => parseProxy(url)).not.toThrow(/hidden/);

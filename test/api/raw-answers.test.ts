@@ -68,7 +68,7 @@ describe.each([
   ['a length and close', (size: number) => `${ok}Connection: close\r\nContent-Length: ${size}\r\n\r\n`, ''],
   ['chunks', (size: number) => `${chunked}${size.toString(16)}\r\n`, '\r\n0\r\n\r\n'],
   ['no length', () => `${ok}\r\n`, ''],
-])('a server hangs up behind an answer with %s', (_name, head, tail) => {
+])('a server hangs up after an answer with %s', (_name, head, tail) => {
   // With 256 KiB the last byte fills the buffer of the body.
   test.each([64, 256, 300, 2_000])('a slow reader gets all %i KiB', async (kib) => {
     const [first, rest] = ['{"a":"', `${'x'.repeat(kib * 1024 - 2)}"}`];

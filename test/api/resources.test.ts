@@ -156,7 +156,7 @@ describe('health', () => {
   const body = { status: 'failed', reason: 'There are alarms', alarms: [{ node: 'rabbit@a', resource: 'memory' }] };
   const failed = (answer: object) => new ApiRefused(body.reason, { status: 503, answer: { ...body, ...answer } });
 
-  test('well, and not well', async () => {
+  test('distinguishes healthy from unhealthy', async () => {
     const { api, seen } = answering({ status: 'ok' });
     expect(await checkAlarms(api)).toEqual([]);
     expect(seen[0]?.[1]).toBe('health/checks/alarms');
@@ -164,19 +164,19 @@ describe('health', () => {
   });
 
   test.each([{ alarms: undefined }, { alarms: [] }, { alarms: 'memory' }])(
-    'not well, and no alarm: %j',
+    'unhealthy without an alarm: %j',
     async (answer) => {
       const asked = checkAlarms(answering(failed(answer)).api);
       await expect(asked).rejects.toMatchObject({ exitCode: 69, message: expect.stringMatching(/alarms/) });
     },
   );
 
-  test('alarms that are told in another way are alarms', async () => {
+  test('recognises alarms in another format', async () => {
     expect(await checkAlarms(answering(failed({ alarms: [null, 'memory'] })).api)).toHaveLength(2);
   });
 
   test.each([{}, { status: 'failed' }, { message: 'welcome' }])(
-    'an answer of somebody else is not well: %j',
+    'an answer from another server is not healthy: %j',
     async (other) => {
       await expect(checkAlarms(answering(other).api)).rejects.toMatchObject({ why: 'not-management', exitCode: 69 });
     },

@@ -71,7 +71,7 @@ export function api(settings: Partial<ApiSettings> & { readonly url: string }): 
   return opened;
 }
 
-/** What the promise is rejected with: looked through for secrets. */
+/** Returns the rejection of the promise after checking it for secrets. */
 export async function failure(promise: Promise<unknown>): Promise<Error & { readonly [fact: string]: unknown }> {
   const error = await promise.then(
     (value) => expect.fail(`resolved to ${inspect(value)}`),

@@ -31,7 +31,7 @@ async function lengthOf(body: AsyncIterable<Uint8Array>, onChunk: () => void = (
 }
 
 describe('stream', () => {
-  test.each(['plain', 'gzip'])('300 MB, %s, in a part of that memory', async (encoding) => {
+  test.each(['plain', 'gzip'])('streams 300 MB (%s) in bounded memory', async (encoding) => {
     const { port } = await serve((_request, response) => {
       if (encoding === 'plain') return write(response, 300 * megabyte);
       const gzip = createGzip({ level: 1 });
@@ -139,13 +139,13 @@ describe('stream', () => {
     ['after a brace', ['{"users":[{"name":"a"}', ',{"name":"}"}']],
     ['in a string', ['{"users":"a}', '\\"}']],
     ['after an escape', ['{"users":"a\\', '"}']],
-  ])('ended in good order, but too early: %s', async (_where, pieces) => {
+  ])('refuses truncated JSON in a complete body: %s', async (_where, pieces) => {
     const { chunks, reading } = await streamed(pieces);
     expect(await failure(reading)).toMatchObject({ why: 'cut', reached: true });
     expect(chunks.join('')).toBe(pieces.join(''));
   });
 
-  test('more than the object is not what was asked for', async () => {
+  test('refuses data after the object', async () => {
     for (const pieces of [['{}', '\n{}'], ['{"a":{}}, {}'], ['{}', '<p>an error</p>']]) {
       expect(await failure((await streamed(pieces)).reading)).toMatchObject({ why: 'not-json' });
     }

@@ -22,7 +22,7 @@ describe('while PEM files are read', () => {
   const ask = (settings: { readonly url: string; readonly [setting: string]: unknown }) =>
     failure(api({ ca: authority.ca, connectDeadline: 5_000, ...settings }).request('GET', path`overview`));
 
-  test.each(['resets', 'ends'])('no line is open that the far side %s', async (how) => {
+  test.each(['resets', 'ends'])('no connection is open yet that the server %s', async (how) => {
     const { port, connections } = await serveRaw((socket) => {
       if (how === 'resets') setTimeout(() => socket.resetAndDestroy(), 5);
       else socket.end();

@@ -48,7 +48,7 @@ describe('TLS', () => {
     }
   });
 
-  test('another name, and server_name as the way out', async () => {
+  test('refuses another name unless server_name matches', async () => {
     const wrong = authority.issue('wrong', 'DNS:mq1.internal,DNS:mq2.internal');
     const { port } = await serveSecurely(wrong, (_request, response) => json(response, {}));
     const error = await failure(ask({ url: `https://localhost:${port}`, ca: authority.ca }));
@@ -76,7 +76,7 @@ describe('TLS', () => {
     expect(error.message).toMatch(/has expired \(valid until .* GMT\)/);
   });
 
-  test('a server that speaks nothing as new as wanted', async () => {
+  test('refuses a server below the minimum TLS version', async () => {
     const old = await serveSecurely({ ...good, maxVersion: 'TLSv1.2' }, (_request, response) => json(response, {}));
     const settings = { url: `https://localhost:${old.port}`, ca: authority.ca };
     expect(await ask(settings)).toEqual({});

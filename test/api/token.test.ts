@@ -25,7 +25,7 @@ describe('a bearer token', () => {
     return { management: api(settings), asked };
   };
 
-  test('is sent in the place of user and password, fetched once', async () => {
+  test('is sent instead of user and password, and fetched once', async () => {
     const { url, seen } = await brokerWith({ token: 'one' });
     const { management, asked } = withTokens(url, ['one']);
     await Promise.all([1, 2, 3].map(() => management.request('GET', path`whoami`)));
@@ -33,7 +33,7 @@ describe('a bearer token', () => {
     expect(asked).toEqual([undefined]);
   });
 
-  test('that ended meanwhile is replaced once, for a write and a stream too', async () => {
+  test('that has expired is replaced once, also for a write and a stream', async () => {
     const taken = { token: 'one' };
     const { url, seen } = await brokerWith(taken);
     const { management, asked } = withTokens(url, ['one', 'two', 'three']);
@@ -62,7 +62,7 @@ describe('a bearer token', () => {
     expect(asked).toEqual([undefined, 'one']);
   });
 
-  test('that could not be had is asked for again by the next request', async () => {
+  test('that could not be fetched is fetched again for the next request', async () => {
     const taken = { token: 'one' };
     const { url } = await brokerWith(taken);
     const tokens = [new Error('first away'), 'one', new Error('away again'), 'two'];
@@ -92,7 +92,7 @@ describe('a bearer token', () => {
     noSecretIn(lines.join('\n'));
   });
 
-  test('whose user may not do it: the scope is named, and no new token asked for', async () => {
+  test('without the permission names the scope and is not replaced', async () => {
     const { port } = await serve((_request, response) =>
       json(response, { error: 'not_authorised', reason: 'Not administrator user' }, 401),
     );
@@ -103,7 +103,7 @@ describe('a bearer token', () => {
     expect(asked).toEqual([undefined]);
   });
 
-  test('does not stand in for the login of somebody else', async () => {
+  test('is not used to check the login of another user', async () => {
     const { url, seen } = await brokerWith({ token: 'one' });
     const { management, asked } = withTokens(url, ['one', 'two']);
     const login = { username: 'somebody', password };

@@ -37,7 +37,7 @@ describe('the tunnel', () => {
     expect(await failure(other.request('GET', path`overview`))).toMatchObject({ why: 'tls', reached: false });
   });
 
-  test('whoever types a passphrase for it is not hurried; a server behind it that says nothing is given up', async () => {
+  test('does not time out at a passphrase prompt, but does at a silent server', async () => {
     const { port } = await serve((request, response) => {
       if (request.url?.endsWith('overview')) json(response, {});
     });
@@ -64,7 +64,7 @@ describe('the tunnel', () => {
     expect(await failure(management.request('GET', path`overview`))).toMatchObject({ why: 'refused', reached: false });
   });
 
-  test.each(['http', 'https'])('is over before %s is spoken: that is known at once', async (scheme) => {
+  test.each(['http', 'https'])('fails at once if it closes before %s starts', async (scheme) => {
     const connect = async () => {
       const line = new PassThrough();
       line.destroy();
@@ -90,7 +90,7 @@ describe('the tunnel', () => {
     expect(await failure(management.request('GET', path`overview`))).toMatchObject({ why: 'cut', reached: true });
   });
 
-  test.each(['http', 'https'])('an error of a kept %s connection harms nobody', async (scheme) => {
+  test.each(['http', 'https'])('ignores an error on an idle %s connection', async (scheme) => {
     const answer = (_request: IncomingMessage, response: ServerResponse) => json(response, {});
     const server = scheme === 'http' ? await serve(answer) : await serveSecurely(certificate, answer);
     const tunnel = new Tunnel(server.port);

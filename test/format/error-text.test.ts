@@ -23,7 +23,7 @@ describe('prose', () => {
     expect(errorText(error, prose)).toBe('Error: bad name \x1b[2J\x9b1m\n');
   });
 
-  test('a bug is called one, its stack only shown when asked for', () => {
+  test('labels a bug, and shows its stack only on request', () => {
     const bug = new TypeError('x is not a function');
     const short = errorText(bug, prose);
     expect(short).toBe(
@@ -39,19 +39,19 @@ describe('prose', () => {
     expect(errorText(error, { ...prose, stack: true })).toContain('Caused by: Error: ECONNREFUSED here');
   });
 
-  test('what is no error at all', () => {
+  test('prints a thrown value that is not an Error', () => {
     expect(errorText('just text', prose)).toMatch(/^Error: just text\n {2}This is a bug/);
   });
 });
 
 describe('JSON', () => {
-  test('one line with what is known', () => {
+  test('prints the known fields on one line', () => {
     const error = new DataError('no\nsuch', { hint: 'h', node: 'rabbit@b' });
     const text = errorText(error, { ...json, node: 'rabbit@a' });
     expect(text).toBe('{"result":"error","node":"rabbit@b","message":"no\\nsuch","hint":"h"}\n');
   });
 
-  test('nothing made up for what is not', () => {
+  test('omits unknown fields', () => {
     expect(errorText(new DataError('no'), json)).toBe('{"result":"error","message":"no"}\n');
     expect(errorText(new DataError('no'), { ...json, node: 'rabbit@a' })).toContain('"node":"rabbit@a"');
   });

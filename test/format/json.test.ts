@@ -104,7 +104,7 @@ describe('values', () => {
     expect(await textOf(value(['a', 'b']), 'json')).toBe('["a","b"]\n');
   });
 
-  test('nothing names the node', async () => {
+  test('an empty result names the node', async () => {
     expect(await textOf(nothing, 'json')).toBe('{"node":"rabbit@a","result":"ok"}\n');
   });
 });

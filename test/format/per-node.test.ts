@@ -33,7 +33,7 @@ describe('as text', () => {
     });
   });
 
-  test('values, rows and nothing as ever', async () => {
+  test('prints values, rows and empty results as usual', async () => {
     const results = { a: value('text'), b: list(['n', 'm'], [[1, 2]]), c: nothing };
     expect((await printed(perNode(results), options('table'))).out).toBe('a: text\nb: n\tm\nb: 1\t2\n');
   });
@@ -47,7 +47,7 @@ describe('as text', () => {
     });
   });
 
-  test('so is one whose tool cannot be started, and a bug of ours', async () => {
+  test('a tool that cannot start and a bug are also lines on stderr', async () => {
     const results = {
       a: passed(() => Promise.reject(new Unavailable('no ssh'))),
       b: passed(() => Promise.reject(new TypeError('oops'))),
@@ -97,7 +97,7 @@ describe('as text', () => {
     expect((await printed(perNode({ first, second }), options('table'))).code).toBe(0);
   });
 
-  test('what one says is printed while another one is not even asked', async () => {
+  test('prints the output of one node before the next node is asked', async () => {
     const streams = capture(false);
     let answer = (_: Result): void => {};
     const slow = new Promise<Result>((resolve) => {

@@ -72,7 +72,7 @@ test.each([
   expect(seen.closed).toBe(true);
 });
 
-test('a tool that goes on after its reader has left does not hold us', async () => {
+test('does not wait for a tool after the reader has left', async () => {
   const head = spawn('head', ['-n', '1'], { stdio: ['pipe', 'ignore', 'inherit'] });
   let stop = false;
   const tool: Result = {
@@ -138,7 +138,7 @@ test('any other failure to write is an error', async () => {
   );
 });
 
-test('nor is a full disk a reader that has seen enough, whoever writes', async () => {
+test('reports a full disk for every kind of output', async () => {
   const passed: Result = {
     kind: 'passed',
     async start(sink) {

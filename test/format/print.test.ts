@@ -24,11 +24,11 @@ describe('banner', () => {
     },
   );
 
-  test.each(['json', 'json_stream', 'csv'])('not where a program reads: %s', async (formatter) => {
+  test.each(['json', 'json_stream', 'csv'])('is omitted in machine-readable output: %s', async (formatter) => {
     expect(await bannerOf(formatter)).toBe('');
   });
 
-  test('not when quiet or silent, and none is none', async () => {
+  test('is omitted when quiet, silent or undefined', async () => {
     expect(await bannerOf('table', { quiet: true })).toBe('');
     expect(await bannerOf('table', { silent: true })).toBe('');
     expect(await bannerOf('table', { banner: [] })).toBe('');
@@ -39,8 +39,8 @@ describe('banner', () => {
   });
 });
 
-describe('nothing', () => {
-  test.each(formatterNames.filter((name) => !name.startsWith('json')))('is no line as %s', async (formatter) => {
+describe('an empty result', () => {
+  test.each(formatterNames.filter((name) => !name.startsWith('json')))('prints no line as %s', async (formatter) => {
     expect(await printed(nothing, options(formatter))).toEqual({ code: 0, out: '', err: '' });
   });
 
@@ -112,7 +112,7 @@ describe('bytes', () => {
   });
 });
 
-describe('a tool passed on', () => {
+describe('the output of a tool', () => {
   const tool = (code: number, verbatim?: boolean): Result => ({
     kind: 'passed',
     ...(verbatim === undefined ? {} : { verbatim }),

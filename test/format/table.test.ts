@@ -28,7 +28,7 @@ describe('rows', () => {
     );
   });
 
-  test('a character is what a reader takes for one', async () => {
+  test('counts graphemes as characters', async () => {
     const rows = list(['name', 'e\u0301te\u0301'], [['👩‍👩‍👧', 'x']]);
     expect(await textOf(rows, 'table', { padToHeader: true, silent: true })).toBe('👩‍👩‍👧   \tx  \n');
   });

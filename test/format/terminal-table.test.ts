@@ -102,7 +102,7 @@ describe('width', () => {
     ],
   );
 
-  test('the widest text gives way, visibly', async () => {
+  test('truncates the widest text with an ellipsis', async () => {
     const lines = (await textOf(long, 'table', { ...people, width: 60 })).trimEnd().split('\n');
     expect(lines.map(displayWidth).every((width) => width <= 60)).toBe(true);
     expect(lines[1]).toMatch(/^x+… +1,234 {2}y+$|^x+… +1,234 {2}y+…$/);
@@ -119,7 +119,7 @@ describe('width', () => {
   });
 });
 
-describe('a name cannot touch the screen', () => {
+describe('a name cannot control the terminal', () => {
   test.each(Object.entries(awkward))('%s', async (_, text) => {
     const table = await textOf(list(['name', 'n'], [[text, 1]]), 'table', people);
     expect(table.trimEnd().split('\n')).toHaveLength(2);
@@ -128,7 +128,7 @@ describe('a name cannot touch the screen', () => {
     expect(prose).not.toMatch(/[\x00-\x08\x0b-\x1f\x7f-\x9f\u202a-\u202e]/);
   });
 
-  test('what it shows instead', async () => {
+  test('shows escapes instead', async () => {
     expect(await textOf(list(['name'], [['\x1b[2J\n\t\x07\u202e\u009b']]), 'table', { ...people, silent: true })).toBe(
       '\\e[2J\\n\\t\\x07\\u{202e}\\x9b\n',
     );
@@ -144,7 +144,7 @@ describe('a formatter that was asked for', () => {
     return streams.out();
   }
 
-  test.each(formatterNames)('%s cannot touch the screen', async (formatter) => {
+  test.each(formatterNames)('%s cannot control the terminal', async (formatter) => {
     for (const result of [
       list(['name', 'n'], [[hostile, 1]]),
       value(hostile),

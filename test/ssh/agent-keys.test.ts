@@ -32,7 +32,7 @@ describe.skipIf(noSshd)(`an agent${noSshd ? `: skipped, ${noSshd}` : ''}`, () =>
     await scratch?.remove();
   });
 
-  /** The agent behind something that passes on a question only after so many ms: gpg-agent that wakes a smart card. */
+  /** A proxy to the agent that delays each request, like gpg-agent waking a smart card. */
   async function slow(name: string, delay: number): Promise<{ socket: string; questions: () => number }> {
     let questions = 0;
     const relay = createServer((near) => {
@@ -64,7 +64,7 @@ describe.skipIf(noSshd)(`an agent${noSshd ? `: skipped, ${noSshd}` : ''}`, () =>
     await host.close();
   });
 
-  it('that is silent is told of, and waited for only once', async () => {
+  it('that does not answer is reported, and waited for only once', async () => {
     const { socket, questions } = await slow('silent', Number.POSITIVE_INFINITY);
     const debug: string[] = [];
     const more = { connectDeadline: 1500, debug: (line: string) => void debug.push(line) };
@@ -79,7 +79,7 @@ describe.skipIf(noSshd)(`an agent${noSshd ? `: skipped, ${noSshd}` : ''}`, () =>
     await host.close();
   });
 
-  it('that is not there is told of', async () => {
+  it('that is missing is reported', async () => {
     const host = openHost(await settingsWith('/nowhere/agent'));
     await expect(host.run(['true'])).rejects.toMatchObject({
       hint: expect.stringContaining('the agent at /nowhere/agent: no such socket'),
@@ -96,7 +96,7 @@ describe.skipIf(noSshd)(`an agent${noSshd ? `: skipped, ${noSshd}` : ''}`, () =>
     expect(await listAgentKeys(socket, { connectDeadline: 15_000, skip })).toMatchObject([{ comment: 'in-agent' }]);
   });
 
-  it('is let go when the host is closed', async () => {
+  it('is disconnected when the host is closed', async () => {
     let open = 0;
     const relay = createServer((near) => {
       open += 1;

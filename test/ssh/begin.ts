@@ -1,6 +1,6 @@
 import type ssh2 from 'ssh2';
 
-/** Says that the command of this line begins, as our scripts do there, one inside a container too: for servers that run nothing. */
+/** Writes the start marks of a command line, including those for a container. For servers that run nothing. */
 export function begin(channel: ssh2.ServerChannel, line: string): ssh2.ServerChannel {
   for (const [mark] of line.matchAll(/rabbitctl-mark-\w+/g)) {
     channel.write(`${mark} 1 2\n`);

@@ -42,7 +42,7 @@ interface Process {
   readonly service?: string;
 }
 
-/** A machine with these processes, by their ids, and these services of systemd with their properties. Says what find_broker finds. */
+/** Runs find_broker on a machine with these processes (by pid) and systemd services. */
 function found(
   node: string,
   processes: Readonly<Record<number, Process>>,
@@ -95,7 +95,7 @@ const beam = (node: string, more: Partial<Process> = {}): Process => ({
   ...more,
 });
 
-it('of two brokers whose names begin alike it is the one of that name; the other is told once', () => {
+it('selects the broker with the exact name, and reports a similarly named broker once', () => {
   const processes = { 70: beam('rabbit@mq1'), 80: beam('rabbit@mq1-b') };
   expect(found('rabbit@mq1', processes)).toBe('itself|70| rabbit@mq1-b');
 });
@@ -170,7 +170,7 @@ it('a service that has run the node since is what starts it', () => {
 const record = (pid: number) => shell(`${functions()}pid=${pid}; write_record`, 'rabbit@mq1').status;
 const recorded = () => join(place, 'records', 'rabbit@mq1');
 
-it('what is written down has the words and the variables of the process, whatever these hold', async () => {
+it('records the arguments and environment of the process, whatever they contain', async () => {
   const words = ['a\\nb', "it's", 'e\\cf', ''];
   const program = 'setInterval(() => {}, 1000); console.log("up")';
   const env = {
@@ -189,7 +189,7 @@ it('what is written down has the words and the variables of the process, whateve
   }
   const text = readFileSync(recorded(), 'utf8');
   expect(text).not.toMatch(/BASH_FUNC|SUDO_|UID/);
-  // The same file, with a program in its place that tells what it was given.
+  // Replace the program with a script that prints its arguments and environment.
   const show = 'console.log(JSON.stringify([process.argv.slice(1), process.env.ODD]))';
   const input = text.replace(program, show);
   expect(input).not.toBe(text);

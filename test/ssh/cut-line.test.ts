@@ -2,7 +2,7 @@ import type ssh2 from 'ssh2';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { cut, OwnServers, relay } from './own-servers.js';
 
-describe('a line that is cut after the exit code', () => {
+describe('a connection lost after the exit code', () => {
   let servers: OwnServers;
   beforeAll(async () => {
     servers = await OwnServers.create();
@@ -11,7 +11,7 @@ describe('a line that is cut after the exit code', () => {
 
   const megabyte = Buffer.alloc(1 << 20, 'x');
 
-  /** Takes a chunk in 50 ms: the line is long gone when it comes to the end. */
+  /** Reads one chunk per 50 ms, so the connection is lost long before the last chunk. */
   function slowReader() {
     const taken = { bytes: 0 };
     const onOutput = async (_stream: string, chunk: Uint8Array) => {
@@ -50,20 +50,20 @@ describe('a line that is cut after the exit code', () => {
   });
 });
 
-describe('a line over a ProxyCommand', () => {
+describe('a connection over a ProxyCommand', () => {
   let servers: OwnServers;
   beforeAll(async () => {
     servers = await OwnServers.create();
   });
   afterAll(() => servers?.remove());
 
-  it('is cut when that ends under a command', async () => {
+  it('is lost when the proxy exits during a command', async () => {
     const configFile = await servers.config('relay', `ProxyCommand ${relay} %p %h`);
     const host = await servers.start({ exec: (_channel, connection) => cut(connection) }, { configFile });
     await expect(host.run(['x'])).rejects.toMatchObject({ name: 'Unavailable', reached: true });
   });
 
-  it('is cut when that ends during the login', async () => {
+  it('is lost when the proxy exits during the login', async () => {
     const configFile = await servers.config('relay', `ProxyCommand ${relay} %p %h`);
     const began = Date.now();
     const host = await servers.start({ login: (_context, connection) => cut(connection) }, { configFile });

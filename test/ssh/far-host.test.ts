@@ -6,7 +6,7 @@ import { afterEach, expect, it, vi } from 'vitest';
 import { openTcp } from '../../src/ssh/route.js';
 import { resolveHost } from '../../src/ssh/ssh-config.js';
 
-/** Listens with a queue of one and takes nothing out of it until told to: what finds it full tries again after a second. */
+/** Listens with a backlog of one and accepts only on request. A client that finds the backlog full retries after a second. */
 const lateListener = `
 const server = require('net').createServer(() => {});
 server.listen({ port: 0, host: '127.0.0.1', backlog: 1 }, () => {

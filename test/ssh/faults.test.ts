@@ -96,7 +96,7 @@ describe('a misbehaving server', () => {
     await expect(host.run(['x'])).rejects.toMatchObject({ name: 'Unavailable', reached: true });
   });
 
-  it('that tells of a signal', async () => {
+  it('that reports a signal', async () => {
     const host = await listen(
       misbehaving({
         exec: (channel) => {
@@ -169,7 +169,7 @@ describe('a misbehaving server', () => {
     });
   });
 
-  it('that wants a password or a code, where there is somebody to ask', async () => {
+  it('that asks an interactive user for a password or a code', async () => {
     const host = await listen(
       misbehaving({
         login(context) {

@@ -15,10 +15,10 @@ import { openHost } from '../../src/ssh/ssh-host.js';
 import { begin } from './begin.js';
 import { eventually, processesWith } from './sshd.js';
 
-/** ms in which whatever is given up has to be over; each login here would take 15,000 */
+/** ms within which an abort must finish; each login here would take 15,000 */
 const soon = 2500;
 
-describe('a login that is given up', () => {
+describe('an aborted login', () => {
   let directory: string;
   let key: string;
   const servers: (ssh2.Server | TcpServer)[] = [];
@@ -56,7 +56,7 @@ describe('a login that is given up', () => {
   /** Accepts and says nothing. */
   const silent = () => listen(createServer(() => {}));
 
-  /** Lets in after `delay` ms, runs everything with code 0, and makes tunnels that never come about. */
+  /** Accepts logins after `delay` ms, exits every command with 0, and never answers tunnel requests. */
   function slow(delay: number): Promise<number> {
     const server = new ssh2.Server({ hostKeys: [key] }, (connection) => {
       connection.on('error', () => {});
@@ -101,7 +101,7 @@ describe('a login that is given up', () => {
     return host;
   }
 
-  /** What the work fails with, and whether it did so soon. */
+  /** Returns the error of the work, and whether it failed promptly. */
   async function failure(work: Promise<unknown>): Promise<unknown> {
     const began = Date.now();
     const error: unknown = await work.catch((reason: unknown) => reason);
@@ -109,7 +109,7 @@ describe('a login that is given up', () => {
     return error;
   }
 
-  /** Closes the host while it logs in: what waits for it, and the closing itself, are soon over. */
+  /** Closes the host during the login. Pending commands and the close must end promptly. */
   async function closing(host: Host, after = 300): Promise<void> {
     const running = host.run(['x']).catch((error: unknown) => error);
     const tunnel = host.connect('127.0.0.1', 1).catch((error: unknown) => error);
@@ -129,7 +129,7 @@ describe('a login that is given up', () => {
       await closing(await open(await silent()));
     });
 
-    it('lets nobody in after close', async () => {
+    it('does not log in after close', async () => {
       const host = await open(await slow(0));
       await host.run(['x']).finally(() => host.close());
       expect(await failure(host.run(['x']))).toBeInstanceOf(Interrupted);
@@ -159,7 +159,7 @@ describe('a login that is given up', () => {
     });
   });
 
-  it('goes on for the others who wait for it', async () => {
+  it('continues for other commands that wait for it', async () => {
     const host = hostAt(await slow(600));
     const other = host.run(['x']);
     expect(await failure(host.run(['x'], { deadline: 100 }))).toBeInstanceOf(TimedOut);
@@ -197,7 +197,7 @@ describe('a login that is given up', () => {
     expect(await eventually(() => processesWith(`sleep ${seconds}`).length > 0)).toBe(true);
     await failure(host.close());
     expect(await running).toBeInstanceOf(Interrupted);
-    // What a shell starts for it is out of our reach; but it does not hold us.
+    // We cannot end the children of its shell, but they must not block us.
     for (const line of command.includes('|') ? processesWith('sleep 4717.2') : []) {
       process.kill(Number.parseInt(line, 10));
     }

@@ -27,7 +27,7 @@ describe.skipIf(noSshd)(`host keys of a real sshd${noSshd ? `: skipped, ${noSshd
     ...more,
   });
 
-  it('refuses an unknown one, with its fingerprint and the ways to accept it', async () => {
+  it('refuses an unknown key, and shows its fingerprint and how to accept it', async () => {
     const print = execFileSync('ssh-keygen', ['-lf', `${sshd.hostKey}.pub`], { encoding: 'utf8' }).split(' ')[1];
     const failure: unknown = await hello([], settings('none')).catch((error: unknown) => error);
     expect(failure).toBeInstanceOf(NotPermitted);
@@ -37,7 +37,7 @@ describe.skipIf(noSshd)(`host keys of a real sshd${noSshd ? `: skipped, ${noSshd
     });
   });
 
-  it('adds an unknown one where that is allowed, so that ssh knows it too', async () => {
+  it('adds an unknown key if allowed, in a form that ssh reads', async () => {
     const where = settings('new/known', { acceptNewHostKeys: true });
     expect(await hello(['HashKnownHosts yes'], where)).toBe('hello\n');
     expect(await hello([], settings('new/known'))).toBe('hello\n');
@@ -51,7 +51,7 @@ describe.skipIf(noSshd)(`host keys of a real sshd${noSshd ? `: skipped, ${noSshd
     expect(found).toContain('found: line 1');
   });
 
-  it('refuses a changed one even where new ones are accepted or nothing is checked', async () => {
+  it('refuses a changed key even if new keys are accepted or checking is off', async () => {
     const other = (await scratch.publicKey('other')).split(' ');
     await writeFile(scratch.path('changed'), `# comment\n[127.0.0.1]:${sshd.port} ${other[0]} ${other[1]}\n`);
     for (const lines of [[], ['StrictHostKeyChecking no'], ['StrictHostKeyChecking accept-new']]) {
@@ -64,12 +64,12 @@ describe.skipIf(noSshd)(`host keys of a real sshd${noSshd ? `: skipped, ${noSshd
     }
   });
 
-  it('accepts a new one where ssh would not check at all', async () => {
+  it('accepts a new key if checking is off', async () => {
     expect(await hello(['StrictHostKeyChecking no'], settings('unchecked'))).toBe('hello\n');
     expect(await readFile(scratch.path('unchecked'), 'utf8')).toContain('ssh-ed25519');
   });
 
-  it('refuses a revoked one', async () => {
+  it('refuses a revoked key', async () => {
     const known = await readFile(scratch.path('one.known'), 'utf8');
     await writeFile(scratch.path('revoked'), `${known}@revoked * ${await scratch.publicKey('one/host')}\n`);
     await expect(hello([], settings('revoked'))).rejects.toThrow(/is revoked/);

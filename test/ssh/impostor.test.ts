@@ -24,14 +24,14 @@ interface Seen {
   readonly commands: string[];
 }
 
-describe('a host whose key is known, and somebody else in its place', () => {
+describe('an impostor of a host with a known key', () => {
   const [hostKey, otherKey, userKey] = [pair(), pair(), pair()];
   const servers: (ssh2.Server | Server)[] = [];
   const hosts: Host[] = [];
   let directory: string;
   let real: { readonly port: number; readonly seen: Seen };
   let impostor: { readonly port: number; readonly seen: Seen };
-  /** Where the line leads, and how many of its bytes were seen in it. */
+  /** The target of the connection, and the bytes seen on it. */
   let line: { to: number; overheard: Buffer[]; last?: Socket };
   let port: number;
 
@@ -132,7 +132,7 @@ describe('a host whose key is known, and somebody else in its place', () => {
     expect(impostor.seen.logins).toEqual([]);
   });
 
-  it('who only listens hears neither user nor words', async () => {
+  it('who only listens sees neither the user nor the command', async () => {
     await hostBehindLine().run(['first', 'secret argument'], { input: 'secret input' });
     const heard = Buffer.concat(line.overheard).toString('latin1');
     expect(heard).toContain('SSH-2.0-');

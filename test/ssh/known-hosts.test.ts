@@ -33,7 +33,7 @@ describe('known_hosts', () => {
     expect(lookUpHostKey(parseKnownHosts('f', `${names} ssh-ed25519 ${key}\n`), asked, key).is).toBe(expected);
   });
 
-  it('passes over comments, empty and broken lines, and counts them', () => {
+  it('skips comments, empty and broken lines, but counts them', () => {
     const text = `# mq1 ssh-ed25519 ${key}\n\nmq1\n  mq1 ssh-ed25519 ${other} a comment\r\n`;
     expect(lookUpHostKey(parseKnownHosts('f', text), 'mq1', key)).toMatchObject({
       is: 'changed',
@@ -51,11 +51,11 @@ describe('known_hosts', () => {
     ['a type that ssh does not know', `ssh-mldsa65 ${keyOf('ssh-mldsa65', 'new')}`],
     ['another type than the key’s own', `ssh-rsa ${other}`],
     ['the very key under another type', `ssh-rsa ${key}`],
-  ])('passes over %s, as ssh does', (_what, line) => {
+  ])('skips %s, as ssh does', (_what, line) => {
     expect(lookUpHostKey(parseKnownHosts('f', `mq1 ${line}\n`), 'mq1', key).is).toBe('unknown');
   });
 
-  it('does not pass over a revocation whose type is wrong', () => {
+  it('honours a revocation with the wrong key type', () => {
     const entries = parseKnownHosts('f', `mq1 ssh-ed25519 ${key}\n@revoked mq1 ssh-rsa ${key}\n`);
     expect(lookUpHostKey(entries, 'mq1', key).is).toBe('revoked');
   });
@@ -65,7 +65,7 @@ describe('known_hosts', () => {
     expect(lookUpHostKey(entries, 'mq1', key)).toEqual({ is: 'known' });
   });
 
-  it('takes a key of another type for a changed one, as OpenSSH does', () => {
+  it('treats a key of another type as changed, as OpenSSH does', () => {
     expect(lookUpHostKey(parseKnownHosts('f', `mq1 ssh-rsa ${rsa}\n`), 'mq1', key).is).toBe('changed');
   });
 
@@ -83,7 +83,7 @@ describe('known_hosts', () => {
     );
   });
 
-  it('tells where an unknown host’s key is known', () => {
+  it('reports other names under which the key is known', () => {
     const found = lookUpHostKey(parseKnownHosts('f', `10.0.0.1 ssh-ed25519 ${key}\n`), 'mq1', key);
     expect(found).toMatchObject({ is: 'unknown', elsewhere: [{ line: 1 }] });
   });

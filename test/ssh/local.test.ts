@@ -39,7 +39,7 @@ describe.each([
     });
   });
 
-  it('hands output on as it comes', async () => {
+  it('streams output', async () => {
     let seen = '';
     const onOutput = async (_stream: string, chunk: Uint8Array) => {
       await new Promise((resolve) => setImmediate(resolve));
@@ -68,7 +68,7 @@ describe('this machine', () => {
     await expect(endless).rejects.toMatchObject({ name: 'Unavailable', reached: true });
   });
 
-  it('tells a signal as 128 + n', async () => {
+  it('reports a signal as 128 + n', async () => {
     expect(await localHost().run(['sh', '-c', 'kill -TERM $$'])).toMatchObject({ code: 143 });
   });
 
@@ -129,7 +129,7 @@ describe('a container', () => {
   });
 });
 
-it('an engine that hangs is told from a command that takes long', async () => {
+it('distinguishes a hanging engine from a slow command', async () => {
   const stuck = prefixedHost(localHost(), ['sh', '-c', 'sleep 4716', 'exec', '-i', 'mq1']);
   await expect(stuck.run(['true'], { deadline: 700 })).rejects.toMatchObject({
     name: 'TimedOut',

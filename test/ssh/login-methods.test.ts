@@ -5,7 +5,7 @@ import { parseOptions } from '../../src/ssh/ssh-config.js';
 import { sayHello } from './hello.js';
 import { me, noSshd, Scratch } from './sshd.js';
 
-describe('the ways to log in', () => {
+describe('login methods', () => {
   it.each([
     ['', ['publickey', 'keyboard-interactive', 'password']],
     ['pubkeyauthentication true\npasswordauthentication yes', ['publickey', 'keyboard-interactive', 'password']],
@@ -13,7 +13,7 @@ describe('the ways to log in', () => {
     ['pubkeyauthentication no\npasswordauthentication no', ['keyboard-interactive']],
     ['preferredauthentications gssapi-with-mic,password,publickey', ['password', 'publickey']],
     ['preferredauthentications password,publickey\npasswordauthentication no', ['publickey']],
-  ])('are those of ssh_config: %j', (options, methods) => {
+  ])('follow ssh_config: %j', (options, methods) => {
     expect(loginMethods(parseOptions(options))).toEqual(methods);
   });
 });

@@ -10,7 +10,7 @@ import { resolveHost } from '../../src/ssh/ssh-config.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
 import { eventually, me, noSshd, processesWith, Scratch } from './sshd.js';
 
-/** Runs the words behind it, and prints around them: as a wrapper around `docker exec` may. */
+/** Runs its arguments and prints text before and after, like a wrapper around `docker exec`. */
 const talkative = [
   'sh',
   '-c',
@@ -56,7 +56,7 @@ describe.skipIf(noSshd)(`only the command’s own output${noSshd ? `: skipped, $
   const hostOf = (way: string) => hosts.get(way) as Host;
 
   describe.each(ways)('by %s', (way) => {
-    it('is taken in, with the exit code, whether there is a deadline or not', async () => {
+    it('is collected with the exit code, with or without a deadline', async () => {
       const argv = ['sh', '-c', 'cat; printf own; printf complaint >&2; exit 7'];
       const expected = { stdout: 'in own', stderr: 'complaint', code: 7 };
       expect(await hostOf(way).run(argv, { input: 'in ' })).toMatchObject(expected);
@@ -67,7 +67,7 @@ describe.skipIf(noSshd)(`only the command’s own output${noSshd ? `: skipped, $
       });
     });
 
-    it('is handed on byte for byte', async () => {
+    it('is streamed byte for byte', async () => {
       const chunks: Uint8Array[] = [];
       const onOutput = (stream: string, chunk: Uint8Array) => void (stream === 'stdout' && chunks.push(chunk));
       await hostOf(way).run(['tar', 'czf', '-', '-C', '/usr/share', 'perl5'], { onOutput });
@@ -91,7 +91,7 @@ describe.skipIf(noSshd)(`only the command’s own output${noSshd ? `: skipped, $
     });
   });
 
-  it('what was left out is told with --debug', () => {
+  it('--debug shows the dropped output', () => {
     expect(debug.join('\n')).toContain('discarded stdout from before the command started: "Last login: Monday\\n"');
     expect(debug.join('\n')).toContain('discarded stderr from after the command ended: "Bye\\n');
   });
@@ -109,7 +109,7 @@ describe.skipIf(noSshd)(`only the command’s own output${noSshd ? `: skipped, $
     }
   });
 
-  it('a login shell that prints each of its lines is no hindrance', async () => {
+  it('works with a login shell that echoes its commands', async () => {
     await appendFile(scratch.path('plain/.bashrc'), 'set -xv\n');
     expect(await hostOf('ssh2').run(['echo', 'own'])).toMatchObject({ stdout: 'own\n', stderr: '' });
   });

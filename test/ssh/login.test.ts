@@ -75,7 +75,7 @@ describe.skipIf(noSshd)(`logging in to a real sshd${noSshd ? `: skipped, ${noSsh
       await expect(failure).rejects.toMatchObject({ name: 'NotPermitted', hint: expect.stringContaining('stranger') });
     });
 
-    it('says that a key is encrypted when there is nobody to ask', async () => {
+    it('reports an encrypted key if it cannot prompt', async () => {
       const path = scratch.keygen('locked', '-N', 'open sesame');
       await allow('locked');
       await expect(hello([], { identity: [path] })).rejects.toThrow(ConfigError);
@@ -137,13 +137,13 @@ describe.skipIf(noSshd)(`logging in to a real sshd${noSshd ? `: skipped, ${noSsh
       expect(inner.log).not.toMatch(/Failed publickey/);
     });
 
-    it('is passed over when it does not answer', async () => {
+    it('is skipped when it does not answer', async () => {
       await allow('id');
       expect(await hello(['IdentityAgent /nowhere/agent'])).toBe('hello\n');
     });
   });
 
-  describe('the way there', () => {
+  describe('the route', () => {
     it('goes over two jump hosts, each verified', async () => {
       await writeFile(`${inner.directory}/authorized_keys`, await scratch.publicKey('id'));
       await allow('id');
@@ -190,7 +190,7 @@ describe.skipIf(noSshd)(`logging in to a real sshd${noSshd ? `: skipped, ${noSsh
       expect(await hello([`ProxyCommand ${relay}`])).toBe('hello\n');
     });
 
-    it('tells what a failing ProxyCommand said', async () => {
+    it('reports the stderr of a failing ProxyCommand', async () => {
       await expect(hello(['ProxyCommand echo session expired >&2; exit 3'])).rejects.toMatchObject({
         name: 'Unavailable',
         message: expect.stringContaining('session expired'),

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { MarkedOutput, markedArgv, newMark } from '../../src/ssh/marks.js';
 
-/** What comes of these bytes when they arrive in chunks of the sizes that `size` draws. */
+/** Filters these bytes in chunks whose sizes come from `size`. */
 function read(mark: string, sent: Buffer, size: () => number) {
   const output = new MarkedOutput(mark);
   const own: Uint8Array[] = [];
@@ -31,7 +31,7 @@ it('finds the command’s own bytes whatever stands around them, however they ar
   for (let seed = first; seed < first + 3000; seed += 1) {
     const draw = numbers(seed);
     const mark = `rabbitctl-mark-${seed}x`;
-    /** Bytes at random, with parts of marks, and whole ones without what belongs to them, among them. */
+    /** Random bytes mixed with partial marks and with marks that lack their suffix. */
     const bytes = () => {
       const pieces = Array.from({ length: draw(6) }, () => [
         Buffer.from(Array.from({ length: draw(40) }, () => draw(256))).map((byte) => (byte === 0x2e ? 0 : byte)),

@@ -85,7 +85,7 @@ describe.skipIf(noSshd)(`what ssh_config has for a person’s sessions${noSshd ?
     });
   });
 
-  it('is not spoken of to an ssh that does not know it yet', async () => {
+  it('is not overridden if ssh is too old to know the option', async () => {
     const settings = await settingsWith(['RemoteCommand echo hi']);
     const host = await resolveHost(settings);
     const known = (...names: string[]) => new Map([...host.options].filter(([name]) => names.includes(name)));

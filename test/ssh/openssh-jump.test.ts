@@ -62,7 +62,7 @@ describe.skipIf(noSshd)(`the system’s ssh over jump hosts${noSshd ? `: skipped
       await writeFile(`${bastion.directory}/authorized_keys`, await scratch.publicKey('id'));
     });
 
-    it('passes them by where our settings say so', async () => {
+    it('bypasses them if our settings say so', async () => {
       const configFile = await config('both', 'ProxyJump bastion');
       bastion.log = '';
       expect(await hello({ host: 'target', configFile, jump: 'none' })).toBe('hello\n');
@@ -78,13 +78,13 @@ describe.skipIf(noSshd)(`the system’s ssh over jump hosts${noSshd ? `: skipped
     });
   });
 
-  it('keeps, at Ctrl-C, the line on which the far side is ended', async () => {
+  it('keeps the connection open at Ctrl-C to end the remote command', async () => {
     const configFile = await config('both', 'ProxyJump bastion');
     const host = await bySsh({ host: 'target', configFile });
     const abort = new AbortController();
     const running = host.run(['sleep', '4718.1'], { signal: abort.signal });
     expect(await eventually(() => processesWith('sleep 4718.1').length > 0)).toBe(true);
-    // Nobody gets in again: it has to be ended on the line that there is.
+    // No new login is possible, so the command must be ended over the existing connection.
     await writeFile(`${bastion.directory}/authorized_keys`, '');
     // Ctrl-C reaches every process in the terminal's foreground.
     const inForeground = processesWith('-W [127.0.0.1]').filter((line) => line.includes(configFile));

@@ -72,7 +72,7 @@ describe.skipIf(noSshd)(`the system’s ssh as a host${noSshd ? `: skipped, ${no
     expect(await eventually(() => processesWith('4712.1').length === 0)).toBe(true);
   });
 
-  it('tells when the line is cut under a command', async () => {
+  it('reports a connection lost during a command', async () => {
     const own = await bySsh({ host: 'one', configFile: config });
     const cutter = 'kill -KILL $(ps -o ppid= -p $PPID); sleep 1';
     const failure: unknown = await own.run(['sh', '-c', cutter]).catch((error: unknown) => error);
@@ -203,7 +203,7 @@ describe.skipIf(noSshd)(`the system’s ssh as a host${noSshd ? `: skipped, ${no
     await own.close();
   });
 
-  it('makes its connection anew when that has ended by itself after a minute without commands', async () => {
+  it('reconnects after the master has exited from a minute of idleness', async () => {
     const own = await bySsh({ host: 'one', configFile: config });
     // Other test files have masters, too.
     const masters = () => processesWith('ControlPersist=60').filter((line) => line.includes(scratch.directory));
@@ -224,7 +224,7 @@ describe.skipIf(noSshd)(`the system’s ssh as a host${noSshd ? `: skipped, ${no
     await own.close();
   });
 
-  it('is turned to when ssh2 shares no algorithm with the server', async () => {
+  it('is used when ssh2 shares no algorithm with the server', async () => {
     const modern = await scratch.start('modern', ['KexAlgorithms sntrup761x25519-sha512@openssh.com']);
     const own = openHost({
       host: 'one',

@@ -7,7 +7,7 @@ import type { Host, SshSettings } from '../../src/ssh/host.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
 import { begin } from './begin.js';
 
-/** What one of our servers does; what is not given lets in with a key, and runs nothing. */
+/** The behaviour of a test server. By default it accepts a key and runs nothing. */
 export interface Behaviour {
   readonly login?: (context: ssh2.AuthContext, connection: ssh2.Connection) => void;
   readonly exec?: (channel: ssh2.ServerChannel, connection: ssh2.Connection) => void;
@@ -49,7 +49,7 @@ export class OwnServers {
     return path;
   }
 
-  /** Starts a server that behaves so; a host that leads to it. */
+  /** Starts a server with this behaviour and returns a host for it. */
   async start(behaviour: Behaviour, settings: Partial<SshSettings> = {}): Promise<Host> {
     const server = new ssh2.Server({ hostKeys: [this.hostKey] }, (connection) => {
       connection.on('error', () => {});
@@ -84,7 +84,7 @@ export class OwnServers {
   }
 }
 
-/** A shell line that is the connection to the port and host behind it, and ends with it. */
+/** A ProxyCommand that connects to the port and host in its arguments, and exits with the connection. */
 export const relay = `${process.execPath} -e "const s=require('net').connect(process.argv[1],process.argv[2],()=>process.stdin.pipe(s).pipe(process.stdout)).on('end',()=>process.exit())"`;
 
 /** Runs everything: it says so, and ends with code 0. */
@@ -93,7 +93,7 @@ export function done(channel: ssh2.ServerChannel): void {
   channel.end('done');
 }
 
-/** Cuts the line without a word of SSH, after all that was written. */
+/** Closes the socket after pending writes, without an SSH disconnect message. */
 export function cut(connection: ssh2.Connection): void {
   const { _sock } = connection as unknown as { readonly _sock: { end(): void } };
   _sock.end();

@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { done, OwnServers, relay } from './own-servers.js';
 
-describe('what a ProxyCommand says', () => {
+describe('the stderr of a ProxyCommand', () => {
   let servers: OwnServers;
   let signedIn: string;
   beforeAll(async () => {
@@ -31,7 +31,7 @@ describe('what a ProxyCommand says', () => {
 
   const person = { askSecret: async () => '' };
 
-  it('is shown at once where there is a person, who may have to do something', async () => {
+  it('is shown at once to an interactive user, who may have to act', async () => {
     const wait = `while ! [ -e ${signedIn} ]; do sleep 0.05; done`;
     const configFile = await script('sign-in', "echo 'open https://login.example' >&2", wait, `exec ${relay} "$@"`);
     const shown = stderr(() => writeFileSync(signedIn, ''));
@@ -48,7 +48,7 @@ describe('what a ProxyCommand says', () => {
     expect(shown).toEqual(['session expired\n']);
   });
 
-  it('is not shown where there is nobody', async () => {
+  it('is not shown in a non-interactive run', async () => {
     const configFile = await script('chatty', 'echo welcome >&2', `exec ${relay} "$@"`);
     const shown = stderr();
     const host = await servers.start({ exec: done }, { configFile });

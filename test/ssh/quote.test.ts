@@ -14,7 +14,7 @@ describe('a command line', () => {
     expect(words).toEqual(awkwardArguments);
   });
 
-  it.each(shells)('carries every byte of the lower half through %s', (shell) => {
+  it.each(shells)('carries every ASCII byte through %s', (shell) => {
     const all = Array.from({ length: 127 }, (_, index) => String.fromCharCode(index + 1)).join('');
     expect(execFileSync(shell, ['-c', commandLine(['printf', '%s', all])], { encoding: 'utf8' })).toBe(all);
   });

@@ -83,8 +83,8 @@ const complaints: [string, number, string, Partial<CliError> & { message: unknow
   ],
 ];
 
-describe('a node’s own tool', () => {
-  it.each(complaints)('is told to lack %s', async (_what, code, stderr, error) => {
+describe('the node tool', () => {
+  it.each(complaints)('reports that it lacks %s', async (_what, code, stderr, error) => {
     await expect(runTool(saying(code, ['stderr', stderr]), 'rabbitmqctl', [])).rejects.toMatchObject(error);
     await expect(
       passed(saying(code, ['stderr', stderr.slice(0, 5)], ['stderr', stderr.slice(5)])),
@@ -97,7 +97,7 @@ describe('a node’s own tool', () => {
     [1, 'Stack trace: sudo: a password is required\n'],
     [69, 'sudo: unable to resolve host mq1\nError:\nnode down\n'],
     [0, 'sudo: unable to resolve host mq1\n'],
-  ])('keeps its own exit code %i and its words', async (code, stderr) => {
+  ])('keeps its exit code %i and its output', async (code, stderr) => {
     expect(await runTool(saying(code, ['stderr', stderr]), 'rabbitmqctl', [])).toMatchObject({ code, stderr });
     const { shown, ...rest } = await passed(saying(code, ['stderr', stderr]));
     expect({ ...rest, shown: shown.join('') }).toEqual({ code, shown: `stderr:${stderr}` });
@@ -147,10 +147,10 @@ describe('a node’s own tool', () => {
   });
 });
 
-describe('the script on the far side', () => {
+describe('the remote script', () => {
   const [shell = '', ...words] = toolArgv('rabbitmq-no-such-tool', ['a']);
 
-  it.each(['sh', 'bash'])('is read by %s, and says in its word that there is no such tool', (name) => {
+  it.each(['sh', 'bash'])('runs in %s, and reports a missing tool with its prefix', (name) => {
     const run = () => execFileSync(name, words, { stdio: 'pipe', encoding: 'utf8' });
     expect(run).toThrow(/rabbitctl-cannot: (tool|rabbitmq)-missing/);
   });
@@ -167,7 +167,7 @@ describe('on a terminal', () => {
   let directory: string;
 
   beforeAll(async () => {
-    // No - before what is random: -l in a path would be an option to the sudo below.
+    // No dash before the random part: the sudo stub below would read -l in a path as an option.
     directory = await mkdtemp(join(tmpdir(), 'rabbitctl-tool_'));
     const programs = {
       id: '[ "$1" = -un ] && echo joe || echo 1000',
@@ -204,7 +204,7 @@ describe('on a terminal', () => {
     return { code, terminals, log: (await readFile(join(directory, 'log'), 'utf8')).trim().split('\n') };
   }
 
-  it('says what sudo lacks in its own words, before the terminal is given away', async () => {
+  it('reports the refusal of sudo before handing over the terminal', async () => {
     const lacking = '77: sudo on mq1 requires a password to run rabbitmqctl';
     expect(await run('none')).toMatchObject({ code: lacking, terminals: [undefined] });
     expect(await run('password')).toMatchObject({ code: lacking, terminals: [undefined] });

@@ -40,7 +40,7 @@ describe.skipIf(noSshd)(`commands over a real sshd${noSshd ? `: skipped, ${noSsh
     expect(await host.run(['cat'])).toMatchObject({ stdout: '', code: 0 });
   });
 
-  it('tells a signal as 128 + n', async () => {
+  it('reports a signal as 128 + n', async () => {
     expect(await host.run(['sh', '-c', 'kill -KILL $$'])).toMatchObject({ code: 137 });
     expect(await host.run(['no-such-program'])).toMatchObject({ code: 127 });
   });
@@ -122,7 +122,7 @@ describe.skipIf(noSshd)(`commands over a real sshd${noSshd ? `: skipped, ${noSsh
     expect(output).toMatchObject({ stderr: 'a\nb\n', stdout: '' });
   });
 
-  it('does not start what is given up already', async () => {
+  it('does not start a command that is already aborted', async () => {
     await expect(host.run(['sleep', '4711.4'], { signal: AbortSignal.abort() })).rejects.toThrow(Interrupted);
     expect(await eventually(() => processesWith('4711.4').length === 0)).toBe(true);
   });
@@ -148,7 +148,7 @@ describe.skipIf(noSshd)(`commands over a real sshd${noSshd ? `: skipped, ${noSsh
     expect(await eventually(() => processesWith('sleep 4711.5').length === 0)).toBe(true);
   });
 
-  it('says that the command may have run when the line is cut under it, and connects anew', async () => {
+  it('reports that the command may have run if the connection is lost, and reconnects', async () => {
     const own = openHost({ host: 'one', configFile: config });
     const error: unknown = await own
       .run(['sh', '-c', 'kill -KILL $(ps -o ppid= -p $PPID); sleep 1'])
@@ -159,7 +159,7 @@ describe.skipIf(noSshd)(`commands over a real sshd${noSshd ? `: skipped, ${noSsh
     await own.close();
   });
 
-  it('shares the connect among first users', async () => {
+  it('shares one connection attempt among the first commands', async () => {
     const before = sshd.log.match(/Accepted publickey/g)?.length ?? 0;
     const own = openHost({ host: 'one', configFile: config });
     await Promise.all([own.run(['true']), own.run(['true']), own.run(['true'])]);

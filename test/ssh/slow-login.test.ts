@@ -7,25 +7,25 @@ import { sayHello } from './hello.js';
 import { cut, done, OwnServers } from './own-servers.js';
 import { eventually, noSshd, processesWith, Scratch } from './sshd.js';
 
-/** ConnectTimeout is for the connection and its keys: what comes then may take its time, as it may with ssh. */
+/** As in ssh, ConnectTimeout covers only the connection and the key exchange. */
 const connectDeadline = 2500;
 const longer = 4000;
 
-describe('a login that takes longer than the connection may', () => {
+describe('a login that outlasts ConnectTimeout', () => {
   let servers: OwnServers;
   beforeAll(async () => {
     servers = await OwnServers.create();
   });
   afterAll(() => servers?.remove());
 
-  it('comes to its end when the server is slow', async () => {
+  it('succeeds when the server is slow', async () => {
     const login = (context: ssh2.AuthContext) =>
       context.method === 'publickey' ? void setTimeout(() => context.accept(), longer) : context.reject(['publickey']);
     const host = await servers.start({ login, exec: done }, { connectDeadline });
     expect(await host.run(['x'])).toMatchObject({ stdout: 'done' });
   });
 
-  it('comes to its end when somebody has to approve it elsewhere', async () => {
+  it('succeeds when it needs approval on another device', async () => {
     const login = (context: ssh2.AuthContext) => {
       if (context.method !== 'keyboard-interactive') return context.reject(['keyboard-interactive']);
       context.prompt([{ prompt: 'Code: ', echo: false }], () => setTimeout(() => context.accept(), longer));
@@ -34,7 +34,7 @@ describe('a login that takes longer than the connection may', () => {
     expect(await host.run(['x'])).toMatchObject({ stdout: 'done' });
   });
 
-  it('says, when the server ends it, that it may have waited for somebody', async () => {
+  it('mentions a pending approval if the server disconnects', async () => {
     const host = await servers.start({ login: (_context, connection) => cut(connection) });
     await expect(host.run(['x'])).rejects.toMatchObject({
       message: expect.stringContaining('closed the connection before the login completed'),
@@ -66,7 +66,7 @@ describe.skipIf(noSshd)(`an agent that asks for each use of a key${noSshd ? `: s
     const lines = [`IdentityAgent ${scratch.path('agent')}`];
     const hello = () => sayHello(scratch, sshd, lines, { connectDeadline, identity: ['/nowhere'] });
     const first = hello();
-    // While it asks somebody it answers nobody else.
+    // While the agent prompts the user, it answers no other request.
     expect(await eventually(() => processesWith(scratch.path('askpass')).length > 0)).toBe(true);
     expect(await Promise.all([first, hello()])).toEqual(['hello\n', 'hello\n']);
   });

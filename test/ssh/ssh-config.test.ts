@@ -50,7 +50,7 @@ describe('the user’s ssh config', () => {
     });
   });
 
-  it('gives way to our settings', async () => {
+  it('is overridden by our settings', async () => {
     const configFile = await config('Host mq\n Port 2222\n User deploy\n ProxyCommand nc %h %p\n IdentityFile /a\n');
     const settings = {
       host: 'mq',
@@ -118,7 +118,7 @@ describe('the user’s ssh config', () => {
     await expect(resolveHost({ host: 'mq', user: host })).rejects.toThrow(ConfigError);
   });
 
-  it.each(['CORP\\jdoe', 'a\\b\\c'])('lets a backslash inside a user name be: %s', async (user) => {
+  it.each(['CORP\\jdoe', 'a\\b\\c'])('allows a backslash in a user name: %s', async (user) => {
     expect(await resolveHost({ host: 'mq', configFile: await config(`User ${user}\n`) })).toMatchObject({ user });
     expect(await resolveHost({ host: 'mq', user })).toMatchObject({ user });
   });
@@ -145,7 +145,7 @@ describe('the user’s ssh config', () => {
     expect(resolved).toMatchObject({ userKnownHosts: expected, globalKnownHosts: expected });
   });
 
-  it('decides who connects', async () => {
+  it('decides which SSH client connects', async () => {
     const reason = async (text: string) =>
       needsOpenSsh(await resolveHost({ host: 'mq', configFile: await config(text) }));
     const plain =
@@ -195,7 +195,7 @@ describe('tokens of ssh_config', () => {
 });
 
 describe('our terminal', () => {
-  it('gives every key to the far side, raw, and is put back', () => {
+  it('forwards raw keys to the remote program, and is restored afterwards', () => {
     const modes: boolean[] = [];
     const keyboard = Object.assign(new PassThrough(), { isTTY: true, setRawMode: (raw: boolean) => modes.push(raw) });
     const far = new PassThrough();

@@ -53,7 +53,7 @@ describe('a server', () => {
       exec(channel, connection) {
         channel.write('half');
         const { _sock: socket } = connection as unknown as { readonly _sock: Socket };
-        // The length of a packet, as far as anybody can tell, and no more of it.
+        // Send only what looks like the length of a packet.
         setTimeout(() => socket.end(Buffer.from([0x5a, 0x01, 0x02, 0x03, 0x04])), 50);
       },
     });
@@ -63,7 +63,7 @@ describe('a server', () => {
     });
   });
 
-  it('that sends a gigabyte of complaints costs no gigabyte, and its answer counts', async () => {
+  it('that sends a gigabyte to stderr uses little memory, and its answer is kept', async () => {
     const host = await servers.start({
       exec: (channel) =>
         flood(channel.stderr, gigabyte, () => {
@@ -94,7 +94,7 @@ function flood(to: ssh2.ServerChannel['stderr'], bytes: number, then: () => void
   more();
 }
 
-/** How many bytes the process has grown at most until it is asked. */
+/** Tracks the peak memory growth of the process in bytes. */
 function watchMemory(): { end: () => number } {
   const before = process.memoryUsage().rss;
   let most = before;

@@ -34,7 +34,7 @@ it.each([
 it.each([
   ['says nothing', { code: 1 }],
   ['has no bus', { code: 1, stderr: 'Failed to connect to bus: Connection refused\n' }],
-])('a systemctl that %s is no job that runs', async (_, output) => {
+])('a systemctl that %s does not count as a running job', async (_, output) => {
   const state = systemdLauncher(machine(output).host).state('rabbitctl-r-install');
   await expect(state).rejects.toBeInstanceOf(Unavailable);
   await expect(state).rejects.toThrow(/^systemctl does not answer on mq1: /);
@@ -47,13 +47,13 @@ it.each([
   expect(await systemdLauncher(machine(output).host).state('rabbitctl-r-install')).toEqual({ state: 'absent' });
 });
 
-it('a program gets its words as they are, though systemd puts variables into command lines', async () => {
+it('protects arguments from the variable expansion of systemd', async () => {
   const { host, asked } = machine({});
   await systemdLauncher(host).begin('rabbitctl-r-install', ['sh', '-c', 'echo "$1"', 'x', 'a b']);
   expect(asked[0]?.slice(-6)).toEqual(['rabbitctl-r-install.service', 'sh', '-c', 'echo "$$1"', 'x', 'a b']);
 });
 
-it('a unit that cannot be begun is told with what systemd said', async () => {
+it('reports the message of systemd if a unit cannot start', async () => {
   const { host } = machine({ code: 1, stderr: 'Failed to start transient service unit\n' });
   const begun = systemdLauncher(host).begin('rabbitctl-r-stop', ['true']);
   await expect(begun).rejects.toBeInstanceOf(CheckFailed);

@@ -7,7 +7,7 @@ import type { CliError } from '../../src/errors.js';
 import type { Host } from '../../src/ssh/host.js';
 import { localHost } from '../../src/ssh/local.js';
 
-/** Reads stdin where it starts Erlang with it, as the wrapper of 4.x decides by the number of words; says who it would turn to. */
+/** Like the 4.x wrapper, reads stdin depending on the number of arguments. Prints the target node. */
 const rabbitmqctl4 = `
   case $#:$1 in # maybe_noinput
     2:add_user | 2:change_password | 2:authenticate_user | 1:hash_password | 1:eval) read -r word ;;
@@ -115,7 +115,7 @@ describe('what the tool reads from stdin', () => {
     ['rabbit@mq9', 'NODENAME=rabbit@mq9\n'],
     ['rabbit@mq1.example.com', 'USE_LONGNAME=true\n'],
     ['rabbit@mq9.example.com', 'RABBITMQ_USE_LONGNAME="true"\nexport NODENAME="rabbit@mq9.example.com"\n'],
-  ])('needs no right for variables where the tool takes %s by itself: %j', async (node, conf) => {
+  ])('needs no SETENV right if the tool defaults to %s: %j', async (node, conf) => {
     expect(await run(node, ['add_user', 'bob'], { conf, setenv: false })).toBe('add_user bob|||s3cret');
   });
 
@@ -123,7 +123,7 @@ describe('what the tool reads from stdin', () => {
     ['rabbit@mq1', 'NODENAME=rabbit@other\n', '|rabbit@mq1'],
     ['rabbit@mq1.example.com', '#USE_LONGNAME=true\n', 'true|rabbit@mq1.example.com'],
     ['rabbit@mq9.example.com', 'USE_LONGNAME=true\n', '|rabbit@mq9.example.com'],
-  ])('needs it for %s where there is %j, and says so', async (node, conf, variables) => {
+  ])('reports that it needs the SETENV right for %s with %j', async (node, conf, variables) => {
     expect(await run(node, ['add_user', 'bob'], { conf })).toBe(`add_user bob|${variables}|s3cret`);
     const refused = await run(node, ['add_user', 'bob'], { conf, setenv: false }).catch((error: CliError) => error);
     expect(refused).toMatchObject({ name: 'NotPermitted', hint: expect.stringContaining('NOPASSWD:SETENV:') });

@@ -45,7 +45,7 @@ describe('a login in two steps', () => {
     expect(methods).toEqual(['none', 'publickey', 'publickey', 'none', second]);
   });
 
-  it('says that the key was accepted where there is nobody to ask for the rest', async () => {
+  it('reports that the key was accepted if it cannot prompt for the second step', async () => {
     const host = await servers.start({ login: keyAnd('keyboard-interactive', []) });
     await expect(host.run(['x'])).rejects.toMatchObject({
       name: 'NotPermitted',

@@ -22,13 +22,13 @@ describe('installed', () => {
     });
   });
 
-  test('is one question', async () => {
+  test('needs one remote command', async () => {
     const { host, asked } = answeringHost({ stdout: 'package hold installed rabbitmq-server 4.0.5-6\nat 1\n' });
     expect(await aptPackages(host).installed()).toMatchObject({ held: true });
     expect(asked).toHaveLength(1);
   });
 
-  test('that is half done is no version that was asked for', async () => {
+  test('does not count a half-installed package as the requested version', async () => {
     const stdout = `${erlang}package install half-configured rabbitmq-server 4.0.5-7\nat 1795594657\n`;
     const installed = await aptOf({ stdout }).installed();
     expect(installed).toMatchObject({ version: '4.0.5-7 (half-configured)', rabbitmq: '4.0.5' });
@@ -71,7 +71,7 @@ describe('candidate', () => {
     expect(await aptOf({ stdout: policy }).candidate(target)).toBe(found);
   });
 
-  test('of a version that is not there names those that are', async () => {
+  test('lists the available versions if the requested version is missing', async () => {
     const error = await aptOf({ stdout: policy })
       .candidate('4.1.0')
       .catch((reason: unknown) => reason);
@@ -88,7 +88,7 @@ describe('candidate', () => {
     await expect(aptOf({}).candidate('4.0.9')).rejects.toMatchObject({ hint: expect.stringContaining('have none') });
   });
 
-  test('of a machine without apt is no question of versions', async () => {
+  test('does not report a missing apt as a missing version', async () => {
     const answer = { code: 127, stderr: "env: 'apt-cache': No such file or directory\n" };
     await expect(aptOf(answer).candidate('4.0.9')).rejects.toMatchObject({
       name: 'CheckFailed',
@@ -98,7 +98,7 @@ describe('candidate', () => {
 });
 
 describe('changes', () => {
-  test('are what comes, goes, and is replaced', async () => {
+  test('list added, removed and replaced packages', async () => {
     const stdout = `NOTE: This is only a simulation!
 Inst libc6 [2.31-13+deb11u14] (2.36-9+deb12u14 localhost [amd64]) [libc6:amd64 on locales-all:amd64] []
 Inst libssl3 (3.0.20-1~deb12u2 localhost [amd64])
@@ -115,7 +115,7 @@ Conf rabbitmq-server (3.10.8-1.1+deb12u1 Debian:12/stable [all])
     ]);
   });
 
-  test('that cannot be are told in the words of apt, dependencies included', async () => {
+  test('that are impossible fail with the message of apt, including dependencies', async () => {
     const stdout = `Reading package lists...
 Some packages could not be installed. This may mean that you have
 requested an impossible situation or if you are using the unstable
@@ -144,7 +144,7 @@ E: Failed to fetch http://10.213.4.1:8099/./rabbitmq-server_patch2.deb  Unable t
     expect(error).toMatchObject({ hint: stderr.split('\n')[1] });
   });
 
-  test('fails otherwise when the repository is not at fault', async () => {
+  test('fails with a different error when the repository is not at fault', async () => {
     const stderr = "E: Version '4.0.5-7' for 'rabbitmq-server' was not found\n";
     const error = await aptOf({ stderr, code: 100 })
       .stage('4.0.5-7')
@@ -163,7 +163,7 @@ E: Failed to fetch http://10.213.4.1:8099/./rabbitmq-server_patch2.deb  Unable t
 });
 
 describe('hold', () => {
-  test('is asked of apt-mark', async () => {
+  test('uses apt-mark', async () => {
     const { host, asked } = answeringHost({});
     const apt = aptPackages(host);
     await apt.hold(true);
@@ -174,7 +174,7 @@ describe('hold', () => {
     ]);
   });
 
-  test('that fails is told in the words of apt', async () => {
+  test('fails with the message of apt', async () => {
     const stderr = 'E: Executing dpkg failed. Are you root?\n';
     await expect(aptOf({ stderr, code: 100 }).hold(true)).rejects.toMatchObject({
       message: 'apt on mq1 cannot hold rabbitmq-server',

@@ -22,7 +22,7 @@ const place = (runner: Host, others: Partial<CommandTemplates> = {}) => ({
 describe('packages', () => {
   const packages = (others: Partial<CommandTemplates> = {}) => commandPackages(place(localHost(), others));
 
-  test('words of the templates are filled in, and split nowhere', () => {
+  test('fills in the templates without splitting arguments', () => {
     expect(packages().installArgv('4.0.9 $HOME')).toEqual(['install', '--on=mq1.lan', '4.0.9 $HOME']);
     const before = [{ name: 'rabbitmq', version: '4.0.5' }];
     expect(packages().restoreArgv(before)).toEqual(['install', '--on=mq1.lan', '4.0.5']);
@@ -42,7 +42,7 @@ describe('packages', () => {
     });
   });
 
-  test('what changes is told by the version', async () => {
+  test('derives the changes from the version', async () => {
     expect(await packages().candidate('4.0.9')).toBe('4.0.9');
     expect(await packages().changes('4.0.9')).toEqual([{ name: 'rabbitmq', from: '4.0.5', to: '4.0.9' }]);
     expect(await packages().changes('4.0.5')).toEqual([]);
@@ -58,7 +58,7 @@ describe('packages', () => {
     });
   });
 
-  test('a command that fails is told in its own words', async () => {
+  test('reports the output of a failing command', async () => {
     const version = ['sh', '-c', 'echo no such container >&2; exit 3'];
     const error = await packages({ version })
       .installed()
@@ -105,13 +105,13 @@ describe('the broker', () => {
     ['one of three', names('3', 'rabbit2', 'rabbit3', 'rabbit'), { processes: 1, registered: true }],
     ['a machine without pgrep', names('0', 'rabbit'), { processes: 1, registered: true }],
     ['a tool at work', names('1', 'rabbitmqcli-42-rabbit'), { processes: 1, registered: false }],
-  ])('that does not run has left: %s', async (_, stdout, left) => {
+  ])('reports what remains after a stop: %s', async (_, stdout, left) => {
     const { host } = answeringHost({ stdout });
     const probe = await commandBroker({ ...place(host), machine: host }, async () => undefined).probe();
     expect(probe).toEqual({ service: 'inactive', instance: undefined, startedAt: undefined, ...left });
   });
 
-  test('of a machine that is not known is asked of the cluster alone', async () => {
+  test('is checked only through the cluster if its machine is unknown', async () => {
     const { host, asked } = answeringHost({ code: 1 });
     const probe = await commandBroker(place(host), async () => undefined).probe();
     expect(probe).toMatchObject({ processes: 0, registered: false });

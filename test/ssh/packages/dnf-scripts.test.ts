@@ -7,7 +7,7 @@ import { dnfPackages } from '../../../src/ssh/packages/dnf.js';
 import { stageScript } from '../../../src/ssh/packages/dnf-scripts.js';
 import { transcript } from './dnf-transcript.js';
 
-// Programs of the names that the scripts call: each notes how it was called, and says what a test lets it say.
+// Stubs for the programs that the scripts call. Each records its arguments and prints what the test sets.
 let directory = '';
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), 'rabbitctl-dnf-'));
@@ -39,7 +39,7 @@ test('nothing is installed where the unit cannot be masked', async () => {
   expect(called().filter((call) => call.startsWith('dnf --assumeyes'))).toEqual([]);
 });
 
-test('a package that is there already is put there again: its scriptlets failed', async () => {
+test('reinstalls a package whose scriptlets failed', async () => {
   stand('rpm', '[ "$2" = rabbitmq-server-4.0.9-1.el8 ]');
   await run(dnf.installArgv('4.0.9-1.el8'));
   expect(called().at(-1)).toMatch(/ reinstall rabbitmq-server-4\.0\.9-1\.el8$/);
@@ -54,7 +54,7 @@ test('scriptlets that fail are a failure, which dnf 4 leaves out of its exit cod
   expect(output.stdout).toMatch(/scriptlet failed, exit status 1\n$/);
 });
 
-test('what was locked is locked again, whether it could be installed or not', async () => {
+test('restores version locks whether or not the installation succeeds', async () => {
   stand('cat', `case "$*" in *versionlock*) echo 'rabbitmq-server-0:4.0.5-1.el8.*' ;; *) /bin/cat "$@" ;; esac`);
   stand('dnf', 'case $1 in --assumeyes) exit 1 ;; esac');
   expect(await run(dnf.installArgv('4.0.9-1.el8'))).toMatchObject({ code: 1 });
@@ -68,7 +68,7 @@ test('what was locked is locked again, whether it could be installed or not', as
   ]);
 });
 
-test('those of the package that goes are not', async () => {
+test('ignores failing scriptlets of the removed package', async () => {
   stand(
     'dnf',
     `case $1 in --assumeyes) echo 'warning: %postun(rabbitmq-server-4.0.5-1.el8.noarch) scriptlet failed' ;; esac`,
@@ -76,7 +76,7 @@ test('those of the package that goes are not', async () => {
   expect(await run(dnf.installArgv('4.0.9-1.el8'))).toMatchObject({ code: 0 });
 });
 
-test('the way back goes by what is in the cache', async () => {
+test('a rollback uses the cache', async () => {
   await run(dnf.restoreArgv(packages));
   const installs = called().filter((call) => call.startsWith('dnf --assumeyes'));
   expect(installs).toHaveLength(1);
@@ -85,13 +85,13 @@ test('the way back goes by what is in the cache', async () => {
   );
 });
 
-test('and by the repositories where that is not enough', async () => {
+test('a rollback uses the repositories if the cache is not enough', async () => {
   stand('dnf', 'case " $* " in *" --cacheonly "*) exit 1 ;; esac');
   expect(await run(dnf.restoreArgv(packages))).toMatchObject({ code: 0 });
   expect(called().at(-1)).not.toContain('--cacheonly');
 });
 
-test('staging fetches the present packages for the way back, and their absence is no failure', async () => {
+test('staging fetches the installed packages for a rollback, and tolerates their absence', async () => {
   stand('rpm', 'case $1 in -q) exit 1 ;; esac; printf "erlang-26.2-1 rabbitmq-server-4.0.5-1 "');
   stand('dnf', 'case "$*" in *reinstall*) exit 1 ;; esac');
   expect(await run(staging)).toMatchObject({ code: 0 });
@@ -102,7 +102,7 @@ test('staging fetches the present packages for the way back, and their absence i
   ]);
 });
 
-test('staging that fails is a failure', async () => {
+test('reports failed staging', async () => {
   stand('dnf', 'exit 1');
   expect(await run(staging)).toMatchObject({ code: 1 });
 });

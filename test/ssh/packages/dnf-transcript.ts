@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import type { Answer } from './answering-host.js';
 
-/** What dnf said once: a file whose lines begin with `out`, `err` or `code`, below where it is from. */
+/** Reads recorded dnf output: a header with its origin, then lines that begin with `out`, `err` or `code`. */
 export function transcript(name: string): Answer {
   const file = new URL(`../../fixtures/dnf/${name}.txt`, import.meta.url);
   const lines = readFileSync(file, 'utf8')

@@ -26,7 +26,7 @@ describe.each(['dnf4', 'dnf5'])('%s', (dnf) => {
     expect(await says('installed-held').installed()).toMatchObject({ version: '4.0.5-1.el8', held: true });
   });
 
-  test('two at a time, after a transaction that was cut short, are no version that was asked for', async () => {
+  test('does not count duplicates from an interrupted transaction as the requested version', async () => {
     expect(await says('installed-twice').installed()).toMatchObject({ version: '4.0.5-1.el8 and 4.0.9-1.el8' });
   });
 
@@ -44,13 +44,13 @@ describe.each(['dnf4', 'dnf5'])('%s', (dnf) => {
     expect(asked.map((argv) => argv.includes('--cacheonly'))).toEqual([true, false]);
   });
 
-  test('a version that nobody has: those that there are, newest first', async () => {
+  test('lists the available versions, newest first, if the requested version is missing', async () => {
     const error = await caught(says('versions').candidate('9.9.9'));
     expect(error).toBeInstanceOf(DataError);
     expect(error.hint).toMatch(/^Its repositories have 4\.4\.0-1\.el8, 4\.3\.6-1\.el8, .*4\.0\.10-1\.el8, 4\.0\.9-2/);
   });
 
-  test('a repository that does not answer is not one without that version', async () => {
+  test('distinguishes an unreachable repository from a missing version', async () => {
     const error = await caught(says('versions-repository-down').candidate('4.0.10'));
     expect(error).toBeInstanceOf(Unavailable);
     expect(error.hint).toMatch(/Could ?n[o']t connect to server/i);
@@ -120,14 +120,14 @@ test('nothing to change', async () => {
   expect(await dnfOf({}).changes('4.0.5-1.el8')).toEqual([]);
 });
 
-test('what goes', async () => {
+test('lists removed packages', async () => {
   const stdout = `Removing dependent packages:\n erlang-tools x86_64 0:26.2-1 @System 1 k\n\nTransaction Summary:\nwas rabbitmq-server 4.0.5-1\n`;
   expect(await dnfOf({ stdout, code: 1 }).changes('4.0.9-1')).toEqual([
     { name: 'erlang-tools', from: '26.2-1', to: undefined },
   ]);
 });
 
-test('a machine without it', async () => {
+test('fails if rabbitmq-server is not installed', async () => {
   expect(await caught(dnfOf({ stdout: 'package erlang 26.2-1 1\n' }).installed())).toMatchObject({
     message: 'mq1 has no package rabbitmq-server',
     hint: expect.stringContaining('--packages command'),
@@ -142,7 +142,7 @@ test('a machine without rpm', async () => {
   });
 });
 
-test('a version that is kept out by a lock is not held at one', async () => {
+test('a lock that excludes a version is not a hold', async () => {
   const own = 'package rabbitmq-server 4.0.5-1 1\n';
   const kept = ['!rabbitmq-server-0:4.0.9-1.*', '[[packages]]\nname = "rabbitmq-server"\ncomparator = "!="'];
   for (const lock of kept)
@@ -162,17 +162,17 @@ test('holding wants the plugin of dnf 4, and says how to get it', async () => {
   expect(error.hint).toContain("dnf install 'dnf-command(versionlock)'");
 });
 
-test('a hold that fails otherwise', async () => {
+test('reports other failures of a hold', async () => {
   const error = await caught(dnfOf({ code: 1, stderr: 'Error: cannot write\n' }).hold(false));
   expect(error).toMatchObject({ message: 'dnf on mq1 cannot unhold rabbitmq-server', hint: 'Error: cannot write' });
 });
 
-test('sudo that says no', async () => {
+test('reports a refusal by sudo', async () => {
   const stderr = 'rabbitctl-cannot: sudo: a password is required\n';
   expect(await caught(dnfOf({ code: 69, stderr }).changes('4.0.9-1'))).toBeInstanceOf(NotPermitted);
 });
 
-test('the way back is exact, for the tool and for a person', () => {
+test('automatic and manual rollbacks use exact versions', () => {
   const { restoreArgv, wayBack } = dnfOf({});
   const packages = [
     { name: 'erlang', version: '26.2.5.13-1.el9' },

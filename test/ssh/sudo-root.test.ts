@@ -5,13 +5,13 @@ import { bareMachine } from './bare-machine.js';
 
 const { machine, program } = bareMachine();
 
-it('root runs the program itself, with its words as they are', async () => {
+it('root runs the program directly with unchanged arguments', async () => {
   const host = machine(0);
   program('show', 'for word; do echo "<$word>"; done; pwd');
   expect((await runAsRoot(host, ['show', 'a b', '$HOME', "it's"])).stdout).toBe("<a b>\n<$HOME>\n<it's>\n/\n");
 });
 
-it('others run it through sudo, which is asked first and speaks English', async () => {
+it('other users run it through sudo, which is checked first in an English locale', async () => {
   const host = machine();
   program('sudo', 'case "$2" in -l) exit 0 ;; esac; echo "sudo $LANG$LC_ALL: $*"; exit 3');
   expect(await runAsRoot(host, ['install', 'a b'])).toMatchObject({
@@ -32,13 +32,13 @@ it.each([
   await expect(refused).rejects.toMatchObject({ hint: expect.stringContaining(said) });
 });
 
-it('a machine without sudo is told so', async () => {
+it('reports that sudo is missing', async () => {
   const refused = runAsRoot(machine(), ['install']);
   await expect(refused).rejects.toBeInstanceOf(Unavailable);
   await expect(refused).rejects.toThrow('mq1 has no sudo');
 });
 
-it("the program's own words and codes are an answer", async () => {
+it('returns the output and exit code of the program', async () => {
   const host = machine(0);
   program('fails', 'echo "rabbitctl-cannot: not ours" >&2; exit 70');
   expect(await runAsRoot(host, ['fails'])).toMatchObject({ code: 70 });

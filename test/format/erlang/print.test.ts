@@ -1,8 +1,17 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { parseErlang } from '../../src/format/erlang/parse.js';
-import { printErlang, printErlangLine } from '../../src/format/erlang/print.js';
-import { AmqpTable, Atom, Dictionary, Float, ImproperList, Opaque, type Term, Tuple } from '../../src/format/term.js';
+import { parseErlang } from '../../../src/format/erlang/parse.js';
+import { printErlang, printErlangLine } from '../../../src/format/erlang/print.js';
+import {
+  AmqpTable,
+  Atom,
+  Dictionary,
+  Float,
+  ImproperList,
+  Opaque,
+  type Term,
+  Tuple,
+} from '../../../src/format/term.js';
 
 interface Pair {
   readonly term: string;
@@ -108,5 +117,5 @@ describe('arguments', () => {
 });
 
 function fixture<Entry>(name: string): readonly Entry[] {
-  return JSON.parse(readFileSync(new URL(`../fixtures/${name}`, import.meta.url), 'utf8'));
+  return JSON.parse(readFileSync(new URL(`../../fixtures/${name}`, import.meta.url), 'utf8'));
 }

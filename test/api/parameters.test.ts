@@ -15,7 +15,7 @@ it('writes the name with the value, as the server wants it', async () => {
   expect(seen).toEqual([{ request: 'PUT global-parameters/a%20b', body: { name: 'a b', value: [1] } }]);
 });
 
-it('what is to go may be gone already; that nobody answers is an error', async () => {
+it('deleting ignores a missing parameter, but fails if the node does not answer', async () => {
   await deleteGlobalParameter(fakeApi({}), 'gone');
   const down = fakeApi({ 'DELETE global-parameters/x': new Unavailable('down') });
   await expect(deleteGlobalParameter(down, 'x')).rejects.toThrow('down');

@@ -11,7 +11,7 @@ function waiting(options: ConstructorParameters<typeof CommandLimits>[0] = {}) {
   return { limits, lines, late: new StartWatchdog(limits, 'ops@mq1:2222', (line) => lines.push(line)) };
 }
 
-it('what does not begin after the login is told of, then given up', async () => {
+it('warns about a command that does not start after the login, then aborts it', async () => {
   const { limits, lines, late } = waiting();
   late.start(soon);
   const failure: unknown = await limits.race(never()).catch((error: unknown) => error);
@@ -25,12 +25,12 @@ it('what does not begin after the login is told of, then given up', async () => 
   expect(failure).toMatchObject({
     message: 'rabbitmqctl status on ops@mq1:2222 did not start within 0.06 seconds of the login',
     hint: expect.stringContaining('~/.bashrc'),
-    // What has not begun has no effect, but a line that is only slow may have begun just now.
+    // On a slow connection the command may have just started.
     reached: true,
   });
 });
 
-it('what has begun may take its time', async () => {
+it('does not limit a command that has started', async () => {
   const { limits, lines, late } = waiting();
   late.start(soon);
   late.stop();
@@ -39,7 +39,7 @@ it('what has begun may take its time', async () => {
   expect(lines).toEqual([]);
 });
 
-it('a deadline meanwhile says what it waited for; before the login and once it has begun it does not', async () => {
+it('a timeout mentions the late start only between the login and the start', async () => {
   const { limits, late } = waiting({ deadline: 20 });
   late.start();
   const failure: unknown = await limits.race(never()).catch((error: unknown) => error);
@@ -53,7 +53,7 @@ it('a deadline meanwhile says what it waited for; before the login and once it h
   await expect(waiting({ deadline: 20 }).limits.race(never())).rejects.toMatchObject({ hint: undefined });
 });
 
-it('Ctrl-C at once is only that; later it says what hung', async () => {
+it('Ctrl-C mentions the late start only after a delay', async () => {
   const press = async (since: number) => {
     const controller = new AbortController();
     const { limits, late } = waiting({ signal: controller.signal });

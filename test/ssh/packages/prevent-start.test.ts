@@ -28,7 +28,7 @@ it.each(['inactive', 'failed'])('a broker that is %s stays down', (state) => {
   expect(run(state)).toMatchObject({ status: 0, stdout: 'installs\n' });
 });
 
-it.each(['active', 'activating', 'deactivating'])('nothing is installed under one that is %s', (state) => {
+it.each(['active', 'activating', 'deactivating'])('installs nothing while the broker is %s', (state) => {
   const { status, stdout, stderr, called } = run(state);
   expect({ status, stdout }).toEqual({ status: 1, stdout: '' });
   expect(stderr).toContain('r.service is running: stop it first');

@@ -2,14 +2,14 @@ import { expect, it } from 'vitest';
 import { Unavailable } from '../../src/errors.js';
 import { keptStderrBytes, maxStdoutBytes, StderrCollector, StdoutCollector } from '../../src/ssh/follow.js';
 
-it('output comes together as it was', () => {
+it('collects output unchanged', () => {
   const output = new StdoutCollector('x');
   const bytes = Buffer.from('é🐇');
   for (const byte of bytes) output.take(Buffer.from([byte]));
   expect(output.text).toBe('é🐇');
 });
 
-it('output without end is none', () => {
+it('refuses endless output', () => {
   const output = new StdoutCollector('rabbitmqctl eval on mq1');
   const chunk = Buffer.alloc(maxStdoutBytes / 4);
   for (let part = 0; part < 4; part += 1) output.take(chunk);
@@ -17,14 +17,14 @@ it('output without end is none', () => {
   expect(() => output.take(Buffer.from('x'))).toThrow('rabbitmqctl eval on mq1 printed more than 256 MiB');
 });
 
-it('complaints are kept whole where they are few', () => {
+it('keeps all of a short stderr', () => {
   const complaints = new StderrCollector();
   const text = 'abc'.repeat(keptStderrBytes / 2);
   for (let at = 0; at < text.length; at += 1000) complaints.take(Buffer.from(text.slice(at, at + 1000)));
   expect(complaints.text).toBe(text);
 });
 
-it('of many complaints the first and the last are kept, and what is left out is counted', () => {
+it('keeps the start and end of a long stderr, and counts the omitted bytes', () => {
   const complaints = new StderrCollector();
   const lines = Array.from({ length: 50_000 }, (_, number) => `line ${number}\n`);
   for (const line of lines) complaints.take(Buffer.from(line));

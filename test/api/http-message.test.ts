@@ -26,7 +26,7 @@ describe('a gzip body', () => {
     expect(await textOf(Buffer.concat(members))).toBe(text);
   });
 
-  it('is an error when it is cut anywhere, or has something else behind it', async () => {
+  it('is an error if truncated or followed by other data', async () => {
     const whole = Buffer.concat([first, second]);
     for (let length = 1; length < whole.length; length++) {
       if (length !== first.length)

@@ -32,12 +32,12 @@ describe('on a terminal', () => {
     expect(copied(...[...bytes(text)].map((byte) => Uint8Array.of(byte)))).toBe(seen);
   });
 
-  test('what is no UTF-8 is no control either', () => {
+  test('invalid UTF-8 cannot act as a control character', () => {
     expect(copied(Uint8Array.of(0x61, 0x9b, 0x32, 0x4a, 0xc3))).toBe('a\ufffd2J\ufffd');
   });
 });
 
-describe("what a node's own tool says of a hostile name", () => {
+describe('a hostile name in the output of the node tool', () => {
   const tool = (verbatim?: boolean): Result => ({
     kind: 'passed',
     ...(verbatim === undefined ? {} : { verbatim }),
@@ -96,7 +96,7 @@ describe("what a node's own tool says of a hostile name", () => {
     expect(await said(nodes, true, 'json')).toEqual({ out: '{"a":{"name":"\\u009b2J"}}\n', err: `a: ${shown}\n` });
   });
 
-  test('so does a file that is printed', async () => {
+  test('a printed file reaches a terminal as text, too', async () => {
     async function* chunks() {
       yield bytes('{"name":"é\u009b');
       yield bytes('"}\n');

@@ -13,7 +13,7 @@ async function ended(launcher: Launcher, name: string) {
   }
 }
 
-test('what was never begun is absent', async () => {
+test('a job that never started is absent', async () => {
   const launcher = directLauncher(localHost());
   expect(await launcher.state('job')).toEqual({ state: 'absent' });
   expect(await launcher.output('job')).toBe('');
@@ -31,7 +31,7 @@ test('a program runs, ends, and is forgotten', async () => {
   expect(await launcher.state('job')).toEqual({ state: 'absent' });
 });
 
-test('one that runs is not begun twice', async () => {
+test('does not start a running job twice', async () => {
   let runs = 0;
   const host: Host = {
     ...localHost(),
@@ -46,7 +46,7 @@ test('one that runs is not begun twice', async () => {
   expect(runs).toBe(1);
 });
 
-test('a line that is cut has failed, and says why', async () => {
+test('a lost connection fails the job with the reason', async () => {
   const host: Host = { ...localHost(), run: () => Promise.reject(new Unavailable('mq1 does not answer')) };
   const launcher = directLauncher(host);
   await launcher.begin('job', ['install']);

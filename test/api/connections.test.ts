@@ -5,7 +5,7 @@ import { addMember } from '../../src/api/quorum-queues.js';
 import { api, failure, json, serve } from './servers.js';
 
 describe('over HTTP', () => {
-  test('a client hears why it is cut off', async () => {
+  test('sends the reason for closing a connection', async () => {
     const heard: string[] = [];
     const { port } = await serve((request, response) => {
       heard.push(`${request.url} ${request.headers['x-reason']}`);

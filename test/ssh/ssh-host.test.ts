@@ -50,7 +50,7 @@ describe.skipIf(noSshd)(`what only the system’s ssh can enter${noSshd ? `: ski
     ['rsa', []],
     ['ecdsa', []],
     ['rsa', ['-N', 'open sesame']],
-  ])('is what takes a key in PKCS#8: %s %j', async (type, options) => {
+  ])('is a host with a PKCS#8 key: %s %j', async (type, options) => {
     const path = scratch.keygen(`pkcs8-${type}-${options.length}`, '-t', type, '-m', 'PKCS8', ...options);
     const settings = { ...(await settingsWith()), identity: [path] };
     expect(await reason(settings)).toBe(`${path} is in PKCS#8 format`);
@@ -97,7 +97,7 @@ describe.skipIf(noSshd)(`what only the system’s ssh can enter${noSshd ? `: ski
       }
     });
 
-    /** Puts this klist before every other; it writes down that it ran. */
+    /** Puts a klist first in PATH that records its calls. */
     async function klist(name: string, script: string): Promise<string> {
       const directory = scratch.path(name);
       await mkdir(directory);
@@ -120,7 +120,7 @@ describe.skipIf(noSshd)(`what only the system’s ssh can enter${noSshd ? `: ski
       expect(await readFile(ran, 'utf8')).toBe('-s\n');
     });
 
-    it('asks nobody where GSSAPI is off', async () => {
+    it('does not run klist if GSSAPI is off', async () => {
       const ran = await klist('klist-off', 'exit 0');
       expect(await reason(await settingsWith('GSSAPIAuthentication no'))).toBeUndefined();
       expect(existsSync(ran)).toBe(false);

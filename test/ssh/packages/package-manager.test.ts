@@ -43,7 +43,7 @@ test.each([
   ['nothing', {}, 'is not installed with apt or dnf on mq1'],
   ['no such package', { 'dpkg-query': 'exit 1', rpm: 'exit 1' }, 'is not installed with apt or dnf on mq1'],
   ['an RPM and no dnf', { rpm: '' }, 'is not installed with apt or dnf on mq1 (it is an RPM, but dnf is missing)'],
-])('shows the way out where there is %s', async (_, programs, message) => {
+])('fails with a hint if it finds %s', async (_, programs, message) => {
   await expect(detectPackageManager(machineWith(programs))).rejects.toMatchObject({
     name: 'CheckFailed',
     message: `rabbitmq-server ${message}`,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { DataError } from '../../src/errors.js';
-import { parseErlang } from '../../src/format/erlang/parse.js';
-import { Atom, Dictionary, Float, ImproperList, Opaque, type Term, Tuple } from '../../src/format/term.js';
+import { DataError } from '../../../src/errors.js';
+import { parseErlang } from '../../../src/format/erlang/parse.js';
+import { Atom, Dictionary, Float, ImproperList, Opaque, type Term, Tuple } from '../../../src/format/term.js';
 
 describe('what Erlang prints', () => {
   test.each<[string, Term]>([
@@ -64,7 +64,7 @@ describe('what Erlang prints', () => {
   });
 });
 
-describe('what is no term', () => {
+describe('invalid terms', () => {
   test.each([
     ['', 'unexpected end of input at line 1, column 1'],
     ['[1,2', 'expected ] at line 1, column 5'],
@@ -108,7 +108,7 @@ describe('large texts', () => {
     expect([found, term]).toEqual([depth, 1]);
   });
 
-  test('megabytes take no time to speak of', () => {
+  test('parses megabytes quickly', () => {
     const items = 100_000;
     const list = parseErlang(`[${Array.from({ length: items }, (_, index) => `{q${index},<<"name">>}`).join(',\n ')}]`);
     expect(list).toHaveLength(items);

@@ -2,14 +2,14 @@ import type ssh2 from 'ssh2';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { done, OwnServers } from './own-servers.js';
 
-describe('what a server asks', () => {
+describe('server prompts', () => {
   let servers: OwnServers;
   beforeAll(async () => {
     servers = await OwnServers.create();
   });
   afterAll(() => servers?.remove());
 
-  /** What somebody is shown by a server that asks this, and answers `x` each time. */
+  /** Returns the prompts that the user sees, and answers each with `x`. */
   async function shown(prompts: readonly string[], name = '', instructions = ''): Promise<readonly string[]> {
     const questions = prompts.map((prompt) => ({ prompt, echo: false }));
     const login = (context: ssh2.AuthContext) => {
@@ -28,11 +28,11 @@ describe('what a server asks', () => {
     return asked;
   }
 
-  it('says which host asks, each time', async () => {
+  it('name the host each time', async () => {
     expect(await shown(['Password: ', 'Code: '])).toEqual(['(joe@127.0.0.1) Password: ', '(joe@127.0.0.1) Code: ']);
   });
 
-  it('comes with what has to be done first', async () => {
+  it('follow the instructions of the server', async () => {
     const instructions = 'Open https://gw.example/login?code=ABCD\r\nto sign in\r\n';
     expect(await shown(['Press Enter when done: ', 'Sure? '], 'Gateway', instructions)).toEqual([
       'Gateway\nOpen https://gw.example/login?code=ABCD\nto sign in\n(joe@127.0.0.1) Press Enter when done: ',
@@ -40,7 +40,7 @@ describe('what a server asks', () => {
     ]);
   });
 
-  it('cannot write what it likes to the terminal', async () => {
+  it('have their control characters escaped', async () => {
     expect(await shown(['\x1b[2JCode\x07: '], '\x1b]0;title\x07', 'a\rb')).toEqual([
       '\\e]0;title\\x07\na\\rb\n(joe@127.0.0.1) \\e[2JCode\\x07: ',
     ]);

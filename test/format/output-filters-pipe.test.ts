@@ -17,7 +17,7 @@ describe('what old tools write into pipes', () => {
     expect(copied(bytes(drawn))).toBe('┌──┬─┐\n│ lqk │\n└─┴─┘\n');
   });
 
-  test('is the same however it is cut', () => {
+  test('is the same for any chunking', () => {
     const whole = bytes('\x1b[1mé\x1b[0m \x1b(0lqk\x1b(B 🐇 \x1b[35mmarked\x1b[0m');
     const byteByByte = [...whole].map((byte) => Uint8Array.of(byte));
     expect(copied(...byteByByte)).toBe('é ┌─┐ 🐇 marked');
@@ -45,7 +45,7 @@ describe('what old tools write into pipes', () => {
     );
   });
 
-  test('is written as soon as its line is, and before it where nothing is held', () => {
+  test('is written at the end of each line, or earlier if nothing is held back', () => {
     const copy = pipeFilter();
     const taken = (text: string) => Buffer.from(copy.take(bytes(text))).toString();
     expect(taken('waiting for ')).toBe('waiting for ');
@@ -54,7 +54,7 @@ describe('what old tools write into pipes', () => {
     expect(taken(' end\nnext')).toBe('bold end\nnext');
   });
 
-  test('a long line with an escape is looked at once', () => {
+  test('scans a long line with an escape only once', () => {
     const copy = pipeFilter();
     const chunk = bytes('x'.repeat(4096));
     const start = process.cpuUsage();

@@ -14,7 +14,7 @@ import { begin } from './begin.js';
 /** Twenty processes on a busy machine take their time. */
 const soon = { timeout: 20_000 };
 
-/** A server, and how many are with it. */
+/** A server with counters of its clients. */
 interface Busy {
   readonly port: number;
   /** Connections so far. */
@@ -29,7 +29,7 @@ interface Busy {
   release: () => void;
 }
 
-describe('places', () => {
+describe('concurrency slots', () => {
   let directory: string;
   let hostKey: string;
   const servers: ssh2.Server[] = [];
@@ -150,7 +150,7 @@ describe('places', () => {
       expect((await running).map(({ code }) => code)).toEqual(Array(20).fill(0));
     });
 
-    it('come back from logins that fail', async () => {
+    it('are released by failed logins', async () => {
       const server = await busy();
       server.answer(false);
       const failing = (await several(20, () => open(server))).map((host) => host.run(['x']));
@@ -180,7 +180,7 @@ describe('places', () => {
     });
   });
 
-  it('for commands on one connection come back from what was given up while it queued', async () => {
+  it('for commands on one connection are released by commands aborted in the queue', async () => {
     const server = await busy();
     server.answer(true);
     const host = await bySsh(server);

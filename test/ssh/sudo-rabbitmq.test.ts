@@ -7,19 +7,19 @@ const words = ['-c', 'a b', '$HOME', "it's"];
 const asTheyAre = words.map((word) => `<${word}>\n`).join('');
 const show = () => program('show', 'for word; do echo "<$word>"; done');
 
-/** What the program and its words stand behind in `argv` of such tools. */
+/** Skips the tool's own options, which precede the program and its arguments. */
 const startsRest = (behind: string) =>
   `while [ "$1" != '${behind}' ]; do shift; done; shift; echo "as rabbitmq"; exec "$@"`;
 
 it.each([
   ['runuser', startsRest('--')],
   ['setpriv', startsRest('--')],
-  // Its shell is given the words behind the user.
+  // Its shell gets the arguments after the user name.
   [
     'su',
     `[ "$*" != "\${*#-s /bin/sh -c }" ] || exit 1; line=$4; ${startsRest('rabbitmq').replace('exec', 'exec sh -c "$line"')}`,
   ],
-])('root becomes rabbitmq by %s, whichever is there, and the words stay as they are', async (tool, script) => {
+])('root becomes rabbitmq with %s and keeps the arguments unchanged', async (tool, script) => {
   const host = machine(0);
   show();
   program(tool, script);
@@ -33,7 +33,7 @@ it('a login of rabbitmq itself needs neither root nor sudo, as in a container', 
   expect(await runAsRabbitmq(host, ['show', ...words])).toMatchObject({ code: 0, stdout: asTheyAre });
 });
 
-it('others go by way of root, and are told where that is not allowed', async () => {
+it('other users go through root, and get an error if sudo refuses', async () => {
   const host = machine();
   await expect(runAsRabbitmq(host, ['show'])).rejects.toThrow('mq1 has no sudo');
   show();

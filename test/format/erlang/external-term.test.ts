@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { decodeTerm, encodeTerm } from '../../src/format/erlang/external-term.js';
-import { Atom, Dictionary, Float, ImproperList, type Term, Tuple } from '../../src/format/term.js';
+import { decodeTerm, encodeTerm } from '../../../src/format/erlang/external-term.js';
+import { Atom, Dictionary, Float, ImproperList, type Term, Tuple } from '../../../src/format/term.js';
 
 /** As term_to_binary of OTP 27 writes them. */
 const written: readonly (readonly [string, Term, string])[] = [
@@ -31,7 +31,7 @@ describe('terms in the external format', () => {
     expect(decodeTerm(encodeTerm(huge))).toBe(huge);
   });
 
-  test('what is cut off, or no term, is an error', () => {
+  test('refuses truncated and invalid input', () => {
     expect(() => decodeTerm(Buffer.from('836d00000005aa', 'hex'))).toThrow(RangeError);
     expect(() => decodeTerm(Buffer.from('8264', 'hex'))).toThrow('not an Erlang term');
   });

@@ -3,7 +3,7 @@ import { memoryOutlet, prefixedOutlet } from '../../src/format/per-node.js';
 
 const target = () => memoryOutlet({ gone: new Promise(() => {}) });
 
-test('lines are whole however they come, the last one completed', async () => {
+test('writes whole lines for any chunking, and terminates the last line', async () => {
   const seen = target();
   const lines = prefixedOutlet(seen, 'a: ');
   for (const chunk of ['on', '', 'e\n', Buffer.from('two\nth'), 'ree\n\nfo', 'u', 'r']) await lines.write(chunk);
