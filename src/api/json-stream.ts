@@ -19,7 +19,7 @@ export function streamJsonObject(
 }
 
 /** Streams a body that must be one JSON value starting with `opening`. Yields each chunk after `nesting` has scanned it. */
-export async function* streamJsonValue(
+async function* streamJsonValue(
   chunks: AsyncIterable<Uint8Array>,
   opening: number | undefined,
   nesting: NestingScanner,
@@ -41,7 +41,7 @@ export async function* streamJsonValue(
 
 /**
  * Parses a JSON array incrementally and yields its elements in batches. Buffers only one chunk and one element. Throws
- * like `wholeObject`.
+ * like `streamJsonObject`.
  */
 export async function* streamJsonArray(
   chunks: AsyncIterable<Uint8Array>,
@@ -77,7 +77,7 @@ function parseBatch(text: string, errors: JsonBodyErrors): readonly unknown[] {
  * Tracks the bracket depth of one JSON object or array, ignoring strings. Scanning bytes is safe: the delimiters are
  * ASCII and never part of a multi-byte character.
  */
-export class NestingScanner {
+class NestingScanner {
   ended = false;
   /** Offset of the last top-level comma in the latest chunk, or -1. */
   comma = -1;
@@ -111,6 +111,6 @@ export const [openBrace, openBracket] = Buffer.from('{[');
 const [quote, backslash, closeBrace, closeBracket, commaByte] = Buffer.from('"\\}],');
 const whitespace = Buffer.from(' \t\r\n');
 
-export const isNonWhitespace = (byte: number): boolean => !whitespace.includes(byte);
+const isNonWhitespace = (byte: number): boolean => !whitespace.includes(byte);
 
-export const trimmedText = (chunk: Uint8Array): string => Buffer.from(chunk).toString('utf8').trim();
+const trimmedText = (chunk: Uint8Array): string => Buffer.from(chunk).toString('utf8').trim();

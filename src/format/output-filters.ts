@@ -75,7 +75,7 @@ export interface PartialLineBuffer {
 }
 
 /** Holds back an unterminated line from the first match of `sign`, because the rest of the sequence may still arrive. */
-export function partialLineBuffer(sign: RegExp): PartialLineBuffer {
+function partialLineBuffer(sign: RegExp): PartialLineBuffer {
   let held: string[] = [];
   const release = (): string => {
     const text = held.join('');

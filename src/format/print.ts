@@ -119,7 +119,7 @@ const formatOptions = (options: PrintOptions, { terminal }: Outlet): FormatOptio
  * Streams a tool's output. If the reader closes the pipe, the sink throws and the tool gets time to exit, so that it
  * leaves no remote process behind.
  */
-export async function streamToolOutput(
+async function streamToolOutput(
   { start, verbatim, writesFiles }: PassThroughResult,
   outlets: Outlets,
 ): Promise<number> {

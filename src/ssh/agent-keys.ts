@@ -31,13 +31,12 @@ export async function listAgentKeys(
   // The agent may have to wake a smart card or prompt the user.
   const timeout = Math.min(10_000, (connectDeadline * 2) / 3);
   const last = timedOutAgents.get(socketPath);
-  const timedOutRecently = last !== undefined && last.until > Date.now() && last.patience >= timeout;
+  const timedOutRecently = last !== undefined && last.until > Date.now() && last.timeout >= timeout;
   try {
     if (timedOutRecently) throw silent;
     return parseAnswer(await queryAgent(socketPath, timeout, signal));
   } catch (error) {
-    if (error === silent && !timedOutRecently)
-      timedOutAgents.set(socketPath, { patience: timeout, until: Date.now() + 60_000 });
+    if (error === silent && !timedOutRecently) timedOutAgents.set(socketPath, { timeout, until: Date.now() + 60_000 });
     skip(`the agent at ${socketPath}`, describeAgentError(error as NodeJS.ErrnoException, timeout));
     return [];
   }
@@ -59,7 +58,7 @@ export function whileSigning<T>(socketPath: string, signing: Promise<T>): Promis
 const pendingSignatures = new Map<string, Promise<void>>();
 
 /** Agents that timed out, skipped up to `until` (ms since the epoch). Otherwise each host would wait for them twice. */
-const timedOutAgents = new Map<string, { readonly patience: number; readonly until: number }>();
+const timedOutAgents = new Map<string, { readonly timeout: number; readonly until: number }>();
 
 const silent = new Error('no answer');
 

@@ -14,7 +14,7 @@ import {
 import type { SshSettings } from './host.js';
 import { hostKeyCheck } from './host-key.js';
 import type { Identity } from './identities.js';
-import { answerPrompts, type InteractiveRunner, Login, type LoginStep } from './login.js';
+import { type InteractiveRunner, Login, toAuthMethod } from './login.js';
 import { SingleKeyAgent } from './one-key.js';
 import { PausableDeadline, untilAborted } from './pausable-deadline.js';
 import { JoinedStream, type Route, withProxyFailure } from './route.js';
@@ -224,31 +224,5 @@ export async function logIn(
     throw explainConnectError(explained, host);
   } finally {
     route.stderr?.off('data', show);
-  }
-}
-
-function toAuthMethod(
-  step: LoginStep,
-  host: ResolvedHost,
-  keyOf: (identity: Identity) => SingleKeyAgent,
-  ask: SshSettings['askSecret'],
-): ssh2.AnyAuthMethod {
-  const { user } = host;
-  switch (step.method) {
-    case 'none':
-      return { type: 'none', username: user };
-    case 'password':
-      return { type: 'password', username: user, password: step.password };
-    case 'publickey':
-      return { type: 'agent', username: user, agent: keyOf(step.identity) };
-    case 'keyboard-interactive':
-      return {
-        type: 'keyboard-interactive',
-        username: user,
-        prompt: (name, instructions, _language, prompts, finish) => {
-          const answers = ask ? answerPrompts({ name, instructions, prompts }, host, ask) : Promise.resolve([]);
-          answers.then(finish, () => finish([]));
-        },
-      };
   }
 }

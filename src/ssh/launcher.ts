@@ -116,7 +116,7 @@ function parseUnitState({ name }: Host, { stdout, stderr, code }: Output): JobSt
 }
 
 /** Runs jobs as root on a machine without systemd. Each job has its own session and outlives the SSH connection. */
-export function backgroundLauncher(host: Host): Launcher {
+function backgroundLauncher(host: Host): Launcher {
   const runJobScript = async (text: string, name: string, argv: readonly string[] = []): Promise<string> => {
     const words = ['sh', '-c', text, 'rabbitctl', `${jobsDirectory}/${name}`, ...argv];
     const { stdout, stderr, code } = await runAsRoot(host, words, { deadline: 60_000 });

@@ -76,7 +76,7 @@ function withoutCtrlC({ deadline, signal }: RunOptions): RunOptions {
 }
 
 /** Adapts a child process for `follow`. */
-export function adaptChild(child: ChildProcess, terminal: boolean, end: StartedProcess['end']): StartedProcess {
+function adaptChild(child: ChildProcess, terminal: boolean, end: StartedProcess['end']): StartedProcess {
   const { stdin, stdout, stderr } = child;
   const ignoreSignal = () => {};
   const forwardSignal = () => void child.kill();

@@ -1,3 +1,4 @@
+import type { AnyAuthMethod, BaseAgent } from 'ssh2';
 import { visibleLines } from '../format/visible.js';
 import { isTooManyTries, loginRefused, OneTryTooMany } from './connect-failures.js';
 import type { SshSettings } from './host.js';
@@ -5,7 +6,7 @@ import { describeIdentity, type Identity, identitiesFor } from './identities.js'
 import type { ResolvedHost } from './ssh-config.js';
 
 /** The next login attempt. */
-export type LoginStep =
+type LoginStep =
   | { readonly method: 'none' }
   | { readonly method: 'publickey'; readonly identity: Identity }
   | { readonly method: 'keyboard-interactive' }
@@ -141,7 +142,7 @@ export interface ServerPrompts {
  * Shows the server's prompts to the user in order. Accompanying text ("open this page to sign in") goes into the same
  * `ask` call as the first prompt, so that prompts of other hosts cannot come between them.
  */
-export async function answerPrompts(
+async function answerPrompts(
   { name, instructions, prompts }: ServerPrompts,
   host: ResolvedHost,
   ask: (prompt: string) => Promise<string>,
@@ -156,11 +157,38 @@ export async function answerPrompts(
 }
 
 /** Returns `user@host` as in ssh's prompts, so that the user knows which host is asking. */
-export function loginName({ user, hostKeyAlias, hostname }: ResolvedHost): string {
+function loginName({ user, hostKeyAlias, hostname }: ResolvedHost): string {
   return `${user}@${hostKeyAlias ?? hostname}`;
 }
 
 /** Escapes control characters: before the login, the server must not write arbitrary text to the terminal. */
 function escapeServerText(text: string): string {
   return visibleLines(text.replaceAll('\r\n', '\n'));
+}
+
+/** Converts a login step to the form that ssh2's `authHandler` expects. */
+export function toAuthMethod(
+  step: LoginStep,
+  host: ResolvedHost,
+  keyOf: (identity: Identity) => BaseAgent,
+  ask: SshSettings['askSecret'],
+): AnyAuthMethod {
+  const { user } = host;
+  switch (step.method) {
+    case 'none':
+      return { type: 'none', username: user };
+    case 'password':
+      return { type: 'password', username: user, password: step.password };
+    case 'publickey':
+      return { type: 'agent', username: user, agent: keyOf(step.identity) };
+    case 'keyboard-interactive':
+      return {
+        type: 'keyboard-interactive',
+        username: user,
+        prompt: (name, instructions, _language, prompts, finish) => {
+          const answers = ask ? answerPrompts({ name, instructions, prompts }, host, ask) : Promise.resolve([]);
+          answers.then(finish, () => finish([]));
+        },
+      };
+  }
 }

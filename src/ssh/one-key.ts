@@ -6,10 +6,10 @@ import type { Identity, KeyFile } from './identities.js';
 import type { InteractiveRunner, Login } from './login.js';
 
 /** The key is encrypted and prompting is not possible. */
-export class KeyLocked extends Error {}
+class KeyLocked extends Error {}
 
 /** Caches private keys in memory, so that a passphrase is prompted for once for all hosts. */
-export class UnlockedKeys<Key> {
+class UnlockedKeys<Key> {
   readonly #parse: (content: string, passphrase?: string) => Key | Error;
   readonly #keys = new Map<string, Promise<Key>>();
 

@@ -1,7 +1,7 @@
 import { DataError } from '../errors.js';
 
 /** Linux's limit for one argument (MAX_ARG_STRLEN). sshd passes the whole command to the login shell as one argument. */
-export const maxArgumentBytes = 128 * 1024 - 1;
+const maxArgumentBytes = 128 * 1024 - 1;
 
 /** A command's working directory and environment. */
 export interface ShellEnvironment {

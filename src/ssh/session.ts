@@ -36,19 +36,19 @@ export interface SessionContext {
 
 /** Adapts a command on an open channel for `follow`. */
 export function adaptSession({ channel, exited }: Session, context: SessionContext): StartedProcess {
-  const { filter: own } = context;
-  own?.readFrom(channel, channel.stderr);
+  const { filter } = context;
+  filter?.readFrom(channel, channel.stderr);
   let stopWaiting = () => {};
   const neverStarted = new Promise<never>((_resolve, reject) => {
     stopWaiting = () => reject(new Unavailable(`${context.hostName}: the command did not start`, { reached: true }));
   });
   neverStarted.catch(() => {});
   return {
-    streams: { stdin: channel, stdout: own?.stdout ?? channel, stderr: own?.stderr ?? channel.stderr },
+    streams: { stdin: channel, stdout: filter?.stdout ?? channel, stderr: filter?.stderr ?? channel.stderr },
     exited: Promise.race([requireExitCode(exited, context), neverStarted]),
     async end(signal) {
-      if (own === undefined) return channel.close(); // sshd hangs up the terminal: everything on it gets HUP
-      const ids = await own.waitForIds();
+      if (filter === undefined) return channel.close(); // sshd hangs up the terminal: everything on it gets HUP
+      const ids = await filter.waitForIds();
       if (ids === undefined) {
         channel.signal(signal);
         // The command has not started, and cannot start once its output is closed. Do not wait for a remote process

@@ -74,12 +74,7 @@ export const runAsRoot = (host: Host, argv: readonly string[], options: RunOptio
   runScript(host, asRootScript, argv, options);
 
 /** Like `runAsRoot`, with a script that ends in `asRootScript`. */
-export async function runScript(
-  host: Host,
-  script: string,
-  argv: readonly string[],
-  options: RunOptions,
-): Promise<Output> {
+async function runScript(host: Host, script: string, argv: readonly string[], options: RunOptions): Promise<Output> {
   const output = await runPastSudo(host, ['sh', '-c', script, 'rabbitctl', ...argv], options);
   const errorLine = output.stderr.trim().split('\n').at(-1) ?? '';
   if (output.code === sudoFailureCode && errorLine.startsWith(sudoFailurePrefix))

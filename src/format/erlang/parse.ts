@@ -111,7 +111,7 @@ const unquotedAtom = /\p{Ll}[\p{L}\p{N}_@]*/uy;
 const opaquePattern = /<[^\s<>,"[\]{}|]+>|#[A-Z]\w*<[^<>"]*>|fun [^\s,"[\]{}|]+\/\d+/y;
 
 /** Parses a leaf, such as a number, atom, string or pid. The caller has skipped leading whitespace. */
-export function parseLeaf(scanner: Scanner): Term {
+function parseLeaf(scanner: Scanner): Term {
   const digits = scanner.match(numberPattern);
   if (digits !== undefined) return parseNumber(scanner, digits);
   if (scanner.take('"')) return stringCodes(scanner.quoted('"'));
@@ -163,7 +163,7 @@ const encoder = new TextEncoder();
 const strictDecoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** Parses a binary after its `<<`: any mix of strings, UTF-8 strings and sized integers. */
-export function parseBinary(scanner: Scanner): Term {
+function parseBinary(scanner: Scanner): Term {
   const bytes: number[] = [];
   if (scanner.take('>>')) return '';
   for (;;) {

@@ -29,7 +29,7 @@ export function printErlangLine(term: Term, otp: number = newestKnownOtp): strin
  * Breaks a term over lines as Erlang does. The items of a tagged tuple align after the tag. If that pushes any of them
  * to the middle of the page, all tuples indent by four instead, or by one as a last resort.
  */
-export function layOut(root: LayoutNode, columns: number): string {
+function layOut(root: LayoutNode, columns: number): string {
   const middle = Math.floor(columns / 2);
   return (
     tryLayout(root, { columns, tupleIndent: undefined, middle }) ??

@@ -120,7 +120,7 @@ export function parseChanges(simulation: string): readonly PackageChange[] {
 export const isFetchFailure = ({ stderr }: Output): boolean => /^E: (Failed|Unable) to fetch/m.test(stderr);
 
 /** Extracts apt's error text: unmet dependencies from stdout, the rest from stderr. */
-export function aptErrorText({ stdout, stderr }: Output): string {
+function aptErrorText({ stdout, stderr }: Output): string {
   const [, unmet = ''] = stdout.split(/^The following packages have unmet dependencies:\n/m);
   const errors = stderr.split('\n').filter((line) => !line.startsWith('W:'));
   const message = `${unmet}${errors.join('\n')}`.trim() || stdout.trim();

@@ -169,7 +169,7 @@ export const isFetchFailure = ({ stdout, stderr }: Output): boolean =>
   /Failed to download|Cannot download|Curl error|Librepo error|No more mirrors/i.test(`${stdout}${stderr}`);
 
 /** Extracts dnf's error text, without progress output and suggested workarounds. */
-export function dnfErrorText({ stdout, stderr }: Output): string {
+function dnfErrorText({ stdout, stderr }: Output): string {
   const lines = (stderr.trim() || stdout.trim()).split('\n').filter((line) => line.trim() !== '' && !noise.test(line));
   return [...new Set(lines)].slice(-12).join('\n');
 }
