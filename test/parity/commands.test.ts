@@ -39,7 +39,8 @@ describeRows(
     prepare: async (lab) => {
       await blankFirstHost(lab);
       return async () => {
-        await blankFirstHost(lab);
+        // The tier may have left out the rows that undo a change, such as that of the cluster name.
+        await lab.hosts[0]?.reset();
         await rm('/tmp/rabbitctl-parity.json', { force: true });
       };
     },

@@ -1,7 +1,6 @@
 import { compareVersions } from '../../src/cluster/capabilities.js';
 import type { Lab } from '../lab/lab.js';
 import { describeRows } from './describe-rows.js';
-import { blankFirstHost } from './fixtures.js';
 import { changePlugins, onFirstHost } from './plugins-of-host.js';
 import { federationRows } from './rows/federation.js';
 import { fewPluginRows } from './rows/few-plugins.js';
@@ -46,8 +45,7 @@ describeRows(
       await fillTrustStore(lab);
       await changePlugins(lab, 'set', ['rabbitmq_management', ...pluginsOf(lab)]);
       return async () => {
-        await blankFirstHost(lab);
-        await changePlugins(lab, 'set', ['rabbitmq_management']);
+        await lab.hosts[0]?.reset();
       };
     },
   },
