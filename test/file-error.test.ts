@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { DataError } from '../src/errors.js';
-import { readingFile, untoldFileError, writingFile } from '../src/file-error.js';
+import { readingFile, unhandledFileError, writingFile } from '../src/file-error.js';
 
 it.each([
-  ['/nowhere/a.json', 66, 'there is no such file', 'path is right'],
-  ['/tmp', 66, 'it is a directory', 'Name a file'],
+  ['/nowhere/a.json', 66, 'no such file or directory', 'Check the path'],
+  ['/tmp', 66, 'it is a directory', 'Specify a file'],
   ['/etc/passwd/a.json', 66, 'a part of its path is a file', 'another'],
 ])('reading %s: %i', async (file, exitCode, reason, hint) => {
   const failure = { exitCode, message: expect.stringContaining(`${file} cannot be read: ${reason}`) };
@@ -17,7 +17,7 @@ it.each([
 });
 
 it.each([
-  ['/nowhere/a.json', 73, 'there is no such file'],
+  ['/nowhere/a.json', 73, 'no such file or directory'],
   ['/dev/full', 74, 'no space is left'],
   ['/tmp', 73, 'it is a directory'],
 ])('writing %s: %i', async (file, exitCode, reason) => {
@@ -35,18 +35,18 @@ it('a full disk names its file though the system does not', async () => {
   }
 });
 
-it('what is no error of the file system stays what it is', async () => {
+it('leaves other errors unchanged', async () => {
   for (const error of [new DataError('no'), new TypeError('a bug'), Object.assign(new Error('x'), { code: 'ERR_X' })])
     await expect(readingFile('/a', () => Promise.reject(error))).rejects.toBe(error);
 });
 
-it('one that nobody has put into words is told nevertheless, and a bug is not', async () => {
+it('describes an unhandled file system error, but not a bug', async () => {
   const place = await mkdtemp(join(tmpdir(), 'rabbitctl-file-error-'));
   const thrown = (work: () => unknown) => {
     try {
-      return untoldFileError(work());
+      return unhandledFileError(work());
     } catch (error) {
-      return untoldFileError(error);
+      return unhandledFileError(error);
     }
   };
   expect(thrown(() => readFileSync(join(place, 'gone')))).toMatchObject({ exitCode: 66 });

@@ -1,8 +1,9 @@
 import { CheckFailed, NotFound } from '../errors.js';
 import { ApiRefused, ApiUnavailable } from './errors.js';
-import { isFound } from './is-found.js';
+import { type JsonCommandArgument, parseObjectArgument } from './json-argument.js';
 import { type ManagementApi, path } from './management-api.js';
-import { listOf } from './shapes.js';
+import { isFound } from './not-found.js';
+import { expectList } from './shapes.js';
 import { getVhost } from './vhosts.js';
 
 /** User policies, or the operator policies that limit them. */
@@ -35,7 +36,7 @@ export async function listPolicies(
   vhost?: string,
   kind: PolicyKind = 'policies',
 ): Promise<readonly Policy[]> {
-  return listOf(api, await api.request('GET', vhost === undefined ? path`${kind}` : path`${kind}/${vhost}`));
+  return expectList(api, await api.request('GET', vhost === undefined ? path`${kind}` : path`${kind}/${vhost}`));
 }
 
 /**
@@ -49,7 +50,7 @@ export async function putPolicy(
   policy: PolicyDefinition,
   kind: PolicyKind = 'policies',
 ): Promise<void> {
-  await change(api, vhost, api.request('PUT', path`${kind}/${vhost}/${name}`, { body: policy }), kind);
+  await explainPolicyError(api, vhost, api.request('PUT', path`${kind}/${vhost}/${name}`, { body: policy }), kind);
 }
 
 /** Throws NotFound when there is no such policy or virtual host. */
@@ -59,18 +60,23 @@ export async function deletePolicy(
   name: string,
   kind: PolicyKind = 'policies',
 ): Promise<void> {
-  await change(api, vhost, api.request('DELETE', path`${kind}/${vhost}/${name}`), kind);
+  await explainPolicyError(api, vhost, api.request('DELETE', path`${kind}/${vhost}/${name}`), kind);
 }
 
 /** Translates the errors that are specific to operator policies. */
-async function change(api: ManagementApi, vhost: string, request: Promise<unknown>, kind: PolicyKind): Promise<void> {
+async function explainPolicyError(
+  api: ManagementApi,
+  vhost: string,
+  request: Promise<unknown>,
+  kind: PolicyKind,
+): Promise<void> {
   try {
     await request;
   } catch (cause) {
     if (kind === 'policies') throw cause;
     if (cause instanceof ApiRefused && cause.status === 405) {
       throw new CheckFailed(cause.message, {
-        hint: "Perhaps management.restrictions.operator_policy_changes.disabled is set on the server: then only the node's own rabbitmqctl changes them.",
+        hint: 'If management.restrictions.operator_policy_changes.disabled is set on the server, only rabbitmqctl on the node can change operator policies.',
         cause,
       });
     }
@@ -79,4 +85,23 @@ async function change(api: ManagementApi, vhost: string, request: Promise<unknow
     if (!crashed || (await isFound(getVhost(api, vhost)))) throw cause;
     throw new NotFound(`Virtual host '${vhost}' does not exist`, { cause });
   }
+}
+
+interface PolicyCommandLine {
+  readonly args: {
+    readonly pattern: string;
+    readonly definition: JsonCommandArgument;
+  };
+  readonly flags: { readonly priority: number; readonly 'apply-to': string | undefined };
+}
+
+/**
+ * Builds the policy from the command line. Throws DataError (69) if the definition is not a JSON object; rabbitmqctl
+ * crashes on other JSON.
+ */
+export function parsePolicy({ args: { pattern, definition }, flags }: PolicyCommandLine): PolicyDefinition {
+  return {
+    ...{ pattern, definition: parseObjectArgument(definition, 'definition') },
+    ...{ priority: flags.priority, 'apply-to': flags['apply-to'] ?? 'all' },
+  };
 }

@@ -1,8 +1,9 @@
-import { Unavailable } from '../errors.js';
-import { wasCut } from './cut.js';
-import { isFound } from './is-found.js';
+import { NotPermitted, Unavailable } from '../errors.js';
+import { isConnectionLost, LoginRefused } from './errors.js';
 import { type ManagementApi, path } from './management-api.js';
-import { columnList, listOf, objectOf } from './shapes.js';
+import { isFound, mapNotFound } from './not-found.js';
+import { noSuchVhost } from './rabbitmqctl-errors.js';
+import { columnList, expectList, expectObject } from './shapes.js';
 
 export interface Vhost {
   readonly name?: string;
@@ -34,12 +35,12 @@ export interface VhostDefinition {
 /** Lists the virtual hosts visible to the user. */
 export async function listVhosts(api: ManagementApi, columns?: readonly string[]): Promise<readonly Vhost[]> {
   const query = { columns: columnList(columns), disable_stats: true };
-  return listOf(api, await api.request('GET', path`vhosts`, { query }));
+  return expectList(api, await api.request('GET', path`vhosts`, { query }));
 }
 
 /** Throws NotFound. */
 export async function getVhost(api: ManagementApi, name: string): Promise<Vhost> {
-  return objectOf(api, await api.request('GET', path`vhosts/${name}`));
+  return expectObject(api, await api.request('GET', path`vhosts/${name}`));
 }
 
 /** Creates or updates a virtual host. The user that `api` logs in as gets full permissions on a new one. */
@@ -60,26 +61,40 @@ export async function startVhost(api: ManagementApi, name: string, node: string)
 /** Deletes a virtual host and its contents. Throws NotFound, or ApiRefused (412) if it is protected from deletion. */
 export async function deleteVhost(api: ManagementApi, name: string): Promise<void> {
   for (;;) {
-    const began = Date.now();
+    const startedAt = Date.now();
     try {
       await api.request('DELETE', path`vhosts/${name}`);
       return;
     } catch (error) {
       // The server stops deleting when it closes the connection, and resumes on the next request.
-      if (!wasCut(error) || Date.now() - began < shortestCut) throw error;
-      if (!(await isThere(api, name, error))) return;
+      if (!isConnectionLost(error) || Date.now() - startedAt < minSlowDeletionMs) throw error;
+      if (!(await vhostExists(api, name, error))) return;
     }
   }
 }
 
 /** In ms. An earlier disconnect is not caused by a slow deletion. */
-const shortestCut = 1000;
+const minSlowDeletionMs = 1000;
 
 /** Checks whether the virtual host exists. Throws the original `failure` if the API is unavailable. */
-async function isThere(api: ManagementApi, name: string, failure: Error): Promise<boolean> {
+async function vhostExists(api: ManagementApi, name: string, failure: Error): Promise<boolean> {
   try {
     return await isFound(getVhost(api, name));
   } catch (error) {
     throw error instanceof Unavailable ? failure : error;
+  }
+}
+
+/**
+ * Throws rabbitmqctl's error if the virtual host does not exist. Only administrators may fetch one by name; for other
+ * users, checks the list of visible virtual hosts and rethrows NotPermitted if it is not there.
+ */
+export async function checkVhost(api: ManagementApi, vhost: string): Promise<void> {
+  try {
+    await mapNotFound(getVhost(api, vhost), noSuchVhost(vhost));
+  } catch (error) {
+    if (!(error instanceof NotPermitted) || error instanceof LoginRefused) throw error;
+    const visibleVhosts = await listVhosts(api, ['name']);
+    if (!visibleVhosts.some(({ name }) => name === vhost)) throw error;
   }
 }

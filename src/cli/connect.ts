@@ -1,31 +1,33 @@
+import type { AdviceRoute } from '../advice.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { openCluster } from '../cluster/open.js';
-import { emptyConfig } from '../config/config.js';
-import { readConfig } from '../config/config-file.js';
-import { thisMachine } from '../config/machine.js';
-import type { SettingsFlags } from '../config/outer-layers.js';
+import { splitUrl } from '../config/addresses.js';
+import { emptyConfig, readConfig } from '../config/config-file.js';
+import type { SettingsFlags } from '../config/flags-and-env.js';
+import { isLoopback, thisMachine } from '../config/node-name.js';
 import { resolveSettings, type Settings } from '../config/settings.js';
 import { UsageError } from '../errors.js';
 import { onAbort } from '../on-abort.js';
 import type { CommandClass } from './base-command.js';
+import type { GlobalFlags } from './flags/global.js';
 import { namedNodes, onManyNodes } from './many-nodes.js';
-import type { Outside } from './outside.js';
-import type { Input } from './parse.js';
+import type { ParsedInput } from './parse.js';
+import type { CliProcess } from './process.js';
 import type { Terminal } from './terminal.js';
 
 /** Resolves the settings and creates their cluster without connecting. Throws ConfigError, UsageError or DataError. */
 export async function connect(
   command: CommandClass,
   name: string,
-  input: Input,
-  outside: Outside,
+  input: ParsedInput,
+  proc: CliProcess,
   terminal: Terminal,
   withoutSettings = false,
 ): Promise<{ readonly settings: Settings; readonly cluster: Cluster }> {
   const flags: Omit<SettingsFlags, 'nodes'> = withoutSettings ? {} : input.flags;
-  const env = withoutSettings ? {} : outside.env;
+  const env = withoutSettings ? {} : proc.env;
   const config = withoutSettings ? emptyConfig : await readConfig(flags, env);
-  const machine = outside.machine ?? (await thisMachine(flags.longnames ?? env.RABBITMQ_USE_LONGNAME === 'true'));
+  const machine = proc.machine ?? (await thisMachine(flags.longnames ?? env.RABBITMQ_USE_LONGNAME === 'true'));
   const settings = resolveSettings({
     flags: { ...flags, nodes: namedNodes(command, input.flags) },
     env,
@@ -38,8 +40,8 @@ export async function connect(
   // Read the password first: the command may need the next line of stdin.
   const firstLine = flags['password-stdin'] ? terminal.nextLine() : undefined;
   const cluster = openCluster(settings, {
-    env: outside.env,
-    signal: command.stopsInOrder === true ? later(outside.signal, 30_000) : outside.signal,
+    env: proc.env,
+    signal: command.stopsGracefully === true ? delayAbort(proc.signal, 30_000) : proc.signal,
     warn: (line) => terminal.note(line),
     readFirstLine: async () => (await firstLine) ?? '',
     ...(terminal.interactive ? { askSecret: (prompt: string) => terminal.readSecret(prompt) } : {}),
@@ -49,45 +51,87 @@ export async function connect(
 }
 
 /** Like `connect`, for another configured cluster or a node's cluster. Ignores the address and login from the command line. */
-export async function connectElsewhere(
+export async function connectOtherCluster(
   command: CommandClass,
   name: string,
-  input: Input,
-  outside: Outside,
+  input: ParsedInput,
+  proc: CliProcess,
   terminal: Terminal,
-  asked: { readonly cluster: string | undefined; readonly node: string | undefined },
+  selection: { readonly cluster: string | undefined; readonly node: string | undefined },
 ): Promise<Cluster> {
   const login = {
     ...{ username: undefined, 'password-file': undefined, 'password-stdin': false },
     ...{ 'token-file': undefined, cert: undefined, key: undefined },
   };
-  const flags = { ...input.flags, url: undefined, ssh: undefined, ...login, ...asked };
-  return (await connect(command, name, { ...input, flags }, outside, terminal)).cluster;
+  const flags = { ...input.flags, url: undefined, ssh: undefined, ...login, ...selection };
+  return (await connect(command, name, { ...input, flags }, proc, terminal)).cluster;
 }
 
 /** Returns a signal that aborts `ms` after `signal`. A second Ctrl-C still ends the process. */
-function later(signal: AbortSignal, ms: number): AbortSignal {
+function delayAbort(signal: AbortSignal, ms: number): AbortSignal {
   const controller = new AbortController();
   onAbort(signal, () => setTimeout(() => controller.abort(), ms).unref());
   return controller.signal;
 }
 
 /** True if the user must name a node. Read-only commands default to the first one. */
-export const wantsNode = ({ about, allNodes, tool, changes }: CommandClass): boolean =>
-  about === 'node' && !(allNodes === true && tool !== undefined && changes !== true);
+export const requiresNodeName = ({ target, allNodes, tool, modifiesNode }: CommandClass): boolean =>
+  target === 'node' && !(allNodes === true && tool !== undefined && modifiesNode !== true);
 
 /**
  * Requires a node name for commands that modify a node, unless it is local or selected with --ssh. A cluster may have
  * more members than the config file lists, and a load balancer's address can be any of them. Read-only commands use the
  * first node, or all with --all-nodes.
  */
-function requireNode(command: CommandClass, name: string, { flags }: Input, settings: Settings): void {
-  if (!wantsNode(command) || onManyNodes(command, flags) || settings.nodeGiven) return;
+function requireNode(command: CommandClass, name: string, { flags }: ParsedInput, settings: Settings): void {
+  if (!requiresNodeName(command) || onManyNodes(command, flags) || settings.nodeGiven) return;
   const names = settings.nodes.flatMap((node) => node.name.value ?? []);
   const { host } = settings.nodes[0].ssh;
   const machineNamed = ['flag --ssh', 'environment RABBITCTL_SSH'].includes(host.origin);
   if (names.length < 2 && (host.value === undefined || machineNamed)) return;
-  throw new UsageError(`${name} is about one node, and none is named`, {
-    hint: names.length === 0 ? 'Say which with -n.' : `Say which with -n: ${names.join(', ')}.`,
+  throw new UsageError(`${name} acts on one node, but no node was specified`, {
+    hint: names.length === 0 ? 'Select one with -n.' : `Select one with -n: ${names.join(', ')}.`,
   });
+}
+
+/**
+ * Extracts the options that selected the cluster, for suggested commands. Omits passwords (a terminal prompts for them)
+ * and environment settings (the next command inherits them).
+ */
+export function adviceRoute(flags: GlobalFlags, settings: Settings): AdviceRoute {
+  const address = flags.url === undefined ? undefined : splitUrl(flags.url, (why) => new UsageError(why));
+  const username = flags.username ?? address?.username;
+  const user = settings.nodes[0].api.username;
+  return {
+    userFrom: user.value === undefined ? undefined : user.origin,
+    cluster: [
+      ...toArgv({ '--config': flags.config, '-C': flags.cluster, '--ca': flags.ca }),
+      ...(flags.tunnel === true ? ['--tunnel'] : []),
+      ...(flags.longnames === true ? ['-l'] : []),
+    ],
+    login: toArgv({
+      ...{ '--username': username, '--password-file': flags['password-file'], '--token-file': flags['token-file'] },
+      ...{ '--cert': flags.cert, '--key': flags.key },
+    }),
+    node: toArgv({
+      '-n': flags.node,
+      '--url': address?.url,
+      '--ssh': flags.ssh,
+      '--server-name': flags['server-name'],
+    }),
+    // `-n rabbit@mq1` finds the entry that lists mq1. Another member need not be listed there.
+    otherNode: toArgv({
+      '-C': flags.node !== undefined && flags.cluster === undefined ? settings.entry : undefined,
+      '--url': address && urlForOtherNodes(address.url),
+    }),
+  };
+}
+
+const toArgv = (options: Readonly<Record<string, string | undefined>>): readonly string[] =>
+  Object.entries(options).flatMap(([name, value]) => (value === undefined ? [] : [name, value]));
+
+/** Returns the URL for other nodes: their own host with the same port. A loopback URL stays unchanged. */
+function urlForOtherNodes(url: string): string {
+  const { hostname } = new URL(url.replace('{host}', 'localhost'));
+  return isLoopback(hostname) ? url : url.replace(hostname, '{host}');
 }

@@ -1,9 +1,10 @@
-import { CheckFailed, CliError, DataError, NoSuchUser } from '../errors.js';
-import { untoldFileError } from '../file-error.js';
+import { CheckFailed, CliError, DataError, NoSuchUser, TimedOut, UsageError } from '../errors.js';
+import { unhandledFileError } from '../file-error.js';
 import { wantsColour } from '../format/colours.js';
-import { askedFormatter } from './asked-formatter.js';
-import type { Outside } from './outside.js';
-import type { Input } from './parse.js';
+import type { CommandClass } from './base-command.js';
+import { requestedFormatter } from './output-plan.js';
+import type { ParsedInput } from './parse.js';
+import type { CliProcess } from './process.js';
 
 /**
  * Writes an error to stderr as text or JSON and returns the exit code. If parsing failed, `input` is undefined and
@@ -11,20 +12,20 @@ import type { Input } from './parse.js';
  */
 export async function reportFailure(
   thrown: unknown,
-  input: Input | undefined,
-  outside: Outside,
+  input: ParsedInput | undefined,
+  proc: CliProcess,
   argv: readonly string[],
   node?: string,
 ): Promise<number> {
-  const error = untoldFileError(thrown) ?? thrown;
+  const error = unhandledFileError(thrown) ?? thrown;
   const { errorText } = await import('../format/error-text.js');
-  const json = input === undefined ? namesJson(argv) : wantsJson(input);
-  const colour = wantsColour(outside.stderr, outside.env, input?.flags.color ?? !argv.includes('--no-color'));
-  outside.stderr.write(
+  const json = input === undefined ? argvRequestsJson(argv) : wantsJson(input);
+  const colour = wantsColour(proc.stderr, proc.env, input?.flags.color ?? !argv.includes('--no-color'));
+  proc.stderr.write(
     errorText(error, {
       json,
       colour,
-      terminal: outside.stderr.isTTY === true,
+      terminal: proc.stderr.isTTY === true,
       stack: input?.flags['print-stacktrace'] ?? false,
       ...(node === undefined ? {} : { node }),
     }),
@@ -32,13 +33,13 @@ export async function reportFailure(
   return exitCode(error, json);
 }
 
-function namesJson(argv: readonly string[]): boolean {
+function argvRequestsJson(argv: readonly string[]): boolean {
   return /(^| )--(json|formatter[ =]json(_stream)?)( |$)/.test(argv.join(' '));
 }
 
 /** True if a JSON formatter or --json was requested. */
-export function wantsJson(input: Input): boolean {
-  return ['json', 'json_stream'].includes(askedFormatter(input.flags) ?? '');
+export function wantsJson(input: ParsedInput): boolean {
+  return ['json', 'json_stream'].includes(requestedFormatter(input.flags) ?? '');
 }
 
 /**
@@ -47,6 +48,51 @@ export function wantsJson(input: Input): boolean {
  */
 function exitCode(error: unknown, json: boolean): number {
   if (!(error instanceof CliError)) return 70;
-  const answered = error instanceof DataError || error instanceof NoSuchUser || error instanceof CheckFailed;
-  return json && answered && !error.sameInJson && ![64, 65].includes(error.exitCode) ? 69 : error.exitCode;
+  const isBrokerError = error instanceof DataError || error instanceof NoSuchUser || error instanceof CheckFailed;
+  return json && isBrokerError && !error.sameInJson && ![64, 65].includes(error.exitCode) ? 69 : error.exitCode;
+}
+
+/** A structural type for the API's error, so that commands without HTTP need not load its module. */
+interface MissingTagError extends Error {
+  readonly tag: string;
+  withTag(tag: string): Error;
+}
+
+/**
+ * Reports the highest tag that the command needs, not only the one for the first refused request. Other errors pass
+ * unchanged.
+ */
+export async function withRequiredTag(error: unknown, name: string, { section }: CommandClass): Promise<unknown> {
+  if (!isMissingTagError(error)) return error;
+  const isWholeCluster = section === 'whole_cluster';
+  if (!isWholeCluster && !commandsWithPriorRead.includes(name)) return error;
+  const needed = isWholeCluster ? await loadWholeClusterTag(name) : await loadRequiredTag(name);
+  return rankOf(needed) > rankOf(error.tag) ? error.withTag(needed) : error;
+}
+
+/**
+ * These commands first read data that needs a lower tag. For others, the tag that the server names is right for its
+ * version.
+ */
+const commandsWithPriorRead = ['add_member', 'delete_member', 'restart_shovel', 'restart_federation_link'];
+
+const isMissingTagError = (error: unknown): error is MissingTagError => error instanceof Error && 'withTag' in error;
+
+const loadRequiredTag = async (name: string) => (await import('./help/requirements.js')).requiredTag(name);
+const loadWholeClusterTag = async (name: string) => (await import('./help/requirements.js')).tagOfWholeCluster(name);
+
+const tagRanks = ['management', 'monitoring', 'policymaker', 'administrator'];
+/** A further condition may follow the tag's name. */
+const rankOf = (tag: string): number => tagRanks.indexOf(tag.split(' ')[0] ?? '');
+
+/** True if the banner should precede this error. rabbitmqctl prints it before running, even if the broker then refuses. */
+export function isErrorAfterBanner(error: unknown): boolean {
+  if (error instanceof UsageError) return false;
+  return (
+    error instanceof DataError ||
+    error instanceof NoSuchUser ||
+    error instanceof TimedOut ||
+    error instanceof CheckFailed ||
+    (error instanceof CliError && [67, 70].includes(error.exitCode))
+  );
 }

@@ -1,44 +1,102 @@
-import { has } from '../cluster/capabilities.js';
-import type { HttpColumns } from '../cluster/http-column.js';
-import type { Rows } from '../format/result.js';
-import { collected, type Items, mapped } from '../items.js';
+import { hasFeature } from '../cluster/capabilities.js';
+import type { HttpColumns } from '../cluster/columns/http-column.js';
+import { NotOverHttp, UsageError } from '../errors.js';
+import { type Result, type Rows, value } from '../format/result.js';
+import { Atom, type Properties } from '../format/term.js';
+import { collectItems, type Items, mapBatches } from '../items.js';
+import { nearest } from '../nearest.js';
 import type { Context } from './context.js';
-import { httpLacks } from './http-lacks.js';
-import { pickColumns, refuseColumns } from './pick-columns.js';
+import { handleMissingColumns } from './http-gaps.js';
 
-type Asking = Pick<Context<unknown, unknown>, 'settings' | 'note' | 'face' | 'flags' | 'version'>;
+type HttpListContext = Pick<Context<unknown, unknown>, 'settings' | 'note' | 'outputFormat' | 'flags' | 'version'>;
 
 /**
- * Builds a rabbitmqctl list from HTTP fields; `ask` receives the field names. Throws NotOverHttp if HTTP lacks data for
+ * Builds a rabbitmqctl list from HTTP fields; `fetchItems` receives the field names. Throws NotOverHttp if HTTP lacks data for
  * a requested column, and UsageError for a column that the version does not have.
  */
 export async function rowsOverHttp<Item>(
-  { settings, note, face, flags, version }: Asking,
+  { settings, note, outputFormat, flags, version }: HttpListContext,
   all: HttpColumns<Item>,
-  asked: readonly string[],
-  ask: (fields: readonly string[]) => Promise<readonly Item[] | Items<Item>>,
+  requested: readonly string[],
+  fetchItems: (fields: readonly string[]) => Promise<readonly Item[] | Items<Item>>,
   /** The command's default formatter. */
-  usual = 'table',
+  defaultFormatter = 'table',
 ): Promise<Rows> {
-  const names = [...new Set(asked)];
+  const names = [...new Set(requested)];
   const columns = pickColumns(all, names);
-  const typed = face !== 'text' || !['table', 'csv'].includes(flags.formatter ?? usual);
-  httpLacks(
-    names.filter((_, index) => columns[index]?.fields === undefined || (typed && columns[index].textOnly === true)),
+  const needsTypes = outputFormat !== 'text' || !['table', 'csv'].includes(flags.formatter ?? defaultFormatter);
+  handleMissingColumns(
+    names.filter(
+      (_, index) => columns[index]?.fields === undefined || (needsTypes && columns[index].textOnly === true),
+    ),
     { settings, note },
   );
   if (columns.some(({ since }) => since !== undefined)) {
     const { rabbitmq } = await version();
-    refuseColumns(names.filter((_, index) => columns[index]?.since && !has(rabbitmq, columns[index].since)));
+    refuseColumns(names.filter((_, index) => columns[index]?.since && !hasFeature(rabbitmq, columns[index].since)));
   }
-  const answer = await ask([...new Set(columns.flatMap(({ fields }) => fields ?? []))]);
+  const answer = await fetchItems([...new Set(columns.flatMap(({ fields }) => fields ?? []))]);
   const row = (item: Item) => columns.map((column) => column.term(item));
-  if (!columns.some(({ told }) => told !== undefined) && Symbol.asyncIterator in answer)
-    return { kind: 'rows', columns: names, rows: mapped(answer, (some) => some.map(row)), streamed: true };
-  const items = Symbol.asyncIterator in answer ? await collected(answer) : answer;
-  httpLacks(
-    names.filter((_, index) => !items.every((item) => columns[index]?.told?.(item) ?? true)),
+  if (!columns.some(({ isExact: told }) => told !== undefined) && Symbol.asyncIterator in answer)
+    return { kind: 'rows', columns: names, rows: mapBatches(answer, (batch) => batch.map(row)), streamed: true };
+  const items = Symbol.asyncIterator in answer ? await collectItems(answer) : answer;
+  handleMissingColumns(
+    names.filter((_, index) => !items.every((item) => columns[index]?.isExact?.(item) ?? true)),
     { settings, note },
   );
   return { kind: 'rows', columns: names, rows: items.map(row), streamed: true };
 }
+
+/** Returns the requested columns in order. Throws UsageError for an unknown one. */
+export function pickColumns<Column>(
+  all: Readonly<Record<string, Column>>,
+  names: readonly string[],
+): readonly Column[] {
+  const unknown = names.filter((name) => !Object.hasOwn(all, name));
+  const suggestion = unknown[0] === undefined ? undefined : nearest(unknown[0], Object.keys(all));
+  refuseColumns(
+    unknown,
+    `${suggestion === undefined ? '' : `Did you mean ${suggestion}? `}Available columns: ${Object.keys(all).join(', ')}.`,
+  );
+  return names.flatMap((name) => all[name] ?? []);
+}
+
+/** Throws rabbitmqctl's UsageError if there are unknown columns. */
+export function refuseColumns(unknown: readonly string[], hint = 'This version of RabbitMQ does not have them.'): void {
+  if (unknown.length > 0) throw new UsageError(`Info key(s) ${unknown.join(',')} are not supported`, { hint });
+}
+
+/**
+ * Converts maps to rows with sorted keys, as the node tools print them before Erlang 26. Since 26, key order varies per
+ * VM and HTTP does not expose it. The node tools also misalign maps whose keys differ from the first map's. Throws
+ * NotOverHttp if the node tool's text or stream would differ; with --api-only, returns a table of all keys instead.
+ */
+export async function mapsAsRows(
+  maps: readonly Properties[],
+  {
+    outputFormat,
+    flags,
+    settings,
+    version,
+  }: Pick<Context<unknown, unknown>, 'outputFormat' | 'flags' | 'settings' | 'version'>,
+): Promise<Result> {
+  const columns = [...new Set(maps.flatMap((map) => Object.keys(map)))].toSorted();
+  const sameKeys = maps.every((map) => Object.keys(map).length === columns.length);
+  if (!settings.apiOnly.value) {
+    if (outputFormat === 'json' && !sameKeys && flags.formatter === 'json_stream')
+      throw new NotOverHttp(mixedKeysReason);
+    if (outputFormat !== 'json' && !sameKeys) throw new NotOverHttp(mixedKeysReason);
+    if (outputFormat !== 'json' && maps.length > 0) {
+      if (!['table', undefined].includes(flags.formatter) || !mapsAreSorted((await version()).erlang))
+        throw new NotOverHttp('HTTP does not report the column order');
+    }
+  }
+  if (outputFormat === 'json' && !sameKeys && flags.formatter !== 'json_stream') return value(maps);
+  const rows = maps.map((map) => columns.map((column) => map[column] ?? new Atom('')));
+  return { kind: 'rows', columns, rows, streamed: true };
+}
+
+/** True if this Erlang version keeps map keys in term order. */
+export const mapsAreSorted = (erlang: string): boolean => Number.parseInt(erlang, 10) < 26;
+
+const mixedKeysReason = 'HTTP cannot reproduce how the node tool prints shovels or links of mixed kinds';

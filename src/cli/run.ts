@@ -1,41 +1,41 @@
 import type { Node } from '../cluster/cluster.js';
 import { CliError, TimedOut } from '../errors.js';
 import type { Result } from '../format/result.js';
+import { mapBatches } from '../items.js';
 import type { BaseCommand, CommandClass } from './base-command.js';
+import { takesSecret } from './command-syntax.js';
 import { createContext, type Invocation, type SharedState } from './context.js';
-import { type ListOptions, listed, refuseForOwnTool } from './list-options.js';
-import { chosenNodes, onManyNodes } from './many-nodes.js';
-import { type NotAsked, neitherWay, reasonForOwnTool, withoutOwnTool } from './own-tool.js';
-import { ranOnTheBroker } from './ran-on-the-broker.js';
-import { rowsBegun } from './rows-begun.js';
-import { takesSecret } from './specs.js';
-import { unlessDown } from './unless-down.js';
+import { isErrorAfterBanner } from './failure.js';
+import { applyListOptions, type ListOptions, rejectListOptions } from './flags/list.js';
+import { onManyNodes, selectNodes } from './many-nodes.js';
+import { addApiOnlyHint, combineFailures, fallbackReason, type NodeToolFailure } from './node-tool.js';
+import { throwIfNodeDown } from './node-tool-failover.js';
 
-interface Surroundings extends Invocation {
+interface RunnableInvocation extends Invocation {
   /** Makes an instance of the command that works in this context. */
   instance(context: BaseCommand['context']): BaseCommand;
 }
 
 /** The state of one invocation: when to print the banner, and whether HTTP or a node tool answers. */
 export class Run {
-  readonly #of: Surroundings;
+  readonly #invocation: RunnableInvocation;
   readonly #listOptions: ListOptions;
-  #bannerOut = false;
+  #bannerHandled = false;
   readonly #shared: SharedState = { bannerSeen: false };
   /** True once rows have been printed, which rules out a fallback. */
-  #rowsOut = false;
+  #rowsPrinted = false;
 
-  constructor(surroundings: Surroundings) {
-    this.#of = surroundings;
+  constructor(invocation: RunnableInvocation) {
+    this.#invocation = invocation;
     // On non-list commands, --limit has its own meaning.
-    this.#listOptions = surroundings.command.lists === true ? (surroundings.input.flags as ListOptions) : {};
+    this.#listOptions = invocation.command.returnsRows === true ? (invocation.input.flags as ListOptions) : {};
   }
 
   /** Runs the command, prints its Result and closes the connections. Resolves to the exit code. */
   async execute(): Promise<number> {
-    const { command, input, cluster } = this.#of;
+    const { command, input, cluster } = this.#invocation;
     try {
-      if (input.flags['dry-run'] && !command.showsDryRun) return await this.#dry();
+      if (input.flags['dry-run'] && !command.showsDryRun) return await this.#dryRun();
       if (onManyNodes(command, input.flags)) return await this.#onManyNodes();
       return await (command.mayEndLogin ? this.#watchingLogin() : this.#onTarget());
     } finally {
@@ -44,7 +44,7 @@ export class Run {
   }
 
   async #watchingLogin(): Promise<number> {
-    const { input, cluster, settings, terminal } = this.#of;
+    const { input, cluster, settings, terminal } = this.#invocation;
     const { watchLogin } = await import('../cluster/lost-login.js');
     const lostLogin = await watchLogin(cluster, settings, { username: input.args.username, vhost: input.flags.vhost });
     const code = await this.#onTarget();
@@ -53,74 +53,74 @@ export class Run {
   }
 
   async #onTarget(): Promise<number> {
-    const { command, input, cluster, name } = this.#of;
-    const node = command.about === 'node' ? await cluster.target() : undefined;
+    const { command, input, cluster, name } = this.#invocation;
+    const node = command.target === 'node' ? await cluster.target() : undefined;
     const instance = this.#instance(node);
     // With timeout 0, rabbitmqctl fails on its first request, before the banner.
     if (input.flags.timeout === 0) throw new TimedOut(`operation ${name} timed out. Timeout value used: 0`);
     try {
       return await this.#print(await this.#result(instance), instance);
     } catch (error) {
-      const reason = this.#reasonForOwnTool(error);
-      if (reason !== undefined) return this.#askOwnTool(node, reason, error);
-      if (ranOnTheBroker(error)) await this.#banner(instance);
-      throw command.tool === undefined ? error : withoutOwnTool(error);
+      const reason = this.#fallbackReason(error);
+      if (reason !== undefined) return this.#fallBackToNodeTool(node, reason, error);
+      if (isErrorAfterBanner(error)) await this.#banner(instance);
+      throw command.tool === undefined ? error : addApiOnlyHint(error);
     }
   }
 
   /** --dry-run: prints only the banner. If the command defines none, the node tool prints its own. */
-  async #dry(): Promise<number> {
-    const { command, input, cluster, plan, terminal } = this.#of;
+  async #dryRun(): Promise<number> {
+    const { command, input, cluster, plan, terminal } = this.#invocation;
     if (onManyNodes(command, input.flags) || command.tool === undefined) {
       terminal.note('--dry-run: nothing was run.');
       return 0;
     }
-    const instance = this.#instance(command.about === 'node' ? await cluster.target() : undefined);
-    if (instance.banner === undefined) return plan.print(instance.ownTool(), {});
+    const instance = this.#instance(command.target === 'node' ? await cluster.target() : undefined);
+    if (instance.banner === undefined) return plan.print(instance.nodeTool(), {});
     await this.#banner(instance);
     return 0;
   }
 
   /** Runs on several nodes in parallel, with one result each. */
   async #onManyNodes(): Promise<number> {
-    const { cluster, plan, input, terminal } = this.#of;
+    const { cluster, plan, input, terminal } = this.#invocation;
     const reasons = new Set<string>();
-    const nodes = await chosenNodes(cluster, input.flags, terminal);
-    const results = new Map(nodes.map((node) => [node.name, () => this.#ofOne(node, reasons)]));
+    const nodes = await selectNodes(cluster, input.flags, terminal);
+    const results = new Map(nodes.map((node) => [node.name, () => this.#runOnNode(node, reasons)]));
     return plan.print({ kind: 'perNode', results, parallel: input.flags.parallel }, {});
   }
 
-  async #ofOne(node: Node, reasons: Set<string>): Promise<Result> {
-    const { command, terminal } = this.#of;
+  async #runOnNode(node: Node, reasons: Set<string>): Promise<Result> {
+    const { command, terminal } = this.#invocation;
     const instance = this.#instance(node);
     try {
-      return await listed(await instance.run(), this.#listOptions);
+      return await applyListOptions(await instance.run(), this.#listOptions);
     } catch (error) {
-      const reason = this.#reasonForOwnTool(error);
+      const reason = this.#fallbackReason(error);
       if (reason === undefined) throw error;
-      refuseForOwnTool(this.#listOptions, reason);
-      if (!reasons.has(reason)) terminal.note(asking(command, reason));
+      rejectListOptions(this.#listOptions, reason);
+      if (!reasons.has(reason)) terminal.note(fallbackNotice(command, reason));
       reasons.add(reason);
       return instance.fallback();
     }
   }
 
   async #result(instance: BaseCommand): Promise<Result> {
-    const { command, outside, terminal } = this.#of;
+    const { command, proc, terminal } = this.#invocation;
     // On a terminal, show the banner early if the command is slow. In a pipe, only the line order matters.
     const show = () => terminal.asking || void this.#banner(instance).catch(() => undefined);
     // The node tool's banner cannot be suppressed when it reads a password from stdin.
-    const mayComeEarly = outside.stdout.isTTY === true && !takesSecret(command);
-    const late = mayComeEarly ? setTimeout(show, 400) : undefined;
+    const mayComeEarly = proc.stdout.isTTY === true && !takesSecret(command);
+    const bannerTimer = mayComeEarly ? setTimeout(show, 400) : undefined;
     try {
-      return await listed(await instance.run(), this.#listOptions);
+      return await applyListOptions(await instance.run(), this.#listOptions);
     } finally {
-      clearTimeout(late);
+      clearTimeout(bannerTimer);
     }
   }
 
   async #print(result: Result, instance: BaseCommand): Promise<number> {
-    const { plan, cluster } = this.#of;
+    const { plan, cluster } = this.#invocation;
     if (result.kind !== 'passed') await this.#banner(instance);
     // The command has succeeded; a failed lookup of the node name or OTP release must not make it fail.
     if (result.kind === 'nothing') {
@@ -128,19 +128,19 @@ export class Run {
       return plan.print(result, node === undefined ? {} : { node: node.name });
     }
     const printsTerms = result.kind === 'rows' || result.kind === 'value';
-    const seen = rowsBegun(result, () => {
-      this.#rowsOut = true;
+    const tracked = notifyOnRows(result, () => {
+      this.#rowsPrinted = true;
     });
-    if (plan.isCsv) return plan.print((await import('./csv-controls.js')).controlsForCsv(seen, instance), {});
-    if (!plan.needsOtp || !printsTerms) return plan.print(seen, {});
+    if (plan.isCsv) return plan.print((await import('./csv-controls.js')).escapeCsvControls(tracked, instance), {});
+    if (!plan.needsOtp || !printsTerms) return plan.print(tracked, {});
     const { erlang } = await instance.version().catch(() => ({ erlang: '27' }));
-    return plan.print(seen, { otp: Number.parseInt(erlang, 10) });
+    return plan.print(tracked, { otp: Number.parseInt(erlang, 10) });
   }
 
   async #banner(instance: BaseCommand): Promise<void> {
-    const { plan } = this.#of;
-    if (this.#bannerOut) return;
-    this.#bannerOut = true;
+    const { plan } = this.#invocation;
+    if (this.#bannerHandled) return;
+    this.#bannerHandled = true;
     if (!plan.showsBanner) return;
     const lines = await instance.banner?.();
     if (lines === undefined) return;
@@ -148,43 +148,56 @@ export class Run {
     await plan.printBanner(typeof lines === 'string' ? [lines] : lines);
   }
 
-  #reasonForOwnTool(error: unknown): string | undefined {
-    if (this.#rowsOut) return undefined;
-    return reasonForOwnTool(error, this.#of.command, this.#of.settings.apiOnly.value);
+  #fallbackReason(error: unknown): string | undefined {
+    if (this.#rowsPrinted) return undefined;
+    return fallbackReason(error, this.#invocation.command, this.#invocation.settings.apiOnly.value);
   }
 
   /**
    * Falls back to the target's node tool. For cluster-wide commands, uses any reachable machine, starting with the node
    * that answered over HTTP.
    */
-  async #askOwnTool(node: Node | undefined, reason: string, httpError: unknown): Promise<number> {
-    const { command, cluster, settings, plan, terminal } = this.#of;
-    refuseForOwnTool(this.#listOptions, reason);
-    terminal.note(asking(command, reason));
+  async #fallBackToNodeTool(node: Node | undefined, reason: string, httpError: unknown): Promise<number> {
+    const { command, cluster, settings, plan, terminal } = this.#invocation;
+    rejectListOptions(this.#listOptions, reason);
+    terminal.note(fallbackNotice(command, reason));
     const first = node ?? (await cluster.answering());
     const others = node === undefined && !settings.nodeGiven ? cluster.nodes : [];
     const candidates = [...new Set([first, ...others])];
-    const notAsked: NotAsked[] = [];
+    const failures: NodeToolFailure[] = [];
     for (const [index, candidate] of candidates.entries()) {
       const answer = this.#instance(node, candidate).fallback();
       const next = candidates[index + 1];
       try {
         return await plan.print(
-          next && answer.kind === 'passed' ? unlessDown(answer, candidate.name, command.repeatable === true) : answer,
+          next && answer.kind === 'passed'
+            ? throwIfNodeDown(answer, candidate.name, command.repeatable === true)
+            : answer,
           {},
         );
       } catch (error) {
-        notAsked.push([candidate.name, error]);
+        failures.push([candidate.name, error]);
         if (!(error instanceof CliError) || !('reached' in error) || error.reached !== false) break;
-        if (next !== undefined) terminal.note(`${error.message}: asking ${next.name}'s`);
+        if (next !== undefined) terminal.note(`${error.message}: trying ${next.name}`);
       }
     }
-    throw neitherWay(httpError, notAsked);
+    throw combineFailures(httpError, failures);
   }
 
-  #instance(node: Node | undefined, asked = node): BaseCommand {
-    return this.#of.instance(createContext(this.#of, this.#shared, node, asked));
+  #instance(node: Node | undefined, toolNode = node): BaseCommand {
+    return this.#invocation.instance(createContext(this.#invocation, this.#shared, node, toolNode));
   }
 }
 
-const asking = (command: CommandClass, reason: string): string => `Asking the node's own ${command.tool}: ${reason}`;
+const fallbackNotice = (command: CommandClass, reason: string): string =>
+  `Asking the node's own ${command.tool}: ${reason}`;
+
+/** Wraps streamed rows to call `onRows` before the first one is printed. */
+export function notifyOnRows(result: Result, onRows: () => void): Result {
+  if (result.kind !== 'rows' || !(Symbol.asyncIterator in result.rows)) return result;
+  const rows = mapBatches(result.rows, (batch) => {
+    if (batch.length > 0) onRows();
+    return batch;
+  });
+  return { ...result, rows };
+}

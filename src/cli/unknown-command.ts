@@ -1,10 +1,13 @@
 import { commandToType } from '../advice.js';
 import { UsageError } from '../errors.js';
-import { nearest, slips } from '../nearest.js';
-import { commandLine } from './bridge.js';
-import { programName } from './called-as.js';
-import { otherWords } from './other-words.js';
-import type { TableOfCommands } from './table-of-commands.js';
+import { editDistance, nearest } from '../nearest.js';
+import { normaliseDashes, splitCommandLine, splitShortOptions, takesNextWord, valueOptionsOf } from './bridge.js';
+import { translateSynonym } from './command-synonyms.js';
+import type { CommandTable } from './command-table.js';
+import { globalFlags } from './flags/global.js';
+import type { Flag } from './input.js';
+import type { CliProcess } from './process.js';
+import { programName, type Tool } from './program.js';
 
 /**
  * Builds the unknown-command error, with a hint for another tool's syntax, a typo or a plugin command. `nodeNamed`
@@ -13,107 +16,169 @@ import type { TableOfCommands } from './table-of-commands.js';
 export function unknownCommand(
   name: string,
   argv: readonly string[],
-  table: TableOfCommands,
+  table: CommandTable,
   nodeNamed = false,
 ): UsageError {
-  const second = commandLine(argv, table).name;
-  const phrase = otherWords(second === undefined ? [name] : [name, second], table.names);
-  const isPhrase = phrase !== undefined && otherWords([name], table.names) !== phrase;
-  const ofOther = table.elsewhere?.(name);
+  const second = splitCommandLine(argv, table).name;
+  const phrase = translateSynonym(second === undefined ? [name] : [name, second], table.names);
+  const isPhrase = phrase !== undefined && translateSynonym([name], table.names) !== phrase;
+  const otherToolCommand = table.elsewhere?.(name);
   // `list queues` does not mean `rabbitmq-plugins list`.
-  if (ofOther !== undefined && !isPhrase) return notFound(name, ofOther, '');
-  const meant = phrase ?? table.names.find((known) => known === `${name}s ${second}`) ?? listOf(name, table.names);
-  const below = wordsAfter(name, table.names);
-  if (below.length > 0) return unknownBelow(name, second, below, meant);
+  if (otherToolCommand !== undefined && !isPhrase) return notFound(name, otherToolCommand, '');
+  const synonym =
+    phrase ?? table.names.find((known) => known === `${name}s ${second}`) ?? listCommandFor(name, table.names);
+  const subcommands = subcommandsOf(name, table.names);
+  if (subcommands.length > 0) return unknownSubcommand(name, second, subcommands, synonym);
   const typed = isPhrase ? `${name} ${second}` : name;
-  const likely = meant ?? likelyName(name, table.names);
+  const suggestion = synonym ?? guessCommand(name, table.names);
   return notFound(
     typed,
-    likely,
-    others(name, argv, table),
-    keysOf(argv, likely) + ofPlugin(name, argv, table, nodeNamed),
+    suggestion,
+    listCommandsHint(name, argv, table),
+    keyValueHint(argv, suggestion) + pluginHint(name, argv, table, nodeNamed),
   );
 }
 
 /** Returns a hint for rabbitmqadmin's `declare queue name=orders`, where rabbitctl would take `name=orders` as the name. */
-function keysOf(argv: readonly string[], likely: string | undefined): string {
+function keyValueHint(argv: readonly string[], suggestion: string | undefined): string {
   const keyed = argv.find((word) => /^[a-z][a-z_]*=/.test(word));
-  if (keyed === undefined || likely === undefined) return '';
-  return `\nIts words have no ${keyed.replace(/=.*/s, '=')} before them: ${programName()} help ${likely.replace(/ -.*/, '')}`;
+  if (keyed === undefined || suggestion === undefined) return '';
+  return `\nIts arguments take no ${keyed.replace(/=.*/s, '=')} prefix. See ${programName()} help ${suggestion.replace(/ -.*/, '')}`;
 }
 
 /** The error for a topic such as `plugins` with a missing or unknown subcommand. */
-function unknownBelow(
+function unknownSubcommand(
   name: string,
   second: string | undefined,
-  below: readonly string[],
-  meant: string | undefined,
+  subcommands: readonly string[],
+  synonym: string | undefined,
 ): UsageError {
-  const all = `There are ${below.join(', ')}.`;
-  const guess = meant === undefined ? '' : `Did you mean '${meant}'?\n`;
-  if (second === undefined) return new UsageError(`Command '${name}' takes a word more`, { hint: `${guess}${all}` });
-  const likely = nearest(second, below);
-  return notFound(`${name} ${second}`, meant ?? (likely === undefined ? undefined : `${name} ${likely}`), all);
+  const all = `Available subcommands: ${subcommands.join(', ')}.`;
+  const guess = synonym === undefined ? '' : `Did you mean '${synonym}'?\n`;
+  if (second === undefined) return new UsageError(`Command '${name}' needs a subcommand`, { hint: `${guess}${all}` });
+  const suggestion = nearest(second, subcommands);
+  return notFound(
+    `${name} ${second}`,
+    synonym ?? (suggestion === undefined ? undefined : `${name} ${suggestion}`),
+    all,
+  );
 }
 
-const notFound = (typed: string, guess: string | undefined, others: string, beside = ''): UsageError =>
+const notFound = (typed: string, guess: string | undefined, fallbackHint: string, extraHint = ''): UsageError =>
   new UsageError(`Command '${typed}' not found.`, {
-    hint: guess === undefined ? others : `Did you mean '${guess}'?${beside}`,
+    hint: guess === undefined ? fallbackHint : `Did you mean '${guess}'?${extraHint}`,
   });
 
-function others(name: string, argv: readonly string[], table: TableOfCommands): string {
-  const ofOthers = table.tool === undefined ? '' : '\nrabbitctl, called by its own name, has those of all tools.';
-  return `${programName()} help lists all commands.${ofPlugin(name, argv, table, false)}${ofOthers}`;
+function listCommandsHint(name: string, argv: readonly string[], table: CommandTable): string {
+  const otherToolsHint =
+    table.tool === undefined ? '' : '\nRun as rabbitctl, this program has the commands of all tools.';
+  return `${programName()} help lists all commands.${pluginHint(name, argv, table, false)}${otherToolsHint}`;
 }
 
 /** Returns a hint on how to send the command to the node anyway. For a likely typo, only if the user named a node. */
-function ofPlugin(name: string, argv: readonly string[], table: TableOfCommands, nodeNamed: boolean): string {
-  if (mayBeOfPlugin(name, argv, table))
-    return `\nOne that a plugin adds is found on its node: ${programName()} -n NODE ${name} …`;
-  if (!nodeNamed || !isWordOfTool(name, table)) return '';
-  return `\nThe node was not asked. If a plugin adds it: ${commandToType('on-node', [table.tool ?? 'rabbitmqctl', name], { node: 'NODE' })} …`;
+function pluginHint(name: string, argv: readonly string[], table: CommandTable, nodeNamed: boolean): string {
+  if (mayBePluginCommand(name, argv, table))
+    return `\nFor a plugin command, specify the node: ${programName()} -n NODE ${name} …`;
+  if (!nodeNamed || !isUnclaimedName(name, table)) return '';
+  return `\nThe command was not sent to the node. If a plugin adds it: ${commandToType('on-node', [table.tool ?? 'rabbitmqctl', name], { node: 'NODE' })} …`;
 }
 
 /**
  * True if the name is not a typo and may be an unknown plugin's command. A loose resemblance to a known command
  * (`greet`, `reset`) does not rule that out.
  */
-export function mayBeOfPlugin(name: string, argv: readonly string[], table: TableOfCommands): boolean {
-  if (!isWordOfTool(name, table)) return false;
-  const second = commandLine(argv, table).name;
+export function mayBePluginCommand(name: string, argv: readonly string[], table: CommandTable): boolean {
+  if (!isUnclaimedName(name, table)) return false;
+  const second = splitCommandLine(argv, table).name;
   const words = second === undefined ? [name] : [name, second];
-  return otherWords(words, table.names) === undefined && !table.names.some((known) => isSlipOf(known, name));
+  return translateSynonym(words, table.names) === undefined && !table.names.some((known) => isTypoOf(known, name));
 }
 
 /** Another tool's command or a topic name cannot be a plugin command. */
-const isWordOfTool = (name: string, table: TableOfCommands): boolean =>
-  /^[a-z]\w*$/.test(name) && table.elsewhere?.(name) === undefined && wordsAfter(name, table.names).length === 0;
+const isUnclaimedName = (name: string, table: CommandTable): boolean =>
+  /^[a-z]\w*$/.test(name) && table.elsewhere?.(name) === undefined && subcommandsOf(name, table.names).length === 0;
 
 /** True if `typed` is one letter off (two in a long name), or is only the start or end of `known`: `join`, `enable`. */
-function isSlipOf(known: string, typed: string): boolean {
+function isTypoOf(known: string, typed: string): boolean {
   if (known.startsWith(`${typed}_`) || known.endsWith(` ${typed}`)) return true;
-  return slips(known.replaceAll('-', '_'), typed) <= (typed.length < 8 ? 1 : 2);
+  return editDistance(known.replaceAll('-', '_'), typed) <= (typed.length < 8 ? 1 : 2);
 }
 
 /** Maps a bare plural noun to its list command: `users` to `list_users`. */
-const listOf = (noun: string, names: readonly string[]): string | undefined =>
-  /^[a-z_]+s$/.test(noun) ? otherWords(['list', noun], names) : undefined;
+const listCommandFor = (noun: string, names: readonly string[]): string | undefined =>
+  /^[a-z_]+s$/.test(noun) ? translateSynonym(['list', noun], names) : undefined;
 
 /**
  * Guesses the command: `plugins enable` for `enable`, `forget_cluster_node` for `forget`, or else the closest name with
  * dashes or underscores. A destructive command counts as closest only for a small typo.
  */
-function likelyName(name: string, names: readonly string[]): string | undefined {
-  const whole = names.find((known) => known.endsWith(` ${name}`));
-  const [begun, another] = names.filter((known) => known.startsWith(`${name}_`));
-  const likely = nearest(name.replaceAll('-', '_'), names) ?? nearest(name.replaceAll('_', '-'), names);
-  const harms = likely !== undefined && harmful.test(likely) && slips(likely, name.replaceAll('-', '_')) > 2;
-  return whole ?? (another === undefined ? begun : undefined) ?? (harms ? undefined : likely);
+function guessCommand(name: string, names: readonly string[]): string | undefined {
+  const topicMatch = names.find((known) => known.endsWith(` ${name}`));
+  const [prefixMatch, another] = names.filter((known) => known.startsWith(`${name}_`));
+  const suggestion = nearest(name.replaceAll('-', '_'), names) ?? nearest(name.replaceAll('_', '-'), names);
+  const isRiskyGuess =
+    suggestion !== undefined &&
+    destructiveCommands.test(suggestion) &&
+    editDistance(suggestion, name.replaceAll('-', '_')) > 2;
+  return topicMatch ?? (another === undefined ? prefixMatch : undefined) ?? (isRiskyGuess ? undefined : suggestion);
 }
 
-const harmful =
+const destructiveCommands =
   /^(clear|close|delete|disable|force|forget|kill|purge|remove|reset|restart|restore|shrink|shutdown|stop|suspend)/;
 
 /** Returns a topic's subcommands, such as `list` and `enable` for `plugins`. */
-const wordsAfter = (name: string, names: readonly string[]): readonly string[] =>
+const subcommandsOf = (name: string, names: readonly string[]): readonly string[] =>
   names.filter((known) => known.startsWith(`${name} `)).map((known) => known.slice(name.length + 1));
+
+/**
+ * Builds the `on-node` arguments that pass a possible plugin command to the node tool. Returns undefined if no node is
+ * named. Options before the command are forwarded if the tool has them (`-q`, `--formatter`). Everything after it is
+ * forwarded except the node selection: -n means the same in all tools and commands.
+ */
+export function buildOnNodeArgv(
+  words: readonly string[],
+  before: number,
+  tool: Tool | undefined,
+  env: CliProcess['env'],
+): readonly string[] | undefined {
+  const [name = '', ...rest] = words.slice(before);
+  const front = partitionArguments(words.slice(0, before), globalValueOptions, isRabbitctlOption);
+  const back = partitionArguments(rest, nodeOptions, selectsNodes);
+  const forRabbitctl = [...front.forRabbitctl, ...back.forRabbitctl];
+  const isNamed = forRabbitctl.some((word) => /^(-[qs]*n|--(node|nodes)(=|$)|--all-nodes$)/.test(word));
+  if (!isNamed && !env.RABBITCTL_NODE) return undefined;
+  const asJson = front.forRabbitctl.includes('--json') ? ['--formatter', 'json'] : [];
+  return [...forRabbitctl, '--', tool ?? 'rabbitmqctl', name, ...front.forTool, ...asJson, ...back.forTool];
+}
+
+/** Splits the arguments between rabbitctl and the node tool, keeping options with their values. Options end at `--`. */
+function partitionArguments(
+  words: readonly string[],
+  valueOptions: ReadonlySet<string>,
+  belongsToRabbitctl: (option: string) => boolean,
+): { readonly forRabbitctl: readonly string[]; readonly forTool: readonly string[] } {
+  const forRabbitctl: string[] = [];
+  const forTool: string[] = [];
+  for (let index = 0; index < words.length; index++) {
+    const word = normaliseDashes(words[index] ?? '');
+    if (word === '--')
+      return { forRabbitctl, forTool: [...forTool, ...words.slice(index + (index + 1 === words.length ? 1 : 0))] };
+    const letters = valueOptions === nodeOptions ? [word] : splitShortOptions(word, valueOptions);
+    const option = letters.at(-1)?.replace(/=.*/s, '') ?? word;
+    const taken = takesNextWord(word, valueOptions) ? words.slice(index, ++index + 1) : [word];
+    (belongsToRabbitctl(option) ? forRabbitctl : forTool).push(...taken);
+  }
+  return { forRabbitctl, forTool };
+}
+
+const globalValueOptions = valueOptionsOf({ ...globalFlags, nodes: globalFlags.node, parallel: globalFlags.node });
+const nodeOptions: ReadonlySet<string> = new Set(['-n', '--node', '--nodes', '--parallel']);
+/** Does not match a short option with an attached value, which the node tools do not support. */
+const selectsNodes = (option: string): boolean => nodeOptions.has(option) || option === '--all-nodes';
+
+const nodeToolOptions: ReadonlySet<string> = new Set(
+  Object.entries<Flag>(globalFlags)
+    .filter(([, spec]) => spec.rabbitctlOnly !== true)
+    .flatMap(([name, { char }]) => [`--${name}`, `--no-${name}`, ...(char === undefined ? [] : [`-${char}`])]),
+);
+const isRabbitctlOption = (option: string): boolean => !nodeToolOptions.has(option);

@@ -1,18 +1,18 @@
 import type { ManagementApi } from '../api/management-api.js';
+import type { Overview } from '../api/overview.js';
 import { shortHost } from '../config/node-name.js';
 import type { NodeSettings } from '../config/node-settings.js';
-import type { Surroundings } from '../config/surroundings.js';
-import type { Host } from '../ssh/host.js';
-import { apiOnlyHost } from './api-only-host.js';
-import { askVersion } from './ask-version.js';
-import type { Node, NodeVersion } from './cluster.js';
-import { apiOpener, hostOfNode, type Logins } from './connections.js';
-import { httpCannotAnswer } from './http-cannot-answer.js';
-import { ownListeners, ownName, ownVersion } from './own-facts.js';
+import type { ProcessContext } from '../config/process-context.js';
+import { Unavailable } from '../errors.js';
+import type { Host, Output } from '../ssh/host.js';
+import type { Node, NodeVersion, ToolCallOptions } from './cluster.js';
+import { allowsFallback } from './fallback.js';
+import { createApiFactory, createNodeHost, type SharedCredentials } from './node-clients.js';
+import { listenersViaTool, nodeNameViaTool, versionViaTool } from './node-tool-queries.js';
 import { PinnedApi } from './pinned-api.js';
 
 /** State shared by all nodes of an invocation. */
-export interface RunShared extends Logins {
+export interface SharedNodeState extends SharedCredentials {
   readonly apiOnly: boolean;
   /** Request timeout in seconds. */
   readonly timeout: number | undefined;
@@ -25,24 +25,24 @@ export class BrokerNode implements Node {
   /** The API at this node's address, whichever node answers. Sufficient for cluster-wide requests. */
   readonly address: ManagementApi;
   readonly api: PinnedApi;
-  readonly #shared: RunShared;
+  readonly #shared: SharedNodeState;
   #name: string | undefined;
   #version: Promise<NodeVersion> | undefined;
 
-  constructor(settings: NodeSettings, surroundings: Surroundings, shared: RunShared) {
+  constructor(settings: NodeSettings, options: ProcessContext, shared: SharedNodeState) {
     this.#name = settings.name.value;
     this.#shared = shared;
     this.sudo = settings.ssh.sudo.value;
-    const host = hostOfNode(settings, surroundings);
+    const host = createNodeHost(settings, options);
     this.host = shared.apiOnly ? apiOnlyHost(host) : host;
-    const open = apiOpener(settings, this.host, surroundings, shared);
+    const open = createApiFactory(settings, this.host, options, shared);
     this.address = open(settings.api.url.value);
     this.api = new PinnedApi({
       name: settings.name.value,
       api: this.address,
       open,
       fixed: settings.api.fixed,
-      ...(!shared.apiOnly && { ownListeners: () => ownListeners(this) }),
+      ...(!shared.apiOnly && { ownListeners: () => listenersViaTool(this) }),
     });
   }
 
@@ -54,6 +54,11 @@ export class BrokerNode implements Node {
   async learnName(): Promise<string> {
     this.#name ??= (await this.#answeringName()) ?? `rabbit@${shortHost(new URL(this.address.url).hostname)}`;
     return this.#name;
+  }
+
+  async tool(tool: string, words: readonly string[], options?: ToolCallOptions): Promise<Output> {
+    const { callTool } = await import('./tool-call.js');
+    return callTool(this, tool, words, options);
   }
 
   version(): Promise<NodeVersion> {
@@ -73,17 +78,48 @@ export class BrokerNode implements Node {
     try {
       return (await this.api.overview()).node;
     } catch (error) {
-      if (!httpCannotAnswer(error) || this.#shared.apiOnly) throw error;
+      if (!allowsFallback(error) || this.#shared.apiOnly) throw error;
       // The command reports any failure to reach the machine when it tries to use it.
-      return ownName(this).catch(() => undefined);
+      return nodeNameViaTool(this).catch(() => undefined);
     }
   }
 
   #askVersion(): Promise<NodeVersion> {
-    const own = async () => {
+    const fallback = async () => {
       await this.learnName();
-      return ownVersion(this);
+      return versionViaTool(this);
     };
-    return askVersion(() => this.api.overview(), this.#shared.apiOnly ? undefined : own);
+    return fetchVersion(() => this.api.overview(), this.#shared.apiOnly ? undefined : fallback);
   }
+}
+
+/**
+ * Returns the version from the overview, or from `fallback` if HTTP cannot answer or omits it. With --api-only, `fallback` is
+ * undefined and an unknown version is empty. Propagates errors from both.
+ */
+export async function fetchVersion(
+  overview: () => Promise<Overview>,
+  fallback: (() => Promise<NodeVersion>) | undefined,
+): Promise<NodeVersion> {
+  try {
+    const { rabbitmq_version: rabbitmq = '', erlang_version: erlang = '' } = await overview();
+    if (fallback === undefined || (rabbitmq !== '' && erlang !== '')) return { rabbitmq, erlang };
+  } catch (error) {
+    if (fallback === undefined || !allowsFallback(error)) throw error;
+  }
+  return fallback();
+}
+
+/** Wraps a host so that it runs no programs (--api-only). An explicitly requested tunnel still works. */
+function apiOnlyHost(host: Host): Host {
+  return {
+    name: host.name,
+    run: async () => {
+      throw new Unavailable(`this needs the node tools on ${host.name}, but --api-only forbids them`, {
+        hint: 'Remove --api-only (RABBITCTL_API_ONLY, api_only in the config file), or run it on the machine itself.',
+      });
+    },
+    connect: (address, port) => host.connect(address, port),
+    close: () => host.close(),
+  };
 }

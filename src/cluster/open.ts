@@ -1,26 +1,24 @@
 import type { ManagementApi } from '../api/management-api.js';
-import { getOverview, identity } from '../api/overview.js';
+import { getOverview, identityColumns } from '../api/overview.js';
 import { isFullName, matchingNode } from '../config/node-name.js';
 import type { NodeSettings } from '../config/node-settings.js';
-import { Passwords } from '../config/passwords.js';
+import type { ProcessContext } from '../config/process-context.js';
+import { Passwords, Tokens } from '../config/secrets.js';
 import type { Settings } from '../config/settings.js';
-import type { Surroundings } from '../config/surroundings.js';
-import { Tokens } from '../config/tokens.js';
 import { DataError } from '../errors.js';
-import { askVersion } from './ask-version.js';
-import { BrokerNode, type RunShared } from './broker-node.js';
+import { BrokerNode, fetchVersion, type SharedNodeState } from './broker-node.js';
 import type { Cluster, Node, NodeVersion } from './cluster.js';
-import { milliseconds } from './connections.js';
-import { withOwnExport } from './definitions/with-own-export.js';
+import { withExportFallback } from './definitions/export-fallback.js';
 import { FailoverApi } from './failover-api.js';
-import { memberNames, membersByTool } from './members.js';
-import { ownVersion } from './own-facts.js';
+import { memberNames, sortedMembersViaTool } from './members.js';
+import { timeoutInMs } from './node-clients.js';
+import { versionViaTool } from './node-tool-queries.js';
 
-export type { Surroundings } from '../config/surroundings.js';
+export type { ProcessContext } from '../config/process-context.js';
 
 /** The cluster that settings describe. Connects to nothing, loads neither the HTTP nor the SSH client. */
-export function openCluster(settings: Settings, surroundings: Surroundings): Cluster {
-  return new ConfiguredCluster(settings, surroundings);
+export function openCluster(settings: Settings, options: ProcessContext): Cluster {
+  return new ConfiguredCluster(settings, options);
 }
 
 class ConfiguredCluster implements Cluster {
@@ -28,29 +26,29 @@ class ConfiguredCluster implements Cluster {
   readonly nodes: readonly BrokerNode[];
   readonly api: ManagementApi;
   readonly #settings: Settings;
-  readonly #surroundings: Surroundings;
-  readonly #shared: RunShared;
+  readonly #context: ProcessContext;
+  readonly #shared: SharedNodeState;
   /** Unconfigured members, cached so that each node's connection is shared. */
   readonly #found = new Map<string, BrokerNode>();
   /** Undefined with -n, which disables failover. */
   readonly #failover: FailoverApi | undefined;
   #version: Promise<NodeVersion> | undefined;
 
-  constructor(settings: Settings, surroundings: Surroundings) {
+  constructor(settings: Settings, options: ProcessContext) {
     this.name = settings.cluster.value;
     this.#settings = settings;
-    this.#surroundings = surroundings;
+    this.#context = options;
     this.#shared = {
       apiOnly: settings.apiOnly.value,
       timeout: settings.timeout.value,
-      passwords: new Passwords(surroundings),
-      tokens: new Tokens(surroundings),
+      passwords: new Passwords(options),
+      tokens: new Tokens(options),
     };
     this.nodes = settings.nodes.map((node) => this.#open(node));
     this.#failover = settings.nodeGiven ? undefined : this.#failingOver();
-    this.api = withOwnExport(this.#failover ?? this.#target.api, {
+    this.api = withExportFallback(this.#failover ?? this.#target.api, {
       nodes: settings.apiOnly.value ? undefined : () => this.#exporters(),
-      warn: surroundings.warn,
+      warn: options.warn,
     });
   }
 
@@ -98,12 +96,12 @@ class ConfiguredCluster implements Cluster {
   }
 
   async #named(name: string): Promise<Node> {
-    const listed = matchingNode(name, nodeNames(this.nodes), true) ?? (isFullName(name) ? name : undefined);
-    if (listed !== undefined) return this.#member(listed);
+    const knownName = matchingNode(name, nodeNames(this.nodes), true) ?? (isFullName(name) ? name : undefined);
+    if (knownName !== undefined) return this.#member(knownName);
     const members = nodeNames(await this.members());
     const found = matchingNode(name, members, true);
     if (found !== undefined) return this.#member(found);
-    throw new DataError(`no member of ${this.name} is called '${name}'`, { hint: `It has ${members.join(', ')}.` });
+    throw new DataError(`no member of ${this.name} is called '${name}'`, { hint: `Members: ${members.join(', ')}.` });
   }
 
   /**
@@ -111,17 +109,17 @@ class ConfiguredCluster implements Cluster {
    * configured nodes.
    */
   async #membersByTools(): Promise<readonly string[]> {
-    const asked = this.nodes.map(async (node) => {
+    const queries = this.nodes.map(async (node) => {
       await node.learnName();
-      return membersByTool(node);
+      return sortedMembersViaTool(node);
     });
     try {
-      return await Promise.any(asked);
+      return await Promise.any(queries);
     } catch (failures) {
       const [failure] = (failures as AggregateError).errors;
       if (this.nodes.length < 2) throw failure;
-      this.#surroundings.warn(
-        `No node tells the members of ${this.name} (${failure instanceof Error ? failure.message : failure}): taking the ${this.nodes.length} that the config file names`,
+      this.#context.warn(
+        `Could not list the members of ${this.name} (${failure instanceof Error ? failure.message : failure}): using the ${this.nodes.length} nodes in the config file`,
       );
       return nodeNames(this.nodes);
     }
@@ -136,12 +134,12 @@ class ConfiguredCluster implements Cluster {
     const api = this.#failover;
     if (api === undefined) return this.#target.version();
     // Not `target.version()`: it would ask over HTTP once more.
-    const own = async () => ownVersion(await this.target());
-    return askVersion(() => getOverview(api, identity), this.#shared.apiOnly ? undefined : own);
+    const fallback = async () => versionViaTool(await this.target());
+    return fetchVersion(() => getOverview(api, identityColumns), this.#shared.apiOnly ? undefined : fallback);
   }
 
   #open(settings: NodeSettings): BrokerNode {
-    return new BrokerNode(settings, this.#surroundings, this.#shared);
+    return new BrokerNode(settings, this.#context, this.#shared);
   }
 
   #member(name: string): BrokerNode {
@@ -163,8 +161,8 @@ class ConfiguredCluster implements Cluster {
         if (unnamed) return [];
         return (await memberNames(api)).map((name) => candidate(this.#member(name)));
       },
-      warn: this.#surroundings.warn,
-      deadline: milliseconds(this.#shared.timeout),
+      warn: this.#context.warn,
+      deadline: timeoutInMs(this.#shared.timeout),
     });
   }
 }

@@ -1,14 +1,15 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { addNodeFlags, nodeArguments } from '../cli/node-operation-options.js';
+import { addNodeFlags, nodeArguments } from '../cli/flags/operations.js';
 import type { Result } from '../format/result.js';
-import { checkAskedOfNode } from '../operations/asked-node.js';
+import { validateNodeInput } from '../operations/node-arguments.js';
 
 export default class AddNode extends BaseCommand<typeof AddNode> {
   static override readonly section = 'whole_cluster';
-  static override summary = 'Makes a node a member: looked at first, then emptied, joined, and seen by every other one';
+  static override summary =
+    'Adds a node to the cluster: checks, resets and joins it, then verifies that all members see it';
   static override args = nodeArguments;
   static override flags = addNodeFlags;
-  static override stopsInOrder = true;
+  static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
@@ -19,7 +20,7 @@ export default class AddNode extends BaseCommand<typeof AddNode> {
   ];
 
   override validate(): void {
-    checkAskedOfNode('add-node', this.args.node, this.flags);
+    validateNodeInput('add-node', this.args.node, this.flags);
   }
 
   // Loads the implementation lazily.

@@ -1,10 +1,10 @@
 import { listNodes } from '../api/nodes.js';
 import { addMember } from '../api/quorum-queues.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { checkMembership, membership } from '../cli/flags/queues.js';
 import { text, vhost } from '../cli/input.js';
-import { checkMembership, membership } from '../cli/membership-input.js';
-import { has } from '../cluster/capabilities.js';
-import { orRefusedByQueue } from '../cluster/quorum-refusals.js';
+import { hasFeature } from '../cluster/capabilities.js';
+import { explainQuorumRefusal } from '../cluster/queue-errors.js';
 import { NotOverHttp, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -12,7 +12,7 @@ export default class AddMember extends BaseCommand<typeof AddMember> {
   static override readonly section = 'replication';
   static override summary = 'Adds a member of a quorum queue on a node';
   static override readonly tool = 'rabbitmq-queues';
-  static override args = { queue: text('name of the quorum queue'), node: text('node that gets the member') };
+  static override args = { queue: text('name of the quorum queue'), node: text('node to add the member on') };
   static override flags = { vhost, membership };
   static override examples = ['rabbitctl add_member -p shop orders rabbit@mq3'];
 
@@ -21,7 +21,7 @@ export default class AddMember extends BaseCommand<typeof AddMember> {
   }
 
   override async banner(): Promise<Banner> {
-    const member = has((await this.version()).rabbitmq, 'members_of_any_queue') ? 'member' : 'replica';
+    const member = hasFeature((await this.version()).rabbitmq, 'members_of_any_queue') ? 'member' : 'replica';
     return `Adding a ${member} for queue ${this.args.queue} on node ${this.args.node}...`;
   }
 
@@ -31,13 +31,13 @@ export default class AddMember extends BaseCommand<typeof AddMember> {
     const { queue, node } = this.args;
     const { vhost, membership } = this.flags;
     const { rabbitmq } = await version();
-    if (!has(rabbitmq, 'quorum_membership')) {
-      if (membership !== undefined) throw new UsageError('--membership is there since RabbitMQ 4.0');
+    if (!hasFeature(rabbitmq, 'quorum_membership')) {
+      if (membership !== undefined) throw new UsageError('--membership requires RabbitMQ 4.0 or later');
     } else if (!(await listNodes(api, ['name', 'running'])).some(({ name, running }) => name === node && running)) {
       throw new UsageError(`node ${node} is not a running member of the cluster`);
     }
-    if (!has(rabbitmq, 'quorum_members_over_http')) throw new NotOverHttp('HTTP adds no members before 3.12');
-    await orRefusedByQueue(addMember(api, { vhost, queue }, node, membership), { queue, vhost, version });
+    if (!hasFeature(rabbitmq, 'quorum_members_over_http')) throw new NotOverHttp('HTTP cannot add members before 3.12');
+    await explainQuorumRefusal(addMember(api, { vhost, queue }, node, membership), { queue, vhost, version });
     return nothing;
   }
 }

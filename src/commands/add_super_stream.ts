@@ -1,29 +1,28 @@
-import { orNoRoute } from '../api/or-no-route.js';
+import { mapMissingRoute } from '../api/not-found.js';
 import { addSuperStream } from '../api/streams.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { checkSuperStream } from '../cli/flags/streams.js';
 import { integer, option, text, vhost } from '../cli/input.js';
-import { checkSuperStream } from '../cli/super-stream-input.js';
-import { asAnyone } from '../cluster/as-anyone.js';
-import { has } from '../cluster/capabilities.js';
-import { refusedSuperStream } from '../cluster/refused-super-stream.js';
-import { superStreamArguments } from '../cluster/super-stream-arguments.js';
+import { hasFeature } from '../cluster/capabilities.js';
+import { fallBackIfForbidden } from '../cluster/fallback.js';
+import { explainSuperStreamRefusal, superStreamArguments } from '../cluster/super-streams.js';
 import { NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 import { Atom } from '../format/term.js';
 
 export default class AddSuperStream extends BaseCommand<typeof AddSuperStream> {
   static override readonly section = 'plugin';
-  static override summary = 'Makes a super stream';
+  static override summary = 'Creates a super stream';
   static override readonly tool = 'rabbitmq-streams';
   static override args = { name: text('super stream') };
   static override flags = {
     vhost,
-    partitions: integer('how many partitions; 3 by default', undefined),
-    'binding-keys': option('keys instead, separated by commas'),
-    'routing-keys': option('the same before 3.11'),
-    'max-length-bytes': option('as in 20gb'),
-    'max-age': option('ISO 8601, as in P1D'),
-    'stream-max-segment-size-bytes': option('as in 500mb'),
+    partitions: integer('number of partitions; 3 by default', undefined),
+    'binding-keys': option('comma-separated keys, instead of --partitions'),
+    'routing-keys': option('name of --binding-keys before 3.11'),
+    'max-length-bytes': option('maximum size, such as 20gb'),
+    'max-age': option('maximum age in ISO 8601, such as P1D'),
+    'stream-max-segment-size-bytes': option('maximum segment size, such as 500mb'),
     'leader-locator': option('client-local or balanced'),
     'initial-cluster-size': integer('replicas of each partition', undefined),
   };
@@ -34,31 +33,31 @@ export default class AddSuperStream extends BaseCommand<typeof AddSuperStream> {
   }
 
   override async banner(): Promise<Banner> {
-    const isExperimental = has((await this.version()).rabbitmq, 'super_streams_experimental');
+    const isExperimental = hasFeature((await this.version()).rabbitmq, 'super_streams_experimental');
     return `Adding a super stream${isExperimental ? ' (experimental feature)' : ''}...`;
   }
 
   async run(): Promise<Result> {
-    const { flags, face } = this.context;
+    const { flags, outputFormat } = this.context;
     const { api } = this.cluster;
     const { name } = this.args;
-    if (!has((await this.version()).rabbitmq, 'super_streams_over_http'))
-      throw new NotOverHttp('HTTP makes no super streams before 4.1.1');
+    if (!hasFeature((await this.version()).rabbitmq, 'super_streams_over_http'))
+      throw new NotOverHttp('HTTP cannot create super streams before 4.1.1');
     const keys = flags['binding-keys'] ?? flags['routing-keys'];
     const options = superStreamArguments(flags);
     // Given no key, the node tool creates a super stream without partitions. It may also accept more size formats than
     // rabbitctl.
     if (options === undefined || (keys !== undefined && !/[^\s,]/.test(keys)))
-      throw new NotOverHttp('only the tool reads an option as this one');
+      throw new NotOverHttp('only the node tool can parse this option value');
     const parts = keys === undefined ? { partitions: flags.partitions ?? 3 } : { 'binding-keys': keys };
-    const request = orNoRoute(
-      asAnyone(api, addSuperStream(api, flags.vhost, name, { ...parts, arguments: options })),
-      (cause) => new NotOverHttp('the plugin rabbitmq_stream_management is off', { cause }),
+    const request = mapMissingRoute(
+      fallBackIfForbidden(api, addSuperStream(api, flags.vhost, name, { ...parts, arguments: options })),
+      (cause) => new NotOverHttp('the plugin rabbitmq_stream_management is disabled', { cause }),
     );
-    await refusedSuperStream(request);
+    await explainSuperStreamRefusal(request);
     const done = `Super stream ${name} has been created`;
     // The node tool returns a charlist, which prints unquoted as JSON and without brackets as Erlang.
-    if (face === 'erlang') return value([...done].map((letter) => letter.codePointAt(0) ?? 0));
-    return value(face === 'json' ? new Atom(done) : done);
+    if (outputFormat === 'erlang') return value([...done].map((letter) => letter.codePointAt(0) ?? 0));
+    return value(outputFormat === 'json' ? new Atom(done) : done);
   }
 }

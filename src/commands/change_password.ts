@@ -1,19 +1,18 @@
-import { changeUser } from '../api/change-user.js';
-import { noSuchUser } from '../api/no-such-user.js';
-import { orAgainstRules } from '../api/password-rules.js';
+import { noSuchUser } from '../api/rabbitmqctl-errors.js';
 import type { User } from '../api/users.js';
+import { changeUser, explainRejectedPassword } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { optional, secret, text } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class ChangePassword extends BaseCommand<typeof ChangePassword> {
   static override readonly section = 'user_management';
-  static override summary = 'Changes the password of a user; its tags and permissions stay';
+  static override summary = 'Changes the password of a user; keeps tags and permissions';
   static override readonly tool = 'rabbitmqctl';
   static override mayEndLogin = true;
   static override args = {
     username: text('name of the user'),
-    newpassword: secret(optional(text('password; without it, read from stdin or asked for'))),
+    newpassword: secret(optional(text('password; if omitted, read from stdin or a prompt'))),
   };
   static override examples = ['printf \'%s\\n\' "$SECRET" | rabbitctl change_password alice'];
 
@@ -25,7 +24,7 @@ export default class ChangePassword extends BaseCommand<typeof ChangePassword> {
     const { cluster, args, readSecret } = this.context;
     const password = args.newpassword ?? (await readSecret('Password: ', 70));
     const changed = ({ tags = '' }: User) => ({ password, tags });
-    await orAgainstRules(changeUser(cluster.api, args.username, changed, noSuchUser(args.username)));
+    await explainRejectedPassword(changeUser(cluster.api, args.username, changed, noSuchUser(args.username)));
     return nothing;
   }
 }

@@ -1,12 +1,12 @@
-import { deleteGlobalParameter } from '../api/global-parameters.js';
-import { noSuchParameter } from '../api/refused.js';
+import { deleteGlobalParameter } from '../api/parameters.js';
+import { noSuchParameter } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class ClearGlobalParameter extends BaseCommand<typeof ClearGlobalParameter> {
   static override readonly section = 'parameters';
-  static override summary = 'Removes a runtime parameter of the whole cluster';
+  static override summary = 'Removes a global runtime parameter';
   static override readonly tool = 'rabbitmqctl';
   static override args = { name: text('name of the parameter') };
   static override examples = ['rabbitctl clear_global_parameter cluster_tags'];

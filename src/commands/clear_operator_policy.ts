@@ -1,6 +1,6 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/not-found.js';
 import { deletePolicy } from '../api/policies.js';
-import { noSuchParameter } from '../api/refused.js';
+import { noSuchParameter } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';
@@ -18,7 +18,7 @@ export default class ClearOperatorPolicy extends BaseCommand<typeof ClearOperato
   }
 
   async run(): Promise<Result> {
-    await orNotFound(
+    await mapNotFound(
       deletePolicy(this.cluster.api, this.flags.vhost, this.args.name, 'operator-policies'),
       noSuchParameter,
     );

@@ -1,6 +1,6 @@
-import { orNotFound } from '../api/is-found.js';
+import { mapNotFound } from '../api/not-found.js';
 import { deleteParameter } from '../api/parameters.js';
-import { noSuchParameter } from '../api/refused.js';
+import { noSuchParameter } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';
@@ -10,7 +10,7 @@ export default class ClearParameter extends BaseCommand<typeof ClearParameter> {
   static override summary = 'Removes a runtime parameter of a virtual host';
   static override readonly tool = 'rabbitmqctl';
   static override args = {
-    component_name: text('what the parameter is for: shovel, federation-upstream, …'),
+    component_name: text('component: shovel, federation-upstream, …'),
     name: text('name of the parameter'),
   };
   static override flags = { vhost };
@@ -23,7 +23,7 @@ export default class ClearParameter extends BaseCommand<typeof ClearParameter> {
   async run(): Promise<Result> {
     const { component_name: component, name } = this.args;
     const { vhost } = this.flags;
-    await orNotFound(deleteParameter(this.cluster.api, { component, vhost, name }), noSuchParameter);
+    await mapNotFound(deleteParameter(this.cluster.api, { component, vhost, name }), noSuchParameter);
     return nothing;
   }
 }

@@ -1,13 +1,13 @@
-import { changeUser } from '../api/change-user.js';
-import { noSuchUser } from '../api/no-such-user.js';
+import { noSuchUser } from '../api/rabbitmqctl-errors.js';
 import type { User } from '../api/users.js';
+import { changeUser } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class ClearPassword extends BaseCommand<typeof ClearPassword> {
   static override readonly section = 'user_management';
-  static override summary = 'Takes the password from a user, who can then not log in with one';
+  static override summary = 'Removes the password of a user, which disables password login';
   static override readonly tool = 'rabbitmqctl';
   static override mayEndLogin = true;
   static override args = { username: text('name of the user') };

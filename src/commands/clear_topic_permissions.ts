@@ -1,18 +1,17 @@
-import { isFound } from '../api/is-found.js';
-import { missingForPermission } from '../api/missing-for-permission.js';
-import { deleteTopicPermissions } from '../api/topic-permissions.js';
+import { isFound } from '../api/not-found.js';
+import { checkUserAndVhost, deleteTopicPermissions } from '../api/permissions.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { optional, text, vhost } from '../cli/input.js';
-import { has } from '../cluster/capabilities.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class ClearTopicPermissions extends BaseCommand<typeof ClearTopicPermissions> {
   static override readonly section = 'access_control';
-  static override summary = 'Takes the topic permissions in a virtual host, at one exchange or at all, from a user';
+  static override summary = 'Revokes the topic permissions of a user in a virtual host, for one or all exchanges';
   static override readonly tool = 'rabbitmqctl';
   static override args = {
     username: text('name of the user'),
-    exchange: optional(text('only those at this exchange')),
+    exchange: optional(text('only for this exchange')),
   };
   static override flags = { vhost };
   static override examples = ['rabbitctl clear_topic_permissions -p shop alice'];
@@ -28,8 +27,8 @@ export default class ClearTopicPermissions extends BaseCommand<typeof ClearTopic
     const { api } = this.cluster;
     if (await isFound(deleteTopicPermissions(api, flags.vhost, args.username, args.exchange))) return nothing;
     // There were no permissions to clear, which is not an error.
-    if (has((await this.version()).rabbitmq, 'clear_permissions_of_nobody')) return nothing;
-    await missingForPermission(api, { user: args.username, vhost: flags.vhost });
+    if (hasFeature((await this.version()).rabbitmq, 'clear_permissions_of_nobody')) return nothing;
+    await checkUserAndVhost(api, { user: args.username, vhost: flags.vhost });
     return nothing;
   }
 }

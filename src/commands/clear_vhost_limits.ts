@@ -1,5 +1,5 @@
-import { orNotFound } from '../api/is-found.js';
 import { deleteVhostLimits } from '../api/limits.js';
+import { mapNotFound } from '../api/not-found.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { vhost } from '../cli/input.js';
 import { DataError } from '../errors.js';
@@ -7,7 +7,7 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class ClearVhostLimits extends BaseCommand<typeof ClearVhostLimits> {
   static override readonly section = 'virtual_hosts';
-  static override summary = 'Takes all limits from a virtual host';
+  static override summary = 'Removes all limits of a virtual host';
   static override readonly tool = 'rabbitmqctl';
   static override flags = { vhost };
   static override examples = ['rabbitctl clear_vhost_limits -p shop'];
@@ -17,7 +17,7 @@ export default class ClearVhostLimits extends BaseCommand<typeof ClearVhostLimit
   }
 
   async run(): Promise<Result> {
-    await orNotFound(
+    await mapNotFound(
       deleteVhostLimits(this.cluster.api, this.flags.vhost),
       (cause) => new DataError(`virtual host "${this.flags.vhost}" has no limits`, { exitCode: 69, cause }),
     );

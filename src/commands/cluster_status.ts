@@ -1,17 +1,16 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { clusterStatusJson, clusterStatusTerm } from '../cluster/status/cluster-status-term.js';
-import { clusterStatusText } from '../cluster/status/cluster-status-text.js';
-import { gatherClusterStatus } from '../cluster/status/gather-cluster-status.js';
+import { gatherClusterStatus } from '../cluster/status/cluster-status.js';
+import { clusterStatusJson, clusterStatusTerm, clusterStatusText } from '../cluster/status/cluster-status-format.js';
 import { NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 
 export default class ClusterStatus extends BaseCommand<typeof ClusterStatus> {
   static override readonly section = 'cluster_management';
   static override summary =
-    'Shows the members of the cluster, which of them run, their versions, alarms, partitions, listeners and feature flags';
+    'Shows cluster members, running nodes, versions, alarms, partitions, listeners and feature flags';
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override timeout = 60;
   static override examples = [
@@ -24,13 +23,13 @@ export default class ClusterStatus extends BaseCommand<typeof ClusterStatus> {
   }
 
   async run(): Promise<Result> {
-    const { node, cluster, settings, face, note } = this.context;
-    if (face === 'erlang' && !settings.apiOnly.value) throw new NotOverHttp('HTTP has no listener records');
+    const { node, cluster, settings, outputFormat, note } = this.context;
+    if (outputFormat === 'erlang' && !settings.apiOnly.value) throw new NotOverHttp('HTTP has no listener records');
     const status = await gatherClusterStatus(node, cluster);
-    if (face === 'erlang') return value(clusterStatusTerm(status));
+    if (outputFormat === 'erlang') return value(clusterStatusTerm(status));
     const [gap] = status.gaps;
     if (gap !== undefined && !settings.apiOnly.value) throw new NotOverHttp(gap);
-    for (const line of status.gaps) note(`Unknown here: ${line}.`);
-    return value(face === 'json' ? clusterStatusJson(status) : clusterStatusText(status));
+    for (const line of status.gaps) note(`The status is incomplete: ${line}.`);
+    return value(outputFormat === 'json' ? clusterStatusJson(status) : clusterStatusText(status));
   }
 }

@@ -1,17 +1,17 @@
 import { existsSync } from 'node:fs';
 import { BaseCommand } from '../cli/base-command.js';
-import { clusterArguments, createClusterFlags } from '../cli/node-operation-options.js';
+import { clusterArguments, createClusterFlags } from '../cli/flags/operations.js';
 import { FileError } from '../errors.js';
 import type { Result } from '../format/result.js';
-import { checkAskedOfNode } from '../operations/asked-node.js';
+import { validateNodeInput } from '../operations/node-arguments.js';
 
 export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
   static override readonly section = 'whole_cluster';
   static override summary =
-    'Makes nodes one cluster: looked at first, joined to the first one in turn, and seen by each other';
+    'Creates a cluster: checks the nodes, joins each to the first, and verifies that they see each other';
   static override args = clusterArguments;
   static override flags = createClusterFlags;
-  static override stopsInOrder = true;
+  static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
@@ -23,7 +23,7 @@ export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
 
   override validate(): void {
     const { args, flags } = this;
-    checkAskedOfNode('create-cluster', args.node, flags);
+    validateNodeInput('create-cluster', args.node, flags);
     for (const file of [flags.definitions, flags['admin-password-file'], flags['guest-password-file']]) {
       if (file !== undefined && !existsSync(file)) throw new FileError(`there is no file ${file}`, { exitCode: 66 });
     }

@@ -1,10 +1,10 @@
-import { hasLineBreak } from '../api/exact-name.js';
-import { orNotFound } from '../api/is-found.js';
-import { deleteQueue, getQueue, readyMessages } from '../api/queues.js';
+import { mapNotFound } from '../api/not-found.js';
+import { countReadyMessages, deleteQueue, getQueue } from '../api/queues.js';
+import { hasLineBreak } from '../api/topology-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/input.js';
-import { asAnyone } from '../cluster/as-anyone.js';
-import { has } from '../cluster/capabilities.js';
+import { hasFeature } from '../cluster/capabilities.js';
+import { fallBackIfForbidden } from '../cluster/fallback.js';
 import { DataError, NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 
@@ -15,9 +15,9 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
   static override args = { queue_name: text('name of the queue') };
   static override flags = {
     vhost,
-    'if-empty': flag('only when no message is ready', 'e'),
-    'if-unused': flag('only when there is no consumer', 'u'),
-    force: flag('protected and internal queues, too (RabbitMQ 4.1 or later)'),
+    'if-empty': flag('only if the queue has no ready messages', 'e'),
+    'if-unused': flag('only if the queue has no consumers', 'u'),
+    force: flag('also delete protected and internal queues (RabbitMQ 4.1 or later)'),
   };
   static override examples = [
     'rabbitctl delete_queue -p shop orders',
@@ -38,32 +38,34 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
   }
 
   async run(): Promise<Result> {
-    const { settings, flags, face, note } = this.context;
+    const { settings, flags, outputFormat, note } = this.context;
     const { api } = this.cluster;
     const { queue_name: name } = this.args;
     const { vhost, force, 'if-empty': ifEmpty, 'if-unused': ifUnused } = flags;
-    if (force) throw new NotOverHttp('HTTP does not delete what is protected');
-    if (hasLineBreak(name)) throw new NotOverHttp('HTTP would delete the queue whose name has no line break');
-    const queue = await orNotFound(asAnyone(api, getQueue(api, vhost, name)), notFound);
+    if (force) throw new NotOverHttp('HTTP cannot delete protected queues');
+    if (hasLineBreak(name))
+      throw new NotOverHttp('HTTP would drop the line break from the name and delete a different queue');
+    const queue = await mapNotFound(fallBackIfForbidden(api, getQueue(api, vhost, name)), notFound);
     if (queue.type === 'quorum') {
-      const reason = 'HTTP does not know how many messages a quorum queue has at this moment';
+      const reason = 'HTTP does not report the current message count of a quorum queue';
       if (!settings.apiOnly.value) throw new NotOverHttp(reason);
-      note(`${reason}: the number is some seconds old.`);
+      note(`${reason}: the count is a few seconds old.`);
     }
     // Fetch the version first, so that a failed lookup cannot make a completed deletion look failed.
     const { rabbitmq } = await this.version();
-    const messages = queue.type === 'stream' ? 0 : (queue.messages_ready ?? (await readyMessages(api, vhost, name)));
+    const messages =
+      queue.type === 'stream' ? 0 : (queue.messages_ready ?? (await countReadyMessages(api, vhost, name)));
     try {
-      await orNotFound(asAnyone(api, deleteQueue(api, vhost, name, { ifEmpty, ifUnused })), notFound);
+      await mapNotFound(fallBackIfForbidden(api, deleteQueue(api, vhost, name, { ifEmpty, ifUnused })), notFound);
     } catch (error) {
       if (!(error instanceof DataError) || error.cause !== undefined) throw error;
       const isProtected = /protected queue/.test(error.message);
-      const exitCode = isProtected || has(rabbitmq, 'delete_queue_refused_with_64') ? 64 : 69;
+      const exitCode = isProtected || hasFeature(rabbitmq, 'delete_queue_refused_with_64') ? 64 : 69;
       throw new DataError(error.message, { exitCode, cause: error });
     }
-    const ready = has(rabbitmq, 'delete_queue_says_ready') ? 'ready ' : '';
+    const ready = hasFeature(rabbitmq, 'delete_queue_says_ready') ? 'ready ' : '';
     const done = `Queue was successfully deleted with ${messages} ${ready}messages`;
-    return value(face === 'json' ? { message: done } : done);
+    return value(outputFormat === 'json' ? { message: done } : done);
   }
 }
 

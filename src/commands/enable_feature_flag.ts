@@ -2,18 +2,18 @@ import { enableFeatureFlag, listFeatureFlags } from '../api/feature-flags.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { flag, text } from '../cli/input.js';
-import { halfDone } from '../cluster/half-done.js';
+import { withPartialProgress } from '../cluster/partial-progress.js';
 import { DataError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class EnableFeatureFlag extends BaseCommand<typeof EnableFeatureFlag> {
   static override readonly section = 'feature_flags';
-  static override summary = 'Enables a feature flag, or all stable ones; that cannot be undone';
+  static override summary = 'Enables a feature flag, or all stable ones; this cannot be undone';
   static override readonly tool = 'rabbitmqctl';
   static override args = { feature_flag: text('name of the feature flag, or all') };
   static override flags = {
-    'opt-in': flag('enable it although it is experimental', 'o'),
-    experimental: flag('the same as --opt-in', 'e'),
+    'opt-in': flag('enable the flag even if it is experimental', 'o'),
+    experimental: flag('alias of --opt-in', 'e'),
   };
   static override examples = ['rabbitctl enable_feature_flag all'];
 
@@ -50,16 +50,16 @@ export default class EnableFeatureFlag extends BaseCommand<typeof EnableFeatureF
 
 /** Checks the opt-in on the client, like rabbitmqctl: the HTTP API enables experimental flags unconditionally. */
 async function enableOne(api: ManagementApi, name: string, optIn: boolean): Promise<void> {
-  const found = (await listFeatureFlags(api)).find((one) => one.name === name);
+  const found = (await listFeatureFlags(api)).find((candidate) => candidate.name === name);
   if (found === undefined) {
     throw new DataError(`Feature flag ${name} is not supported by the cluster`, {
-      hint: 'list_feature_flags shows those that are.',
+      hint: 'list_feature_flags shows the supported flags.',
       exitCode: 64,
     });
   }
   if (found.stability === 'experimental' && !optIn) {
     throw new DataError(`Feature flag ${name} requires the user to explicitly opt-in`, {
-      hint: 'It is experimental, and cannot be disabled again. With --opt-in it is enabled.',
+      hint: 'The flag is experimental and cannot be disabled again. Use --opt-in to enable it.',
       exitCode: 64,
     });
   }
@@ -68,27 +68,30 @@ async function enableOne(api: ManagementApi, name: string, optIn: boolean): Prom
   } catch (error) {
     if (!(error instanceof DataError)) throw error;
     const message = `Feature flag ${name} cannot be enabled: ${error.message}`;
-    throw new DataError(message, { exitCode: codeOf(error), cause: error });
+    throw new DataError(message, { exitCode: exitCodeFor(error), cause: error });
   }
 }
 
 /** HTTP has no "all", so this enables the remaining stable flags one by one, as the server would. */
 async function enableAll(api: ManagementApi): Promise<void> {
-  const wanted = (await listFeatureFlags(api)).filter(
+  const pending = (await listFeatureFlags(api)).filter(
     ({ state, stability = 'stable' }) => state !== 'enabled' && stability === 'stable',
   );
   const enabled: string[] = [];
-  for (const { name = '' } of wanted) {
+  for (const { name = '' } of pending) {
     try {
       await enableFeatureFlag(api, name);
       enabled.push(name);
     } catch (cause) {
-      const done = `Enabled before that: ${enabled.join(', ') || 'none'}. Run it again when the cause is gone.`;
+      const done = `Enabled so far: ${enabled.join(', ') || 'none'}. Fix the cause and run the command again.`;
       const message = `feature flag ${name} could not be enabled: ${cause instanceof Error ? cause.message : cause}`;
-      throw halfDone(cause, done, { message, ...(cause instanceof DataError ? { exitCode: codeOf(cause) } : {}) });
+      throw withPartialProgress(cause, done, {
+        message,
+        ...(cause instanceof DataError ? { exitCode: exitCodeFor(cause) } : {}),
+      });
     }
   }
 }
 
 /** HTTP 400 `unsupported` means that some node of the cluster does not support the flag. */
-const codeOf = ({ message }: DataError): number => (message === 'unsupported' ? 64 : 69);
+const exitCodeFor = ({ message }: DataError): number => (message === 'unsupported' ? 64 : 69);

@@ -1,22 +1,22 @@
-import { orNotFound } from '../api/is-found.js';
 import { ackModes, getMessages, type Message } from '../api/messages.js';
-import { noSuchVhost } from '../api/no-such-vhost.js';
+import { mapNotFound } from '../api/not-found.js';
+import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { integer, oneOf, ours, text, vhost } from '../cli/input.js';
+import { integer, oneOf, rabbitctlOnly, text, vhost } from '../cli/input.js';
 import { DataError, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { AmqpTable, type Properties } from '../format/term.js';
 
 export default class GetMessages extends BaseCommand<typeof GetMessages> {
   static override readonly section = 'queues_and_messages';
-  static override summary = 'Takes messages from the head of a queue, and puts them back unless told otherwise';
+  static override summary = 'Fetches messages from the head of a queue and, by default, requeues them';
   static override readonly formatter = 'table';
   static override args = { queue: text('name of the queue') };
   static override flags = {
     vhost,
-    count: ours(integer('how many at most', 1)),
-    'ack-mode': ours(oneOf('what becomes of them', ackModes, 'ack_requeue_true')),
-    truncate: ours(integer('bytes of each payload to show at most', undefined)),
+    count: rabbitctlOnly(integer('maximum number of messages', 1)),
+    'ack-mode': rabbitctlOnly(oneOf('acknowledgement mode', ackModes, 'ack_requeue_true')),
+    truncate: rabbitctlOnly(integer('maximum bytes to show of each payload', undefined)),
   };
   static override examples = [
     "rabbitctl get_messages orders -p shop --count 10 --json | jq '.[].payload'",
@@ -24,8 +24,9 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
   ];
 
   override validate(): void {
-    if (this.flags.count < 1) throw new UsageError('--count is at least 1');
-    if (this.flags.truncate !== undefined && this.flags.truncate < 0) throw new UsageError('--truncate is at least 0');
+    if (this.flags.count < 1) throw new UsageError('--count must be at least 1');
+    if (this.flags.truncate !== undefined && this.flags.truncate < 0)
+      throw new UsageError('--truncate must be at least 0');
   }
 
   override banner(): Banner {
@@ -35,8 +36,8 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
   async run(): Promise<Result> {
     const { cluster, args, flags } = this;
     const { vhost, count, truncate } = flags;
-    const got = getMessages(cluster.api, vhost, args.queue, { count, ackmode: flags['ack-mode'], truncate });
-    const messages = await orNotFound(got, (cause) =>
+    const request = getMessages(cluster.api, vhost, args.queue, { count, ackmode: flags['ack-mode'], truncate });
+    const messages = await mapNotFound(request, (cause) =>
       cause.message === 'vhost_not_found'
         ? noSuchVhost(vhost)(cause)
         : new DataError(`There is no queue "${args.queue}" in virtual host "${vhost}"`, { cause }),

@@ -1,10 +1,9 @@
 import { bindingItems } from '../api/bindings.js';
-import { begunOrNone } from '../api/items.js';
+import { prefetchOrEmpty } from '../api/items.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/input.js';
-import { pickColumns } from '../cli/pick-columns.js';
-import { rowsOverHttp } from '../cli/rows-over-http.js';
-import { bindingColumns } from '../cluster/binding-columns.js';
+import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
+import { bindingColumns } from '../cluster/columns/exchanges-and-bindings.js';
 import type { Result } from '../format/result.js';
 
 export default class ListBindings extends ListCommand<typeof ListBindings> {
@@ -26,7 +25,7 @@ export default class ListBindings extends ListCommand<typeof ListBindings> {
 
   async run(): Promise<Result> {
     return rowsOverHttp(this.context, bindingColumns, this.args.columns, (fields) =>
-      begunOrNone(this.cluster.api, bindingItems(this.cluster.api, this.flags.vhost, fields)),
+      prefetchOrEmpty(this.cluster.api, bindingItems(this.cluster.api, this.flags.vhost, fields)),
     );
   }
 }

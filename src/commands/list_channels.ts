@@ -1,16 +1,15 @@
 import { channelItems } from '../api/channels.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf } from '../cli/input.js';
-import { pickColumns } from '../cli/pick-columns.js';
-import { rowsOverHttp } from '../cli/rows-over-http.js';
-import { channelColumns, defaultChannelColumns } from '../cluster/channel-columns.js';
-import { asShown } from '../cluster/shown-to-user.js';
+import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
+import { channelColumns, defaultChannelColumns } from '../cluster/columns/channels-and-consumers.js';
+import { warnIfFiltered } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
-import { begun } from '../items.js';
+import { prefetchFirstBatch } from '../items.js';
 
 export default class ListChannels extends ListCommand<typeof ListChannels> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Lists all channels of the whole cluster';
+  static override summary = 'Lists all channels in the cluster';
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(channelColumns), defaultChannelColumns) };
@@ -26,7 +25,7 @@ export default class ListChannels extends ListCommand<typeof ListChannels> {
 
   async run(): Promise<Result> {
     return rowsOverHttp(this.context, channelColumns, this.args.columns, (fields) =>
-      asShown(this.cluster.api, this.context.note, begun(channelItems(this.cluster.api, fields))),
+      warnIfFiltered(this.cluster.api, this.context.note, prefetchFirstBatch(channelItems(this.cluster.api, fields))),
     );
   }
 }

@@ -1,17 +1,16 @@
 import { type Connection, connectionItems } from '../api/connections.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf } from '../cli/input.js';
-import { pickColumns } from '../cli/pick-columns.js';
-import { rowsOverHttp } from '../cli/rows-over-http.js';
-import { connectionColumns, defaultConnectionColumns } from '../cluster/connection-columns.js';
-import { asShown } from '../cluster/shown-to-user.js';
+import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
+import { connectionColumns, defaultConnectionColumns } from '../cluster/columns/connections.js';
+import { warnIfFiltered } from '../cluster/visibility.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
-import { begun, mapped } from '../items.js';
+import { mapBatches, prefetchFirstBatch } from '../items.js';
 
 export default class ListConnections extends ListCommand<typeof ListConnections> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Lists AMQP connections of the whole cluster';
+  static override summary = 'Lists all AMQP connections in the cluster';
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(connectionColumns), defaultConnectionColumns) };
@@ -28,13 +27,17 @@ export default class ListConnections extends ListCommand<typeof ListConnections>
   async run(): Promise<Result> {
     return rowsOverHttp(this.context, connectionColumns, this.args.columns, (fields) => {
       const all = connectionItems(this.cluster.api, [...fields, 'type', 'protocol']);
-      return asShown(this.cluster.api, this.context.note, begun(mapped(all, (some) => some.filter(isAmqp))));
+      return warnIfFiltered(
+        this.cluster.api,
+        this.context.note,
+        prefetchFirstBatch(mapBatches(all, (batch) => batch.filter(isAmqp))),
+      );
     });
   }
 }
 
 /** HTTP lists connections of all protocols, including those internal to the nodes. */
 function isAmqp({ type, protocol }: Connection): boolean {
-  if (protocol === undefined) throw new NotOverHttp('HTTP does not tell of which protocol the connections are');
+  if (protocol === undefined) throw new NotOverHttp('HTTP does not report the protocol of the connections');
   return type === 'network' && /^(Web )?AMQP /.test(protocol);
 }

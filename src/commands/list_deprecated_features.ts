@@ -1,12 +1,8 @@
-import {
-  type DeprecatedFeature,
-  listDeprecatedFeatures,
-  listUsedDeprecatedFeatures,
-} from '../api/deprecated-features.js';
+import { type DeprecatedFeature, listDeprecatedFeatures, listUsedDeprecatedFeatures } from '../api/feature-flags.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, flag } from '../cli/input.js';
-import { pickColumns, refuseColumns } from '../cli/pick-columns.js';
-import { has } from '../cluster/capabilities.js';
+import { pickColumns, refuseColumns } from '../cli/rows-over-http.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { Atom, type Term } from '../format/term.js';
@@ -26,7 +22,7 @@ export default class ListDeprecatedFeatures extends ListCommand<typeof ListDepre
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(columns), []) };
-  static override flags = { used: flag('only those that are in use') };
+  static override flags = { used: flag('only features in use') };
   static override examples = ['rabbitctl list_deprecated_features'];
 
   override validate(): void {
@@ -40,8 +36,8 @@ export default class ListDeprecatedFeatures extends ListCommand<typeof ListDepre
   async run(): Promise<Result> {
     const { cluster, args, flags } = this;
     const features = await (flags.used ? listUsedDeprecatedFeatures : listDeprecatedFeatures)(cluster.api);
-    if (features === undefined) throw new UsageError('deprecated features are listed since RabbitMQ 3.13');
-    const hasState = has((await this.version()).rabbitmq, 'state_of_deprecated_features');
+    if (features === undefined) throw new UsageError('listing deprecated features requires RabbitMQ 3.13 or later');
+    const hasState = hasFeature((await this.version()).rabbitmq, 'state_of_deprecated_features');
     if (!hasState) refuseColumns(args.columns.filter((name) => name === 'state'));
     const defaults = ['name', 'deprecation_phase', ...(hasState ? ['state'] : [])];
     const names = args.columns.length === 0 ? defaults : [...new Set(args.columns)];

@@ -1,10 +1,9 @@
-import { exchangeItems } from '../api/exchanges.js';
-import { begunOrNone } from '../api/items.js';
+import { prefetchOrEmpty } from '../api/items.js';
+import { exchangeItems } from '../api/topology.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/input.js';
-import { pickColumns } from '../cli/pick-columns.js';
-import { rowsOverHttp } from '../cli/rows-over-http.js';
-import { exchangeColumns } from '../cluster/exchange-columns.js';
+import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
+import { exchangeColumns } from '../cluster/columns/exchanges-and-bindings.js';
 import type { Result } from '../format/result.js';
 
 export default class ListExchanges extends ListCommand<typeof ListExchanges> {
@@ -26,7 +25,7 @@ export default class ListExchanges extends ListCommand<typeof ListExchanges> {
 
   async run(): Promise<Result> {
     return rowsOverHttp(this.context, exchangeColumns, this.args.columns, (fields) =>
-      begunOrNone(this.cluster.api, exchangeItems(this.cluster.api, this.flags.vhost, fields)),
+      prefetchOrEmpty(this.cluster.api, exchangeItems(this.cluster.api, this.flags.vhost, fields)),
     );
   }
 }

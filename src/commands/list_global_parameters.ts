@@ -1,12 +1,12 @@
-import { listGlobalParameters } from '../api/global-parameters.js';
 import { printJson } from '../api/json.js';
+import { listGlobalParameters } from '../api/parameters.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import type { Result } from '../format/result.js';
 import { Atom } from '../format/term.js';
 
 export default class ListGlobalParameters extends ListCommand<typeof ListGlobalParameters> {
   static override readonly section = 'parameters';
-  static override summary = 'Lists the runtime parameters of the whole cluster';
+  static override summary = 'Lists global runtime parameters';
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'table';
   static override examples = ['rabbitctl list_global_parameters'];

@@ -1,6 +1,6 @@
-import { orNotFound } from '../api/is-found.js';
-import { noSuchVhost } from '../api/no-such-vhost.js';
+import { mapNotFound } from '../api/not-found.js';
 import { listVhostPermissions } from '../api/permissions.js';
+import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { vhost } from '../cli/input.js';
 import type { Result } from '../format/result.js';
@@ -18,7 +18,7 @@ export default class ListPermissions extends ListCommand<typeof ListPermissions>
   }
 
   async run(): Promise<Result> {
-    const permissions = await orNotFound(
+    const permissions = await mapNotFound(
       listVhostPermissions(this.cluster.api, this.flags.vhost),
       noSuchVhost(this.flags.vhost),
     );

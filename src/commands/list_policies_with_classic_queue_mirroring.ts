@@ -1,5 +1,5 @@
 import { type Banner, ListCommand } from '../cli/base-command.js';
-import { policiesThatMirror } from '../cluster/mirroring-policies.js';
+import { listMirroringPolicies } from '../cluster/mirroring.js';
 import { policyRows } from '../cluster/policy-rows.js';
 import type { Result } from '../format/result.js';
 
@@ -7,7 +7,7 @@ export default class ListPoliciesWithClassicQueueMirroring extends ListCommand<
   typeof ListPoliciesWithClassicQueueMirroring
 > {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Lists the policies that mirror classic queues (3.13; gone with them in 4.0)';
+  static override summary = 'Lists the policies that mirror classic queues (3.13; removed in 4.0)';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override readonly formatter = 'table';
   static override examples = ['rabbitctl list_policies_with_classic_queue_mirroring'];
@@ -17,7 +17,7 @@ export default class ListPoliciesWithClassicQueueMirroring extends ListCommand<
   }
 
   async run(): Promise<Result> {
-    const policies = await policiesThatMirror(this.context, 'policies');
-    return policies === undefined ? this.ownTool() : policyRows(policies);
+    const policies = await listMirroringPolicies(this.context, 'policies');
+    return policies === undefined ? this.nodeTool() : policyRows(policies);
   }
 }

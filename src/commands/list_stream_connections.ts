@@ -1,14 +1,13 @@
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { columnsOf, verbose } from '../cli/input.js';
-import { pickColumns } from '../cli/pick-columns.js';
-import { rowsOverHttp } from '../cli/rows-over-http.js';
-import { pluginConnections } from '../cluster/plugin-connections.js';
-import { streamConnectionColumns } from '../cluster/stream-columns.js';
+import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
+import { streamConnectionColumns } from '../cluster/columns/streams.js';
+import { listPluginConnections } from '../cluster/plugin-clients.js';
 import type { Result } from '../format/result.js';
 
 export default class ListStreamConnections extends ListCommand<typeof ListStreamConnections> {
   static override readonly section = 'plugin';
-  static override summary = 'Lists connections of the stream protocol';
+  static override summary = 'Lists stream protocol connections';
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'pretty_table';
   static override args = { columns: columnsOf(Object.keys(streamConnectionColumns), ['node', 'conn_name']) };
@@ -26,8 +25,8 @@ export default class ListStreamConnections extends ListCommand<typeof ListStream
   async run(): Promise<Result> {
     const { rabbitmq } = await this.version();
     const columns = this.flags.verbose ? Object.keys(streamConnectionColumns) : this.args.columns;
-    const ask = (fields: readonly string[]) =>
-      pluginConnections(this.context, { plugin: 'rabbitmq_stream', protocol: 'stream' }, rabbitmq, fields);
-    return rowsOverHttp(this.context, streamConnectionColumns, columns, ask, 'pretty_table');
+    const fetchRows = (fields: readonly string[]) =>
+      listPluginConnections(this.context, { plugin: 'rabbitmq_stream', protocol: 'stream' }, rabbitmq, fields);
+    return rowsOverHttp(this.context, streamConnectionColumns, columns, fetchRows, 'pretty_table');
   }
 }

@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js';
 import { columnsOf, verbose, vhost } from '../cli/input.js';
-import { pickColumns } from '../cli/pick-columns.js';
-import { onlyOnNodeColumns } from '../cluster/http-column.js';
+import { pickColumns } from '../cli/rows-over-http.js';
+import { onlyOnNodeColumns } from '../cluster/columns/http-column.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
 
@@ -9,7 +9,7 @@ const columns = onlyOnNodeColumns('stream', 'reference', 'partition_index', 'con
 
 export default class ListStreamConsumerGroups extends BaseCommand<typeof ListStreamConsumerGroups> {
   static override readonly section = 'plugin';
-  static override summary = 'Lists groups of stream consumers of which one is active at a time';
+  static override summary = 'Lists the single active consumer groups of streams';
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
   static override args = { columns: columnsOf(Object.keys(columns), Object.keys(columns)) };
@@ -21,6 +21,6 @@ export default class ListStreamConsumerGroups extends BaseCommand<typeof ListStr
   }
 
   async run(): Promise<Result> {
-    throw new NotOverHttp('HTTP does not give groups of stream consumers');
+    throw new NotOverHttp('HTTP does not list stream consumer groups');
   }
 }

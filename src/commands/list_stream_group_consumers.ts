@@ -1,8 +1,8 @@
 import { BaseCommand } from '../cli/base-command.js';
+import { checkConsumer } from '../cli/flags/streams.js';
 import { columnsOf, option, verbose, vhost } from '../cli/input.js';
-import { pickColumns } from '../cli/pick-columns.js';
-import { checkConsumer } from '../cli/stream-consumer-input.js';
-import { onlyOnNodeColumns } from '../cluster/http-column.js';
+import { pickColumns } from '../cli/rows-over-http.js';
+import { onlyOnNodeColumns } from '../cluster/columns/http-column.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
 
@@ -10,7 +10,7 @@ const columns = onlyOnNodeColumns('subscription_id', 'connection_name', 'state')
 
 export default class ListStreamGroupConsumers extends BaseCommand<typeof ListStreamGroupConsumers> {
   static override readonly section = 'plugin';
-  static override summary = 'Lists the consumers of a group of which one is active at a time';
+  static override summary = 'Lists the consumers in a single active consumer group';
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
   static override args = { columns: columnsOf(Object.keys(columns), Object.keys(columns)) };
@@ -28,6 +28,6 @@ export default class ListStreamGroupConsumers extends BaseCommand<typeof ListStr
   }
 
   async run(): Promise<Result> {
-    throw new NotOverHttp('HTTP does not give groups of stream consumers');
+    throw new NotOverHttp('HTTP does not list stream consumer groups');
   }
 }

@@ -1,15 +1,15 @@
-import { checkVhost } from '../api/check-vhost.js';
 import { printJson } from '../api/json.js';
 import { listVhostLimits } from '../api/limits.js';
+import { checkVhost } from '../api/vhosts.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { flag, vhost } from '../cli/input.js';
 import { okValue } from '../cli/ok-value.js';
-import { asShown } from '../cluster/shown-to-user.js';
+import { warnIfFiltered } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
 
 export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits> {
   static override readonly section = 'virtual_hosts';
-  static override summary = 'Lists the limits of a virtual host, or of all that have some';
+  static override summary = 'Lists the limits of a virtual host, or of all virtual hosts with limits';
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'table';
   static override flags = { vhost, global: flag('all virtual hosts that have limits') };
@@ -22,13 +22,13 @@ export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits>
   }
 
   async run(): Promise<Result> {
-    const { cluster, face, flags, note } = this.context;
+    const { cluster, outputFormat, flags, note } = this.context;
     if (!flags.global) await checkVhost(cluster.api, flags.vhost);
-    const listed = listVhostLimits(cluster.api, flags.global ? undefined : flags.vhost);
-    const found = await (flags.global ? asShown(cluster.api, note, listed) : listed);
+    const request = listVhostLimits(cluster.api, flags.global ? undefined : flags.vhost);
+    const found = await (flags.global ? warnIfFiltered(cluster.api, note, request) : request);
     const limited = found.filter(({ value }) => Object.keys(value ?? {}).length > 0);
     const [only] = limited;
-    if (!flags.global && only !== undefined) return okValue({ cluster, face }, printJson(only.value));
+    if (!flags.global && only !== undefined) return okValue({ cluster, outputFormat }, printJson(only.value));
     const rows = limited.map(({ vhost = '', value = {} }) => [vhost, printJson(value)]);
     return { kind: 'rows', columns: ['vhost', 'limits'], rows, streamed: false };
   }

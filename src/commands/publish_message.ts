@@ -1,25 +1,25 @@
-import { orNotFound } from '../api/is-found.js';
+import { parseObjectArgument } from '../api/json-argument.js';
 import { publish } from '../api/messages.js';
-import { noSuchVhost } from '../api/no-such-vhost.js';
-import { typedObject } from '../api/typed-object.js';
+import { mapNotFound } from '../api/not-found.js';
+import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { option, ours, vhost } from '../cli/input.js';
-import { checkProperties, payloadOf } from '../cli/message-input.js';
-import { jsonOption } from '../cli/topology-input.js';
+import { checkProperties, readPayload } from '../cli/flags/message.js';
+import { jsonOption } from '../cli/flags/topology.js';
+import { option, rabbitctlOnly, vhost } from '../cli/input.js';
 import { CheckFailed, DataError, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class PublishMessage extends BaseCommand<typeof PublishMessage> {
   static override readonly section = 'queues_and_messages';
-  static override summary = 'Publishes a message; it fails when no queue gets it';
+  static override summary = 'Publishes a message; fails if it is not routed to any queue';
   static override flags = {
     vhost,
-    exchange: ours(option('exchange to publish to; by default the one that knows each queue by its name')),
-    'routing-key': ours(option('routing key; empty by default')),
-    payload: ours(option('the message itself; without it and --file from stdin')),
-    file: ours(option('file with the message, byte for byte')),
-    properties: ours(jsonOption('properties, as JSON: content_type, delivery_mode, expiration …')),
-    headers: ours(jsonOption('headers, as JSON')),
+    exchange: rabbitctlOnly(option('exchange to publish to; if omitted, the default exchange (routes by queue name)')),
+    'routing-key': rabbitctlOnly(option('routing key; empty by default')),
+    payload: rabbitctlOnly(option('message body; if omitted, read from --file or stdin')),
+    file: rabbitctlOnly(option('file with the message body, sent byte for byte')),
+    properties: rabbitctlOnly(jsonOption('properties, as JSON: content_type, delivery_mode, expiration …')),
+    headers: rabbitctlOnly(jsonOption('headers, as JSON')),
   };
   static override examples = [
     "rabbitctl publish_message --routing-key orders --payload 'hello' -p shop",
@@ -28,7 +28,7 @@ export default class PublishMessage extends BaseCommand<typeof PublishMessage> {
 
   override validate(): void {
     if (this.flags.payload !== undefined && this.flags.file !== undefined) {
-      throw new UsageError('--payload and --file exclude each other');
+      throw new UsageError('--payload and --file cannot be combined');
     }
   }
 
@@ -40,24 +40,24 @@ export default class PublishMessage extends BaseCommand<typeof PublishMessage> {
     const { cluster, flags, stdin } = this.context;
     const { vhost, 'routing-key': routing_key = '' } = flags;
     const exchange = flags.exchange === 'amq.default' ? '' : (flags.exchange ?? '');
-    const properties = flags.properties === undefined ? {} : typedObject(flags.properties, 'properties');
-    const headers = flags.headers === undefined ? undefined : typedObject(flags.headers, 'headers');
+    const properties = flags.properties === undefined ? {} : parseObjectArgument(flags.properties, 'properties');
+    const headers = flags.headers === undefined ? undefined : parseObjectArgument(flags.headers, 'headers');
     checkProperties(properties);
     const sent = publish(cluster.api, vhost, {
-      ...{ exchange, routing_key, payload: await payloadOf(flags, stdin) },
+      ...{ exchange, routing_key, payload: await readPayload(flags, stdin) },
       properties:
         headers === undefined
           ? properties
           : { ...properties, headers: { ...(properties.headers as object | undefined), ...headers } },
     });
-    const routed = await orNotFound(sent, (cause) =>
+    const routed = await mapNotFound(sent, (cause) =>
       cause.message === 'vhost_not_found'
         ? noSuchVhost(vhost)(cause)
         : new DataError(`There is no exchange "${exchange}" in virtual host "${vhost}"`, { cause }),
     );
     if (!routed) {
       throw new CheckFailed(
-        `no queue got the message: nothing is bound to exchange "${exchange}" by "${routing_key}"`,
+        `no queue received the message: nothing is bound to exchange "${exchange}" with routing key "${routing_key}"`,
         {
           hint: 'The server has dropped it.',
         },

@@ -1,29 +1,29 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { argument, integer, oneOf, option, optional, ours } from '../cli/input.js';
+import { argument, integer, oneOf, option, optional, rabbitctlOnly } from '../cli/input.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 
 export default class RebalanceLeaders extends BaseCommand<typeof RebalanceLeaders> {
   static override readonly section = 'whole_cluster';
   static override summary =
-    'Spreads leaders of queues and streams over the nodes: shows what would move, asks, and looks what moved';
+    'Rebalances queue and stream leaders: shows the plan, asks for confirmation, and reports what moved';
   static override args = {
     action: optional(
       argument(
         'plan, run',
         (word) => {
           if (word === 'plan' || word === 'run') return word;
-          throw new UsageError(`there is no ${word} here`, { hint: 'There are plan and run.' });
+          throw new UsageError(`unknown action ${word}`, { hint: 'Use plan or run.' });
         },
         ['plan', 'run'],
       ),
     ),
   };
   static override flags = {
-    type: ours(oneOf('what is moved', ['all', 'quorum', 'stream', 'classic'], 'all')),
-    'vhost-pattern': ours(option('only in virtual hosts that match this regular expression')),
-    'queue-pattern': ours(option('only queues that match')),
-    wait: ours(integer('seconds to wait until leaders have come to rest', 600)),
+    type: rabbitctlOnly(oneOf('queue type to rebalance', ['all', 'quorum', 'stream', 'classic'], 'all')),
+    'vhost-pattern': rabbitctlOnly(option('only in virtual hosts that match this regular expression')),
+    'queue-pattern': rabbitctlOnly(option('only queues that match')),
+    wait: rabbitctlOnly(integer('seconds to wait for the leaders to settle', 600)),
   };
   static override readonly formatter = 'table';
   static override examples = [
@@ -34,6 +34,6 @@ export default class RebalanceLeaders extends BaseCommand<typeof RebalanceLeader
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/leaders/run-rebalance.js')).runRebalance(this.context);
+    return (await import('../operations/rebalance-leaders/procedure.js')).runRebalance(this.context);
   }
 }

@@ -1,12 +1,12 @@
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { policiesThatMirror, stopMirroring } from '../cluster/mirroring-policies.js';
+import { listMirroringPolicies, stopMirroring } from '../cluster/mirroring.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class RemoveClassicQueueMirroringFromPolicies extends BaseCommand<
   typeof RemoveClassicQueueMirroringFromPolicies
 > {
   static override readonly section = 'operations';
-  static override summary = 'Removes what mirrors classic queues from all policies (3.13; gone with them in 4.0)';
+  static override summary = 'Removes classic queue mirroring keys from all policies (3.13; removed in 4.0)';
   static override readonly tool = 'rabbitmqctl';
   static override examples = ['rabbitctl remove_classic_queue_mirroring_from_policies'];
 
@@ -17,8 +17,8 @@ export default class RemoveClassicQueueMirroringFromPolicies extends BaseCommand
   async run(): Promise<Result> {
     // Same order as rabbitmqctl, because a failure leaves the remaining policies unchanged.
     for (const kind of ['policies', 'operator-policies'] as const) {
-      const policies = await policiesThatMirror(this.context, kind);
-      if (policies === undefined) return this.ownTool();
+      const policies = await listMirroringPolicies(this.context, kind);
+      if (policies === undefined) return this.nodeTool();
       for (const policy of policies) await stopMirroring(this.context, kind, policy);
     }
     return nothing;

@@ -1,15 +1,15 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { replaceArguments, replaceNodeFlags } from '../cli/node-operation-options.js';
+import { replaceArguments, replaceNodeFlags } from '../cli/flags/operations.js';
 import type { Result } from '../format/result.js';
-import { checkAskedOfNode } from '../operations/asked-node.js';
+import { validateNodeInput } from '../operations/node-arguments.js';
 
 export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
   static override readonly section = 'whole_cluster';
   static override summary =
-    'Puts a new node in the place of a member, alive or dead: it gets all replicas before the old one leaves';
+    'Replaces a running or dead member with a new node, which gets all replicas before the old one leaves';
   static override args = replaceArguments;
   static override flags = replaceNodeFlags;
-  static override stopsInOrder = true;
+  static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
@@ -19,7 +19,7 @@ export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
   ];
 
   override validate(): void {
-    checkAskedOfNode('replace-node', this.args.node, this.flags);
+    validateNodeInput('replace-node', this.args.node, this.flags);
   }
 
   // Loads the implementation lazily.

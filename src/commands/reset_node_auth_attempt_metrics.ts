@@ -1,14 +1,14 @@
-import { resetAuthAttempts } from '../api/auth-attempts.js';
-import { orNoRoute } from '../api/or-no-route.js';
+import { resetAuthAttempts } from '../api/nodes.js';
+import { mapMissingRoute } from '../api/not-found.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class ResetNodeAuthAttemptMetrics extends BaseCommand<typeof ResetNodeAuthAttemptMetrics> {
   static override readonly section = 'configuration';
-  static override summary = 'Makes a node count logins anew';
+  static override summary = 'Resets the login attempt counters of a node';
   static override readonly tool = 'rabbitmq-diagnostics';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override examples = ['rabbitctl -n rabbit@mq1 reset_node_auth_attempt_metrics'];
 
@@ -17,9 +17,9 @@ export default class ResetNodeAuthAttemptMetrics extends BaseCommand<typeof Rese
   }
 
   async run(): Promise<Result> {
-    await orNoRoute(
+    await mapMissingRoute(
       resetAuthAttempts(this.node.api, this.node.name),
-      (cause) => new NotOverHttp('HTTP counts no logins before RabbitMQ 3.8.10', { cause }),
+      (cause) => new NotOverHttp('HTTP has no login statistics before RabbitMQ 3.8.10', { cause }),
     );
     return nothing;
   }

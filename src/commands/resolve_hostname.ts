@@ -6,12 +6,12 @@ export default class ResolveHostname extends NodeToolCommand<typeof ResolveHostn
   static override readonly section = 'configuration';
   static override summary = 'Resolves a host name as the node does';
   static override readonly tool = 'rabbitmq-diagnostics';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override args = { hostname: text('host name') };
   static override flags = {
     'address-family': option('IPv4 or IPv6', 'a'),
-    offline: flag("by the node's own tool, without the node"),
+    offline: flag('resolve in the node tool, without contacting the node'),
   };
   static override examples = ['rabbitctl -n rabbit@mq1 resolve_hostname mq1'];
 

@@ -1,6 +1,6 @@
 import { NodeToolCommand } from '../cli/base-command.js';
 import { columnsOf } from '../cli/input.js';
-import { pickColumns } from '../cli/pick-columns.js';
+import { pickColumns } from '../cli/rows-over-http.js';
 
 /** Mnesia's info keys of a table. */
 const names = [
@@ -15,9 +15,9 @@ const columns = Object.fromEntries(names.map((name) => [name, name]));
 
 export default class SchemaInfo extends NodeToolCommand<typeof SchemaInfo> {
   static override readonly section = 'observability_and_health_checks';
-  static override summary = 'Lists the tables of Mnesia';
+  static override summary = 'Lists the Mnesia tables';
   static override readonly tool = 'rabbitmqctl';
-  static override readonly about = 'node';
+  static override readonly target = 'node';
   static override allNodes = true;
   static override args = {
     columns: {

@@ -1,13 +1,13 @@
-import { putGlobalParameter } from '../api/global-parameters.js';
 import { parseJson } from '../api/json.js';
-import { orRefused } from '../api/refused.js';
+import { putGlobalParameter } from '../api/parameters.js';
+import { withRefusalExitCode } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { json, text } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class SetGlobalParameter extends BaseCommand<typeof SetGlobalParameter> {
   static override readonly section = 'parameters';
-  static override summary = 'Sets a runtime parameter of the whole cluster';
+  static override summary = 'Sets a global runtime parameter';
   static override readonly tool = 'rabbitmqctl';
   static override args = { name: text('name of the parameter'), value: json('its value, as JSON') };
   static override examples = ['rabbitctl set_global_parameter cluster_tags \'{"region":"eu-west"}\''];
@@ -18,7 +18,7 @@ export default class SetGlobalParameter extends BaseCommand<typeof SetGlobalPara
 
   async run(): Promise<Result> {
     const value = this.args.value.parse((typed) => parseJson(typed, true));
-    await orRefused(putGlobalParameter(this.cluster.api, this.args.name, value));
+    await withRefusalExitCode(putGlobalParameter(this.cluster.api, this.args.name, value));
     return nothing;
   }
 }

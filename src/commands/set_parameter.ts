@@ -1,11 +1,10 @@
-import { orNotFound } from '../api/is-found.js';
 import { parseJson } from '../api/json.js';
-import { noSuchVhost } from '../api/no-such-vhost.js';
+import { mapNotFound } from '../api/not-found.js';
 import { putParameter } from '../api/parameters.js';
-import { orRefused } from '../api/refused.js';
+import { noSuchVhost, withRefusalExitCode } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { json, text, vhost } from '../cli/input.js';
-import { asAnyone } from '../cluster/as-anyone.js';
+import { fallBackIfForbidden } from '../cluster/fallback.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class SetParameter extends BaseCommand<typeof SetParameter> {
@@ -13,7 +12,7 @@ export default class SetParameter extends BaseCommand<typeof SetParameter> {
   static override summary = 'Sets a runtime parameter of a virtual host: a shovel, a federation upstream, limits …';
   static override readonly tool = 'rabbitmqctl';
   static override args = {
-    component_name: text('what the parameter is for: shovel, federation-upstream, …'),
+    component_name: text('component: shovel, federation-upstream, …'),
     name: text('name of the parameter'),
     value: json('its value, as JSON'),
   };
@@ -31,8 +30,11 @@ export default class SetParameter extends BaseCommand<typeof SetParameter> {
     const { component_name: component, name, value: typed } = this.args;
     const { vhost } = this.flags;
     const value = typed.parse((text) => parseJson(text, true));
-    const put = asAnyone(this.cluster.api, putParameter(this.cluster.api, { component, vhost, name, value }));
-    await orRefused(orNotFound(put, noSuchVhost(vhost)));
+    const put = fallBackIfForbidden(
+      this.cluster.api,
+      putParameter(this.cluster.api, { component, vhost, name, value }),
+    );
+    await withRefusalExitCode(mapNotFound(put, noSuchVhost(vhost)));
     return nothing;
   }
 }

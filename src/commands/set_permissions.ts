@@ -1,5 +1,4 @@
-import { putPermission } from '../api/permissions.js';
-import { refusedPermission } from '../api/refused-permission.js';
+import { explainRejectedPermission, putPermission } from '../api/permissions.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { text, vhost } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';
@@ -10,9 +9,9 @@ export default class SetPermissions extends BaseCommand<typeof SetPermissions> {
   static override readonly tool = 'rabbitmqctl';
   static override args = {
     username: text('name of the user'),
-    configure: text('regular expression over the names the user may declare and delete'),
-    write: text('regular expression over the names the user may publish and bind to'),
-    read: text('regular expression over the names the user may consume and bind from'),
+    configure: text('regular expression for resources the user may declare and delete'),
+    write: text('regular expression for resources the user may publish and bind to'),
+    read: text('regular expression for resources the user may consume and bind from'),
   };
   static override flags = { vhost };
   static override examples = ["rabbitctl set_permissions -p shop alice '^alice-' '.*' '.*'"];
@@ -25,7 +24,7 @@ export default class SetPermissions extends BaseCommand<typeof SetPermissions> {
     const { api } = this.cluster;
     const { username: user, ...rights } = this.args;
     const { vhost } = this.flags;
-    await refusedPermission(api, putPermission(api, vhost, user, rights), { user, vhost });
+    await explainRejectedPermission(api, putPermission(api, vhost, user, rights), { user, vhost });
     return nothing;
   }
 }

@@ -1,8 +1,7 @@
-import { orNotFound } from '../api/is-found.js';
+import { parseObjectArgument } from '../api/json-argument.js';
 import { putVhostLimits } from '../api/limits.js';
-import { noSuchVhost } from '../api/no-such-vhost.js';
-import { orRefused } from '../api/refused.js';
-import { typedObject } from '../api/typed-object.js';
+import { mapNotFound } from '../api/not-found.js';
+import { noSuchVhost, withRefusalExitCode } from '../api/rabbitmqctl-errors.js';
 import { getVhost } from '../api/vhosts.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { json, vhost } from '../cli/input.js';
@@ -10,7 +9,7 @@ import { nothing, type Result } from '../format/result.js';
 
 export default class SetVhostLimits extends BaseCommand<typeof SetVhostLimits> {
   static override readonly section = 'virtual_hosts';
-  static override summary = 'Sets the limits of a virtual host in the place of those it has';
+  static override summary = 'Replaces the limits of a virtual host';
   static override readonly tool = 'rabbitmqctl';
   static override args = { definition: json('limits, as JSON: max-connections, max-queues') };
   static override flags = { vhost };
@@ -23,9 +22,9 @@ export default class SetVhostLimits extends BaseCommand<typeof SetVhostLimits> {
   async run(): Promise<Result> {
     const { args, flags } = this;
     const { api } = this.cluster;
-    const limits = typedObject(args.definition, 'limits');
-    await orNotFound(getVhost(api, flags.vhost), noSuchVhost(flags.vhost));
-    await orRefused(putVhostLimits(api, flags.vhost, limits));
+    const limits = parseObjectArgument(args.definition, 'limits');
+    await mapNotFound(getVhost(api, flags.vhost), noSuchVhost(flags.vhost));
+    await withRefusalExitCode(putVhostLimits(api, flags.vhost, limits));
     return nothing;
   }
 }

@@ -1,23 +1,23 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { integer, ours, text } from '../cli/input.js';
-import { ownCommandFlags } from '../cli/node-operation-options.js';
+import { customCommandFlags } from '../cli/flags/operations.js';
+import { integer, rabbitctlOnly, text } from '../cli/input.js';
 import type { Result } from '../format/result.js';
 
 export default class StartNode extends BaseCommand<typeof StartNode> {
   static override readonly section = 'whole_cluster';
   static override summary =
-    'Starts the broker of one node, a member or not: the service or the process of exactly that name';
-  static override args = { node: text('the node: rabbit@mq2') };
+    'Starts the broker of one node, clustered or not: the service or process with exactly that node name';
+  static override args = { node: text('node name, such as rabbit@mq2') };
   static override flags = {
-    wait: ours(integer('seconds to wait until it is up', 600)),
-    'start-command': ownCommandFlags['start-command'],
-    'commands-on': ownCommandFlags['commands-on'],
+    wait: rabbitctlOnly(integer('seconds to wait for the node to start', 600)),
+    'start-command': customCommandFlags['start-command'],
+    'commands-on': customCommandFlags['commands-on'],
   };
   static override readonly formatter = 'table';
   static override examples = ['rabbitctl -C prod start-node rabbit@mq2'];
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/one-broker.js')).startNode(this.context);
+    return (await import('../operations/single-node/start-stop.js')).startNode(this.context);
   }
 }

@@ -2,41 +2,40 @@ import { statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { isAbsolute, join, resolve } from 'node:path';
 import { ConfigError } from '../errors.js';
-import { atHome } from './at-home.js';
-import { type Config, emptyConfig } from './config.js';
-import type { Environment, SettingsFlags } from './outer-layers.js';
-import { readWhole } from './read-whole.js';
+import type { Environment, SettingsFlags } from './flags-and-env.js';
+import { emptyLayer, type Layer } from './layer.js';
+import { expandHome, readFileOrPipe } from './user-files.js';
 
 /**
  * Reads the config file: --config, RABBITCTL_CONFIG, $XDG_CONFIG_HOME/rabbitctl/config.toml or ~/.config/…. A missing
  * default file gives an empty config; an explicitly named file must exist. Throws ConfigError with file and line.
  */
 export async function readConfig(flags: Pick<SettingsFlags, 'config'>, env: Environment): Promise<Config> {
-  const asked = flags.config ?? (env.RABBITCTL_CONFIG || undefined);
-  const file = asked === undefined ? usualConfigFile(env) : resolve(atHome(asked));
-  const text = await readText(file, asked !== undefined);
+  const explicitPath = flags.config ?? (env.RABBITCTL_CONFIG || undefined);
+  const file = explicitPath === undefined ? defaultConfigFile(env) : resolve(expandHome(explicitPath));
+  const text = await readText(file, explicitPath !== undefined);
   if (text === undefined) return emptyConfig;
-  const { configFrom } = await import('./config-text.js');
-  const { config, holdsPassword } = await configFrom(text, file);
+  const { parseConfig } = await import('./config-parser.js');
+  const { config, holdsPassword } = await parseConfig(text, file);
   const exposed = holdsPassword && isReadableByOthers(file);
   return exposed
-    ? { ...config, warnings: [`${file} holds a password and others can read it: chmod 600 ${file}`] }
+    ? { ...config, warnings: [`${file} contains a password and other users can read it: chmod 600 ${file}`] }
     : config;
 }
 
 /** Returns the default path of the config file. */
-export function usualConfigFile(env: Environment): string {
+export function defaultConfigFile(env: Environment): string {
   const base = env.XDG_CONFIG_HOME;
   // The XDG specification: a relative path is to be ignored.
   return join(base && isAbsolute(base) ? base : join(env.HOME || homedir(), '.config'), 'rabbitctl', 'config.toml');
 }
 
-async function readText(file: string, asked: boolean): Promise<string | undefined> {
+async function readText(file: string, mustExist: boolean): Promise<string | undefined> {
   try {
-    return await readWhole(file);
+    return await readFileOrPipe(file);
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException;
-    if (!asked && (code === 'ENOENT' || code === 'ENOTDIR')) return undefined;
+    if (!mustExist && (code === 'ENOENT' || code === 'ENOTDIR')) return undefined;
     const reason = code === 'ENOENT' ? 'there is no such file' : code === 'EACCES' ? 'permission denied' : code;
     throw new ConfigError(`the config file ${file} cannot be read: ${reason}`, { cause });
   }
@@ -45,3 +44,27 @@ async function readText(file: string, asked: boolean): Promise<string | undefine
 function isReadableByOthers(file: string): boolean {
   return process.platform !== 'win32' && (statSync(file).mode & 0o044) !== 0;
 }
+
+/** `[clusters.NAME]` of the config file. */
+export interface ClusterEntry {
+  readonly name: string;
+  /** `clusters.prod in FILE:7`. */
+  readonly origin: string;
+  /** In the order of the file; empty when the entry names none. */
+  readonly nodes: readonly string[];
+  readonly layer: Layer;
+  /** `[clusters.NAME.node."rabbit@mq3"]`, by the node's name. */
+  readonly overrides: ReadonlyMap<string, Layer>;
+}
+
+/** The parsed and validated config file; empty if there is no file. */
+export interface Config {
+  readonly file?: string;
+  readonly default?: { readonly value: string; readonly origin: string };
+  readonly defaults: Layer;
+  readonly clusters: ReadonlyMap<string, ClusterEntry>;
+  /** Lines for stderr. */
+  readonly warnings: readonly string[];
+}
+
+export const emptyConfig: Config = { defaults: emptyLayer, clusters: new Map(), warnings: [] };

@@ -1,3 +1,4 @@
+import { hostname, userInfo } from 'node:os';
 import { DataError } from '../errors.js';
 
 /** The machine that this process runs on. */
@@ -42,7 +43,7 @@ export function matchingNode(name: string, nodes: readonly string[], heads: bool
   if (matches.length < 2) return matches[0];
   const byHost = matches.filter((node) => [hostOf(node), shortHost(hostOf(node))].includes(name));
   if (byHost.length === 1) return byHost[0];
-  throw new DataError(`'${name}' may be ${matches.join(' or ')}`, { hint: 'Give the full name.' });
+  throw new DataError(`'${name}' is ambiguous: ${matches.join(' or ')}`, { hint: 'Give the full name.' });
 }
 
 /** True for `head@host` with valid characters in both parts. */
@@ -58,9 +59,11 @@ export const shortHost = (host: string): string => (isAddress(host) ? host : (ho
 export function isThisMachine(host: string, machine: Machine): boolean {
   const name = host.toLowerCase();
   if (isLoopback(name)) return true;
-  const ours = machine.hostname.toLowerCase();
+  const localName = machine.hostname.toLowerCase();
   // A dotted name must match in full: mq1.staging and mq1.production share the short name mq1.
-  return name === ours || name === machine.fqdn?.toLowerCase() || (!name.includes('.') && name === shortHost(ours));
+  return (
+    name === localName || name === machine.fqdn?.toLowerCase() || (!name.includes('.') && name === shortHost(localName))
+  );
 }
 
 /** True for a loopback name or address. */
@@ -68,3 +71,26 @@ export const isLoopback = (host: string): boolean => ['localhost', '127.0.0.1', 
 
 const fullHost = (machine: Machine): string => machine.fqdn ?? machine.hostname;
 const isAddress = (host: string): boolean => /^[\d.]+$/.test(host) || host.includes(':');
+
+/** Describes this machine as rabbitmqctl sees it. Looking up the FQDN spawns a process, so it is done only for --longnames. */
+export async function thisMachine(longnames: boolean): Promise<Machine> {
+  return { hostname: hostname(), user: userName(), ...(longnames && { fqdn: await lookUpFqdn() }) };
+}
+
+async function lookUpFqdn(): Promise<string | undefined> {
+  const { execFile } = await import('node:child_process');
+  return new Promise((resolve) => {
+    execFile('hostname', ['-f'], { timeout: 5_000 }, (error, stdout) => {
+      resolve(error === null ? stdout.trim() || undefined : undefined);
+    });
+  });
+}
+
+function userName(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    // An id without an entry in /etc/passwd: common in containers.
+    return process.env.USER ?? String(process.getuid?.() ?? '');
+  }
+}

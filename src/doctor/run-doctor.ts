@@ -1,37 +1,103 @@
-import type { Cluster } from '../cluster/cluster.js';
+import { type Diagnosis, firstFailure, type NodeDiagnosis } from '../checks/diagnosis.js';
+import { checkHttpAccess } from '../checks/http-access.js';
+import { checkMachine } from '../checks/machine.js';
+import { inspectMachine } from '../checks/machine-inspection.js';
+import { checkPeerConnections, type InspectedNode } from '../checks/peer-connections.js';
+import type { Cluster, Node } from '../cluster/cluster.js';
 import type { Settings } from '../config/settings.js';
+import { CliError, Interrupted } from '../errors.js';
 import type { StreamColours } from '../format/colours.js';
 import type { Result } from '../format/result.js';
 import { visibleJson } from '../format/visible.js';
-import { examine } from './examine.js';
-import { type Examined, firstFailure } from './item.js';
 import { treeText } from './tree-text.js';
 
 /** The part of the command context that `doctor` uses. */
-export interface AskedDoctor {
+export interface DoctorContext {
   readonly cluster: Cluster;
   readonly settings: Settings;
   readonly args: { readonly nodes: readonly string[] };
-  readonly face: 'text' | 'json' | 'erlang';
+  readonly outputFormat: 'text' | 'json' | 'erlang';
   readonly colour: StreamColours;
 }
 
 /** Examines the nodes and prints the report. Exits with 0, or 69 if a check failed. */
-export function runDoctor({ cluster, settings, args, face, colour }: AskedDoctor): Result {
+export function runDoctor({ cluster, settings, args, outputFormat, colour }: DoctorContext): Result {
   return {
     kind: 'passed',
     verbatim: true,
     start: async (sink) => {
       const nodes = await examine(cluster, settings, args.nodes);
       const json = () => visibleJson(JSON.stringify({ version: 1, nodes: nodes.map(nodeJson) }, null, 2));
-      await sink('stdout', Buffer.from(`${face === 'json' ? json() : treeText(nodes, colour.stdout)}\n`));
+      await sink('stdout', Buffer.from(`${outputFormat === 'json' ? json() : treeText(nodes, colour.stdout)}\n`));
       return nodes.some((node) => firstFailure(node) !== undefined) ? 69 : 0;
     },
   };
 }
 
-const nodeJson = (examined: Examined): object => {
+const nodeJson = (examined: NodeDiagnosis): object => {
   const first = firstFailure(examined);
   const { node, branches } = examined;
-  return { node, first: first === undefined ? null : first, branches };
+  return {
+    node,
+    first: first === undefined ? null : diagnosisJson(first),
+    branches: branches.map(({ title, items }) => ({ title, items: items.map(diagnosisJson) })),
+  };
 };
+
+const diagnosisJson = ({ name, level, message, advice }: Diagnosis): object => ({
+  name,
+  state: level,
+  says: message,
+  advice,
+});
+
+/**
+ * Examines nodes read-only: their machines, the connections between them, and HTTP from this machine. Failures become
+ * items of the result. Throws DataError for a name that matches no member.
+ */
+export async function examine(
+  cluster: Cluster,
+  settings: Settings,
+  names: readonly string[],
+): Promise<readonly NodeDiagnosis[]> {
+  const targets = names.length > 0 ? await cluster.named(names) : await everyNode(cluster);
+  const inspected = new Map<Node, InspectedNode>();
+  // Without a cluster, the default node is the local one, which is unrelated to the named nodes.
+  const standalone = names.length > 0 && settings.nodes[0].name.origin === 'built in';
+  const peers = standalone ? [] : await everyNode(cluster);
+  await Promise.all(
+    [...new Set([...targets, ...peers])].map(async (node) => {
+      inspected.set(node, { node, machine: await inspectMachine(node, settings.apiOnly.value) });
+    }),
+  );
+  return Promise.all(targets.map((node) => examineOne(node, inspected, settings)));
+}
+
+async function examineOne(
+  node: Node,
+  inspected: ReadonlyMap<Node, InspectedNode>,
+  settings: Settings,
+): Promise<NodeDiagnosis> {
+  const target = inspected.get(node);
+  const others = [...inspected.values()].filter((other) => other.node !== node);
+  const [between, here] = await Promise.all([
+    target === undefined ? undefined : checkPeerConnections(target, others),
+    checkHttpAccess(node, settings.forMember(node.name)),
+  ]);
+  const branches = [
+    ...(target === undefined ? [] : [checkMachine(node.name, target.machine)]),
+    ...(between ? [between] : []),
+    here,
+  ];
+  return { node: node.name, branches };
+}
+
+/** Returns the nodes of the config file plus, if any node answers, the members. */
+async function everyNode(cluster: Cluster): Promise<readonly Node[]> {
+  try {
+    return [...new Set([...cluster.nodes.filter(({ name }) => name.includes('@')), ...(await cluster.members())])];
+  } catch (error) {
+    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+    return cluster.nodes;
+  }
+}

@@ -63,8 +63,24 @@ export const isJson = (formatter: string): boolean => ['json', 'json_stream'].in
 /** Throws UsageError for an unknown formatter. Called before any request to the cluster. */
 export function requireFormatter(name: string): void {
   if (formatterNames.includes(name)) return;
-  const likely = nearest(name, formatterNames);
+  const suggestion = nearest(name, formatterNames);
   throw new UsageError(`Formatter '${name}' does not exist`, {
-    hint: `${likely === undefined ? '' : `Did you mean '${likely}'?\n`}Formatters: ${formatterNames.join(', ')}`,
+    hint: `${suggestion === undefined ? '' : `Did you mean '${suggestion}'?\n`}Formatters: ${formatterNames.join(', ')}`,
   });
+}
+
+/** `[`, the elements on lines of their own with a comma before all but the first, `]`. */
+export function bracketedList(streamed: boolean, formatElement: (row: Row) => string): RowFormatter {
+  let separator = '[\n';
+  return {
+    row(row) {
+      const text = `${separator}${formatElement(row)}\n`;
+      separator = ',';
+      return text;
+    },
+    end() {
+      if (separator === ',') return ']\n';
+      return streamed ? '[\n]\n' : '[]\n';
+    },
+  };
 }

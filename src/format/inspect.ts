@@ -1,7 +1,7 @@
 import { inspectTerm } from './elixir-text.js';
 import type { FormatOptions, Heading, RowFormatter } from './formatter.js';
-import { list } from './list.js';
-import { proplist } from './rows-of-value.js';
+import { bracketedList } from './formatter.js';
+import { proplist } from './table-cell.js';
 import type { Term } from './term.js';
 
 /** Prints strings unchanged and other terms like Elixir's `inspect`. */
@@ -9,4 +9,4 @@ export const formatValue = (value: Term, options: FormatOptions): string =>
   `${typeof value === 'string' ? value : inspectTerm(value, options)}\n`;
 
 export const formatRows = ({ columns, streamed }: Heading, options: FormatOptions): RowFormatter =>
-  list(streamed, (row) => inspectTerm(proplist(columns, row), options));
+  bracketedList(streamed, (row) => inspectTerm(proplist(columns, row), options));

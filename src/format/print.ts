@@ -1,9 +1,8 @@
 import { painter, type StreamColours } from './colours.js';
 import { type FormatOptions, type Formatter, isJson, isMachineReadable, loadFormatter } from './formatter.js';
 import { type Outlet, type Outlets, type OutStream, outlet } from './outlet.js';
-import { pass } from './pass.js';
-import type { Result, Rows } from './result.js';
-import { screenCopy } from './screen-copy.js';
+import { pipeFilter, terminalFilter } from './output-filters.js';
+import type { PassThroughResult, Result, Rows, Sink } from './result.js';
 import type { Term } from './term.js';
 
 export interface PrintOptions {
@@ -43,7 +42,7 @@ export async function printBanner(options: PrintOptions, streams: Streams): Prom
 async function printTo(result: Result, options: PrintOptions, outlets: Outlets): Promise<number> {
   switch (result.kind) {
     case 'nothing':
-      return isJson(options.formatter) ? printValue(done(options.node), options, outlets) : 0;
+      return isJson(options.formatter) ? printValue(successValue(options.node), options, outlets) : 0;
     case 'value':
       return printValue(result.value, options, outlets);
     case 'rows':
@@ -51,7 +50,7 @@ async function printTo(result: Result, options: PrintOptions, outlets: Outlets):
     case 'bytes':
       return printBytes(result.chunks, outlets);
     case 'passed':
-      return pass(result, outlets);
+      return streamToolOutput(result, outlets);
     case 'perNode': {
       const { printPerNode } = await import('./per-node.js');
       return printPerNode(result, options, outlets, printTo);
@@ -59,7 +58,7 @@ async function printTo(result: Result, options: PrintOptions, outlets: Outlets):
   }
 }
 
-const done = (node: string | undefined): Term => ({ ...(node === undefined ? {} : { node }), result: 'ok' });
+const successValue = (node: string | undefined): Term => ({ ...(node === undefined ? {} : { node }), result: 'ok' });
 
 async function printValue(value: Term, options: PrintOptions, { stdout }: Outlets): Promise<number> {
   const formatter = await formatterFor(options, stdout);
@@ -70,7 +69,7 @@ async function printValue(value: Term, options: PrintOptions, { stdout }: Outlet
 async function printRows(list: Rows, options: PrintOptions, { stdout }: Outlets): Promise<number> {
   const formatter = await formatterFor(options, stdout);
   const format = formatter.formatRows(list, formatOptions(options, stdout));
-  for await (const text of texts(list.rows, format.row)) {
+  for await (const text of formatBatches(list.rows, format.row)) {
     await stdout.write(text);
     if (stdout.closed) return 0;
   }
@@ -79,9 +78,9 @@ async function printRows(list: Rows, options: PrintOptions, { stdout }: Outlets)
 }
 
 /** Formats rows in batches. Asynchronous rows are yielded as soon as they arrive. */
-async function* texts(rows: Rows['rows'], format: (row: readonly Term[]) => string): AsyncGenerator<string> {
+async function* formatBatches(rows: Rows['rows'], format: (row: readonly Term[]) => string): AsyncGenerator<string> {
   if (Symbol.asyncIterator in rows) {
-    for await (const some of rows) yield some.map(format).join('');
+    for await (const rowBatch of rows) yield rowBatch.map(format).join('');
     return;
   }
   let batch = '';
@@ -95,7 +94,7 @@ async function* texts(rows: Rows['rows'], format: (row: readonly Term[]) => stri
 }
 
 async function printBytes(chunks: AsyncIterable<Uint8Array>, { stdout }: Outlets): Promise<number> {
-  const filter = stdout.terminal ? screenCopy() : undefined;
+  const filter = stdout.terminal ? terminalFilter() : undefined;
   for await (const chunk of chunks) {
     await stdout.write(filter?.take(chunk) ?? chunk);
     if (stdout.closed) break;
@@ -115,3 +114,68 @@ const formatOptions = (options: PrintOptions, { terminal }: Outlet): FormatOptio
   ...options,
   paint: painter(options.colour.stdout && terminal),
 });
+
+/**
+ * Streams a tool's output. If the reader closes the pipe, the sink throws and the tool gets time to exit, so that it
+ * leaves no remote process behind.
+ */
+export async function streamToolOutput(
+  { start, verbatim, writesFiles }: PassThroughResult,
+  outlets: Outlets,
+): Promise<number> {
+  const filterFor = ({ terminal }: Outlet) =>
+    verbatim === true ? undefined : terminal ? terminalFilter() : pipeFilter();
+  const filters = { stdout: filterFor(outlets.stdout), stderr: filterFor(outlets.stderr) };
+  let copied: Promise<unknown> = Promise.resolve();
+  let sinkHasThrown = false;
+  const copy = async (stream: 'stdout' | 'stderr', chunk: Uint8Array) => {
+    await outlets[stream].write(filters[stream]?.take(chunk) ?? chunk);
+    if (!outlets.stdout.closed) return;
+    sinkHasThrown = true;
+    throw new ReaderGone('the reader closed stdout');
+  };
+  const sink: Sink = (stream, chunk) => {
+    const written = copy(stream, chunk);
+    copied = Promise.all([copied, written]);
+    // The caller may not await the sink; the failure is handled below.
+    copied.catch(() => {});
+    return written;
+  };
+  const finish = async (): Promise<void> => {
+    await copied;
+    await outlets.stdout.write(filters.stdout?.end() ?? '');
+    await outlets.stderr.write(filters.stderr?.end() ?? '');
+  };
+  try {
+    const ended = start(sink);
+    const first = await Promise.race([ended, outlets.stdout.gone.then(() => 'gone' as const)]);
+    if (first !== 'gone') {
+      await finish();
+      return first;
+    }
+    // A full disk also closes stdout, but unlike a closed pipe it is an error.
+    const failure: unknown = await copied.catch((error: unknown) => error);
+    const isWriteError = failure instanceof Error && !(failure instanceof ReaderGone);
+    if (writesFiles === true) await ended;
+    else if (sinkHasThrown || isWriteError) await waitAtMost(13_000, ended);
+    if (isWriteError) throw failure;
+    return 0;
+  } catch (error) {
+    if (error instanceof ReaderGone) return 0;
+    // Flush any partial line. The original error matters more than a failure to write it.
+    await finish().catch(() => {});
+    throw error;
+  }
+}
+
+/** Never shown. */
+class ReaderGone extends Error {}
+
+/** Waits for `ended`, at most `time` ms. TERM, KILL and detaching take up to twelve seconds on a busy host. */
+async function waitAtMost(time: number, ended: Promise<unknown>): Promise<void> {
+  let timer: NodeJS.Timeout | undefined;
+  const timeout = new Promise<void>((resolve) => {
+    timer = setTimeout(resolve, time);
+  });
+  await Promise.race([ended, timeout]).finally(() => clearTimeout(timer));
+}

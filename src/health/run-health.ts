@@ -1,34 +1,39 @@
+import { checkNames, type Level } from '../checks/finding.js';
+import type { Thresholds } from '../checks/thresholds.js';
 import type { Cluster } from '../cluster/cluster.js';
-import { type Given, type ThresholdName, thresholdNames, thresholdOf } from '../config/health-thresholds.js';
+import {
+  resolveThreshold,
+  type ThresholdName,
+  type ThresholdValues,
+  thresholdNames,
+} from '../config/health-thresholds.js';
 import type { Settings } from '../config/settings.js';
 import { ConfigError, UsageError } from '../errors.js';
 import type { StreamColours } from '../format/colours.js';
 import type { Result } from '../format/result.js';
 import { visibleJson, visibleLines } from '../format/visible.js';
 import { nearest } from '../nearest.js';
-import { exitCodeOf } from './exit-code.js';
-import { checkNames, type Limits } from './finding.js';
 import { nagiosLine } from './nagios-line.js';
-import { reportJson } from './report-json.js';
+import { reportJson } from './report.js';
 import { reportText } from './report-text.js';
 import { takeHealth } from './take-health.js';
 
 /** The part of the command context that `health` uses. */
-export interface AskedHealth {
+export interface HealthContext {
   readonly cluster: Cluster;
   readonly settings: Settings;
-  readonly flags: { readonly [Name in ThresholdName]?: Given | undefined } & {
+  readonly flags: { readonly [Name in ThresholdName]?: ThresholdValues | undefined } & {
     readonly skip: string | undefined;
     readonly nagios: boolean;
   };
-  readonly face: 'text' | 'json' | 'erlang';
+  readonly outputFormat: 'text' | 'json' | 'erlang';
   readonly colour: StreamColours;
 }
 
 /** Runs the checks, prints the report and exits with 0, 1 or 2. Throws UsageError or ConfigError for an unknown check. */
-export function runHealth(asked: AskedHealth): Result {
-  const { cluster, settings, flags, face, colour } = asked;
-  const options = { limits: limitsOf(asked), skip: skippedBy(asked), apiOnly: settings.apiOnly.value };
+export function runHealth(context: HealthContext): Result {
+  const { cluster, settings, flags, outputFormat, colour } = context;
+  const options = { limits: limitsOf(context), skip: skippedBy(context), apiOnly: settings.apiOnly.value };
   return {
     kind: 'passed',
     verbatim: true,
@@ -36,7 +41,7 @@ export function runHealth(asked: AskedHealth): Result {
       const print = (text: string) => sink('stdout', Buffer.from(`${text}\n`));
       const report = await takeHealth(cluster, options);
       if (flags.nagios) await print(visibleLines(nagiosLine(report, options.limits)));
-      else if (face === 'json') await print(visibleJson(JSON.stringify(reportJson(report), null, 2)));
+      else if (outputFormat === 'json') await print(visibleJson(JSON.stringify(reportJson(report), null, 2)));
       else await print(reportText(report, colour.stdout));
       return exitCodeOf[report.level];
     },
@@ -44,22 +49,28 @@ export function runHealth(asked: AskedHealth): Result {
 }
 
 /** Precedence: flag, config file, default. */
-function limitsOf({ settings, flags }: AskedHealth): Limits {
-  const entries = thresholdNames.map((name) => [name, thresholdOf(name, flags[name] ?? settings.health[name]?.value)]);
-  return Object.fromEntries(entries) as Limits;
+function limitsOf({ settings, flags }: HealthContext): Thresholds {
+  const entries = thresholdNames.map((name) => [
+    name,
+    resolveThreshold(name, flags[name] ?? settings.health[name]?.value),
+  ]);
+  return Object.fromEntries(entries) as Thresholds;
 }
 
-function skippedBy({ settings, flags }: AskedHealth): readonly string[] {
+function skippedBy({ settings, flags }: HealthContext): readonly string[] {
   const typed = flags.skip?.split(',').map((name) => name.trim());
   const skip = typed ?? settings.health.skip?.value ?? [];
   const wrong = skip.find((name) => !checkNames.some((known) => known === name));
   if (wrong === undefined) return skip;
-  const hint = `${meant(wrong)}There are ${checkNames.join(', ')}.`;
+  const hint = `${suggestion(wrong)}Available checks: ${checkNames.join(', ')}.`;
   if (typed !== undefined) throw new UsageError(`--skip: there is no check ${wrong}`, { hint });
   throw new ConfigError(`${settings.health.skip?.origin}: there is no check ${wrong}`, { hint });
 }
 
-function meant(wrong: string): string {
+function suggestion(wrong: string): string {
   const likely = nearest(wrong, checkNames);
   return likely === undefined ? '' : `Did you mean ${likely}? `;
 }
+
+/** Exit code per level, matching the Nagios states. */
+export const exitCodeOf: Readonly<Record<Level, number>> = { ok: 0, warning: 1, critical: 2 };

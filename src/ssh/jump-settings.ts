@@ -1,10 +1,10 @@
 import { ConfigError } from '../errors.js';
+import type { SshSettings } from './host.js';
 import { type ResolvedHost, resolveHost } from './ssh-config.js';
 import { expandPath, expandTokens } from './ssh-paths.js';
-import type { SshSettings } from './ssh-settings.js';
 
 /** Hop limit. A longer chain means that a jump host is reached through itself. */
-const mostHops = 8;
+const maxHops = 8;
 
 /** A jump host's settings and its resolved OpenSSH configuration. */
 export interface JumpHost {
@@ -26,12 +26,12 @@ export async function jumpHostOf(
   const jump = jumpSettings(settings, host);
   if (jump === undefined) return undefined;
   const { identity = [], ...others } = jump;
-  const found = await resolveHost(others, signal);
+  const resolved = await resolveHost(others, signal);
   // A ProxyJump under `Host *` also matches the jump host itself, which is reached directly.
-  if (found.hostname === host.hostname && found.port === host.port) return undefined;
-  if (hops >= mostHops) throw new ConfigError(`${found.alias}: too many jump hosts; does one lead to itself?`);
-  const identityFiles = [...identity.map((path) => expandPath(path, found)), ...found.identityFiles];
-  return { settings: jump, host: { ...found, identityFiles } };
+  if (resolved.hostname === host.hostname && resolved.port === host.port) return undefined;
+  if (hops >= maxHops) throw new ConfigError(`${resolved.alias}: too many jump hosts; check for a loop`);
+  const identityFiles = [...identity.map((path) => expandPath(path, resolved)), ...resolved.identityFiles];
+  return { settings: jump, host: { ...resolved, identityFiles } };
 }
 
 /** The last of the jump hosts, reached through those before it, as `ssh -J` does it. */
@@ -57,6 +57,6 @@ function parseHop(hop: string): { user: string | undefined; name: string; port: 
     /^(?:ssh:\/\/)?(?:(.+)@)?(?:\[(.+)\]|([^:@]+))(?::(\d+))?\/?$/.exec(hop) ?? [];
   const name = bracketed ?? plain;
   if (name === undefined)
-    throw new ConfigError(`"${hop}" is no jump host`, { hint: 'Write it as [user@]host[:port].' });
+    throw new ConfigError(`"${hop}" is not a valid jump host`, { hint: 'Write it as [user@]host[:port].' });
   return { user, name, port: port === undefined ? undefined : Number(port) };
 }

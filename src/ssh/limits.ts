@@ -1,9 +1,9 @@
-import { CliError, Interrupted, TimedOut } from '../errors.js';
+import { CliError, Interrupted, TimedOut, Unavailable } from '../errors.js';
 import { onAbort } from '../on-abort.js';
 import type { RunOptions } from './host.js';
 
 /** The deadline and abort signal of one `Host.run` call. Every slow operation races against them. */
-export class Limits {
+export class CommandLimits {
   /** ms since the epoch */
   readonly began = Date.now();
   readonly #controller = new AbortController();
@@ -29,17 +29,17 @@ export class Limits {
         reject(error);
       };
     });
-    this.#over.catch(() => {}); // nobody may be racing when it is rejected
+    this.#over.catch(() => {}); // avoids an unhandled rejection if no race is pending
     this.#signal = signal;
-    this.#interrupt = () => this.#reject(this.#withReason(interruption(signal, what)));
+    this.#interrupt = () => this.#reject(this.#withReason(abortError(signal, what)));
     if (signal?.aborted) this.#interrupt();
     onAbort(signal, this.#interrupt);
     if (this.#error || deadline === undefined || deadline === Number.POSITIVE_INFINITY) return;
-    this.#timer = setTimeout(() => this.#reject(this.#withReason(overdue(deadline, what))), deadline);
+    this.#timer = setTimeout(() => this.#reject(this.#withReason(timeoutError(deadline, what))), deadline);
   }
 
   /** Fails the call with this error. */
-  giveUp(error: CliError): void {
+  fail(error: CliError): void {
     this.#reject(error);
   }
 
@@ -79,13 +79,68 @@ export class Limits {
   }
 }
 
-function overdue(deadline: number, what: string): CliError {
+function timeoutError(deadline: number, what: string): CliError {
   return new TimedOut(`${what} took longer than ${deadline / 1000} seconds`);
 }
 
-function interruption(signal: AbortSignal | undefined, what: string): Error {
+function abortError(signal: AbortSignal | undefined, what: string): Error {
   const reason: unknown = signal?.reason;
   if (reason instanceof CliError) return reason;
   if (reason instanceof Error && reason.name === 'TimeoutError') return new TimedOut(`${what} took too long`);
   return new Interrupted(`${what} was interrupted`);
 }
+
+/**
+ * Time in ms from the login to the warning, and to giving up. The latter exceeds the minute that locks in shell
+ * profiles wait.
+ */
+const startTimeouts = { note: 10_000, end: 120_000 };
+
+/**
+ * Watches the time from the login to the command's start. The login shell's startup files can hang silently in between,
+ * so this warns and finally times out.
+ */
+export class StartWatchdog {
+  readonly #limits: CommandLimits;
+  readonly #hostName: string;
+  readonly #warn: ((line: string) => void) | undefined;
+  #timers: NodeJS.Timeout[] = [];
+  #isOver = false;
+
+  constructor(limits: CommandLimits, hostName: string, warn: ((line: string) => void) | undefined) {
+    this.#limits = limits;
+    this.#hostName = hostName;
+    this.#warn = warn;
+  }
+
+  /** Starts the timers. Call it after logging in and requesting the command. */
+  start({ note, end } = startTimeouts): void {
+    if (this.#isOver || this.#timers.length > 0) return;
+    this.#limits.waitsFor = { hint: hangingShellHint(this.#hostName), since: Date.now() };
+    const { what } = this.#limits;
+    this.#timers = [
+      setTimeout(() => {
+        this.#warn?.(
+          `${this.#hostName}: logged in, but the command has not started after ${note / 1000} seconds.\n${hangingShellHint(this.#hostName)}`,
+        );
+      }, note),
+      setTimeout(() => {
+        const facts = { hint: hangingShellHint(this.#hostName), reached: true };
+        this.#limits.fail(new Unavailable(`${what} did not start within ${end / 1000} seconds of the login`, facts));
+      }, end),
+    ];
+  }
+
+  /** Stops the timers once the command has started or is no longer awaited. */
+  stop(): void {
+    this.#isOver = true;
+    this.#limits.waitsFor = undefined;
+    for (const timer of this.#timers) clearTimeout(timer);
+  }
+}
+
+const hangingShellHint = (hostName: string): string =>
+  `A startup file of the login shell (such as ~/.bashrc) seems to hang. ${trySshHint(hostName)}`;
+
+/** Suggests an ssh call that shows what the login shell does before a command. */
+export const trySshHint = (hostName: string): string => `Try: ssh ${hostName.replace(/:(\d+)$/, ' -p $1')} true`;

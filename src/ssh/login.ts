@@ -1,9 +1,8 @@
+import { visibleLines } from '../format/visible.js';
 import { isTooManyTries, loginRefused, OneTryTooMany } from './connect-failures.js';
+import type { SshSettings } from './host.js';
 import { describeIdentity, type Identity, identitiesFor } from './identities.js';
-import { loginName } from './keyboard-interactive.js';
-import { type LoginMethod, loginMethods } from './login-methods.js';
 import type { ResolvedHost } from './ssh-config.js';
-import type { SshSettings } from './ssh-settings.js';
 
 /** The next login attempt. */
 export type LoginStep =
@@ -13,13 +12,13 @@ export type LoginStep =
   | { readonly method: 'password'; readonly password: string };
 
 /** Runs work that may wait for user input, including a prompt for another host. */
-export type Attended = <T>(work: () => Promise<T>) => Promise<T>;
+export type InteractiveRunner = <T>(work: () => Promise<T>) => Promise<T>;
 
 /** Tries the login methods that ssh_config allows, in its order, and records the attempts for the error message. */
 export class Login {
   readonly #host: ResolvedHost;
   readonly #ask: SshSettings['askSecret'];
-  readonly #attended: Attended;
+  readonly #attended: InteractiveRunner;
   readonly #methods: readonly LoginMethod[];
   readonly #tried: string[] = [];
   readonly #skipped: string[] = [];
@@ -31,7 +30,7 @@ export class Login {
   #prompts = 0;
   #accepted: readonly string[] = [];
 
-  constructor(host: ResolvedHost, ask: SshSettings['askSecret'], attended: Attended) {
+  constructor(host: ResolvedHost, ask: SshSettings['askSecret'], attended: InteractiveRunner) {
     this.#host = host;
     this.#attended = attended;
     this.#ask = ask;
@@ -49,7 +48,7 @@ export class Login {
       return { method: 'none' };
     }
     if (this.#accepted.includes('publickey') && !accepted.includes('publickey')) {
-      this.#tried.push(`${this.#tried.pop()} (accepted, but the server wants more)`);
+      this.#tried.push(`${this.#tried.pop()} (accepted, but the server requires another factor)`);
     }
     this.#accepted = accepted;
     for (const method of this.#methods.filter((name) => accepted.includes(name))) {
@@ -66,7 +65,7 @@ export class Login {
   }
 
   /** Returns the error to report for a failed login. */
-  ended(error: Error): Error {
+  explainFailure(error: Error): Error {
     return this.#hasSigned && isTooManyTries(error) ? new OneTryTooMany(this.#host, error) : error;
   }
 
@@ -112,4 +111,56 @@ export class Login {
   readonly #passOver = (path: string, reason: string): void => {
     if (reason !== 'no such file' || !/\/\.ssh\/id_[a-z0-9_]+$/.test(path)) this.skip(path, reason);
   };
+}
+
+/** Supported login methods in OpenSSH's order, each with the option that disables it. */
+const methodOptions = {
+  publickey: 'pubkeyauthentication',
+  'keyboard-interactive': 'kbdinteractiveauthentication',
+  password: 'passwordauthentication',
+} as const;
+
+export type LoginMethod = keyof typeof methodOptions;
+
+/** Returns the login methods that ssh_config allows, in its preferred order. `options` is the output of `ssh -G`. */
+export function loginMethods(options: ReadonlyMap<string, readonly string[]>): readonly LoginMethod[] {
+  const supported = Object.keys(methodOptions) as LoginMethod[];
+  const preferred = options.get('preferredauthentications')?.[0]?.split(',') ?? supported;
+  const isOff = (method: LoginMethod) => ['no', 'false'].includes(options.get(methodOptions[method])?.[0] ?? '');
+  return preferred.flatMap((name) => supported.filter((method) => method === name && !isOff(method)));
+}
+
+/** A server's prompts and accompanying text. */
+export interface ServerPrompts {
+  readonly name: string;
+  readonly instructions: string;
+  readonly prompts: readonly { readonly prompt: string }[];
+}
+
+/**
+ * Shows the server's prompts to the user in order. Accompanying text ("open this page to sign in") goes into the same
+ * `ask` call as the first prompt, so that prompts of other hosts cannot come between them.
+ */
+export async function answerPrompts(
+  { name, instructions, prompts }: ServerPrompts,
+  host: ResolvedHost,
+  ask: (prompt: string) => Promise<string>,
+): Promise<string[]> {
+  const introduction = [name, instructions].map(escapeServerText).filter((text) => text.trim() !== '');
+  const answers: string[] = [];
+  for (const [index, { prompt }] of prompts.entries()) {
+    const before = index === 0 ? introduction.map((text) => `${text.trimEnd()}\n`).join('') : '';
+    answers.push(await ask(`${before}(${loginName(host)}) ${escapeServerText(prompt)}`));
+  }
+  return answers;
+}
+
+/** Returns `user@host` as in ssh's prompts, so that the user knows which host is asking. */
+export function loginName({ user, hostKeyAlias, hostname }: ResolvedHost): string {
+  return `${user}@${hostKeyAlias ?? hostname}`;
+}
+
+/** Escapes control characters: before the login, the server must not write arbitrary text to the terminal. */
+function escapeServerText(text: string): string {
+  return visibleLines(text.replaceAll('\r\n', '\n'));
 }

@@ -1,23 +1,62 @@
 import { Socket } from 'node:net';
 import ssh2 from 'ssh2';
 import { whileSigning } from './agent-keys.js';
-import type { Identity } from './identities.js';
-import type { Attended, Login } from './login.js';
-import type { SshSettings } from './ssh-settings.js';
-import { KeyLocked, UnlockedKeys } from './unlocked-keys.js';
+import type { SshSettings } from './host.js';
+import type { Identity, KeyFile } from './identities.js';
+import type { InteractiveRunner, Login } from './login.js';
+
+/** The key is encrypted and prompting is not possible. */
+export class KeyLocked extends Error {}
+
+/** Caches private keys in memory, so that a passphrase is prompted for once for all hosts. */
+export class UnlockedKeys<Key> {
+  readonly #parse: (content: string, passphrase?: string) => Key | Error;
+  readonly #keys = new Map<string, Promise<Key>>();
+
+  constructor(parse: (content: string, passphrase?: string) => Key | Error) {
+    this.#parse = parse;
+  }
+
+  /** Throws KeyLocked, or an Error that says why the file cannot be used. */
+  open(file: KeyFile, ask: SshSettings['askSecret']): Promise<Key> {
+    const key = this.#keys.get(file.path) ?? this.#unlock(file, ask);
+    this.#keys.set(file.path, key);
+    // Do not cache a failure: the next host may be able to prompt.
+    key.catch(() => this.#keys.delete(file.path));
+    return key;
+  }
+
+  async #unlock(file: KeyFile, ask: SshSettings['askSecret']): Promise<Key> {
+    if (!file.encrypted) return this.#usable(this.#parse(file.content));
+    if (ask === undefined) throw new KeyLocked(`${file.path} is encrypted`);
+    for (let attempt = 1; attempt <= 3; attempt += 1) {
+      const passphrase = await ask(`${attempt > 1 ? 'Wrong passphrase. ' : ''}Passphrase for the key ${file.path}: `);
+      if (passphrase === '') break;
+      const key = this.#parse(file.content, passphrase);
+      if (!(key instanceof Error)) return key;
+      if (!/bad (passphrase|decrypt)|integrity|malformed/i.test(key.message)) throw key;
+    }
+    throw new Error('no correct passphrase was entered');
+  }
+
+  #usable(key: Key | Error): Key {
+    if (key instanceof Error) throw key;
+    return key;
+  }
+}
 
 const { BaseAgent, OpenSSHAgent, utils } = ssh2;
 
 const unlockedKeys = new UnlockedKeys((content, passphrase) => utils.parseKey(content, passphrase));
 
 /** An agent with one key. It prompts for a passphrase only after the server agrees to the key. */
-export class OneKey extends BaseAgent<ssh2.ParsedKey> {
+export class SingleKeyAgent extends BaseAgent<ssh2.ParsedKey> {
   readonly #identity: Identity;
   readonly #login: Login;
   readonly #ask: SshSettings['askSecret'];
-  readonly #attended: Attended;
+  readonly #attended: InteractiveRunner;
 
-  constructor(identity: Identity, login: Login, ask: SshSettings['askSecret'], attended: Attended) {
+  constructor(identity: Identity, login: Login, ask: SshSettings['askSecret'], attended: InteractiveRunner) {
     super();
     this.#identity = identity;
     this.#login = login;
@@ -47,8 +86,8 @@ export class OneKey extends BaseAgent<ssh2.ParsedKey> {
     const { agent } = this.#identity;
     const signing =
       agent === undefined
-        ? this.#privateKey().then((own) => own.sign(data, options.hash))
-        : this.#attended(() => whileSigning(agent, signatureOf(agent, key, data, options))); // it may ask somebody for each use of a key
+        ? this.#privateKey().then((privateKey) => privateKey.sign(data, options.hash))
+        : this.#attended(() => whileSigning(agent, signWithAgent(agent, key, data, options))); // the agent may prompt for each use
     signing.then(
       (signature) => {
         this.#login.signed();
@@ -71,20 +110,20 @@ export class OneKey extends BaseAgent<ssh2.ParsedKey> {
   }
 }
 
-function signatureOf(
+function signWithAgent(
   socketPath: string,
   key: ssh2.ParsedKey,
   data: Buffer,
   options: ssh2.SigningRequestOptions,
 ): Promise<Buffer | undefined> {
   return new Promise((resolve, reject) => {
-    const agent = new UnheldAgent(socketPath);
+    const agent = new UnrefAgent(socketPath);
     agent.sign(key, data, options, (error, signature) => (error ? reject(error) : resolve(signature)));
   });
 }
 
 /** An agent client whose pending prompt does not keep the process alive after an aborted login. */
-class UnheldAgent extends OpenSSHAgent {
+class UnrefAgent extends OpenSSHAgent {
   override getStream(done: ssh2.GetStreamCallback): void {
     super.getStream((error, stream) => {
       if (stream instanceof Socket) stream.unref();

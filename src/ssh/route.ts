@@ -1,10 +1,9 @@
 import { spawn } from 'node:child_process';
 import { connect, type Socket } from 'node:net';
-import type { Duplex, Readable } from 'node:stream';
+import { Duplex, type Readable, type Writable } from 'node:stream';
 import { CliError, ConfigError, Unavailable } from '../errors.js';
 import { onAbort } from '../on-abort.js';
-import { explainConnect, loginAborted, noAnswer } from './connect-failures.js';
-import { JoinedStream } from './joined-stream.js';
+import { connectTimedOut, explainConnectError, loginAborted } from './connect-failures.js';
 import type { ResolvedHost } from './ssh-config.js';
 import { expandTokens } from './ssh-paths.js';
 
@@ -29,18 +28,18 @@ export function openTcp(host: ResolvedHost, signal: AbortSignal): Promise<Route>
       autoSelectFamilyAttemptTimeout: attemptDeadline(host.connectDeadline),
       ...(host.bindAddress === undefined ? {} : { localAddress: host.bindAddress }),
     });
-    const giveUp = (error: Error) => {
+    const closeWithError = (error: Error) => {
       settle();
       socket.destroy();
       reject(error);
     };
-    const timer = setTimeout(() => giveUp(noAnswer(host)), host.connectDeadline);
-    const abort = () => giveUp(loginAborted(host));
+    const timer = setTimeout(() => closeWithError(connectTimedOut(host)), host.connectDeadline);
+    const abort = () => closeWithError(loginAborted(host));
     const settle = () => {
       clearTimeout(timer);
       signal.removeEventListener('abort', abort);
     };
-    const fail = (error: Error) => giveUp(explainConnect(firstOf(error), host));
+    const fail = (error: Error) => closeWithError(explainConnectError(firstError(error), host));
     if (signal.aborted) return abort();
     onAbort(signal, abort);
     socket.once('error', fail);
@@ -67,9 +66,9 @@ export function openProxyCommand(host: ResolvedHost, command: string): Route {
   // Ctrl-C must not cut the connection needed to kill the remote command.
   const line = `trap '' INT; exec ${expandTokens(command, host)}`;
   const child = spawn('sh', ['-c', line], { stdio: ['pipe', 'pipe', 'pipe'] });
-  let complaint = '';
+  let stderrTail = '';
   child.stderr.on('data', (chunk: Buffer) => {
-    complaint = `${complaint}${chunk}`.slice(-2000);
+    stderrTail = `${stderrTail}${chunk}`.slice(-2000);
   });
   const closed = new Promise<void>((resolve) => {
     child.once('close', () => resolve());
@@ -78,7 +77,7 @@ export function openProxyCommand(host: ResolvedHost, command: string): Route {
   // The last stderr output and the exit code arrive shortly after stdout ends.
   const reason = async () => {
     await Promise.race([closed, new Promise((resolve) => setTimeout(resolve, 500).unref())]);
-    return complaint.trim() || (child.exitCode ? `it ended with code ${child.exitCode}` : undefined);
+    return stderrTail.trim() || (child.exitCode ? `it exited with code ${child.exitCode}` : undefined);
   };
   // Closing stdin lets the command exit and print a reason. Kill it if it does not exit.
   const close = () => {
@@ -99,7 +98,7 @@ export function openProxyCommand(host: ResolvedHost, command: string): Route {
  * Replaces a login error with the ProxyCommand's message if that failed. A CliError other than Unavailable is more
  * precise and is kept.
  */
-export async function withReason(error: unknown, route: Route): Promise<unknown> {
+export async function withProxyFailure(error: unknown, route: Route): Promise<unknown> {
   if (error instanceof CliError && !(error instanceof Unavailable)) return error;
   const reason = await route.reason();
   if (reason === undefined) return error;
@@ -111,10 +110,64 @@ export async function withReason(error: unknown, route: Route): Promise<unknown>
  * share the deadline.
  */
 function attemptDeadline(connectDeadline: number): number {
-  return Math.max(10, Math.min(3000, Math.floor(connectDeadline / 3))); // Node takes no less than 10
+  return Math.max(10, Math.min(3000, Math.floor(connectDeadline / 3))); // Node's minimum is 10
 }
 
 /** With several addresses, Node throws an AggregateError. Its first error is enough. */
-function firstOf(error: Error): unknown {
+function firstError(error: Error): unknown {
   return error instanceof AggregateError ? (error.errors[0] as unknown) : error;
+}
+
+/**
+ * Joins two one-way streams (an SSH channel, or a child's stdout and stdin) into a socket-like stream. Unlike them, it
+ * can be destroyed, reports errors, and distinguishes a lost connection from EOF.
+ */
+export class JoinedStream extends Duplex {
+  readonly #from: Readable;
+  readonly #to: Writable;
+  readonly #close: () => void;
+
+  /** `close` releases the underlying streams. `failure` is called at EOF and returns an error if the end was abnormal. */
+  constructor(from: Readable, to: Writable, close: () => void, failure: () => Promise<Error | undefined>) {
+    super({ allowHalfOpen: true });
+    this.#from = from;
+    this.#to = to;
+    this.#close = close;
+    let finished = false;
+    const finish = async () => {
+      if (finished) return;
+      finished = true;
+      const reason = await failure();
+      if (reason) this.destroy(reason);
+      else if (!this.destroyed) this.push(null);
+    };
+    from.on('data', (chunk: Buffer) => {
+      if (!this.push(chunk)) from.pause();
+    });
+    from.once('end', finish);
+    from.once('close', finish);
+    from.once('error', (error) => this.destroy(error));
+    to.on('error', () => {}); // the readable side reports errors
+    from.pause();
+  }
+
+  override _read(): void {
+    this.#from.resume();
+  }
+
+  override _write(chunk: Buffer, encoding: BufferEncoding, done: (error?: Error | null) => void): void {
+    if (this.#to.writable) this.#to.write(chunk, encoding, done);
+    else done(new Error('the remote side no longer accepts data'));
+  }
+
+  override _final(done: (error?: Error | null) => void): void {
+    if (this.#to.writable) this.#to.end(() => done());
+    else done();
+  }
+
+  override _destroy(error: Error | null, done: (error?: Error | null) => void): void {
+    this.#from.resume(); // unread data must not block the connection
+    this.#close();
+    done(error);
+  }
 }

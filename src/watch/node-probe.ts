@@ -1,7 +1,8 @@
-import { getOverview, identity } from '../api/overview.js';
-import type { Node } from '../cluster/cluster.js';
-import { shortReason } from '../cluster/no-node-answers.js';
-import { CliError, Interrupted, TimedOut, Unavailable } from '../errors.js';
+import { getOverview, identityColumns } from '../api/overview.js';
+import type { Cluster, Node } from '../cluster/cluster.js';
+import { shortReason } from '../cluster/failover-api.js';
+import { memberNames } from '../cluster/members.js';
+import { CheckFailed, CliError, DataError, Interrupted, TimedOut, Unavailable } from '../errors.js';
 import { stopwatch } from '../stopwatch.js';
 import type { HttpRecord } from './record.js';
 
@@ -34,8 +35,9 @@ export class NodeProbe {
     const elapsed = stopwatch();
     const took = () => Math.round(elapsed());
     try {
-      const { node, rabbitmq_version } = await getOverview(api, identity);
-      if (node !== undefined && name.includes('@') && node !== name) throw new Unavailable(`${node} answers there`);
+      const { node, rabbitmq_version } = await getOverview(api, identityColumns);
+      if (node !== undefined && name.includes('@') && node !== name)
+        throw new Unavailable(`${node} answers at this address`);
       this.http = { answers: true, milliseconds: took(), problem: null };
       this.version = rabbitmq_version;
       this.error = undefined;
@@ -45,14 +47,30 @@ export class NodeProbe {
         return;
       }
       if (error instanceof Interrupted) return;
-      this.http = { answers: false, milliseconds: took(), problem: reason(error) };
+      this.http = { answers: false, milliseconds: took(), problem: describeProbeError(error) };
       this.error = error;
     }
   }
 }
 
 /** Returns a reason short enough for a table column. */
-export function reason(error: CliError): string {
+export function describeProbeError(error: CliError): string {
   if (error instanceof TimedOut) return 'no answer in time';
   return error instanceof Unavailable ? shortReason(error) : (error.message.split('\n', 1)[0] ?? '');
+}
+
+/**
+ * Returns all members and configured nodes, or only the configured ones if no node answers. Throws NotPermitted and
+ * settings errors. Uses only HTTP and runs nothing on a machine.
+ */
+export async function nodesToWatch(cluster: Cluster): Promise<readonly Node[]> {
+  try {
+    const names = await memberNames(cluster.api);
+    // Resolve the name of a member configured only by address, or it would be watched twice.
+    if (cluster.nodes.some(({ name }) => !name.includes('@'))) await cluster.target();
+    return [...new Set([...(await cluster.named(names)), ...cluster.nodes])];
+  } catch (error) {
+    if (![Unavailable, TimedOut, CheckFailed, DataError].some((Kind) => error instanceof Kind)) throw error;
+    return cluster.nodes;
+  }
 }

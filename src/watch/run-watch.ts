@@ -1,25 +1,23 @@
+import { systemClock } from '../clock.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { Interrupted } from '../errors.js';
 import type { StreamColours } from '../format/colours.js';
 import type { Result, Sink } from '../format/result.js';
 import { onAbort } from '../on-abort.js';
-import { systemClock } from '../operations/clock.js';
 import { type Canvas, LiveView } from './live-view.js';
 import { recordLine, type WatchRecord } from './record.js';
-import { Recording } from './recording.js';
-import { replay } from './replay.js';
-import { reportFile } from './report/report-file.js';
-import { ReportWriter } from './report/report-writer.js';
+import { Recording, replay } from './recording.js';
+import { checkReportPath, ReportWriter } from './report/report-writer.js';
 import { Sampler } from './sampler.js';
 
 /** The part of the command context that `watch` uses. */
-export interface AskedWatch {
+export interface WatchContext {
   readonly cluster: Cluster;
   readonly flags: WatchFlags;
-  readonly face: 'text' | 'json' | 'erlang';
+  readonly outputFormat: 'text' | 'json' | 'erlang';
   readonly colour: StreamColours;
   readonly signal: AbortSignal;
-  fullScreen(events: CanvasEvents): Promise<Taken | undefined>;
+  fullScreen(events: CanvasEvents): Promise<FullScreenCanvas | undefined>;
   note(line: string): void;
 }
 
@@ -34,7 +32,7 @@ export interface WatchFlags {
 }
 
 /** The terminal in full-screen mode. */
-interface Taken extends Canvas {
+interface FullScreenCanvas extends Canvas {
   /** True if keyboard input is available. */
   readonly keyboard: boolean;
   close(): void;
@@ -47,21 +45,21 @@ interface CanvasEvents {
 }
 
 /** Watches until the time is up, the recording ends or the user quits. */
-export function runWatch(asked: AskedWatch): Result {
-  return { kind: 'passed', verbatim: true, writesFiles: true, start: (sink) => new Watch(asked).run(sink) };
+export function runWatch(context: WatchContext): Result {
+  return { kind: 'passed', verbatim: true, writesFiles: true, start: (sink) => new Watch(context).run(sink) };
 }
 
 class Watch {
-  readonly #asked: AskedWatch;
+  readonly #context: WatchContext;
   readonly #stop = new AbortController();
   readonly #signal: AbortSignal;
   readonly #sampler: Sampler;
   #view: LiveView | undefined;
-  #isGone = false;
+  #terminalLost = false;
 
-  constructor(asked: AskedWatch) {
-    const { cluster, flags, signal } = asked;
-    this.#asked = asked;
+  constructor(context: WatchContext) {
+    const { cluster, flags, signal } = context;
+    this.#context = context;
     this.#signal = AbortSignal.any([signal, this.#stop.signal]);
     const until = flags.for === undefined ? undefined : systemClock.now() + flags.for;
     this.#sampler = new Sampler(cluster, { interval: flags.interval, clock: systemClock, signal: this.#signal, until });
@@ -69,24 +67,24 @@ class Watch {
 
   /** Resolves to the exit code. Throws Interrupted after Ctrl-C; what was recorded until then is kept, and reported. */
   async run(sink: Sink): Promise<number> {
-    const { flags, signal, note } = this.#asked;
+    const { flags, signal, note } = this.#context;
     const recording = flags.record === undefined ? undefined : await Recording.open(flags.record);
     let report: ReportWriter | undefined;
     try {
-      report = flags.report === undefined ? undefined : new ReportWriter(await reportFile(flags.report, flags));
+      report = flags.report === undefined ? undefined : new ReportWriter(await checkReportPath(flags.report, flags));
       await this.#show(sink, async (record) => {
         await recording?.add(record);
         report?.add(record);
       });
     } finally {
       await recording?.close();
-      if (await report?.write()) note(`The report is in ${flags.report}`);
+      if (await report?.write()) note(`Report written to ${flags.report}`);
     }
     if (signal.aborted || this.#stop.signal.reason === 'interrupt') throw new Interrupted('interrupted');
     return 0;
   }
 
-  async #show(sink: Sink, keep: (record: WatchRecord) => Promise<void>): Promise<void> {
+  async #show(sink: Sink, store: (record: WatchRecord) => Promise<void>): Promise<void> {
     const records = this.#records();
     // Fetch the first record before entering full-screen mode, so that login errors and password prompts appear on the
     // normal screen.
@@ -98,13 +96,13 @@ class Watch {
     // Redraw every second, so that stale data is marked even if no record arrives.
     const stopClock = view === undefined ? undefined : systemClock.every(1000, () => view.draw());
     try {
-      for (let got: Next = first; !got.done; got = await next()) {
-        await keep(got.value);
-        view?.show(got.value);
-        if (view === undefined && !this.#onlyReport) await sink('stdout', Buffer.from(recordLine(got.value)));
+      for (let current: NextRecord = first; !current.done; current = await next()) {
+        await store(current.value);
+        view?.show(current.value);
+        if (view === undefined && !this.#onlyReport) await sink('stdout', Buffer.from(recordLine(current.value)));
       }
       // Keep the view open after the recording ends.
-      if (view !== undefined && canvas?.keyboard && !this.#isGone && this.#asked.flags.replay !== undefined) {
+      if (view !== undefined && canvas?.keyboard && !this.#terminalLost && this.#context.flags.replay !== undefined) {
         view.end();
         await untilAborted(new Promise<never>(() => {}), this.#signal);
       }
@@ -118,7 +116,7 @@ class Watch {
   }
 
   #records(): AsyncGenerator<WatchRecord, void> {
-    const { replay: file, speed } = this.#asked.flags;
+    const { replay: file, speed } = this.#context.flags;
     if (file === undefined) return this.#sampler.records();
     const options = { clock: systemClock, signal: this.#signal };
     return replay({ file, speed: this.#onlyReport ? 0 : (speed ?? 1), ...options });
@@ -126,27 +124,27 @@ class Watch {
 
   /** True when converting a recording to a report without --speed; nothing is displayed then. */
   get #onlyReport(): boolean {
-    const { replay: file, report, speed } = this.#asked.flags;
+    const { replay: file, report, speed } = this.#context.flags;
     return file !== undefined && report !== undefined && speed === undefined;
   }
 
-  async #canvas(): Promise<Taken | undefined> {
-    const { face, flags, fullScreen } = this.#asked;
-    if (face !== 'text' || this.#onlyReport) return undefined;
+  async #canvas(): Promise<FullScreenCanvas | undefined> {
+    const { outputFormat, flags, fullScreen } = this.#context;
+    if (outputFormat !== 'text' || this.#onlyReport) return undefined;
     const view = () => this.#view;
     return fullScreen({
       typed: (text) => view()?.typed(text),
       resized: () => view()?.resized(),
       // In another session (setsid), closing the terminal sends no signal. Continue only if there are files to write.
       gone: () => {
-        this.#isGone = true;
+        this.#terminalLost = true;
         if (flags.record === undefined && flags.report === undefined) this.#stop.abort('interrupt');
       },
     });
   }
 
   #open(canvas: Canvas): LiveView {
-    const { colour, flags } = this.#asked;
+    const { colour, flags } = this.#context;
     const { replay: file, speed } = flags;
     this.#view = new LiveView(canvas, {
       clock: systemClock,
@@ -161,14 +159,14 @@ class Watch {
   }
 }
 
-type Next = IteratorResult<WatchRecord, void>;
+type NextRecord = IteratorResult<WatchRecord, void>;
 
 /** Resolves to the next record, or to `done` on abort. Removes its listener, because the signal may live for days. */
-function untilAborted(coming: Promise<Next>, signal: AbortSignal): Promise<Next> {
+function untilAborted(pending: Promise<NextRecord>, signal: AbortSignal): Promise<NextRecord> {
   return new Promise((resolve, reject) => {
     const end = () => resolve({ done: true, value: undefined });
     if (signal.aborted) end();
     onAbort(signal, end);
-    coming.then(resolve, reject).finally(() => signal.removeEventListener('abort', end));
+    pending.then(resolve, reject).finally(() => signal.removeEventListener('abort', end));
   });
 }

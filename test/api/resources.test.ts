@@ -1,20 +1,19 @@
 import { describe, expect, test } from 'vitest';
-import { putClusterName } from '../../src/api/cluster-name.js';
-import { consumerItems } from '../../src/api/consumers.js';
+import { consumerItems } from '../../src/api/channels.js';
 import { exportDefinitions } from '../../src/api/definitions.js';
 import { ApiRefused, ApiUnavailable } from '../../src/api/errors.js';
 import { listFeatureFlags } from '../../src/api/feature-flags.js';
 import { checkAlarms } from '../../src/api/health.js';
 import type { ManagementApi, RequestOptions } from '../../src/api/management-api.js';
 import { getNodeWithMemory, listNodes } from '../../src/api/nodes.js';
-import { getOverview } from '../../src/api/overview.js';
+import { getOverview, putClusterName } from '../../src/api/overview.js';
 import * as permissions from '../../src/api/permissions.js';
 import * as policies from '../../src/api/policies.js';
 import { listQueues } from '../../src/api/queues.js';
 import * as users from '../../src/api/users.js';
 import * as vhosts from '../../src/api/vhosts.js';
 import { NotFound, TimedOut } from '../../src/errors.js';
-import { collected } from '../../src/items.js';
+import { collectItems } from '../../src/items.js';
 import { itemsByRequest } from '../items-by-request.js';
 
 type Seen = [method: string, path: string, options?: RequestOptions | undefined];
@@ -52,7 +51,7 @@ const lists: readonly [string, (api: ManagementApi) => Promise<unknown>, ...Seen
   ['listFeatureFlags', listFeatureFlags, 'GET', 'feature-flags'],
   [
     'consumerItems',
-    (api) => collected(consumerItems(api, 'v', ['queue.name'])),
+    (api) => collectItems(consumerItems(api, 'v', ['queue.name'])),
     'GET',
     'consumers/v',
     { query: { columns: 'queue.name' } },

@@ -2,10 +2,9 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { calledAs } from '../../src/cli/called-as.js';
-import { commandsOfTool, toolsWith } from '../../src/cli/tool-commands.js';
-import type { Tool } from '../../src/cli/tools.js';
-import { tools } from '../../src/cli/tools.js';
+import { commandsOfTool, toolsWithCommand } from '../../src/cli/command-table.js';
+import type { Tool } from '../../src/cli/program.js';
+import { invokedTool, tools } from '../../src/cli/program.js';
 import { inventory } from '../surface/inventory.js';
 import { broker } from './broker.js';
 import { builtTool } from './built-tool.js';
@@ -89,9 +88,9 @@ describe('called by the name of a tool', () => {
     const load = async (name: Tool) => (await commandsOfTool(name, table).load('grow')).tool;
     expect(await load('rabbitmq-queues')).toBe('rabbitmq-queues');
     expect(await load('rabbitmq-streams')).toBe('rabbitmq-streams');
-    expect(toolsWith({ name: 'grow', summary: '', section: '', tool: 'rabbitmq-queues', valueOptions: [] })).toEqual([
-      'rabbitmq-queues',
-    ]);
+    expect(
+      toolsWithCommand({ name: 'grow', summary: '', section: '', tool: 'rabbitmq-queues', valueOptions: [] }),
+    ).toEqual(['rabbitmq-queues']);
   });
 
   it.each<readonly [string, object, string | undefined]>([
@@ -108,6 +107,6 @@ describe('called by the name of a tool', () => {
     ['rabbitctl', { argv: ['/usr/bin/node', '/usr/local/bin/rabbitctl'], argv0: 'node', versions: {} }, undefined],
     ['another name', { argv: ['/usr/bin/node', '/x/rabbitmqctl2'], argv0: 'node', versions: {} }, undefined],
   ])('%s', (_, run, expected) => {
-    expect(calledAs(run as never)).toBe(expected);
+    expect(invokedTool(run as never)).toBe(expected);
   });
 });

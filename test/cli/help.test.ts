@@ -2,11 +2,10 @@ import { existsSync, mkdirSync, mkdtempSync, realpathSync, symlinkSync, writeFil
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import { guidePlace } from '../../src/cli/guide-place.js';
-import { guideOf } from '../../src/cli/guides.js';
-import { RabbitHelp } from '../../src/cli/help.js';
-import { commandsOfTool } from '../../src/cli/tool-commands.js';
-import { tools } from '../../src/cli/tools.js';
+import { commandsOfTool } from '../../src/cli/command-table.js';
+import { guideOf, locateGuide } from '../../src/cli/help/guides.js';
+import { RabbitHelp } from '../../src/cli/help/help.js';
+import { tools } from '../../src/cli/program.js';
 import { commands, table } from '../surface/snapshot.js';
 import { root } from '../surface/source-imports.js';
 import { commandLinesIn } from './example-words.js';
@@ -16,7 +15,7 @@ const onTerminal = (columns: number) => new RabbitHelp(table.config, { isTTY: tr
 const helpOf = (name: string, help = new RabbitHelp(table.config)) => {
   const found = commands.find((each) => each.name === name);
   if (found === undefined) throw new Error(`there is no ${name}`);
-  return help.ofCommand(name, found.definition);
+  return help.commandHelp(name, found.definition);
 };
 
 describe('on a terminal', () => {
@@ -30,7 +29,7 @@ describe('on a terminal', () => {
 
   it.each([30, 40, 80])('the lists of commands and options fit %i columns', (columns) => {
     const help = onTerminal(columns);
-    const lines = (help.overview(table) + help.ofGlobalOptions()).split('\n');
+    const lines = (help.overview(table) + help.globalOptionsHelp()).split('\n');
     expect(lines.filter((line) => line.length > columns)).toEqual([]);
   });
 
@@ -74,7 +73,7 @@ describe('commands of two words', () => {
   it.each([
     [['help', 'list', 'queues'], "Did you mean 'list_queues'?"],
     [['help', 'plugins', 'lis'], "Did you mean 'plugins list'?"],
-    [['plugins'], 'takes a word more'],
+    [['plugins'], 'needs a subcommand'],
   ])('%j', async (words, stderr) => {
     expect(await run(words)).toMatchObject({ code: 64, stdout: '', stderr: expect.stringContaining(stderr) });
   });
@@ -133,9 +132,9 @@ describe('the guide', () => {
     const program = join(place, 'bin/rabbitctl');
     const node = { argv: ['node', program], execPath: '/usr/bin/node', versions: {} } as unknown as NodeJS.Process;
     const bun = { argv: [], execPath: program, versions: { bun: '1' } } as unknown as NodeJS.Process;
-    expect(guidePlace('docs/health.md', node)).toBe(`${place}/docs/health.md`);
-    expect(guidePlace('docs/health.md', bun)).toBe(`${place}/share/doc/rabbitctl/docs/health.md`);
-    expect(guidePlace('docs/watch.md', bun)).toBe("docs/watch.md in rabbitctl's sources");
-    expect(guidePlace('https://www.rabbitmq.com/docs/cli', bun)).toBe('https://www.rabbitmq.com/docs/cli');
+    expect(locateGuide('docs/health.md', node)).toBe(`${place}/docs/health.md`);
+    expect(locateGuide('docs/health.md', bun)).toBe(`${place}/share/doc/rabbitctl/docs/health.md`);
+    expect(locateGuide('docs/watch.md', bun)).toBe("docs/watch.md in rabbitctl's sources");
+    expect(locateGuide('https://www.rabbitmq.com/docs/cli', bun)).toBe('https://www.rabbitmq.com/docs/cli');
   });
 });

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { listed, parseFilter, parseLimit } from '../../src/cli/list-options.js';
+import { applyListOptions, parseFilter, parseLimit } from '../../src/cli/flags/list.js';
 import { UsageError } from '../../src/errors.js';
 import { nothing, type Result, type Row } from '../../src/format/result.js';
 import { Atom, Float } from '../../src/format/term.js';
@@ -15,8 +15,8 @@ const rows: readonly Row[] = [
 const list: Result = { kind: 'rows', columns: ['name', 'messages', 'state'], rows, streamed: true };
 const filter = (text: string) => parseFilter(text);
 
-async function names(options: Parameters<typeof listed>[1]): Promise<string> {
-  const result = await listed(list, options);
+async function names(options: Parameters<typeof applyListOptions>[1]): Promise<string> {
+  const result = await applyListOptions(list, options);
   if (result.kind !== 'rows' || !(Symbol.iterator in result.rows)) throw new Error('no rows');
   return [...result.rows].map(([name]) => name).join('');
 }
@@ -32,8 +32,8 @@ describe('--sort', () => {
   ])('%s', async (sort, order) => expect(await names({ sort })).toBe(order));
 
   it('says which column was likely meant', async () => {
-    const hint = 'Did you mean messages? Listed are name, messages, state.';
-    await expect(listed(list, { sort: '-mesages' })).rejects.toMatchObject({ exitCode: 64, hint });
+    const hint = 'Did you mean messages? Output columns: name, messages, state.';
+    await expect(applyListOptions(list, { sort: '-mesages' })).rejects.toMatchObject({ exitCode: 64, hint });
   });
 });
 
@@ -56,9 +56,9 @@ describe('--filter', () => {
   it.each(['messages', '>3', 'name~(', ''])('%j is none', (text) => expect(() => filter(text)).toThrow(UsageError));
 
   it('refuses a word where there are numbers, and a column that is not listed', async () => {
-    await expect(listed(list, { filter: filter('messages>many') })).rejects.toBeInstanceOf(UsageError);
-    await expect(listed(list, { filter: filter('nmae=a') })).rejects.toMatchObject({
-      message: '--filter: no column "nmae" is listed',
+    await expect(applyListOptions(list, { filter: filter('messages>many') })).rejects.toBeInstanceOf(UsageError);
+    await expect(applyListOptions(list, { filter: filter('nmae=a') })).rejects.toMatchObject({
+      message: '--filter: column "nmae" is not in the output',
     });
   });
 });
@@ -69,17 +69,17 @@ it('filters first, then sorts, then cuts, also rows that come some at a time', a
   async function* slowly() {
     for (const row of rows) yield [row];
   }
-  const result = await listed({ ...list, rows: slowly() } as Result, { sort: 'name', limit: 1 });
+  const result = await applyListOptions({ ...list, rows: slowly() } as Result, { sort: 'name', limit: 1 });
   expect(result).toMatchObject({ rows: [['a', 3, { name: 'running' }]], streamed: true });
 });
 
 it.each(['-1', 'some', '1.5', ''])('--limit %j is none', (word) => expect(() => parseLimit(word)).toThrow(UsageError));
 
 it('what is no list of rows has nothing to sort', async () => {
-  expect(await listed(nothing, {})).toBe(nothing);
-  await expect(listed(nothing, { limit: 1 })).rejects.toBeInstanceOf(UsageError);
+  expect(await applyListOptions(nothing, {})).toBe(nothing);
+  await expect(applyListOptions(nothing, { limit: 1 })).rejects.toBeInstanceOf(UsageError);
   const passed: Result = { kind: 'passed', start: async () => 0 };
-  await expect(listed(passed, { limit: 1 })).rejects.toThrow("cannot be applied to what the node's own tool prints");
+  await expect(applyListOptions(passed, { limit: 1 })).rejects.toThrow("cannot be applied to the node tool's output");
 });
 
 describe('on a command line', () => {
@@ -105,8 +105,8 @@ describe('on a command line', () => {
   it('is refused where only the node’s own tool could answer, which is then not asked', async () => {
     const { code, stdout, stderr } = await ask('pid', '--sort', 'pid');
     expect({ code, stdout }).toEqual({ code: 64, stdout: '' });
-    expect(stderr).toContain("--sort cannot be applied to what the node's own tool prints");
-    expect(stderr).toContain('HTTP does not give pid');
+    expect(stderr).toContain("--sort cannot be applied to the node tool's output");
+    expect(stderr).toContain('HTTP does not provide pid');
     expect(stderr).not.toContain('Asking');
   });
 });

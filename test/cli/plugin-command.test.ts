@@ -1,12 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { wordsForNode } from '../../src/cli/plugin-command.js';
-import { mayBeOfPlugin } from '../../src/cli/unknown-command.js';
-import { slips } from '../../src/nearest.js';
+import { buildOnNodeArgv, mayBePluginCommand } from '../../src/cli/unknown-command.js';
+import { editDistance } from '../../src/nearest.js';
 import { run, table } from './world.js';
 
 const asked = (line: string, env = {}) => {
   const words = line.split(' ');
-  return wordsForNode(words, words.indexOf('greet'), undefined, env)?.join(' ');
+  return buildOnNodeArgv(words, words.indexOf('greet'), undefined, env)?.join(' ');
 };
 
 describe('the words that a node is asked', () => {
@@ -36,13 +35,13 @@ describe('the words that a node is asked', () => {
 });
 
 it.each(['greet', 'list_greetings', 'auth_status', 'sharding_status', 'greeter'])('%s may be of a plugin', (name) => {
-  expect(mayBeOfPlugin(name, [], table)).toBe(true);
+  expect(mayBePluginCommand(name, [], table)).toBe(true);
 });
 
 it.each(['list_qeues', 'lst_quues', 'rest', 'top', 'join', 'enable', 'stop-app', 'listqueues', 'Greet', 'plugins'])(
   '%s is taken for a slip, or none of a tool',
   (name) => {
-    expect(mayBeOfPlugin(name, [], table)).toBe(false);
+    expect(mayBePluginCommand(name, [], table)).toBe(false);
   },
 );
 
@@ -53,8 +52,8 @@ it.each([
   ['', 'ab', 2],
   ['same', 'same', 0],
 ])('%j is %j with slips: %i… counted', (one, other, count) => {
-  expect(slips(one, other)).toBe(count);
-  expect(slips(other, one)).toBe(count);
+  expect(editDistance(one, other)).toBe(count);
+  expect(editDistance(other, one)).toBe(count);
 });
 
 describe('what is said of one that nobody was asked for', () => {
@@ -62,13 +61,13 @@ describe('what is said of one that nobody was asked for', () => {
 
   it('is somewhat like ours, and no node is named: both are said', async () => {
     expect(await says('greet', 'you')).toBe(
-      "Error: Command 'greet' not found.\n  Did you mean 'reset'?\n  One that a plugin adds is found on its node: rabbitctl -n NODE greet …\n",
+      "Error: Command 'greet' not found.\n  Did you mean 'reset'?\n  For a plugin command, specify the node: rabbitctl -n NODE greet …\n",
     );
   });
 
   it('is a slip, and a node is named: it was not asked, and how it would be', async () => {
     expect(await says('-n', 'rabbit@mq1', 'list_qeues')).toBe(
-      "Error: Command 'list_qeues' not found.\n  Did you mean 'list_queues'?\n  The node was not asked. If a plugin adds it: rabbitctl -n NODE on-node rabbitmqctl list_qeues …\n",
+      "Error: Command 'list_qeues' not found.\n  Did you mean 'list_queues'?\n  The command was not sent to the node. If a plugin adds it: rabbitctl -n NODE on-node rabbitmqctl list_qeues …\n",
     );
   });
 });

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { broker } from './broker.js';
-import { ownTool, twoOwnTools } from './own-tool.js';
+import { nodeTool, twoOwnTools } from './own-tool.js';
 import { run } from './world.js';
 
 const overview = { node: 'rabbit@mq1', rabbitmq_version: '4.0.5', erlang_version: '27.1' };
@@ -9,7 +9,7 @@ const nodes = [{ name: 'rabbit@mq1', running: true }];
 
 async function lab(stdout = 'said\n') {
   const node = await broker({ 'GET overview': overview, 'GET nodes': nodes });
-  return ownTool(node.url, { stdout });
+  return nodeTool(node.url, { stdout });
 }
 
 describe('on-node', () => {
@@ -45,7 +45,7 @@ describe('which node', () => {
     for (const words of [['reset'], ['on-node', '--', 'rabbitmqctl', 'reset']]) {
       const { code, stderr } = await run(['--config', tool.config, ...words]);
       expect({ words, code }).toEqual({ words, code: 64 });
-      expect(stderr).toContain('Say which with -n');
+      expect(stderr).toContain('Select one with -n');
     }
   });
 
@@ -54,14 +54,14 @@ describe('which node', () => {
     writeFileSync(tool.config, 'default = "prod"\n[clusters.prod]\nnodes = ["rabbit@mq1", "rabbit@mq2"]\n');
     const { code, stderr } = await run(['--config', tool.config, name]);
     expect(code).toBe(64);
-    expect(stderr).toContain('Say which with -n: rabbit@mq1, rabbit@mq2.');
+    expect(stderr).toContain('Select one with -n: rabbit@mq1, rabbit@mq2.');
   });
 });
 
 describe('--all-nodes', () => {
   it('members are named by the own tool where guest, which nobody gave, may not log in', async () => {
     const node = await broker({ 'GET overview': 401, 'GET nodes': 401 });
-    const tool = ownTool(node.url, { stdout: '{"running_nodes":["rabbit@mq1"]}' });
+    const tool = nodeTool(node.url, { stdout: '{"running_nodes":["rabbit@mq1"]}' });
     const { code, stdout } = await run(['--config', tool.config, 'on-node', '--all-nodes', '--', 'rabbitmqctl', 'x']);
     expect({ code, stdout }).toEqual({ code: 0, stdout: 'rabbit@mq1: {"running_nodes":["rabbit@mq1"]}\n' });
   });
@@ -112,15 +112,15 @@ describe('--nodes', () => {
     const { config } = two();
     const { stdout, stderr } = await run(['--config', config, 'start_app', '--all-nodes']);
     expect(stdout.split('\n').toSorted()).toEqual(['', 'rabbit@mq1: one', 'rabbit@mq2: other']);
-    expect(stderr).toMatch(/No node tells the members of prod .*: taking the 2 that the config file names/);
+    expect(stderr).toMatch(/Could not list the members of prod .*: using the 2 nodes in the config file/);
   });
 
   it.each([
-    [['--nodes', 'mq1', '--all-nodes'], 64, 'exclude each other'],
-    [['--nodes', 'mq1', '-n', 'mq2'], 64, 'exclude each other'],
-    [['--nodes', ','], 64, 'names no node'],
-    [['--parallel', '2'], 64, 'goes with --all-nodes or --nodes'],
-    [['--all-nodes', '--parallel', '0'], 64, 'from 1 on'],
+    [['--nodes', 'mq1', '--all-nodes'], 64, 'cannot be used together'],
+    [['--nodes', 'mq1', '-n', 'mq2'], 64, 'cannot be used together'],
+    [['--nodes', ','], 64, 'needs at least one node name'],
+    [['--parallel', '2'], 64, 'requires --all-nodes or --nodes'],
+    [['--all-nodes', '--parallel', '0'], 64, 'a positive integer'],
     [['--nodes', 'mq7'], 65, "no member of prod is called 'mq7'"],
   ])('%j ends with %i', async (words, expected, message) => {
     const { config, one } = two();

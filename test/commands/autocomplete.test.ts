@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import autocomplete from '../../src/commands/autocomplete.js';
 import { run } from '../cli/world.js';
 
-it('is about no node', () => {
-  expect(autocomplete.about).toBeUndefined();
+it('needs no node', () => {
+  expect(autocomplete.target).toBeUndefined();
 });
 
 it.each([

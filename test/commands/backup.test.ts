@@ -20,18 +20,18 @@ it('all are commands about whole clusters', () => {
   }
 });
 
-describe('words that do not fit are refused before a cluster is asked', () => {
+describe('invalid arguments are refused before connecting', () => {
   it.each([
-    [['backup'], 'which directory'],
-    [['backup', 'plan'], 'which directory'],
+    [['backup'], 'missing argument: DIRECTORY'],
+    [['backup', 'plan'], 'missing argument: DIRECTORY'],
     [['backup', 'one', 'two'], 'too many arguments: two'],
     [['backup', 'status', 'one'], 'too many arguments: one'],
-    [['restore', 'one'], 'what of it'],
-    [['restore', 'one', '--data', '--definitions'], '--data goes by itself'],
-    [['restore', 'one', '--data', '--nodes', 'rabbit@mq1'], '--data goes by itself'],
+    [['restore', 'one'], 'specify what to restore'],
+    [['restore', 'one', '--data', '--definitions'], '--data must be used alone'],
+    [['restore', 'one', '--data', '--nodes', 'rabbit@mq1'], '--data must be used alone'],
     [['restore', 'one', '--definitions', '--nodes', 'rabbit@mq1'], '--nodes needs --configuration'],
-    [['rebalance-leaders', 'now'], 'there is no now here'],
-    [['diff-definitions', 'a.json', 'b.json', '--ignore', 'queue'], 'there is no kind queue'],
+    [['rebalance-leaders', 'now'], 'unknown action now'],
+    [['diff-definitions', 'a.json', 'b.json', '--ignore', 'queue'], 'unknown kind queue'],
   ])('%j', async (words, said) => {
     const { code, stderr } = await run(words);
     expect({ code, stderr }).toEqual({ code: 64, stderr: expect.stringContaining(said) });
@@ -45,7 +45,7 @@ describe('diff-definitions of files', () => {
   };
   const queue = (name: string) => ({ name, vhost: '/', durable: true, auto_delete: false, arguments: {} });
 
-  it('ends with 0 and no word when they are equal', async () => {
+  it('exits with 0 and prints nothing when they are equal', async () => {
     const [one, other] = [
       file('1.json', { queues: [queue('a'), queue('b')] }),
       file('2.json', { queues: [queue('b'), queue('a')] }),
@@ -63,13 +63,13 @@ describe('diff-definitions of files', () => {
     expect((await run(['diff-definitions', one, 'nowhere'])).code).toBe(78);
   });
 
-  it('says of a file that is none which one, and why', async () => {
+  it('names an invalid file and the reason', async () => {
     const good = file('1.json', {});
     writeFileSync(join(place, 'text.json'), 'no JSON');
     mkdirSync(join(place, 'empty'));
     for (const [name, expected, said] of [
-      ['gone.json', 66, 'gone.json cannot be read: there is no such file'],
-      ['text.json', 65, 'text.json is no JSON'],
+      ['gone.json', 66, 'gone.json cannot be read: no such file or directory'],
+      ['text.json', 65, 'text.json is not valid JSON'],
       ['empty', 66, join('empty', 'definitions.json')],
       ['text.json/below', 66, 'a part of its path is a file'],
     ] as const) {
@@ -80,10 +80,10 @@ describe('diff-definitions of files', () => {
 });
 
 describe('restore', () => {
-  it('what is no backup is refused, and no node is asked', async () => {
+  it('refuses a directory that is not a backup before connecting', async () => {
     const { code, stderr } = await run(['restore', 'plan', place, '--data']);
-    expect({ code, stderr }).toEqual({ code: 65, stderr: expect.stringContaining('is no backup') });
+    expect({ code, stderr }).toEqual({ code: 65, stderr: expect.stringContaining('is not a backup') });
     const gone = await run(['restore', 'plan', join(place, 'gone'), '--data']);
-    expect(gone).toMatchObject({ code: 66, stderr: expect.stringContaining('there is no such file or directory') });
+    expect(gone).toMatchObject({ code: 66, stderr: expect.stringContaining('no such file or directory') });
   });
 });

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { ManagementApi } from '../../src/api/management-api.js';
 import type { CommandClass } from '../../src/cli/base-command.js';
-import type { Arguments, Flags } from '../../src/cli/specs.js';
+import type { Arguments, Flags } from '../../src/cli/command-syntax.js';
 import { CliError } from '../../src/errors.js';
-import { parseErlang } from '../../src/format/erlang-parse.js';
+import { parseErlang } from '../../src/format/erlang/parse.js';
 import { formatterNames } from '../../src/format/formatter.js';
 import { textOf } from '../format/printing.js';
 import { fakeApi, runCommand } from './fakes.js';
@@ -17,7 +17,7 @@ const recorded = Object.entries(read('http-answers.json') as object);
 const answers = Object.fromEntries(recorded.map(([path, answer]) => [`GET ${path}`, answer]));
 
 const folder = join(import.meta.dirname, '../../src/commands');
-/** The commands of the real tools: `list_queues`, `plugins/list`. */
+/** The commands of the node tools: `list_queues`, `plugins/list`. */
 const names = readdirSync(folder, { recursive: true, encoding: 'utf8' })
   .filter((file) => file.endsWith('.ts') && inventory.has(file.replace(/^.*\/|\.ts$/g, '')))
   .map((file) => file.replace(/\.ts$/, ''))
@@ -39,9 +39,9 @@ const api: ManagementApi = {
 };
 
 describe.each(formatterNames)('%s', (formatter) => {
-  const face = formatter.startsWith('json') ? 'json' : formatter === 'erlang' ? 'erlang' : 'text';
+  const outputFormat = formatter.startsWith('json') ? 'json' : formatter === 'erlang' ? 'erlang' : 'text';
 
-  it('prints what each command gives back, where the node’s own tool is not asked', async () => {
+  it('prints what each command gives back, where the node tool is not asked', async () => {
     const printed: string[] = [];
     for (const [name, command] of commands) {
       // A defect of a command is thrown here; errors for people are part of the outcome.
@@ -59,7 +59,7 @@ describe.each(formatterNames)('%s', (formatter) => {
     runCommand(definition, {
       args: await valuesOf(definition.args),
       flags: { ...(await valuesOf(definition.flags)), vhost: '/', formatter },
-      ...{ api, face, secret: 'secret', confirm: async () => true },
+      ...{ api, outputFormat, secret: 'secret', confirm: async () => true },
     });
 });
 

@@ -1,9 +1,10 @@
 import type { ManagementApi, RequestOptions } from '../../src/api/management-api.js';
 import type { BaseCommand, CommandClass } from '../../src/cli/base-command.js';
-import type { OwnToolOptions } from '../../src/cli/context.js';
+import type { NodeToolOptions } from '../../src/cli/context.js';
 import { CliError, NotFound } from '../../src/errors.js';
 import type { Result } from '../../src/format/result.js';
-import { collected } from '../../src/items.js';
+import { collectItems } from '../../src/items.js';
+import { withTool } from '../cluster/with-tool.js';
 import { itemsByRequest } from '../items-by-request.js';
 
 export interface Seen {
@@ -41,16 +42,16 @@ export function fakeApi(answers: Answers, seen: Seen[] = []): ManagementApi {
   };
 }
 
-/** Whose requests HTTP hides nothing from. */
+/** A user who may see everything over HTTP. */
 export const administrator: Answers = { 'GET whoami': { name: 'ops', tags: ['administrator'] } };
 
 export interface Given {
   readonly args?: Readonly<Record<string, unknown>>;
   readonly flags?: Readonly<Record<string, unknown>>;
   readonly answers?: Answers;
-  /** In the place of the answers: a client of a server. */
+  /** Instead of the answers: a client of a server. */
   readonly api?: ManagementApi;
-  readonly face?: 'text' | 'json' | 'erlang';
+  readonly outputFormat?: 'text' | 'json' | 'erlang';
   readonly apiOnly?: boolean;
   /** What the config file says of health. */
   readonly health?: object;
@@ -72,8 +73,8 @@ export interface Done {
   readonly result: Result | undefined;
   readonly seen: readonly Seen[];
   readonly notes: readonly string[];
-  /** What was handed to the node's own tool. */
-  readonly passed: readonly (OwnToolOptions | undefined)[];
+  /** What was handed to the node tool. */
+  readonly passed: readonly (NodeToolOptions | undefined)[];
   readonly error: CliError | undefined;
 }
 
@@ -89,18 +90,18 @@ export function instanceOf(command: CommandClass, context: Readonly<Record<strin
   });
 }
 
-/** A command's `run` with everything around it made up; an error of ours is part of the outcome. */
+/** A command's `run` with everything around it made up; a CliError is part of the outcome. */
 export async function runCommand(command: CommandClass, given: Given = {}): Promise<Done> {
   const seen: Seen[] = [];
   const notes: string[] = [];
-  const passed: (OwnToolOptions | undefined)[] = [];
+  const passed: (NodeToolOptions | undefined)[] = [];
   const api = given.api ?? fakeApi(given.answers ?? {}, seen);
   const version = async () => {
     if (given.version !== undefined) throw given.version;
     return { rabbitmq: given.rabbitmq ?? '4.0.5', erlang: given.erlang ?? '27.2' };
   };
   const run = async () => ({ stdout: '', stderr: '', code: given.code ?? 0, seconds: 0 });
-  const node = { name: 'rabbit@mq1', api, address: api, version, host: { name: 'mq1', run } };
+  const node = withTool({ name: 'rabbit@mq1', api, address: api, version, host: { name: 'mq1', run } });
   const context = {
     args: given.args ?? {},
     flags: { vhost: '/', ...given.flags },
@@ -123,13 +124,13 @@ export async function runCommand(command: CommandClass, given: Given = {}): Prom
     node,
     signal: given.signal ?? new AbortController().signal,
     commands: ['list_queues'],
-    face: given.face ?? 'text',
+    outputFormat: given.outputFormat ?? 'text',
     interactive: given.interactive ?? false,
     onTerminal: false,
     colour: given.colour ?? { stdout: false, stderr: false },
     announced: false,
     version,
-    ownTool: (options?: OwnToolOptions): Result => {
+    nodeTool: (options?: NodeToolOptions): Result => {
       passed.push(options);
       return { kind: 'passed', start: async () => 0 };
     },
@@ -152,7 +153,7 @@ export async function runCommand(command: CommandClass, given: Given = {}): Prom
 /** Rows that come as they are read are all there. */
 async function whole(result: Result | undefined): Promise<Result | undefined> {
   if (result?.kind !== 'rows' || !(Symbol.asyncIterator in result.rows)) return result;
-  return { ...result, rows: await collected(result.rows) };
+  return { ...result, rows: await collectItems(result.rows) };
 }
 
 export const requests = (seen: readonly Seen[]): readonly string[] => seen.map(({ request }) => request);

@@ -32,7 +32,7 @@ test('haproxy: a frontend and a backend for each protocol, TLS passed through, m
   const { printed, notes } = await text(haproxy, balancer);
   expect(notes).toEqual([]);
   expect(printed.split('\n')[0]).toBe(
-    '# Made by: rabbitctl generate haproxy, of prod: rabbit@mq1, rabbit@mq2, rabbit@mq3',
+    '# Created by rabbitctl generate haproxy for prod: rabbit@mq1, rabbit@mq2, rabbit@mq3',
   );
   expect(printed.match(/^frontend .*/gm)).toHaveLength(9);
   expect(printed).not.toMatch(/1567[12]\b|15692/);
@@ -65,7 +65,7 @@ test('nginx: ports of the balancer’s own, limits', async () => {
   expect(printed).toContain('        server mq3:5672 max_fails=2 fail_timeout=10s max_conns=9;\n');
 });
 
-test('prometheus: every node by itself; strings of others stay strings', async () => {
+test('prometheus: lists each node separately and quotes names', async () => {
   const cluster = { ...whole, name: 'a": b\n#' } as Cluster;
   const { printed } = await text(
     prometheus,
@@ -81,13 +81,13 @@ test('prometheus: every node by itself; strings of others stay strings', async (
   expect(printed.split('\n')[0]).toContain('a": b\\n#');
 });
 
-test('prometheus: who has no plugin is said, and nobody at all is an error with what to do', async () => {
+test('prometheus: reports nodes without the plugin, and fails with a hint if no node has it', async () => {
   const some = clusterOf([
     ...listenersOf(three[0]),
     ...three.slice(1).map((node) => ({ node, protocol: 'amqp', port: 5672 })),
   ]);
   expect((await text(prometheus, metrics, some)).notes).toEqual([
-    'No listener for Prometheus, and so not in it: rabbit@mq2, rabbit@mq3',
+    'Omitted nodes without a Prometheus listener: rabbit@mq2, rabbit@mq3',
   ]);
   const none = clusterOf(three.map((node) => ({ node, protocol: 'amqp', port: 5672 })));
   const error = await text(prometheus, metrics, none).catch((thrown: unknown) => thrown);
@@ -95,22 +95,24 @@ test('prometheus: who has no plugin is said, and nobody at all is an error with 
   expect((error as CliError).hint).toContain('plugins enable --all-nodes rabbitmq_prometheus');
 });
 
-test('a node that is down is said on stderr and in the file', async () => {
+test('a node that is down is reported on stderr and in the file', async () => {
   const { printed, notes } = await text(nginx, balancer, clusterOf(three.slice(0, 2).flatMap(listenersOf)));
-  expect(notes).toEqual(['Down now, and taken to listen where the others do: rabbit@mq3']);
-  expect(printed).toContain('# Down when this was made, and taken to listen where the others do: rabbit@mq3\n');
+  expect(notes).toEqual(['Down now, and assumed to use the same ports as the other nodes: rabbit@mq3']);
+  expect(printed).toContain(
+    '# Down at generation time, and assumed to use the same ports as the other nodes: rabbit@mq3\n',
+  );
 });
 
 test('a node whose port is not known is left out, on stderr and in the file', async () => {
   const two = [5672, 5674].map((port, at) => ({ node: three[at] ?? '', protocol: 'amqp', port }));
   const { printed, notes } = await text(nginx, balancer, clusterOf(two));
-  const why = 'left out until this is generated again, because their ports are not known: rabbit@mq3';
+  const why = 'omitted until this file is regenerated, because their ports are unknown: rabbit@mq3';
   expect(notes).toEqual([`Down now, and ${why}`]);
-  expect(printed).toContain(`# Down when this was made, and ${why}\n`);
+  expect(printed).toContain(`# Down at generation time, and ${why}\n`);
   expect(printed).not.toContain('server mq3:');
 });
 
-test('systemd-override: by what is in use; what is too little is said', async () => {
+test('systemd-override: derives limits from current usage and warns of low limits', async () => {
   const rows = three.map((name, at) => ({ name, fd_used: 50_000 + at, fd_total: 65_536, mem_limit: 8 * 1024 ** 3 }));
   const cluster = clusterOf([], { rows });
   const { printed, notes } = await text(override, limits, cluster);
@@ -126,7 +128,7 @@ test('systemd-override: by what is in use; what is too little is said', async ()
   );
   expect(little.notes).toHaveLength(6);
   expect(little.notes[3]).toBe(
-    'rabbit@mq1 blocks publishers at 8589934592 bytes of memory: with 4G the kernel ends it before',
+    'rabbit@mq1 blocks publishers at 8589934592 bytes of memory: with 4G the kernel kills it first',
   );
   expect(little.printed).toContain('LimitNOFILE=60000\nMemoryMax=4G\nTasksMax=9\nLimitCORE=infinity\n');
   expect(little.printed).not.toContain('RestartSec');
@@ -135,7 +137,7 @@ test('systemd-override: by what is in use; what is too little is said', async ()
   );
 });
 
-test('systemd-override: what is told stays in its comment', async () => {
+test('systemd-override: text from the server cannot escape its comment', async () => {
   const evil = '1\n[Service]\nExecStartPre=/bin/evil';
   const cluster = {
     ...clusterOf([], { rows: [{ name: `rabbit@${evil}`, fd_used: evil, fd_total: evil }] }),
@@ -149,9 +151,9 @@ test('systemd-override: what is told stays in its comment', async () => {
 
 test.each([
   [{ protocols: ['web-stomp'] }, /no node of prod listens for web-stomp/],
-  [{ port: { ampq: 1 } }, /--port: ampq is not among/],
-  [{ port: { amqp: 1883 } }, /port 1883 would be opened twice/],
-])('what cannot be is refused: %j', async (flags, message) => {
+  [{ port: { ampq: 1 } }, /--port: ampq is not a load-balanced service/],
+  [{ port: { amqp: 1883 } }, /port 1883 for mqtt is already used by another service/],
+])('refuses impossible options: %j', async (flags, message) => {
   await expect(text(haproxy, { ...balancer, ...flags })).rejects.toThrow(message);
 });
 
@@ -160,10 +162,10 @@ test.each([
   [['nginx', '--port', 'amqp'], /takes PROTOCOL=PORT/],
   [['nginx', '--port', 'amqp=70000'], /takes PROTOCOL=PORT/],
   [['haproxy', '--bind-address', 'a b'], /takes an address/],
-  [['haproxy', '--max-connections', '0'], /whole number from 1 on/],
+  [['haproxy', '--max-connections', '0'], /positive integer/],
   [['systemd-override', '--memory-max', 'much'], /an amount of memory/],
   [['systemd-override', '--restart', 'never'], /takes one of/],
-])('wrong words: %j', async (words, message) => {
+])('refuses invalid arguments: %j', async (words, message) => {
   const { code, stderr } = await run(['generate', ...words]);
   expect({ code, stderr }).toEqual({ code: 64, stderr: expect.stringMatching(message) });
 });

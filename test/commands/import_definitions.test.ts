@@ -6,8 +6,8 @@ import { gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import importDefinitions from '../../src/commands/import_definitions.js';
 import { DataError, NotPermitted } from '../../src/errors.js';
-import { externalTermJson } from '../../src/format/external-term.js';
-import { encodeTerm } from '../../src/format/external-term-encode.js';
+import { encodeTerm } from '../../src/format/erlang/external-term.js';
+import { externalTermJson } from '../../src/format/erlang/external-term-json.js';
 import { Dictionary, Tuple } from '../../src/format/term.js';
 import { api, bodyOf, json, serve } from '../api/servers.js';
 import { instanceOf, requests, runCommand, type Seen } from './fakes.js';
@@ -41,7 +41,7 @@ describe('over HTTP', () => {
       args: { file: from.file },
       flags: { format: from.format ?? 'json', verify: from.verify ?? false, 'dry-run': from.dry ?? false },
       ...{ note: (line: string) => notes.push(line), signal: new AbortController().signal },
-      ...{ stdin, face: 'text', version: async () => ({ rabbitmq: '4.0.5', erlang: '27.2' }) },
+      ...{ stdin, outputFormat: 'text', version: async () => ({ rabbitmq: '4.0.5', erlang: '27.2' }) },
     };
     return instanceOf(importDefinitions, context).run();
   };
@@ -82,7 +82,7 @@ describe('over HTTP', () => {
     expect(bodies.map((body) => body === definitions)).toEqual([true, true, true, true]);
   });
 
-  it('sends what an Erlang term means', async () => {
+  it('sends an Erlang term as JSON', async () => {
     const { url, bodies } = await taking();
     // #{<<"n">> => [1.0, true, -7, 2^64]}
     const term =
@@ -98,35 +98,40 @@ describe('over HTTP', () => {
   const orders = (length: number) =>
     JSON.stringify({ queues: [{ name: 'orders', vhost: '/', durable: true, arguments: { 'x-max-length': length } }] });
 
-  it('says what the server left otherwise, and with --verify ends with 69', async () => {
+  it('reports objects that still differ, and exits with 69 with --verify', async () => {
     const { url } = await taking(orders(1));
     await run(url, { stdin: Buffer.from(orders(1)), verify: true });
     expect(notes).toEqual([]);
     await run(url, { stdin: Buffer.from(orders(2)) });
-    expect(notes).toEqual([expect.stringContaining('queue orders in / was there already and is left as it was')]);
+    expect(notes).toEqual([expect.stringContaining('queue orders in / already existed and was not changed')]);
     await expect(run(url, { stdin: Buffer.from(orders(2)), verify: true })).rejects.toMatchObject({ exitCode: 69 });
   });
 
   it('--dry-run sends nothing', async () => {
     const { url, bodies } = await taking(orders(1));
     const shown = await run(url, { stdin: Buffer.from(orders(2)), dry: true });
-    expect(shown).toMatchObject({ value: expect.stringContaining('! queue orders in / would stay as it is') });
+    expect(shown).toMatchObject({ value: expect.stringContaining('! queue orders in / would not be changed') });
     expect(await run(url, { stdin: Buffer.from(orders(2)), dry: true, verify: true })).toMatchObject({
       kind: 'passed',
     });
     expect(bodies).toEqual([]);
   });
 
-  it('an import that cannot be looked at has been done', async () => {
+  it('reports that the import succeeded when the comparison fails', async () => {
     const { url, bodies } = await taking('no JSON');
     await run(url, { stdin: Buffer.from(orders(1)) });
-    expect([bodies.length, notes]).toEqual([1, [expect.stringContaining('imported, but not compared')]]);
+    expect([bodies.length, notes]).toEqual([
+      1,
+      [expect.stringContaining('imported, but the result could not be verified')],
+    ]);
     const verified = run(url, { stdin: Buffer.from(orders(1)), verify: true });
-    await expect(verified).rejects.toMatchObject({ message: expect.stringContaining('imported, but not compared') });
+    await expect(verified).rejects.toMatchObject({
+      message: expect.stringContaining('imported, but the result could not be verified'),
+    });
   });
 
   it.each([
-    ['Exceeded HTTP request body size limit', 69, 'the server does not take so many definitions at once'],
+    ['Exceeded HTTP request body size limit', 69, 'the definitions are too large for the server'],
     ['no_such_vhost, x', 65, "Virtual host 'x' does not exist"],
     ['failed_to_parse_json', 65, 'Failed to deserialise input (format: JSON)'],
     ['Please create virtual host "x" prior to importing definitions.', 69, /^Please create/],
@@ -141,7 +146,7 @@ describe('over HTTP', () => {
     });
   });
 
-  it('a server that answers before it has read all is heard', async () => {
+  it('reports an answer that arrives before the upload ends', async () => {
     writeFileSync(file, `{"x":"${'y'.repeat(30_000_000)}"}`);
     const refused = run(await refusing('Exceeded HTTP request body size limit'), { file });
     await expect(refused).rejects.toMatchObject({ hint: expect.stringContaining('management.http.max_body_size') });
@@ -168,7 +173,7 @@ describe('over HTTP', () => {
     expect(bodies).toEqual([]);
   });
 
-  it('a packed file that breaks off is not taken for the whole', async () => {
+  it('fails on a truncated compressed file', async () => {
     const { url, bodies } = await taking();
     const random = Array.from({ length: 100_000 }, () => Math.random().toString(36)).join('');
     const broken = gzipSync(`{"x":"${random}"}`).subarray(0, 500_000);
@@ -177,7 +182,7 @@ describe('over HTTP', () => {
   });
 });
 
-describe('whoever imports', () => {
+describe('the importing user', () => {
   const definitions = {
     vhosts: [{ name: 'old' }, { name: 'new' }, { name: 'granted' }],
     permissions: [
@@ -205,25 +210,25 @@ describe('whoever imports', () => {
     expect([deletions(seen), notes, error]).toEqual([['DELETE permissions/new/ops'], [], undefined]);
   });
 
-  it('nor where the server stopped half-way', async () => {
+  it('gains no permissions when the server stops half-way', async () => {
     const { seen, error } = await run({ 'POST definitions': new DataError('bad policy') });
     expect([deletions(seen), error?.message]).toEqual([['DELETE permissions/new/ops'], 'bad policy']);
   });
 
-  it('is told of the new virtual hosts where we cannot read what the server has taken', async () => {
+  it('gets a note about new virtual hosts if rabbitctl cannot parse the imported file', async () => {
     const lists = [[{ name: 'old' }], [{ name: 'old' }, { name: 'new' }]];
     const { seen, notes } = await run({ 'GET vhosts': () => lists.shift() }, '{"vhosts":[{"name":"new"}],}');
-    expect([deletions(seen), notes[0]]).toEqual([[], expect.stringContaining('unless the file gives it others: new.')]);
+    expect([deletions(seen), notes[0]]).toEqual([[], expect.stringContaining('unless the file sets others: new.')]);
   });
 
-  it('is told when they cannot be taken back: the import has been done', async () => {
+  it('gets a note, not an error, if the permissions cannot be revoked', async () => {
     const { notes, error } = await run({ 'DELETE permissions/new/ops': new NotPermitted('Login failed') });
     expect(error).toBeUndefined();
-    expect(notes).toEqual(['ops may have full permissions in virtual hosts that this made: Login failed']);
+    expect(notes).toEqual(['ops may have full permissions in virtual hosts created by this import: Login failed']);
   });
 });
 
-it("the node's own tool is not asked: it would read a file of its own machine", async () => {
+it('the node tool is not asked: it would read a file of its own machine', async () => {
   const own = instanceOf(importDefinitions, {}).fallback();
   const started = own?.kind === 'passed' ? own.start(() => {}) : Promise.resolve(0);
   await expect(started).rejects.toMatchObject({ hint: expect.stringContaining('on-node') });
@@ -232,10 +237,10 @@ it("the node's own tool is not asked: it would read a file of its own machine", 
 it('a list of pairs is an object, as the values of parameters are', () => {
   const term = new Dictionary([['value', [new Tuple('src-uri', 'amqp://'), new Tuple('nested', [new Tuple('a', 1)])]]]);
   expect(externalTermJson(encodeTerm(term))).toBe('{"value":{"src-uri":"amqp://","nested":{"a":1}}}');
-  expect(() => externalTermJson(encodeTerm([new Tuple('a', 1), 2]))).toThrow('more than pairs');
+  expect(() => externalTermJson(encodeTerm([new Tuple('a', 1), 2]))).toThrow('mixes pairs with other terms');
 });
 
 it('a term that definitions never hold is refused', () => {
   expect(() => externalTermJson(Buffer.of(131, 104, 0))).toThrow('tag 104');
-  expect(() => externalTermJson(Buffer.of(131, 106, 0))).toThrow('something follows');
+  expect(() => externalTermJson(Buffer.of(131, 106, 0))).toThrow('unexpected data after the term');
 });

@@ -27,15 +27,15 @@ describe.each(Object.entries(operations))('%s', (name, definition) => {
   afterAll(() => rmSync(state, { recursive: true, force: true }));
   const here = { env: { XDG_STATE_HOME: state } };
 
-  it('has nothing of packages to ask', () => {
+  it('has no package options', () => {
     expect(Object.keys(definition.flags ?? {}).filter((flag) => /^(to|hold|canary|feature-flags)$/.test(flag))).toEqual(
       [],
     );
   });
 
-  it('needs a node, and asks no cluster to say so', async () => {
+  it('requires a node before connecting', async () => {
     const { code, stderr } = await run([name, '--yes'], here);
-    expect({ code, stderr }).toEqual({ code: 64, stderr: expect.stringContaining('which node') });
+    expect({ code, stderr }).toEqual({ code: 64, stderr: expect.stringContaining('missing node name') });
   });
 
   it('lists the runs that this machine knows without asking a cluster', async () => {
@@ -56,7 +56,7 @@ describe.each(Object.entries({ 'stop-cluster': stopCluster, 'start-cluster': sta
     afterAll(() => rmSync(state, { recursive: true, force: true }));
     const here = { env: { XDG_STATE_HOME: state } };
 
-    it('is about all nodes: it takes none, and nothing of packages', async () => {
+    it('takes no node and no package options', async () => {
       expect(Object.keys(definition.flags ?? {})).not.toContain('to');
       const { code, stderr } = await run([name, 'rabbit@mq1', '--yes'], here);
       expect({ code, stderr }).toEqual({ code: 64, stderr: expect.stringContaining('rabbit@mq1') });
@@ -84,7 +84,7 @@ describe('create-cluster', () => {
   it.each([
     [['--admin-password-file', 'secret'], '--admin NAME'],
     [['--guest-password-file', 'secret'], '--guest change-password'],
-    [['--guest', 'change-password', '--admin', 'ops'], 'one password can be asked for'],
+    [['--guest', 'change-password', '--admin', 'ops'], 'cannot prompt for two passwords'],
     [['--guest', 'forget'], 'keep, delete, change-password'],
     [['--definitions', '/nowhere/definitions.json'], '/nowhere/definitions.json'],
   ])('refuses %s before it asks a cluster', async (options, said) => {

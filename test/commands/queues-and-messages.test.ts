@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ApiUnavailable } from '../../src/api/errors.js';
+import { pattern } from '../../src/cli/flags/topology.js';
 import { jsonText } from '../../src/cli/json-text.js';
-import { pattern } from '../../src/cli/topology-input.js';
 import declareBinding from '../../src/commands/declare_binding.js';
 import declareExchange from '../../src/commands/declare_exchange.js';
 import declareQueue from '../../src/commands/declare_queue.js';
@@ -14,19 +14,19 @@ import { requests, rowsOf, runCommand } from './fakes.js';
 
 const crash = new ApiUnavailable('server', 'mq1 failed to answer: HTTP 500', { reached: true });
 
-describe('a refusal that the server cannot write, for letters in a name', () => {
+describe('a refusal that the server cannot encode because of a non-ASCII name', () => {
   const flags = { durable: true };
 
   it('says that the queue is there already and not the same', async () => {
     const answers = { 'PUT queues/%2F/%C3%BC': crash, 'GET queues/%2F/%C3%BC': {} };
     const { error } = await runCommand(declareQueue, { args: { name: 'ü' }, flags, answers });
-    expect(error).toMatchObject({ exitCode: 65, message: 'queue "ü" is there already, and not the same' });
+    expect(error).toMatchObject({ exitCode: 65, message: 'queue "ü" already exists with different properties' });
   });
 
-  it('says that it is refused where nothing is there', async () => {
+  it('reports a refusal if the object does not exist', async () => {
     const answers = { 'PUT exchanges/%2F/%C3%BC': crash };
     const { error } = await runCommand(declareExchange, { args: { name: 'ü' }, flags, answers });
-    expect(error).toMatchObject({ exitCode: 65, message: 'exchange "ü" is refused' });
+    expect(error).toMatchObject({ exitCode: 65, message: 'exchange "ü" was refused' });
   });
 
   it('is a failure of the server with other names', async () => {
@@ -48,7 +48,7 @@ describe('a refusal that the server cannot write, for letters in a name', () => 
 it('an exchange or binding whose name has a line break is not deleted: the server would take another', async () => {
   const exchange = await runCommand(deleteExchange, { args: { name: 'orders\n' }, flags: { 'dry-run': false } });
   expect([exchange.error?.message, requests(exchange.seen)]).toEqual([
-    expect.stringContaining('take it for "orders"'),
+    expect.stringContaining('read the name as "orders"'),
     [],
   ]);
   const place = 'bindings/%2F/e/e/q/q%0A';
@@ -69,7 +69,7 @@ describe('deleting by pattern', () => {
     expect([rowsOf(result), requests(seen), notes]).toEqual([[], ['GET exchanges/%2F'], ['Nothing was deleted.']]);
   });
 
-  it('leaves out what somebody else has deleted meanwhile', async () => {
+  it('leaves out what another user has deleted meanwhile', async () => {
     const answers = { ...list, 'DELETE exchanges/%2F/a1': undefined, 'DELETE exchanges/%2F/a3': undefined };
     const { result } = await runCommand(deleteExchange, { flags, answers, confirm: yes });
     expect(rowsOf(result)).toEqual([['a1'], ['a3']]);
@@ -85,12 +85,12 @@ describe('deleting by pattern', () => {
     expect(error).toMatchObject({
       exitCode: 77,
       message: '"a2" could not be deleted: no',
-      hint: '1 of 3 were deleted before it.',
+      hint: '1 of 3 were deleted before the error.',
       details: { deleted: ['"a1"'] },
     });
   });
 
-  it('shows what is in a name, and does not do it', async () => {
+  it('escapes control characters in names', async () => {
     const asked: string[] = [];
     const confirm = async (question: string) => asked.push(question) === 0;
     await runCommand(deleteExchange, { flags, answers: { 'GET exchanges/%2F': [{ name: 'a\u001b[2K' }] }, confirm });
@@ -138,7 +138,7 @@ describe('delete_binding', () => {
     expect(await found(undefined, 'x')).toHaveLength(1);
   });
 
-  it('fails when it is gone meanwhile, but not idempotently', async () => {
+  it('fails if the binding was deleted meanwhile, unless --idempotently is given', async () => {
     const answers = { [between]: [{ routing_key: 'k', properties_key: 'k' }] };
     expect((await runCommand(deleteBinding, { flags, answers })).error).toMatchObject({ exitCode: 65 });
     const idempotently = { ...flags, idempotently: true };
@@ -154,7 +154,7 @@ describe('messages', () => {
     expect(seen[0]?.body).toEqual({ routing_key: '', properties: {}, payload: 'AP8K', payload_encoding: 'base64' });
   });
 
-  it('a virtual host, and an exchange or queue, that is not there', async () => {
+  it('a virtual host, and an exchange or queue, that is missing', async () => {
     const nowhere = { 'POST exchanges/%2F/amq.default/publish': new NotFound('vhost_not_found') };
     expect((await runCommand(publishMessage, { answers: nowhere })).error?.message).toMatch(/^Virtual host/);
     const { error } = await runCommand(getMessages, { args: { queue: 'q' }, flags: { count: 1 } });

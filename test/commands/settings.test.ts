@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import settings from '../../src/commands/settings.js';
-import { configFrom } from '../../src/config/config-text.js';
+import { parseConfig } from '../../src/config/config-parser.js';
 import { run } from '../cli/world.js';
 import { runCommand } from './fakes.js';
 
@@ -20,7 +20,7 @@ it('each value with its origin, and no password among them', async () => {
   expect(ran.stdout).not.toContain('s3cret');
 });
 
-it('--import prints a config file that we can read', async () => {
+it('--import prints a config file that rabbitctl can read', async () => {
   const file = join(mkdtempSync(join(tmpdir(), 'rabbitctl-import-')), 'rabbitmqadmin.conf');
   writeFileSync(
     file,
@@ -28,10 +28,10 @@ it('--import prints a config file that we can read', async () => {
   );
   const { result } = await runCommand(settings, { flags: { import: file } });
   const text = result?.kind === 'value' ? String(result.value) : '';
-  const { config } = await configFrom(text, 'imported.toml');
+  const { config } = await parseConfig(text, 'imported.toml');
   expect([...config.clusters.keys()]).toEqual(['prod']);
 });
 
-it('--import of a file that is not there is 65', async () => {
+it('--import of a file that is missing is 65', async () => {
   expect((await runCommand(settings, { flags: { import: '/dev/null/x.conf' } })).error?.exitCode).toBe(65);
 });

@@ -53,7 +53,7 @@ it('trap 7: what only HTTP can do names the permission that is missing', async (
   const given = { args: { queue: 'q' }, flags: { vhost: 'v', count: 1 } };
   const { error } = await runCommand(getMessages, { ...given, answers });
   expect(error).toBeInstanceOf(NotPermitted);
-  expect(error?.hint).toContain('user "ops" needs in virtual host "v" the permission read for queue "q"');
+  expect(error?.hint).toContain('user "ops" needs the permission read for queue "q" in virtual host "v"');
 });
 
 it.each([
@@ -71,11 +71,11 @@ it.each([
     for (const tag of ['administrator', 'monitoring']) expect((await asked([tag])).notes).toEqual([]);
     const { result, notes } = await asked(['management']);
     expect(rowsOf(result)).toEqual([['v']]);
-    expect(notes).toEqual(['user "me" sees only what is its own; the tag monitoring shows all']);
+    expect(notes).toEqual(['user "me" sees only its own objects; the tag monitoring shows all']);
   },
 );
 
-it('trap 9: no pids anywhere: the node’s own tool knows them', async () => {
+it('trap 9: no pids anywhere: the node tool knows them', async () => {
   const closed = await runCommand(closeConnection, { args: { connection_pid: '<11213.834.0>', explanation: 'x' } });
   expect([closed.error, closed.seen]).toEqual([expect.any(NotOverHttp), []]);
   const listed = await runCommand(listQueues, { args: { columns: ['name', 'pid'] } });
@@ -121,7 +121,7 @@ it.each([
   ['grow', grow, { node: 'rabbit@mq2', strategy: 'all' }],
   ['shrink', shrink, { node: 'rabbit@mq2' }],
   ['rebalance', rebalance, { type: 'all' }],
-])('trap 12: %s returns no table of queues over HTTP: the node’s own tool answers', async (_, command, args) => {
+])('trap 12: %s returns no table of queues over HTTP: the node tool answers', async (_, command, args) => {
   const { error, passed, seen } = await runCommand(command, { args });
   expect(error instanceof NotOverHttp || passed.length === 1).toBe(true);
   expect(seen).toEqual([]);

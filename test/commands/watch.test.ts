@@ -38,7 +38,12 @@ async function watched(
       report: undefined,
       ...flags,
     },
-    ...{ cluster: fakeCluster([fakeNode(name, [name])]), face: 'text', colour: { stdout: true, stderr: true }, signal },
+    ...{
+      cluster: fakeCluster([fakeNode(name, [name])]),
+      outputFormat: 'text',
+      colour: { stdout: true, stderr: true },
+      signal,
+    },
     note: (line: string) => notes.push(line),
     fullScreen: async (events: Events) =>
       terminal
@@ -68,7 +73,7 @@ async function watched(
   return { stdout, drawn, notes, code, closed };
 }
 
-test('in a pipe a line of JSON an interval', async () => {
+test('prints one line of JSON per interval in a pipe', async () => {
   const { stdout, code, drawn } = await watched({ for: 2000 });
   const records = stdout
     .trimEnd()
@@ -89,7 +94,7 @@ test('on a terminal it is drawn until q, and the terminal is given back', async 
   const { stdout, drawn, code, closed } = await watched({}, { terminal: true, keys: ['?', '?', 's', '\t', 'q'] });
   expect({ stdout, code, closed }).toEqual({ stdout: '', code: 0, closed: 1 });
   expect(drawn[0]).toMatch(/^\x1b\[0m\x1b\[2J\x1b\[1;1H\x1b\[1mlab/);
-  expect(drawn.join('')).toContain('this help, and back');
+  expect(drawn.join('')).toContain('show or hide this help');
 });
 
 test('Ctrl-C there ends with 130; so does a signal, and what was seen is kept', async () => {
@@ -103,12 +108,12 @@ test('Ctrl-C there ends with 130; so does a signal, and what was seen is kept', 
     { signal: controller.signal, onOutput: () => controller.abort() },
   );
   expect(interrupted.code).toBeInstanceOf(Interrupted);
-  expect(interrupted.notes).toEqual([`The report is in ${report}`]);
+  expect(interrupted.notes).toEqual([`Report written to ${report}`]);
   expect(readFileSync(file, 'utf8')).toBe(interrupted.stdout);
   expect(readFileSync(report, 'utf8')).toContain('<h1>lab</h1>');
 });
 
-test('a recording is played: in a pipe as it was written, on a terminal until somebody has seen it', async () => {
+test('replays a recording: unchanged in a pipe, and on a terminal until the user quits', async () => {
   const piped = await watched({ replay: night, speed: 0 });
   expect({ code: piped.code, stdout: piped.stdout }).toEqual({ code: 0, stdout: readFileSync(night, 'utf8') });
   const { drawn, code } = await watched({ replay: night, speed: 0 }, { terminal: true, keys: ['', '', '', 'q'] });
@@ -119,11 +124,11 @@ test('a recording is played: in a pipe as it was written, on a terminal until so
 test('a page is made of a recording at once, and nothing else is printed', async () => {
   const report = join(directory, 'night.html');
   const { stdout, drawn, notes } = await watched({ replay: night, report }, { terminal: true });
-  expect({ stdout, drawn, notes }).toEqual({ stdout: '', drawn: [], notes: [`The report is in ${report}`] });
+  expect({ stdout, drawn, notes }).toEqual({ stdout: '', drawn: [], notes: [`Report written to ${report}`] });
   expect(readFileSync(report, 'utf8')).toContain('3 records');
 });
 
-test('a page never takes the place of a recording, not by another path either', async () => {
+test('refuses to overwrite a recording with a report, even through another path', async () => {
   const kept = join(directory, 'kept.ndjson');
   const link = join(directory, 'link.html');
   writeFileSync(kept, readFileSync(night));
@@ -141,16 +146,16 @@ test('a page never takes the place of a recording, not by another path either', 
 });
 
 test.each([
-  [['--replay', 'x', '--record', 'y'], /--replay plays a recording/],
-  [['--replay', 'x', '--for', '1h'], /--for is of a live cluster/],
-  [['--speed', '2'], /--speed is of --replay/],
-  [['--replay', 'x', '--report', 'x'], /would write over the file of --replay/],
-  [['--record', './x', '--report', 'x'], /would write over the file of --record/],
-  [['--interval', '1ms'], /more often/],
-  [['--interval', 'soon'], /a span of time such as 90, 90s/],
-  [['--for', '0'], /a span of time/],
+  [['--replay', 'x', '--record', 'y'], /--replay and --record cannot be used together/],
+  [['--replay', 'x', '--for', '1h'], /--for applies only to a live cluster/],
+  [['--speed', '2'], /--speed requires --replay/],
+  [['--replay', 'x', '--report', 'x'], /would overwrite the --replay file/],
+  [['--record', './x', '--report', 'x'], /would overwrite the --record file/],
+  [['--interval', '1ms'], /--interval must be at least 200ms/],
+  [['--interval', 'soon'], /a duration such as 90, 90s/],
+  [['--for', '0'], /a duration/],
   [['--replay', 'x', '--speed', '-1'], /--speed/],
-])('what does not go together is refused: %j', async (words, message) => {
+])('refuses invalid options: %j', async (words, message) => {
   const { code, stderr } = await run(['watch', ...words]);
   expect({ code, stderr }).toEqual({ code: new UsageError('').exitCode, stderr: expect.stringMatching(message) });
 });

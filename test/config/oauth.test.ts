@@ -3,14 +3,14 @@ import { chmod, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { NoTokenNow } from '../../src/api/errors.js';
-import type { Tokens } from '../../src/config/tokens.js';
+import type { Tokens } from '../../src/config/secrets.js';
 import { ConfigError, NotPermitted } from '../../src/errors.js';
 import { Authority } from '../api/certificates.js';
 import { given, refusing } from './authorization-server.js';
 import { failing, home, kept, origin, run, secretFree, server, service } from './oauth-run.js';
 
 describe('client credentials', () => {
-  it('are exchanged for a token, which is kept where only we can read it', async () => {
+  it('are exchanged for a token, which is cached in a private file', async () => {
     const { url, asked } = await server({ '/token': [given('acc3ss-one')] });
     const first = run();
     expect(await Promise.all([1, 2].map(() => first.tokens.fetch(service(url))))).toEqual(['acc3ss-one', 'acc3ss-one']);
@@ -31,7 +31,7 @@ describe('client credentials', () => {
     expect(first.said).toEqual([expect.stringMatching(/^POST http:.*\/token -> 200 \(\d+ ms\)$/)]);
   });
 
-  it('stand in the form where the server wants them there; an audience goes along', async () => {
+  it('are sent in the form if the server requires it, together with the audience', async () => {
     const { url, asked } = await server({ '/token': [given('acc3ss-one')] });
     await run().tokens.fetch(service(url, { clientAuth: 'post', scopes: [], audience: 'rabbitmq' }));
     expect(asked).toEqual([
@@ -65,38 +65,40 @@ describe('client credentials', () => {
     writeFileSync(file, '{"accessToken": "acc3ss');
     const damaged = run();
     expect(await damaged.tokens.fetch(service(url))).toBe('acc3ss-two');
-    expect(damaged.said[0]).toBe(`${file} is not used: it is damaged`);
+    expect(damaged.said[0]).toBe(`${file} is ignored: it is damaged`);
     await chmod(file, 0o640);
     const open = run();
     expect(await open.tokens.fetch(service(url))).toBe('acc3ss-two');
-    expect(open.said[0]).toBe(`${file} is not used: others could read or write it`);
+    expect(open.said[0]).toBe(`${file} is ignored: other users can read or write it`);
     expect(statSync(file).mode & 0o777).toBe(0o600);
     expect(asked).toHaveLength(5);
   });
 
-  it('do their work where nothing can be kept', async () => {
+  it('work if the token cannot be cached', async () => {
     const { url } = await server({ '/token': [given('acc3ss-one')] });
     await mkdir(join(home, 'rabbitctl'));
     writeFileSync(join(home, 'rabbitctl/tokens'), 'a file');
     const { said, tokens } = run();
     expect(await tokens.fetch(service(url))).toBe('acc3ss-one');
-    expect(said.at(-1)).toMatch(/^the token is not kept for the next run: E/);
+    expect(said.at(-1)).toMatch(/^the token could not be cached for the next run: E/);
   });
 
-  it('that are refused are an error, with the server’s words and where they are named', async () => {
+  it('fail with the server’s reason and their origin if they are refused', async () => {
     const { url } = await server({ '/token': [refusing('invalid_client', { error_description: 'no such client' })] });
     const error = await failing(run().tokens.fetch(service(url)));
     expect(error).toBeInstanceOf(NotPermitted);
-    expect(error.message).toBe(`${url}/token gives no token to client "rabbit ctl": invalid_client: no such client`);
+    expect(error.message).toBe(
+      `${url}/token did not issue a token to client "rabbit ctl": invalid_client: no such client`,
+    );
     expect(error.hint).toContain(origin);
   });
 
   it.each<[name: string, answer: readonly [number, unknown], says: RegExp]>([
-    ['an error page', [502, 'Bad gateway'], /gives no token to client "rabbit ctl": HTTP 502$/],
-    ['no object', [200, ['acc3ss-one']], /\/token gives no token$/],
-    ['no token', [200, { token_type: 'Bearer' }], /\/token gives no token$/],
-    ['a token that is none', [200, { access_token: 'a\r\nX: y' }], /\/token gives no token$/],
-  ])('%s is no token', async (_name, answer, says) => {
+    ['an error page', [502, 'Bad gateway'], /did not issue a token to client "rabbit ctl": HTTP 502$/],
+    ['no object', [200, ['acc3ss-one']], /\/token did not return a token$/],
+    ['no token', [200, { token_type: 'Bearer' }], /\/token did not return a token$/],
+    ['a token that is none', [200, { access_token: 'a\r\nX: y' }], /\/token did not return a token$/],
+  ])('fail if the answer is %s', async (_name, answer, says) => {
     const { url } = await server({ '/token': [answer] });
     const error = await failing(run().tokens.fetch(service(url)));
     expect(error).toBeInstanceOf(NotPermitted);
@@ -121,21 +123,21 @@ describe('client credentials', () => {
     expect(asked).toHaveLength(2);
   });
 
-  it('of a server that is not there', async () => {
+  it('fail if the server is unreachable', async () => {
     const error = await failing(run().tokens.fetch(service('http://127.0.0.1:1')));
     expect(error).toBeInstanceOf(NotPermitted);
-    expect(error.message).toBe('there is no token to log in with: nothing listens on 127.0.0.1:1');
-    expect(error.hint).toBe('it was asked for with POST http://127.0.0.1:1/token');
+    expect(error.message).toBe('could not get a login token: nothing listens on 127.0.0.1:1');
+    expect(error.hint).toBe('the request was POST http://127.0.0.1:1/token');
   });
 
-  it('whose secret is not there', async () => {
+  it('fail if the secret is missing', async () => {
     const missing = service('http://127.0.0.1:1', { clientSecret: { from: 'file', file: '/nowhere' } });
     const error = await failing(run().tokens.fetch(missing));
     expect(error).toBeInstanceOf(ConfigError);
     expect(error.message).toBe('the client secret file /nowhere cannot be read: no such file');
   });
 
-  it('the issuer names its addresses itself', async () => {
+  it('use the endpoints that the issuer publishes', async () => {
     const described = await server({ '/realms/mq/.well-known/openid-configuration': [], '/t': [given('acc3ss-one')] });
     const { url } = await server({
       '/.well-known/openid-configuration': [[200, { token_endpoint: `${described.url}/t` }]],
@@ -189,7 +191,7 @@ describe('a token of another program', () => {
     expect(await tokens.fetch(from({ from: 'environment', variable: 'TOKEN' }))).toBe('acc3ss-two');
   });
 
-  it('is read again when a node refuses it: somebody else keeps the file fresh', async () => {
+  it('is read again when a node refuses it, because another process refreshes the file', async () => {
     const file = join(home, 'token');
     writeFileSync(file, 'acc3ss-one');
     const { tokens } = run();
@@ -201,7 +203,7 @@ describe('a token of another program', () => {
     expect(await tokens.fetch(from({ from: 'file', file }), 'acc3ss-one')).toBe('acc3ss-two');
   });
 
-  it('that cannot be one is refused, and not shown', async () => {
+  it('is refused and not shown if it is malformed', async () => {
     const source = { from: 'command', argv: ['printf', 'acc3ss-one with blanks'] } as const;
     const error = await failing(run().tokens.fetch(from(source)));
     expect(error).toBeInstanceOf(ConfigError);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { configFrom } from '../../src/config/config-text.js';
+import { parseConfig } from '../../src/config/config-parser.js';
 import { convertRabbitmqadminConf, importRabbitmqadminConf } from '../../src/config/rabbitmqadmin-conf.js';
 import { DataError } from '../../src/errors.js';
 
@@ -50,29 +50,29 @@ username = "u"
 `;
 
 describe('rabbitmqadmin.conf', () => {
-  it('of v1', async () => {
+  it('is converted from the v1 format', async () => {
     const text = await convertRabbitmqadminConf(v1, '~/.rabbitmqadmin.conf');
-    expect(text).toBe(`# From ~/.rabbitmqadmin.conf, of rabbitmqadmin v1.
+    expect(text).toBe(`# Imported from ~/.rabbitmqadmin.conf (rabbitmqadmin v1).
 
-# Not taken over: declare_vhost = "/" (use --vhost).
-# Not taken over: request_timeout = "60" (use timeout).
+# Not imported: declare_vhost = "/" (use --vhost).
+# Not imported: request_timeout = "60" (use timeout).
 [clusters.host_normal]
 api = { url = "http://localhost:15672", username = "guest" }
 
 # The password is not copied: set HOST_SSL_RABBITMQ_PASSWORD, or use password_file or password_command instead.
-# Not taken over: ssl_insecure = "True" (certificates are always verified; give ca).
-# Not taken over: request_timeout = "60" (use timeout).
+# Not imported: ssl_insecure = "True" (certificates are always verified; set ca).
+# Not imported: request_timeout = "60" (use timeout).
 [clusters.host_ssl]
 api = { url = "https://otherhost:15671/rabbit", username = "ops", password_env = "HOST_SSL_RABBITMQ_PASSWORD", ca = "/path/to/ca.pem", cert = "/path/to/cert.pem", key = "/path/to/key.pem" }
 `);
   });
 
-  it('of v2', async () => {
+  it('is converted from the v2 format', async () => {
     const text = await convertRabbitmqadminConf(v2, 'x.conf');
     expect(text).toContain(
       '[clusters.local]\napi = { url = "http://localhost:15672", username = "lolz", password_env = "LOCAL_RABBITMQ_PASSWORD" }',
     );
-    expect(text).toContain('# Not taken over: vhost = "/" (use --vhost).\n');
+    expect(text).toContain('# Not imported: vhost = "/" (use --vhost).\n');
     expect(text).toContain(
       'api = { url = "https://mq.example.com:15671/rabbit", username = "user", password_env = "PRODUCTION_RABBITMQ_PASSWORD", ca = "/ca.pem", cert = "/cert.pem", key = "/key.pem" }',
     );
@@ -81,26 +81,26 @@ api = { url = "https://otherhost:15671/rabbit", username = "ops", password_env =
 
   it('a key that is not known is named, without what may be a secret', async () => {
     const text = await convertRabbitmqadminConf('[prod]\ntls_ca_cert_path = "s3cret"\n"odd\\nkey" = 1\n', 'x.conf');
-    expect(text).toContain('# Not taken over: tls_ca_cert_path (not known here).\n');
-    expect(text).toContain('# Not taken over: odd?key (not known here).\n');
+    expect(text).toContain('# Not imported: tls_ca_cert_path (unknown key).\n');
+    expect(text).toContain('# Not imported: odd?key (unknown key).\n');
     expect(text).not.toContain('s3cret');
   });
 
-  it.each([v1, v2])('becomes a config file of ours, without any password', async (text) => {
+  it.each([v1, v2])('becomes a rabbitctl config file without passwords', async (text) => {
     const converted = await convertRabbitmqadminConf(text, 'x.conf');
     expect(converted).not.toMatch(/secret|a%/);
-    const { config, holdsPassword } = await configFrom(converted, 'c.toml');
+    const { config, holdsPassword } = await parseConfig(converted, 'c.toml');
     expect(config.clusters.size).toBeGreaterThan(1);
     expect(holdsPassword).toBe(false);
   });
 
-  it('is not there', async () => {
+  it('is reported if it is missing', async () => {
     await expect(importRabbitmqadminConf('/no/such.conf')).rejects.toThrow(
       '/no/such.conf cannot be read: there is no such file',
     );
   });
 
-  it.each(['', 'nonsense', '{"json": true}'])('is not %j', async (text) => {
+  it.each(['', 'nonsense', '{"json": true}'])('is refused if it contains %j', async (text) => {
     await expect(convertRabbitmqadminConf(text, 'x.conf')).rejects.toBeInstanceOf(DataError);
   });
 });

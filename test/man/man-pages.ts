@@ -1,13 +1,13 @@
-import { globalFlags } from '../../src/cli/global-flags.js';
-import { type HelpPage, helpPage, optionLine } from '../../src/cli/help-page.js';
+import type { CommandTable } from '../../src/cli/command-table.js';
+import { globalFlags } from '../../src/cli/flags/global.js';
+import { sections } from '../../src/cli/help/guides.js';
+import { type HelpPage, helpPage, optionLine } from '../../src/cli/help/help.js';
 import type { Flag } from '../../src/cli/input.js';
-import { sections } from '../../src/cli/sections.js';
-import type { TableOfCommands } from '../../src/cli/table-of-commands.js';
 import { exitCodes, filesAndVariables } from './facts.js';
 import { bold, section, tagged, text } from './roff.js';
 
 /** The manual: `rabbitctl.1`, and a page for each command (`rabbitctl-list_queues.1`), name to roff. No dates. */
-export async function manPages(table: TableOfCommands): Promise<ReadonlyMap<string, string>> {
+export async function manPages(table: CommandTable): Promise<ReadonlyMap<string, string>> {
   const pages = new Map([['rabbitctl.1', mainPage(table)]]);
   for (const name of table.names) {
     const page = helpPage(name, await table.load(name));
@@ -22,7 +22,7 @@ const pageName = (name: string): string => `rabbitctl-${name.replaceAll(' ', '-'
 const title = (name: string, version: string): string =>
   `.TH ${name.toUpperCase().replaceAll('-', '\\-')} 1 "" "rabbitctl ${version}" "rabbitctl"\n.nh\n`;
 
-function mainPage(table: TableOfCommands): string {
+function mainPage(table: CommandTable): string {
   const options = Object.entries<Flag>(globalFlags).filter(([, spec]) => spec.hidden !== true);
   const commands = Object.entries(sections).flatMap(([name, heading]) => {
     const found = table.names.flatMap((each) => table.describe(each) ?? []).filter((each) => each.section === name);
@@ -35,7 +35,7 @@ function mainPage(table: TableOfCommands): string {
     section('SYNOPSIS', `${bold('rabbitctl')} [${bold('--node')} NODE] [${bold('--cluster')} CLUSTER] COMMAND ...\n`),
     section(
       'DESCRIPTION',
-      `${text("Commands of RabbitMQ's own tools, from any machine: over the Management HTTP API, and over SSH by the tools of the node's own version. Each command has a page of its own, such as rabbitctl-list_queues(1).")}\n`,
+      `${text("rabbitctl runs the commands of RabbitMQ's tools from any machine. It uses the Management HTTP API, or runs the node's tools over SSH. Each command has its own page, such as rabbitctl-list_queues(1).")}\n`,
     ),
     section('COMMANDS', commands.join('')),
     section('OPTIONS', options.map((option) => taggedOption(optionLine(option))).join('')),

@@ -1,17 +1,17 @@
 import { afterEach, expect, it, vi } from 'vitest';
+import { lockParameter } from '../../src/cluster/lock/lock-record.js';
 import { CheckFailed, Locked } from '../../src/errors.js';
-import { recordedRuns } from '../../src/operations/journal.js';
-import { lockParameter } from '../../src/operations/lock-record.js';
-import { unfinishedBefore } from '../../src/operations/unfinished.js';
+import { recordedRuns } from '../../src/operations/engine/journal.js';
+import { leftoverHoldWarnings } from '../../src/operations/engine/start-run.js';
 import { useTool } from './simulation/operator.js';
 import { openScene, type Scene, type SceneOptions } from './simulation/scene.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/operations/open-members.js', async () => ({
+vi.mock('../../src/operations/engine/open-members.js', async () => ({
   openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../src/operations/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/operations/lock-record.js')>()),
+vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/lock/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 
@@ -136,9 +136,9 @@ it('a run whose lock is gone is not gone on with, but on purpose', async () => {
   expect(error?.message).toMatch(/^the lock of run \S+ is gone from the cluster$/);
   const [{ plan } = { plan: undefined }] = recordedRuns(one.stateDirectory);
   const now = plan?.nodes.map((node, index) => ({ ...node, held: index === 0 })) ?? [];
-  const warned = plan && unfinishedBefore(one.stateDirectory, { ...plan, nodes: now });
+  const warned = plan && leftoverHoldWarnings(one.stateDirectory, { ...plan, nodes: now });
   expect(warned).toMatchObject([{ level: 'warning', message: expect.stringContaining(`held on ${now[0]?.name}. `) }]);
-  expect(plan && unfinishedBefore(one.stateDirectory, plan)).toEqual([]);
+  expect(plan && leftoverHoldWarnings(one.stateDirectory, plan)).toEqual([]);
   expect(await use('resume --take-over')).toMatchObject({ code: 0 });
 });
 

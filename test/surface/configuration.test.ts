@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { configFrom } from '../../src/config/config-text.js';
+import { parseConfig } from '../../src/config/config-parser.js';
 import { root } from './source-imports.js';
 
 const page = readFileSync(join(root, 'docs/configuration.md'), 'utf8');
@@ -9,7 +9,7 @@ const page = readFileSync(join(root, 'docs/configuration.md'), 'utf8');
 it.each(['defaults', 'clusters.a', 'defaults.api', 'defaults.ssh', 'defaults.api.oauth'])(
   'docs/configuration.md names every key of %s',
   async (section) => {
-    const refusal = await configFrom(`[${section}]\nnonsense = 1\n`, 'config.toml').catch((error: unknown) => error);
+    const refusal = await parseConfig(`[${section}]\nnonsense = 1\n`, 'config.toml').catch((error: unknown) => error);
     const known = /Known: (.*)\.$/.exec((refusal as { hint?: string }).hint ?? '')?.[1]?.split(', ') ?? [];
     expect(known.length).toBeGreaterThan(3);
     expect(known.filter((key) => !new RegExp(`\\b${key}\\b`).test(page))).toEqual([]);
@@ -17,7 +17,7 @@ it.each(['defaults', 'clusters.a', 'defaults.api', 'defaults.ssh', 'defaults.api
 );
 
 it('docs/configuration.md names every variable that is a setting', () => {
-  const sources = ['outer-layers', 'choice', 'config-file'].map((name) =>
+  const sources = ['flags-and-env', 'choose-target', 'config-file'].map((name) =>
     readFileSync(join(root, `src/config/${name}.ts`), 'utf8'),
   );
   const names = new Set(sources.join().match(/RABBIT(?:CTL|MQ)_[A-Z_]*[A-Z]/g));

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { globalFlags } from '../../src/cli/global-flags.js';
+import { allFlags } from '../../src/cli/command-syntax.js';
+import { globalFlags } from '../../src/cli/flags/global.js';
 import { type Flag, flag, option } from '../../src/cli/input.js';
 import { parseInput } from '../../src/cli/parse.js';
-import { allFlags } from '../../src/cli/specs.js';
 import { sampleCommand } from '../cli/sample-command.js';
 import { inventory, type Known, type KnownOption } from './inventory.js';
 import { commands } from './snapshot.js';
@@ -59,7 +59,7 @@ describe.each(commands.filter(({ definition }) => definition.tool !== undefined)
 
   it('has no option of its own that the tool lacks', () => {
     const knownFlags = known?.options.map(({ flag }) => flag.slice(2)) ?? [];
-    const surplus = ours.flags.filter(([name, spec]) => spec.ours !== true && !knownFlags.includes(name));
+    const surplus = ours.flags.filter(([name, spec]) => spec.rabbitctlOnly !== true && !knownFlags.includes(name));
     expect(surplus.map(([name]) => name)).toEqual([]);
   });
 });
@@ -98,7 +98,7 @@ it('an option of any command of the tools would beat a global one of the same na
 const asDeclared = ({ short, type }: KnownOption): Flag =>
   type === 'boolean' ? flag('its own', short?.slice(1) as never) : option('its own', short?.slice(1) as never);
 
-it('no global of ours has a letter that a command of the inventory gives a value to, but those of the tools', () => {
+it('no global option added by rabbitctl uses the letter of a tool option that takes a value', () => {
   const theirs = new Set(['n', 't', 'p', 'q', 's', 'l', '?']);
   const letters = Object.values(globals).flatMap(({ char }) => (char === undefined || theirs.has(char) ? [] : [char]));
   const used = new Set(inventory.flatMap(({ options }) => options.map(({ short }) => short?.slice(1))));

@@ -1,11 +1,10 @@
-import { RabbitHelp } from '../../src/cli/help.js';
-import { type HelpPage, helpPage } from '../../src/cli/help-page.js';
-import { sections } from '../../src/cli/sections.js';
-import type { TableOfCommands } from '../../src/cli/table-of-commands.js';
+import type { CommandTable } from '../../src/cli/command-table.js';
+import { sections } from '../../src/cli/help/guides.js';
+import { type HelpPage, helpPage, RabbitHelp } from '../../src/cli/help/help.js';
 import { examples } from '../hosts/example-story.js';
 
 /** docs/reference/: the name of each page and its text, made from the declarations: one a section, and what leads to them. */
-export async function referencePages(table: TableOfCommands): Promise<ReadonlyMap<string, string>> {
+export async function referencePages(table: CommandTable): Promise<ReadonlyMap<string, string>> {
   const pages = new Map<string, string>();
   const contents: string[] = [];
   for (const [section, title] of Object.entries(sections)) {
@@ -18,7 +17,7 @@ export async function referencePages(table: TableOfCommands): Promise<ReadonlyMa
     const links = names.map((name) => `[${name}](${page}#${anchor(name)})`);
     contents.push(`**[${title}](${page})**: ${links.join(', ')}`);
   }
-  const options = `## Options of every command\n\n\`\`\`\n${new RabbitHelp(table.config).ofGlobalOptions().trimEnd()}\n\`\`\``;
+  const options = `## Global options\n\n\`\`\`\n${new RabbitHelp(table.config).globalOptionsHelp().trimEnd()}\n\`\`\``;
   pages.set('README.md', `${['# Commands', made, ...contents, options, examplesText()].join('\n\n')}\n`);
   return pages;
 }
@@ -30,11 +29,11 @@ function examplesText(): string {
     return `- ${reason}: ${[...new Set(names)].toSorted().join(', ')}`;
   });
   const run = examples.filter(({ reason }) => reason === undefined).length;
-  const text = `Of ${examples.length} examples a test runs ${run} on a cluster of three. The others are parsed and checked, no more:`;
+  const text = `A test runs ${run} of the ${examples.length} examples on a three-node cluster. The others are only parsed and validated, for these reasons:`;
   return `## Examples\n\n${text}\n\n${reasons.join('\n')}`;
 }
 
-const made = 'Made from the declarations by `npm run docs`.';
+const made = 'Generated from the command classes by `npm run docs`.';
 
 function commandText(name: string, page: HelpPage): string {
   return [

@@ -2,21 +2,21 @@ import { readdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { tableOf } from '../../src/cli/table-of-commands.js';
+import { createCommandTable } from '../../src/cli/command-table.js';
 import { sourceConfig } from '../sources.js';
 import { differencesText } from './differences-text.js';
 import { parityText } from './parity-text.js';
 import { referencePages } from './reference-text.js';
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
-const pages = await referencePages(tableOf(await sourceConfig()));
+const pages = await referencePages(createCommandTable(await sourceConfig()));
 
 test('docs/reference says what the declarations say (npm run docs)', async () => {
   for (const [name, text] of pages) expect(await readFile(`${root}/docs/reference/${name}`, 'utf8')).toBe(text);
   expect((await readdir(`${root}/docs/reference`)).toSorted()).toEqual([...pages.keys()].toSorted());
 });
 
-test('what a guide names of docs/ is there', async () => {
+test('every linked guide exists', async () => {
   const named = [...pages.values()].flatMap((text) =>
     [...text.matchAll(/^Guide: \[.*\]\((.*)\)$/gm)].map((match) => match[1]),
   );

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { sections } from '../../src/cli/sections.js';
+import { sections } from '../../src/cli/help/guides.js';
 import * as errors from '../../src/errors.js';
 import { commands, help, helpTexts, inputs, table, tree } from './snapshot.js';
 
@@ -22,7 +22,7 @@ it('exit codes of the error classes', async () => {
   await expect(`${codes.toSorted().join('\n')}\n`).toMatchFileSnapshot('snapshots/exit-codes.txt');
 });
 
-it('every command stands in a section of the overview, once', () => {
+it('the overview lists every command in exactly one section', () => {
   const lines = help.overview(table).split('\n');
   for (const { name, definition } of commands) {
     expect(Object.keys(sections)).toContain(definition.section);

@@ -21,7 +21,7 @@ test('an hour becomes one page that needs nothing else', async () => {
   const page = await pageOf(hour);
   const text = page.replaceAll(/<svg.*?<\/svg>/gs, '');
   expect(text).toContain(
-    '2026-11-30 12:00:00 to 2026-11-30 12:59:58 UTC, 1800 records. Each point is the worst that was seen in 8 s.',
+    '2026-11-30 12:00:00 to 2026-11-30 12:59:58 UTC, 1800 records. Each point is the worst value in 8 s.',
   );
   expect(page.match(/<svg /g)).toHaveLength(10);
   expect(page).not.toMatch(/(?:src|href)=|url\(|@import|<script|https?:/);
@@ -49,7 +49,7 @@ test('names that others chose are text', async () => {
 test('charts of what is not known are left out; gaps stay gaps', async () => {
   const nothing = record(2, { answered_by: null, statistics_time: null, queues: null, problem: 'connection refused' });
   const empty = Object.fromEntries(Object.keys(nothing.rates).map((name) => [name, null])) as WatchRecord['rates'];
-  expect(await pageOf([{ ...nothing, rates: empty }])).not.toContain('Messages a second');
+  expect(await pageOf([{ ...nothing, rates: empty }])).not.toContain('Messages per second');
   const page = await pageOf([record(0), { ...nothing, rates: empty }, record(4)]);
   expect(page).toMatch(/<path class="line c0" d="M64 [\d.]+h0\.1M712 [\d.]+h0\.1"\/>/);
 });
@@ -65,7 +65,7 @@ test('slots: however long it lasts there are at most 600, and the worst of each 
     slots.add('least', noon + at * 1000, at === 5000 ? 0 : 7, 'smallest');
   }
   expect([slots.count, slots.width]).toEqual([313, 32_000]);
-  expect([slots.peak('most'), Math.min(...slots.of('least').map(Number))]).toEqual([99, 0]);
-  expect(slots.of('most').filter((value) => value === 99)).toHaveLength(1);
-  expect(slots.of('nobody')).toEqual(Array(313).fill(null));
+  expect([slots.peak('most'), Math.min(...slots.series('least').map(Number))]).toEqual([99, 0]);
+  expect(slots.series('most').filter((value) => value === 99)).toHaveLength(1);
+  expect(slots.series('nobody')).toEqual(Array(313).fill(null));
 });

@@ -1,9 +1,7 @@
 import { commandToType } from '../../advice.js';
 import { type ManagementApi, path, type RequestOptions } from '../../api/management-api.js';
 import { asRecord } from '../../api/shapes.js';
-import { hostOf } from '../../config/node-name.js';
 import { CheckFailed, CliError, Unavailable } from '../../errors.js';
-import { runTool } from '../../ssh/rabbitmqctl.js';
 import type { Node } from '../cluster.js';
 
 /** Explains an export failure caused by a non-ASCII cluster name, with a fix. Otherwise returns the error unchanged. */
@@ -15,7 +13,7 @@ export async function explainFailedExport(api: ManagementApi, error: Unavailable
   if (/^[\x20-\x7e]*$/.test(name)) return error;
   return new Unavailable(`RabbitMQ's HTTP API cannot export definitions while the cluster is named "${name}"`, {
     reached: true,
-    hint: `It fails for every name that is not ASCII. The node's own tool can: leave out --api-only. Or rename the cluster: ${commandToType('set_cluster_name', ['NAME'])}`,
+    hint: `It fails for any non-ASCII name. Remove --api-only to use the node tool, or rename the cluster: ${commandToType('set_cluster_name', ['NAME'])}`,
     cause: error,
   });
 }
@@ -24,20 +22,19 @@ export async function explainFailedExport(api: ManagementApi, error: Unavailable
  * Exports the definitions with rabbitmqctl on the first node where it succeeds. Throws Unavailable with all reasons if
  * every node fails.
  */
-export async function exportByTool(
+export async function exportViaNodeTool(
   nodes: readonly Node[],
-  overHttp: Unavailable,
+  httpError: Unavailable,
   { signal, deadline }: RequestOptions,
 ): Promise<Uint8Array> {
   const failures: string[] = [];
-  for (const { name, host, sudo } of nodes) {
-    const longnames = hostOf(name).includes('.') ? ['--longnames'] : [];
-    const argv = ['--node', name, ...longnames, '--quiet', 'export_definitions', '--format', 'json', '-'];
+  for (const node of nodes) {
+    const { name, host } = node;
+    const argv = ['--quiet', 'export_definitions', '--format', 'json', '-'];
     try {
-      const { stdout, stderr, code } = await runTool(host, 'rabbitmqctl', argv, {
+      const { stdout, stderr, code } = await node.tool('rabbitmqctl', argv, {
         ...(signal && { signal }),
         ...(deadline !== undefined && { deadline }),
-        ...(sudo !== undefined && { sudo }),
       });
       // 3.x may write lines of its log first.
       const start = stdout.search(/^\{/m);
@@ -48,12 +45,12 @@ export async function exportByTool(
       });
     } catch (error) {
       if (!(error instanceof CliError) || signal?.aborted) throw error;
-      failures.push([`Own tool of ${name}: ${error.message}`, error.hint ?? []].flat().join('\n'));
+      failures.push([`Node tool on ${name}: ${error.message}`, error.hint ?? []].flat().join('\n'));
     }
   }
-  throw new Unavailable('no node exports its definitions, neither over HTTP nor through its own tool', {
+  throw new Unavailable('could not export the definitions from any node, over HTTP or with the node tool', {
     reached: true,
-    hint: [`HTTP: ${overHttp.message}`, ...failures].join('\n'),
-    cause: overHttp,
+    hint: [`HTTP: ${httpError.message}`, ...failures].join('\n'),
+    cause: httpError,
   });
 }

@@ -1,10 +1,10 @@
-import { balancerFlags } from '../../cli/balancer-options.js';
 import { BaseCommand } from '../../cli/base-command.js';
+import { balancerFlags } from '../../cli/flags/balancer.js';
 import type { Result } from '../../format/result.js';
 
 export default class GenerateHaproxy extends BaseCommand<typeof GenerateHaproxy> {
   static override readonly section = 'whole_cluster';
-  static override summary = "Prints a configuration of HAProxy for the cluster's nodes and listeners";
+  static override summary = "Prints an HAProxy configuration for the cluster's nodes and listeners";
   static override flags = balancerFlags;
   static override examples = [
     'rabbitctl -C prod generate haproxy > haproxy.cfg',

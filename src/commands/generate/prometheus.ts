@@ -1,20 +1,19 @@
 import { BaseCommand } from '../../cli/base-command.js';
-import { duration } from '../../cli/duration-input.js';
-import { flag, option, ours, withDefault } from '../../cli/input.js';
+import { duration, flag, option, rabbitctlOnly, withDefault } from '../../cli/input.js';
 import type { Result } from '../../format/result.js';
 
 const setting = (description: string, value: string) =>
-  ours(withDefault(option(`${description}; default ${value}`), value));
+  rabbitctlOnly(withDefault(option(`${description}; default ${value}`), value));
 
 export default class GeneratePrometheus extends BaseCommand<typeof GeneratePrometheus> {
   static override readonly section = 'whole_cluster';
-  static override summary = 'Prints a configuration of Prometheus that asks every node for its metrics';
+  static override summary = 'Prints a Prometheus configuration that scrapes every node';
   static override flags = {
     job: setting('name of the job', 'rabbitmq'),
-    interval: duration('time between two questions: 30s, 1m; default 15s', 15_000),
-    path: setting('where the metrics are: /metrics/per-object, /metrics/detailed', '/metrics'),
-    tls: ours(flag('the TLS listeners, where there are both')),
-    'ca-file': ours(option("PEM file of the CA that signed the nodes' certificates, on Prometheus' machine")),
+    interval: duration('scrape interval: 30s, 1m; default 15s', 15_000),
+    path: setting('metrics path: /metrics/per-object, /metrics/detailed', '/metrics'),
+    tls: rabbitctlOnly(flag('scrape the TLS listeners instead of the plain ones')),
+    'ca-file': rabbitctlOnly(option("PEM file of the CA that signed the nodes' certificates, on the Prometheus host")),
   };
   static override examples = [
     'rabbitctl -C prod generate prometheus > prometheus.yml',
@@ -22,6 +21,6 @@ export default class GeneratePrometheus extends BaseCommand<typeof GenerateProme
   ];
 
   async run(): Promise<Result> {
-    return (await import('../../generate/run-prometheus.js')).runPrometheus(this.context);
+    return (await import('../../generate/prometheus.js')).runPrometheus(this.context);
   }
 }

@@ -1,14 +1,11 @@
-import { basic } from '../../api/authorization.js';
+import { basicAuthHeader } from '../../api/authorization.js';
 import { NoTokenNow } from '../../api/errors.js';
-import { type WebAnswer, webExchange } from '../../api/web-exchange.js';
-import { NotPermitted } from '../../errors.js';
+import { sendWebRequest, type WebResponse } from '../../api/web-request.js';
+import { type ErrorFacts, NotPermitted } from '../../errors.js';
 import { environmentProxy } from '../environment-proxy.js';
 import type { OAuthClient } from '../layer.js';
-import { outsideSecret } from '../outside-secret.js';
-import type { Surroundings } from '../surroundings.js';
-import { isToken } from '../tokens.js';
-import type { Granted } from './granted.js';
-import { OAuthRefused } from './oauth-refused.js';
+import type { ProcessContext } from '../process-context.js';
+import { isToken, readSecretFromSource } from '../secrets.js';
 
 type Form = Readonly<Record<string, string>>;
 
@@ -19,22 +16,22 @@ type Form = Readonly<Record<string, string>>;
 export class TokenServer {
   readonly client: OAuthClient;
   readonly #origin: string;
-  readonly #surroundings: Surroundings;
-  #described: WebAnswer['answer'] | undefined;
+  readonly #context: ProcessContext;
+  #described: WebResponse['answer'] | undefined;
 
-  constructor(client: OAuthClient, origin: string, surroundings: Surroundings) {
+  constructor(client: OAuthClient, origin: string, context: ProcessContext) {
     this.client = client;
     this.#origin = origin;
-    this.#surroundings = surroundings;
+    this.#context = context;
   }
 
   /** Requests a token. Throws OAuthRefused with the server's error code. */
-  async grant(form: Form): Promise<Granted> {
+  async grant(form: Form): Promise<TokenGrant> {
     const url = this.client.tokenUrl ?? (await this.#address('token_endpoint'));
     const answer = await this.#post(url, form);
     const { access_token: accessToken, expires_in: lifetime, refresh_token: refreshToken } = answer;
     if (typeof accessToken !== 'string' || !isToken(accessToken)) {
-      throw new NotPermitted(`${url} gives no token`, { hint: 'is token_url, or issuer, right?' });
+      throw new NotPermitted(`${url} did not return a token`, { hint: 'check token_url or issuer' });
     }
     const seconds = Number(lifetime);
     return {
@@ -45,19 +42,19 @@ export class TokenServer {
   }
 
   /** Starts a device login (RFC 8628). */
-  async askForDevice(form: Form): Promise<WebAnswer['answer']> {
+  async askForDevice(form: Form): Promise<WebResponse['answer']> {
     return this.#post(this.client.deviceUrl ?? (await this.#address('device_authorization_endpoint')), form);
   }
 
-  async #post(url: string, form: Form): Promise<WebAnswer['answer']> {
+  async #post(url: string, form: Form): Promise<WebResponse['answer']> {
     const { status, answer } = await this.#exchange(url, await this.#identified(form));
     if (status < 300) return answer;
-    const said = [answer.error, answer.error_description].filter((word) => typeof word === 'string').join(': ');
-    const message = `${url} gives no token to client "${this.client.clientId}": ${said || `HTTP ${status}`}`;
-    if (isTrouble(status)) throw new NoTokenNow(message);
+    const serverError = [answer.error, answer.error_description].filter((word) => typeof word === 'string').join(': ');
+    const message = `${url} did not issue a token to client "${this.client.clientId}": ${serverError || `HTTP ${status}`}`;
+    if (isTemporaryFailure(status)) throw new NoTokenNow(message);
     throw new OAuthRefused(message, {
       error: typeof answer.error === 'string' ? answer.error : '',
-      hint: `client, secret and scopes are those of ${this.#origin}`,
+      hint: `check the client, secret and scopes of ${this.#origin}`,
     });
   }
 
@@ -66,9 +63,9 @@ export class TokenServer {
     const { clientId, clientSecret, clientAuth } = this.client;
     if (clientSecret === undefined) return { form: { client_id: clientId, ...form } };
     const setting = { value: clientSecret, origin: this.#origin };
-    const secret = await outsideSecret(setting, 'client secret', this.#surroundings.env);
+    const secret = await readSecretFromSource(setting, 'client secret', this.#context.env);
     if (clientAuth === 'post') return { form: { client_id: clientId, client_secret: secret, ...form } };
-    return { form, authorization: basic(formEncoded(clientId), formEncoded(secret)) };
+    return { form, authorization: basicAuthHeader(formEncoded(clientId), formEncoded(secret)) };
   }
 
   async #address(name: 'token_endpoint' | 'device_authorization_endpoint'): Promise<string> {
@@ -77,35 +74,57 @@ export class TokenServer {
     const address = this.#described[name];
     const setting = name === 'token_endpoint' ? 'token_url' : 'device_url';
     if (typeof address !== 'string' || !URL.canParse(address) || !/^https?:/.test(address)) {
-      throw new NotPermitted(`${url} names no ${name}`, {
-        hint: setting === 'token_url' ? 'token_url can stand in its place' : 'this server may not know device logins',
+      throw new NotPermitted(`${url} lists no ${name}`, {
+        hint: setting === 'token_url' ? 'set token_url instead' : 'this server may not support device logins',
       });
     }
     if (isSecure(address) || !isSecure(url)) return address;
-    throw new NotPermitted(`${url} names a ${name} without TLS, ${address}: nothing was sent there`, {
-      hint: `A server behind a proxy that ends TLS may not know its own address. Say the right one with ${setting}.`,
+    throw new NotPermitted(`${url} lists a ${name} without TLS, ${address}: nothing was sent there`, {
+      hint: `A server behind a TLS-terminating proxy may not know its own address. Set the correct URL with ${setting}.`,
     });
   }
 
-  async #describe(url: string): Promise<WebAnswer['answer']> {
+  async #describe(url: string): Promise<WebResponse['answer']> {
     const { status, answer } = await this.#exchange(url, {});
     if (status < 300) return answer;
-    const message = `${url} does not describe a server that gives tokens: HTTP ${status}`;
-    if (isTrouble(status)) throw new NoTokenNow(message);
-    throw new NotPermitted(message, { hint: 'is issuer right? token_url and device_url can stand in its place' });
+    const message = `${url} did not return an OpenID configuration: HTTP ${status}`;
+    if (isTemporaryFailure(status)) throw new NoTokenNow(message);
+    throw new NotPermitted(message, { hint: 'check issuer, or set token_url and device_url instead' });
   }
 
-  #exchange(url: string, request: { readonly form?: Form; readonly authorization?: string }): Promise<WebAnswer> {
-    const { env, signal, debug } = this.#surroundings;
+  #exchange(url: string, request: { readonly form?: Form; readonly authorization?: string }): Promise<WebResponse> {
+    const { env, signal, debug } = this.#context;
     const proxy = environmentProxy(url, env)?.value;
     const { ca } = this.client;
-    return webExchange({ url, ...request, signal, debug, ...(ca && { ca }), ...(proxy && { proxy }) });
+    return sendWebRequest({ url, ...request, signal, debug, ...(ca && { ca }), ...(proxy && { proxy }) });
   }
 }
 
 /** True for a possibly temporary server problem, as opposed to a refusal of the client. */
-const isTrouble = (status: number): boolean => status >= 500 || status === 429;
+const isTemporaryFailure = (status: number): boolean => status >= 500 || status === 429;
 
 const isSecure = (url: string): boolean => new URL(url).protocol === 'https:';
 
 const formEncoded = (text: string): string => new URLSearchParams({ text }).toString().slice('text='.length);
+
+/** The tokens from a login. */
+export interface TokenGrant {
+  readonly accessToken: string;
+  /** Epoch time in ms. Undefined if the server gives no expiry; the token is then used until a node refuses it. */
+  readonly expiresAt?: number;
+  readonly refreshToken?: string;
+}
+
+/** The token server refused to issue a token. */
+export class OAuthRefused extends NotPermitted {
+  /**
+   * OAuth error code, such as `invalid_client` or `authorization_pending` (RFC 6749, RFC 8628); empty if the server
+   * sent none.
+   */
+  readonly error: string;
+
+  constructor(message: string, facts: ErrorFacts & { readonly error: string }) {
+    super(message, facts);
+    this.error = facts.error;
+  }
+}

@@ -1,68 +1,170 @@
 import { commandToType } from '../../advice.js';
-import type { Engine } from '../engine.js';
-import type { NodeContext } from '../node-context.js';
-import type { Step } from '../step.js';
+import { listQueues } from '../../api/queues.js';
+import { asRecord } from '../../api/shapes.js';
+import { isSyncing } from '../../checks/mirrors.js';
+import { runsAtLeast } from '../../checks/node-queries.js';
+import { initialSyncPending } from '../../checks/quorum.js';
+import { CheckFailed } from '../../errors.js';
+import { parseToolJson } from '../../ssh/rabbitmqctl.js';
+import type { Engine } from '../engine/engine.js';
+import type { NodeContext } from '../engine/node-context.js';
+import type { Step } from '../engine/node-turn.js';
+import type { Member, QueryableMember } from '../member.js';
 import { changeReplicas } from './change-replicas.js';
 import type { JoinFacts } from './join-steps.js';
-import { mirrorsThere } from './mirrors-there.js';
-import { ReplicaLag } from './replica-lag.js';
-import { allCopies, type Copies, copiesOn, isReplicated } from './replicas.js';
+import { isReplicated, listAllCopies, listCopiesOn, type QueueCopies } from './replicas.js';
 
 /** Selects the quorum queues and streams that need a replica on a node. */
-export type Wanted = (of: Copies) => boolean;
+export type ReplicaFilter = (queue: QueueCopies) => boolean;
 
 /** The extra steps that give a joining node its replicas. */
-export const growSteps = (wanted: (engine: Engine) => Wanted): readonly Step<JoinFacts>[] => [
-  { state: 'grow', isDone: () => false, perform: (context) => growAll(context, wanted(context.engine)) },
+export const growSteps = (wanted: (engine: Engine) => ReplicaFilter): readonly Step<JoinFacts>[] => [
+  { state: 'grow', isDone: () => false, perform: (context) => addReplicas(context, wanted(context.engine)) },
   { state: 'await-sync', isDone: () => false, perform: awaitSync },
 ];
 
 /** Selects the queues with a replica on the node. */
-export const thoseOn =
-  (node: string): Wanted =>
+export const hasReplicaOn =
+  (node: string): ReplicaFilter =>
   ({ members }) =>
     members.includes(node);
 
 /** Adds replicas to the node until none is missing: a queue may be declared at any time. */
-export async function growAll(context: NodeContext, wanted: Wanted): Promise<void> {
+export async function addReplicas(context: NodeContext, wanted: ReplicaFilter): Promise<void> {
   const { engine } = context;
-  let said = '';
+  let lastError = '';
   await engine.lock.check();
-  const ask = async (): Promise<true | string> => {
-    const left = await lackingOf(context, wanted);
-    if (left.length === 0) return true;
-    said = (await changeReplicas(context, 'add', left))[0]?.said ?? said;
-    return `${left.length} replica${left.length === 1 ? '' : 's'} to add${said === '' ? '' : `: ${said}`}`;
+  const poll = async (): Promise<true | string> => {
+    const missing = await findMissingReplicas(context, wanted);
+    if (missing.length === 0) return true;
+    lastError = (await changeReplicas(context, 'add', missing))[0]?.message ?? lastError;
+    return `${missing.length} replica${missing.length === 1 ? '' : 's'} to add${lastError === '' ? '' : `: ${lastError}`}`;
   };
   // Queue members reported over HTTP are up to 5 s old.
-  await context.wait(ask, { every: 3000, times: 2 });
+  await context.wait(poll, { every: 3000, times: 2 });
 }
 
 /** Returns the wanted queues that lack a replica on the node, according to a peer. Throws API errors. */
-export async function lackingOf({ member, engine }: NodeContext, wanted: Wanted): Promise<readonly Copies[]> {
-  const copies = await engine.fromPeers(member, allCopies);
-  return copies.filter((of) => isReplicated(of) && wanted(of) && !of.members.includes(member.name));
+export async function findMissingReplicas(
+  { member, engine }: NodeContext,
+  wanted: ReplicaFilter,
+): Promise<readonly QueueCopies[]> {
+  const copies = await engine.fromPeers(member, listAllCopies);
+  return copies.filter((queue) => isReplicated(queue) && wanted(queue) && !queue.members.includes(member.name));
 }
 
 /** Waits until all replicas on the node are up and have reached the position that their leaders had at the first check. */
 export async function awaitSync(context: NodeContext): Promise<void> {
   const { member, engine } = context;
   const lag = new ReplicaLag(member);
-  const ask = async (): Promise<true | string> => {
-    const copies = (await engine.fromPeers(member, (peer) => copiesOn(member.name, peer))).filter(isReplicated);
-    const out = copies.filter(({ online }) => !online.includes(member.name));
-    if (out.length > 0) return `the replica of ${out[0]?.name} is not up there yet`;
-    const behind = await engine.fromPeers(member, (peer) => lag.of(copies, peer));
+  const poll = async (): Promise<true | string> => {
+    const copies = (await engine.fromPeers(member, (peer) => listCopiesOn(member.name, peer))).filter(isReplicated);
+    const offline = copies.filter(({ online }) => !online.includes(member.name));
+    if (offline.length > 0) return `the replica of ${offline[0]?.name} is not online yet`;
+    const behind = await engine.fromPeers(member, (peer) => lag.describe(copies, peer));
     if (behind !== undefined) return behind;
-    const { filling, left } = await engine.fromPeers(member, (peer) => mirrorsThere(member.name, peer));
-    if (filling.length > 0) return `mirrors of ${filling.join(', ')} are being filled`;
+    const { syncing: filling, manual: left } = await engine.fromPeers(member, (peer) =>
+      listUnsyncedMirrors(member.name, peer),
+    );
+    if (filling.length > 0) return `mirrors of ${filling.join(', ')} are synchronising`;
     if (left.length > 0) unsynchronised = left;
     return true;
   };
   let unsynchronised: readonly string[] = [];
-  await context.wait(ask, { every: 2000, times: 2 });
+  await context.wait(poll, { every: 2000, times: 2 });
   if (unsynchronised.length === 0) return;
   context.warn(
-    `mirrors there are not synchronised, and will not be by themselves: ${unsynchronised.join(', ')}. For each: ${commandToType('sync_queue', ['NAME'])}`,
+    `these mirrors on the node need manual synchronisation: ${unsynchronised.join(', ')}. For each: ${commandToType('sync_queue', ['NAME'])}`,
   );
+}
+
+/**
+ * Tracks whether a node's replicas have caught up with their leaders. Since 3.13 the node reports this for quorum
+ * queues. For streams and older versions, compares log positions with the leader's position at the first query, because
+ * followers of a busy queue always lag.
+ */
+export class ReplicaLag {
+  readonly #member: Member;
+  readonly #goals = new Map<string, number>();
+  readonly #reached = new Set<string>();
+
+  constructor(member: Member) {
+    this.#member = member;
+  }
+
+  /** Describes a lagging replica; undefined if none lags. Throws the node tool's errors. */
+  async describe(copies: readonly QueueCopies[], via: QueryableMember): Promise<string | undefined> {
+    if (await initialSyncPending(this.#member)) return 'quorum queue replicas are still synchronising';
+    const reportsInitialSync = await runsAtLeast(this.#member, '3.13.0');
+    for (const queue of copies.filter(({ type }) => type === 'stream' || !reportsInitialSync)) {
+      const key = `${queue.vhost}\0${queue.name}`;
+      if (this.#reached.has(key)) continue;
+      const { goal, own } = parseLogPositions(await fetchReplicaStatus(queue, via), this.#member.name);
+      if (goal === undefined) return `${queue.name} has no leader`;
+      const wanted = this.#goals.get(key) ?? goal;
+      this.#goals.set(key, wanted);
+      if (own === undefined || own < wanted)
+        return `the replica of ${queue.name} is at position ${own ?? '?'} of ${wanted}`;
+      this.#reached.add(key);
+    }
+    return undefined;
+  }
+}
+
+async function fetchReplicaStatus({ name, vhost, type }: QueueCopies, { name: peer, node }: QueryableMember) {
+  const [tool, command] =
+    type === 'stream' ? ['rabbitmq-streams', 'stream_status'] : ['rabbitmq-queues', 'quorum_status'];
+  const args = [command, name, '--vhost', vhost, '--formatter', 'json'];
+  const { code, stdout, stderr } = await node.tool(tool, args, { quiet: true, deadline: 120_000 });
+  const rows = parseToolJson(stdout);
+  if (code === 0 && Array.isArray(rows)) return rows.map(asRecord);
+  throw new CheckFailed(`${tool} ${command} ${name} failed on ${peer} with code ${code}`, {
+    node: peer,
+    hint: stderr.trim() || stdout.trim(),
+  });
+}
+
+type ReplicaStatusRow = Readonly<Record<string, unknown>>;
+
+/** Returns the positions of the leader and the node: the log index for quorum queues, the offset for streams. */
+export function parseLogPositions(
+  rows: readonly ReplicaStatusRow[],
+  node: string,
+): { readonly goal?: number; readonly own?: number } {
+  const leader = rows.find((row) => ['leader', 'writer'].includes(String(row['Raft State'] ?? row.role)));
+  const nodeRow = rows.find((row) => String(row['Node Name'] ?? row.node) === node);
+  const goal = leader && numberIn(leader, ['Commit Index', 'committed_offset', 'committed_chunk_id']);
+  const position =
+    nodeRow && numberIn(nodeRow, ['Last Written', 'Last Log Index', 'Log Index', 'offset', 'committed_offset']);
+  // An empty stream has no offset yet.
+  return { ...(leader && { goal: goal ?? 0 }), ...(nodeRow && { own: position ?? 0 }) };
+}
+
+function numberIn(row: ReplicaStatusRow, keys: readonly string[]): number | undefined {
+  const found = keys.map((key) => Number(row[key])).find((value) => Number.isFinite(value));
+  return found;
+}
+
+/** Names of the classic queues with an unsynchronised mirror on a node (before 4.0). */
+export interface UnsyncedMirrors {
+  readonly syncing: readonly string[];
+  /** Queues whose policy requires manual synchronisation. */
+  readonly manual: readonly string[];
+}
+
+/** Returns the node's unsynchronised mirrors, according to `via`. Throws API errors. */
+export async function listUnsyncedMirrors(node: string, via: QueryableMember): Promise<UnsyncedMirrors> {
+  const queues = await listQueues(via.node.api, undefined, [
+    'type',
+    'state',
+    'slave_nodes',
+    'synchronised_slave_nodes',
+    'sync_messages',
+  ]);
+  const includesNode = (list: unknown) => Array.isArray(list) && list.includes(node);
+  const unsynced = queues.filter(
+    (queue) => includesNode(queue.slave_nodes) && !includesNode(queue.synchronised_slave_nodes),
+  );
+  const names = (selected: typeof queues) => selected.map(({ name = '' }) => name);
+  return { syncing: names(unsynced.filter(isSyncing)), manual: names(unsynced.filter((queue) => !isSyncing(queue))) };
 }

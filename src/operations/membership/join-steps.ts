@@ -1,35 +1,40 @@
+import { createHash } from 'node:crypto';
 import { commandToType } from '../../advice.js';
+import { viewFrom } from '../../checks/views.js';
 import { CheckFailed, CliError } from '../../errors.js';
-import { viewFrom } from '../health/views.js';
-import type { NodeContext } from '../node-context.js';
-import { Paused } from '../paused.js';
-import type { Step } from '../step.js';
-import { othersAreWell } from '../steps/others-are-well.js';
-import { putCookie } from './cookie.js';
-import { seenByAll } from './seen-by-all.js';
-import { tell } from './tell.js';
+import { runAsRabbitmq } from '../../ssh/sudo.js';
+import { runJob } from '../engine/job.js';
+import type { NodeContext } from '../engine/node-context.js';
+import type { Step } from '../engine/node-turn.js';
+import { Paused } from '../engine/paused.js';
+import type { Member } from '../member.js';
+import { checkPeersHealthy } from '../steps/peer-health.js';
+import { awaitSeenByAll } from './agreement.js';
+import { inspectMachine } from './join-survey.js';
+import { isApplicationRunning } from './local-view.js';
+import { runStepTool } from './run-step-tool.js';
 
 /** A joining node's progress, as the members see it. */
 export interface JoinFacts {
   /** The members list it as a member. */
-  readonly listed: boolean;
+  readonly isMember: boolean;
   /** The members see it running. */
   readonly runs: boolean;
 }
 
 /** Asks a member about the joining node. Throws if none answers. */
-export async function lookAtNewcomer({ member, engine }: NodeContext): Promise<JoinFacts> {
+export async function readJoinFacts({ member, engine }: NodeContext): Promise<JoinFacts> {
   const views = await engine.fromPeers(member, viewFrom);
-  const own = views.find(({ name }) => name === member.name);
-  return { listed: own !== undefined, runs: own?.running === true };
+  const view = views.find(({ name }) => name === member.name);
+  return { isMember: view !== undefined, runs: view?.running === true };
 }
 
 const gate: Step<JoinFacts> = {
   state: 'gate',
-  isDone: ({ listed }) => listed,
+  isDone: ({ isMember: listed }) => listed,
   perform: async (context) => {
     await context.engine.lock.check();
-    await context.wait(() => othersAreWell(context));
+    await context.wait(() => checkPeersHealthy(context));
   },
 };
 
@@ -37,28 +42,28 @@ const gate: Step<JoinFacts> = {
 const syncCookie: Step<JoinFacts> = {
   state: 'sync-cookie',
   applies: ({ engine }) => engine.plan.options.syncCookie === true,
-  isDone: ({ listed }) => listed,
-  perform: putCookie,
+  isDone: ({ isMember: listed }) => listed,
+  perform: installCookie,
 };
 
 /** Deletes the node's data, but only if it is not a member and the run still holds the lock. */
 const reset: Step<JoinFacts> = {
   state: 'reset',
-  isDone: ({ listed }) => listed,
+  isDone: ({ isMember: listed }) => listed,
   perform: async (context) => {
     const { member, engine } = context;
-    await tell(context, member, 'rabbitmqctl', 'stop_app');
+    await runStepTool(context, member, 'rabbitmqctl', 'stop_app');
     await engine.lock.check();
-    if ((await lookAtNewcomer(context)).listed) {
-      throw new Paused('reset', `${member.name} was made a member meanwhile`, { node: member.name });
+    if ((await readJoinFacts(context)).isMember) {
+      throw new Paused('reset', `${member.name} became a member in the meantime`, { node: member.name });
     }
-    await tell(context, member, 'rabbitmqctl', 'reset');
+    await runStepTool(context, member, 'rabbitmqctl', 'reset');
   },
 };
 
 const join: Step<JoinFacts> = {
   state: 'join',
-  isDone: ({ listed }) => listed,
+  isDone: ({ isMember: listed }) => listed,
   perform: async (context) => {
     const { member, engine } = context;
     await engine.lock.check();
@@ -67,26 +72,26 @@ const join: Step<JoinFacts> = {
       return peer.name;
     });
     try {
-      await tell(context, member, 'rabbitmqctl', 'join_cluster', seed);
+      await runStepTool(context, member, 'rabbitmqctl', 'join_cluster', seed);
     } catch (error) {
       // The join may have succeeded anyway: the connection dropped, or an earlier attempt completed.
-      if (!(error instanceof CliError) || !(await lookAtNewcomer(context)).listed) throw error;
+      if (!(error instanceof CliError) || !(await readJoinFacts(context)).isMember) throw error;
     }
   },
 };
 
 const startApp: Step<JoinFacts> = {
   state: 'start-app',
-  isDone: ({ listed, runs }) => listed && runs,
+  isDone: ({ isMember: listed, runs }) => listed && runs,
   perform: async (context) => {
     const { member } = context;
     try {
-      await tell(context, member, 'rabbitmqctl', 'start_app');
+      await runStepTool(context, member, 'rabbitmqctl', 'start_app');
     } catch (error) {
       if (!(error instanceof CheckFailed)) throw error;
       throw new CheckFailed(`${member.name} is a member, but does not start`, {
         ...{ node: member.name, cause: error },
-        hint: `${error.hint ?? error.message}\nThe members count it already. If it cannot be made to start, give this run up, then remove the node: ${commandToType('remove-node', [member.name])}`,
+        hint: `${error.hint ?? error.message}\nThe other members already list it. If you cannot start it, abort this run, then remove the node: ${commandToType('remove-node', [member.name])}`,
       });
     }
   },
@@ -96,8 +101,59 @@ const startApp: Step<JoinFacts> = {
 const awaitJoined: Step<JoinFacts> = {
   state: 'await-rejoin',
   isDone: () => false,
-  perform: (context) => seenByAll(context),
+  perform: (context) => awaitSeenByAll(context),
 };
 
 /** The steps that make a node a member. */
 export const joinSteps: readonly Step<JoinFacts>[] = [gate, syncCookie, reset, join, startApp, awaitJoined];
+
+/**
+ * Stops the broker, installs the cluster's Erlang cookie and starts the broker. The cookie passes from stdout to stdin,
+ * never through argv, a local file or a log. Throws CheckFailed if it cannot be read or written.
+ */
+export async function installCookie(context: NodeContext): Promise<void> {
+  const { member, peers, engine } = context;
+  const [from] = peers;
+  if (from === undefined) return;
+  const [target, source] = await Promise.all([inspectMachine(member, []), inspectMachine(from, [])]);
+  if (target.cookie !== source.cookie) {
+    await engine.lock.check();
+    await runJob(context, 'stop', member.service.stopArgv);
+    await copyCookie({ from, sha256: source.cookie }, member);
+    context.note(`now has the Erlang cookie of ${from.name}`);
+  }
+  // Also covers an earlier attempt that ended between stop and start.
+  if ((await member.service.probe()).service !== 'active') await runJob(context, 'start', member.service.startArgv);
+  await context.wait(async () => (await isApplicationRunning(member)) || 'RabbitMQ is starting', { every: 1000 });
+}
+
+/**
+ * Copies the cookie between two machines through this one, verified against the hash that the source reports. Throws
+ * CheckFailed and the errors of `runAsRabbitmq`.
+ */
+export async function copyCookie(
+  { from, sha256 }: { readonly from: Member; readonly sha256: string | undefined },
+  to: Member,
+): Promise<void> {
+  const read = await runAsRabbitmq(from.node.host, ['cat', cookieFile], { deadline: 30_000 });
+  if (read.code !== 0 || createHash('sha256').update(read.stdout).digest('hex') !== sha256) {
+    const hint = read.stderr.trim() || 'The value received does not match the cookie file on that machine.';
+    throw new CheckFailed(`the cookie of ${from.name} cannot be read`, { node: from.name, hint });
+  }
+  const argv = ['sh', '-c', writeCookieScript, 'rabbitctl', cookieFile];
+  const written = await runAsRabbitmq(to.node.host, argv, { input: read.stdout, deadline: 30_000 });
+  if (written.code !== 0) {
+    throw new CheckFailed(`the cookie cannot be written on the machine of ${to.name}`, {
+      node: to.name,
+      hint: written.stderr.trim(),
+    });
+  }
+}
+
+const cookieFile = '/var/lib/rabbitmq/.erlang.cookie';
+
+// Writes atomically; the file is never readable by other users.
+const writeCookieScript = `
+umask 077
+rm -f "$1.new" && cat > "$1.new" && chmod 400 "$1.new" && mv -f "$1.new" "$1"
+`;

@@ -1,5 +1,5 @@
+import { counted } from '../../format/prose.js';
 import type { Package, PackageChange } from '../../ssh/packages/package-manager.js';
-import { counted } from './words.js';
 
 /** `rabbitmq-server 4.0.5-5 → 4.0.9-1, Erlang 1:25.2.3 → 1:27.3 (31 packages), new: libfoo 1.2`; Erlang's many packages as one. */
 export function changesText(changes: readonly PackageChange[]): string {
@@ -14,9 +14,10 @@ export function packagesText(packages: readonly Package[]): string {
   const erlang = packages.filter(({ name }) => isErlang(name));
   const rest = packages.filter(({ name }) => !isErlang(name)).map(({ name, version }) => `${name} ${version}`);
   const versions = [...new Set(erlang.map(({ version }) => version))];
-  return [...rest, ...(erlang.length > 0 ? [`Erlang ${versions.join(' and ')}${howMany(erlang.length)}`] : [])].join(
-    ', ',
-  );
+  return [
+    ...rest,
+    ...(erlang.length > 0 ? [`Erlang ${versions.join(' and ')}${countSuffix(erlang.length)}`] : []),
+  ].join(', ');
 }
 
 /** Returns the packages that changed version, were added or were removed. */
@@ -35,10 +36,10 @@ function changeText({ name, from, to }: PackageChange): string {
 
 function erlangText(changes: readonly PackageChange[]): readonly string[] {
   const steps = [...new Set(changes.map(({ from, to }) => `${from} → ${to}`))];
-  return steps.length === 0 ? [] : [`Erlang ${steps.join(' and ')}${howMany(changes.length)}`];
+  return steps.length === 0 ? [] : [`Erlang ${steps.join(' and ')}${countSuffix(changes.length)}`];
 }
 
-const howMany = (count: number): string => (count === 1 ? '' : ` (${counted(count, 'package')})`);
+const countSuffix = (count: number): string => (count === 1 ? '' : ` (${counted(count, 'package')})`);
 
 /** Debian's erlang-base, erlang-mnesia …, erlang of Fedora and of RabbitMQ's own repositories, esl-erlang. */
 const isErlang = (name: string): boolean => /^(esl-)?erlang\b/.test(name);

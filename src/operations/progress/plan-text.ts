@@ -1,14 +1,14 @@
-import { nothingToDo } from '../nothing-to-do.js';
-import type { NodePlan, Plan } from '../plan.js';
-import { changesMembers, isAboutOne, mayBeStopped } from '../run-kind.js';
-import { type RunOptions, replacedNode } from '../run-options.js';
-import type { Verdict } from '../verdict.js';
-import { afterwardsText } from './afterwards-text.js';
-import { wordsOf } from './course-text.js';
+import { changesMembers, mayBeStopped, targetsOneNode } from '../../cluster/lock/run-kind.js';
+import { type Grouped, groupByMessage } from '../../format/grouped.js';
+import { counted, paragraph } from '../../format/prose.js';
+import { type NodePlan, nothingToDo, type Plan } from '../engine/plan.js';
+import { overrides, type RunOptions, replacedNode } from '../engine/run-options.js';
+import type { Verdict } from '../preflight/verdict.js';
+import { afterwardsText } from './membership-text.js';
 import { changesText } from './package-text.js';
 import { type Json, plainJson } from './plain-json.js';
-import { verdictsText } from './verdict-text.js';
-import { counted, paragraph, runTitle } from './words.js';
+import { runTextsOf } from './run-texts.js';
+import { runTitle } from './words.js';
 
 /**
  * Returns the plan as shown before confirmation: the nodes in order with their changes, the verdicts and later prompts.
@@ -17,19 +17,20 @@ import { counted, paragraph, runTitle } from './words.js';
 export function planText(plan: Plan, verdicts: readonly Verdict[]): string {
   const { kind, target } = plan.options;
   const [only] = plan.nodes;
-  const pace = plan.together === true ? 'side by side' : 'one at a time';
-  const what = isAboutOne(kind) && only !== undefined ? only.name : `${counted(plan.nodes.length, 'node')}, ${pace}`;
+  const pace = plan.together === true ? 'in parallel' : 'one at a time';
+  const subject =
+    targetsOneNode(kind) && only !== undefined ? only.name : `${counted(plan.nodes.length, 'node')}, ${pace}`;
   const named = runTitle({ kind, cluster: plan.cluster, target });
-  const title = kind === 'restore' ? named : `${named}: ${what}`;
+  const title = kind === 'restore' ? named : `${named}: ${subject}`;
   // Membership changes and definitions affect all nodes.
   const others = changesMembers(kind) || kind === 'restore' ? 0 : plan.members.length - plan.nodes.length;
   const paragraphs = [
-    others > 0 ? `${title}; ${counted(others, 'other member')} not touched` : title,
+    others > 0 ? `${title}; ${counted(others, 'other member')} not affected` : title,
     nodesText(plan),
     changesOf(plan),
     plan.details?.join('\n') ?? '',
     plan.afterwards === undefined || nothingToDo(plan) ? '' : paragraph(afterwardsText(plan.afterwards, 'then')),
-    nothingToDo(plan) ? '' : paragraph(wordsOf(kind).course(plan.options, plan)),
+    nothingToDo(plan) ? '' : paragraph(runTextsOf(kind).course(plan.options, plan)),
     verdictsText(verdicts),
   ];
   return `${paragraphs.filter((text) => text !== '').join('\n\n')}\n`;
@@ -37,14 +38,19 @@ export function planText(plan: Plan, verdicts: readonly Verdict[]): string {
 
 /** Returns the plan as JSON (docs/rolling-upgrade.md), versioned by `version`. Omits the baseline, which may be large. */
 export function planJson(plan: Plan, verdicts: readonly Verdict[]): Json {
-  const { baseline: _, ...told } = plan;
+  const { baseline: _, ...fields } = plan;
   const blocked = verdicts.some(({ level }) => level === 'blocker');
-  return plainJson({ version: 1, blocked, ...told, verdicts });
+  return plainJson({ version: 1, blocked, ...fields, verdicts });
 }
 
 function nodesText(plan: Plan): string {
   const { nodes, options } = plan;
-  const rows = nodes.map((node, at) => [`${at + 1}.`, node.name, versions(node, options), standing(node, plan)]);
+  const rows = nodes.map((node, at) => [
+    `${at + 1}.`,
+    node.name,
+    versionsText(node, options),
+    progressText(node, plan),
+  ]);
   const widths = [0, 1, 2].map((column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
   return rows
     .map((row) => `  ${row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  ')}`.trimEnd())
@@ -52,24 +58,26 @@ function nodesText(plan: Plan): string {
 }
 
 /** `4.0.5  4.0.5-5 → 4.0.9-1`: the running version and the package change. */
-function versions({ from, installed, candidate, standing }: NodePlan, { kind }: RunOptions): string {
-  const runs = from === '' && !changesMembers(kind) && !mayBeStopped(kind) ? 'version unknown' : from;
-  if (kind !== 'upgrade') return runs;
-  return standing === 'to-do' ? `${runs}  ${installed || '?'} → ${candidate ?? '?'}` : `${runs}  ${installed}`;
+function versionsText({ from, installed, candidate, standing }: NodePlan, { kind }: RunOptions): string {
+  const runningVersion = from === '' && !changesMembers(kind) && !mayBeStopped(kind) ? 'version unknown' : from;
+  if (kind !== 'upgrade') return runningVersion;
+  return standing === 'to-do'
+    ? `${runningVersion}  ${installed || '?'} → ${candidate ?? '?'}`
+    : `${runningVersion}  ${installed}`;
 }
 
-function standing({ name, standing, leaders, held }: NodePlan, { options, afterwards }: Plan): string {
+function progressText({ name, standing, leaders, held }: NodePlan, { options, afterwards }: Plan): string {
   const { kind } = options;
   if (standing === 'done')
-    return kind === 'stop-cluster' ? 'is down already' : kind === 'start-cluster' ? 'runs already' : 'already done';
+    return kind === 'stop-cluster' ? 'already down' : kind === 'start-cluster' ? 'already running' : 'already done';
   if (kind === 'start-cluster') return '';
   if (kind === 'restore' || kind === 'add-node' || kind === 'create-cluster') return '';
   const leaves = kind === 'remove-node' || name === replacedNode(options);
   if (kind === 'replace-node' && !leaves)
-    return afterwards?.membersBefore.includes(name) ? 'is a member already' : 'takes its place';
-  if (leaves) return `${counted(leaders, 'queue')} with a copy there`;
+    return afterwards?.membersBefore.includes(name) ? 'already a member' : 'replacement';
+  if (leaves) return `${counted(leaders, 'queue')} with a replica on it`;
   const facts = [
-    ...(standing === 'half-way' && kind === 'upgrade' ? ['installed, not restarted since'] : []),
+    ...(standing === 'half-way' && kind === 'upgrade' ? ['installed, not yet restarted'] : []),
     counted(leaders, 'leader'),
     ...(held ? ['package held'] : []),
   ];
@@ -86,3 +94,50 @@ function changesOf({ nodes }: Plan): string {
   const lines = [...groups].map(([text, names]) => `${groups.size === 1 ? 'Packages' : names.join(', ')}: ${text}`);
   return lines.join('\n');
 }
+
+/** Lists the blockers, each with its override if it has one, then the warnings, then the count of passed checks. */
+export function verdictsText(verdicts: readonly Verdict[]): string {
+  const withLevel = (level: Verdict['level']) => verdicts.filter((verdict) => verdict.level === level);
+  const blockers = blockersIn(verdicts);
+  const warnings = groupByMessage(withLevel('warning'), verdictKey);
+  const passed = [...new Set(withLevel('ok').map(({ check }) => check))];
+  const sections = [
+    ...(blockers.length > 0
+      ? [
+          [
+            `${counted(blockers.length, 'blocker')}: nothing is changed while a blocker remains`,
+            ...blockers.flatMap(verdictLines),
+          ],
+        ]
+      : []),
+    ...(warnings.length > 0 ? [[counted(warnings.length, 'warning'), ...warnings.flatMap(verdictLines)]] : []),
+    ...(passed.length > 0 ? [[paragraph(`${counted(passed.length, 'check')} passed: ${passed.join(', ')}`)]] : []),
+  ];
+  return sections.map((section) => section.join('\n')).join('\n\n');
+}
+
+/** Merges identical blockers across nodes. The plan and the final summary both count them this way. */
+export const blockersIn = (verdicts: readonly Verdict[]): readonly Grouped<Verdict>[] =>
+  groupByMessage(
+    verdicts.filter(({ level }) => level === 'blocker'),
+    verdictKey,
+  );
+
+const verdictKey = ({ check, message }: Verdict) => [check, message];
+
+function verdictLines({ said, nodes }: Grouped<Verdict>): readonly string[] {
+  const { check, message, lasting, override, level } = said;
+  const mark = level === 'blocker' ? '✗' : '!';
+  const [first = '', ...more] = message.split('\n');
+  return [
+    `  ${mark} ${[check, nodes.join(', ')].filter(Boolean).join(' ')}: ${first}`,
+    ...more.map((line) => `      ${line}`),
+    ...(lasting === undefined ? [] : [`      ${waitingHints[lasting]}`]),
+    ...(level === 'blocker' && override !== undefined ? [`      --allow-${override}: ${overrides[override]}`] : []),
+  ];
+}
+
+const waitingHints = {
+  structural: 'Waiting does not help: the cause is the layout of the cluster.',
+  transient: 'Waiting may help.',
+} as const;

@@ -1,9 +1,9 @@
-import { commandOf, type RunKind } from '../run-kind.js';
-import type { StateName } from '../state-name.js';
+import { commandOf, type RunKind } from '../../cluster/lock/run-kind.js';
+import type { StateName } from '../../cluster/lock/state-name.js';
 
 /** Describes each state for users who have not read the documentation. */
-export const stateWords: Readonly<Record<StateName, string>> = {
-  gate: 'checking that the rest of the cluster is well',
+export const stateDescriptions: Readonly<Record<StateName, string>> = {
+  gate: 'checking that the rest of the cluster is healthy',
   'hook-before': 'running your hook',
   'await-quorum': 'waiting until every quorum queue can do without this node',
   'await-mirrors': 'waiting until all mirrors are synchronised',
@@ -11,7 +11,7 @@ export const stateWords: Readonly<Record<StateName, string>> = {
   drain: 'putting the node into maintenance mode',
   'verify-drain': 'asking the other nodes whether it is drained',
   stop: 'stopping the broker',
-  'prove-down': 'making sure that its process is gone, and its name from epmd',
+  'prove-down': 'checking that its process has exited and left epmd',
   backup: 'copying the data directory',
   install: 'installing the package',
   start: 'starting the broker',
@@ -19,52 +19,34 @@ export const stateWords: Readonly<Record<StateName, string>> = {
   'await-rejoin': 'waiting until the other nodes see it again',
   'await-catchup': 'waiting until its replicas have caught up',
   'hook-after': 'running your hook',
-  soak: 'watching for a while that nothing goes wrong',
+  soak: 'monitoring the cluster for problems',
   'sync-cookie': 'giving it the Erlang cookie of the cluster',
-  reset: 'stopping RabbitMQ there, and emptying it',
-  join: 'making it a member',
-  'start-app': 'starting RabbitMQ there',
-  grow: 'giving it replicas of quorum queues and streams',
-  'await-sync': 'waiting until its replicas have all that the others have',
-  shrink: 'taking its replicas away',
-  'stop-app': 'stopping RabbitMQ there',
-  leave: 'having it leave, which empties it',
-  forget: 'having the others forget it',
+  reset: 'stopping RabbitMQ and resetting the node',
+  join: 'joining the cluster',
+  'start-app': 'starting RabbitMQ on the node',
+  grow: 'adding replicas of quorum queues and streams',
+  'await-sync': 'waiting until its replicas are in sync',
+  shrink: 'removing its replicas',
+  'stop-app': 'stopping RabbitMQ on the node',
+  leave: 'leaving the cluster, which resets the node',
+  forget: 'removing it from the member list',
   import: 'importing definitions',
   'put-files': 'writing its configuration files',
-  'put-data': 'putting its data back',
+  'put-data': 'restoring its data',
   stage: 'downloading packages on all hosts',
   export: 'exporting definitions',
-  remember: 'writing on every machine in which order the nodes stop',
-  'start-all': 'starting all nodes side by side',
+  remember: 'recording the stop order on every machine',
+  'start-all': 'starting all nodes in parallel',
   flags: 'enabling feature flags',
-  rebalance: 'spreading leaders over all nodes',
+  rebalance: 'rebalancing leaders',
   name: 'naming the cluster',
-  admin: 'making the administrator',
-  manifest: 'counting what is in the backup',
-  verify: 'comparing with how it was before',
-  release: 'giving the lock back',
-  guest: 'dealing with the user guest',
+  admin: 'creating the administrator',
+  manifest: 'writing the backup manifest',
+  verify: 'comparing with the previous state',
+  release: 'releasing the lock',
+  guest: 'securing the guest user',
 };
 
 /** `rolling-upgrade of prod to 4.0.9-1`. */
 export const runTitle = (run: { kind: RunKind; cluster: string; target?: string | undefined }): string =>
   `${commandOf[run.kind]} of ${run.cluster}${run.target === undefined ? '' : ` to ${run.target}`}`;
-
-/** `1 node`, `3 nodes`. */
-export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
-
-/** Wraps text to a readable width. */
-export const paragraph = (text: string, indent = ''): string => wrapped(text.split(' '), 100, indent);
-
-/** Wraps words to `width` where possible, and indents all lines except the first. */
-export function wrapped(words: readonly string[], width: number, indent: string): string {
-  const lines: string[] = [];
-  for (const word of words) {
-    const last = lines.at(-1);
-    const longer = last === undefined ? word : `${last} ${word}`;
-    if (last === undefined || longer.length > width) lines.push(last === undefined ? word : `${indent}${word}`);
-    else lines[lines.length - 1] = longer;
-  }
-  return lines.join('\n');
-}

@@ -1,9 +1,8 @@
 import { CheckFailed } from '../../errors.js';
-import { runAsRabbitmq } from '../../ssh/as-rabbitmq.js';
-import { runAsRoot } from '../../ssh/as-root.js';
 import { findBroker } from '../../ssh/broker-scripts.js';
-import type { AskedMember } from '../member.js';
-import { readStopRecord, type StopRecord, stopRecordFile } from './stop-record.js';
+import { runAsRabbitmq, runAsRoot } from '../../ssh/sudo.js';
+import type { Baseline } from '../engine/baseline.js';
+import type { Member, QueryableMember } from '../member.js';
 
 /** Cluster facts read from a node's machine, whether or not the cluster runs. */
 export interface StoppedMachine {
@@ -20,19 +19,20 @@ export interface StoppedMachine {
 }
 
 /** Inspects a node's data over SSH; the broker need not run. Throws the errors of `runAsRoot`. */
-export async function stoppedMachine({ name, node }: AskedMember): Promise<StoppedMachine> {
+export async function readStoppedMachine({ name, node }: QueryableMember): Promise<StoppedMachine> {
   const argv = ['sh', '-c', stoppedScript, 'rabbitctl', name, stopRecordFile];
   const { stdout, stderr, code } = await runAsRoot(node.host, argv, { deadline: 60_000 });
-  if (code !== 0) throw new CheckFailed(`the data of ${name} cannot be looked at`, { node: name, hint: stderr.trim() });
-  const line = (word: string) =>
+  if (code !== 0)
+    throw new CheckFailed(`the data of ${name} could not be checked`, { node: name, hint: stderr.trim() });
+  const line = (key: string) =>
     stdout
       .split('\n')
-      .find((text) => text.startsWith(`${word} `))
-      ?.slice(word.length + 1);
+      .find((text) => text.startsWith(`${key} `))
+      ?.slice(key.length + 1);
   const flags = line('flags') ?? '';
-  const left = readStopRecord(line('record'));
+  const storedRecord = parseStopRecord(line('record'));
   // The record may belong to another cluster that has a node on this machine and was stopped later.
-  const record = left?.order.includes(name) ? left : undefined;
+  const record = storedRecord?.order.includes(name) ? storedRecord : undefined;
   return {
     members: namesIn(line('members')),
     ranWith: namesIn(line('ran')),
@@ -59,14 +59,14 @@ settings=$(cat "$conf" 2>/dev/null; echo; service_environment)
 set_in() { printf '%s\\n' "$settings" | sed -n "s/^ *\\\\(export \\\\)\\\\{0,1\\\\}\\\\(RABBITMQ_\\\\)\\\\{0,1\\\\}$1=//p" | tail -1 | tr -d "\\"'"; }
 base=$(set_in MNESIA_BASE) data=$(set_in MNESIA_DIR)
 data=\${data:-\${base:-/var/lib/rabbitmq/mnesia}/$1}
-told() { [ ! -r "$2" ] || echo "$1 $(tr -d '\\n' < "$2")"; }
-told members "$data/cluster_nodes.config"
-told ran "$data/nodes_running_at_shutdown"
-told flags "$data-feature_flags"
+report() { [ ! -r "$2" ] || echo "$1 $(tr -d '\\n' < "$2")"; }
+report members "$data/cluster_nodes.config"
+report ran "$data/nodes_running_at_shutdown"
+report flags "$data-feature_flags"
 [ ! -d "$data/coordination" ] || [ -e "$data/schema.DAT" ] || echo 'mnesia none'
-# A broker that was started since has written to its data.
+# Data newer than the stop record means that the broker has run since.
 if [ -r "$2" ] && [ -n "$(find "$data" -type f -newer "$2" -print 2>/dev/null | head -1)" ]; then echo 'started since'; fi
-told record "$2"
+report record "$2"
 for mark in /var/lib/rabbitmq/mnesia/rabbitctl-restored-*; do
   if [ -e "$mark" ]; then echo 'restored yes'; break; fi
 done
@@ -74,8 +74,63 @@ exit 0
 `;
 
 /** Deletes the restore marker files. Throws CheckFailed and the errors of `runAsRabbitmq`. */
-export async function forgetRestored({ name, node }: AskedMember): Promise<void> {
+export async function deleteRestoreMarkers({ name, node }: QueryableMember): Promise<void> {
   const argv = ['sh', '-c', 'rm -f -- /var/lib/rabbitmq/mnesia/rabbitctl-restored-*', 'rabbitctl'];
   const { stderr, code } = await runAsRabbitmq(node.host, argv, { deadline: 60_000 });
   if (code !== 0) throw new CheckFailed(`the data of ${name} cannot be written`, { node: name, hint: stderr.trim() });
 }
+
+/**
+ * The record that stop-cluster writes to every machine, so that the cluster can be started from anywhere. Contains no
+ * secrets.
+ */
+export interface StopRecord {
+  readonly version: 1;
+  readonly run: string;
+  readonly cluster: string;
+  /** User and host, such as `deploy on bastion`. */
+  readonly by: string;
+  readonly begun: string;
+  /** Every member in the order in which they stop; those that were down before come first. */
+  readonly order: readonly string[];
+  /** True once all members are down; false during the stop or if it never finished. */
+  readonly done: boolean;
+  /** The state of the cluster before the stop. */
+  readonly baseline?: Baseline;
+}
+
+/** Stored beside the data, so that it survives a reboot. */
+export const stopRecordFile = '/var/lib/rabbitmq/rabbitctl-stop.json';
+
+/** Parses a record. Returns undefined if it is missing or invalid. */
+export function parseStopRecord(text: string | undefined): StopRecord | undefined {
+  try {
+    const record = JSON.parse(text ?? '') as Partial<StopRecord> | null;
+    return record?.version === 1 && Array.isArray(record.order) ? (record as StopRecord) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Writes the record atomically. Throws CheckFailed and the errors of `runAsRabbitmq`. */
+export const writeStopRecord = (member: Member, record: StopRecord): Promise<void> =>
+  runRecordScript(member, writeRecordScript, JSON.stringify(record));
+
+/** Deletes the record once the cluster runs again. Throws like `writeStopRecord`. */
+export const deleteStopRecord = (member: Member): Promise<void> => runRecordScript(member, 'rm -f -- "$1"');
+
+async function runRecordScript({ name, node }: Member, script: string, input = ''): Promise<void> {
+  const argv = ['sh', '-c', script, 'rabbitctl', stopRecordFile];
+  const { code, stderr } = await runAsRabbitmq(node.host, argv, { deadline: 60_000, input });
+  if (code === 0) return;
+  throw new CheckFailed(`${stopRecordFile} cannot be written on the machine of ${name}`, {
+    node: name,
+    hint: stderr.trim(),
+  });
+}
+
+// Two nodes on one machine write the same record concurrently.
+const writeRecordScript = `
+umask 077; new=$1.$$
+cat > "$new" && sync "$new" && mv -f "$new" "$1"
+`;

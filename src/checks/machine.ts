@@ -1,0 +1,126 @@
+import { commandOnMachine, commandToType } from '../advice.js';
+import { headOf } from '../config/node-name.js';
+import { checkMachineClock } from './clock.js';
+import { type Branch, type Diagnosis, failure, ok, skipped, warning } from './diagnosis.js';
+import type { Machine } from './machine-inspection.js';
+import { reasonInLog } from './tables/boot-failures.js';
+
+/** Reports from the machine's facts whether the node can run, whether it runs, and its latest logged errors. */
+export function checkMachine(node: string, machine: Machine): Branch {
+  const { probe, facts } = machine;
+  return {
+    title: 'its machine, over SSH',
+    items: [
+      ...machine.items,
+      ...(facts === undefined ? [] : [installed(node, machine), cookie(machine), disk(machine)]),
+      ...(probe === undefined ? [] : [service(node, machine), ...registration(node, machine)]),
+      ...checkMachineClock(machine.clock),
+      ...log(node, machine),
+    ],
+  };
+}
+
+function installed(node: string, { facts }: Machine): Diagnosis {
+  if (facts?.version !== undefined && facts.halfInstalled !== undefined) {
+    return failure(
+      'package',
+      `rabbitmq-server ${facts.version} is ${facts.halfInstalled}: its installation was interrupted`,
+      `To finish it, ${commandOnMachine(node, ['dpkg', '--configure', '-a'])}\nIf that fails, ${commandOnMachine(node, ['apt-get', '-f', 'install'])}`,
+    );
+  }
+  if (facts?.version !== undefined) return ok('package', `rabbitmq-server ${facts.version}`);
+  return warning(
+    'package',
+    'the rabbitmq-server package is not installed',
+    'Ignore this if RabbitMQ was installed another way. Only the default service and paths are checked.',
+  );
+}
+
+function cookie({ facts }: Machine): Diagnosis {
+  const owner = facts?.cookieOwner;
+  if (owner === undefined) {
+    return failure(
+      'cookie',
+      'the user rabbitmq has no .erlang.cookie',
+      'Start the node once to create it, or copy the cluster cookie: owner rabbitmq, mode 400.',
+    );
+  }
+  const [user, mode = ''] = owner.split(' ');
+  const advice = 'chown rabbitmq:rabbitmq and chmod 400 /var/lib/rabbitmq/.erlang.cookie';
+  if (user !== 'rabbitmq')
+    return failure('cookie', `.erlang.cookie belongs to ${user}: the node cannot read it`, advice);
+  // Erlang refuses a cookie file that other users can read.
+  if (!/^[4-7]00$/.test(mode))
+    return failure(
+      'cookie',
+      `.erlang.cookie has mode ${mode}: Erlang requires that only its owner can read it`,
+      advice,
+    );
+  return ok('cookie', `present, owner rabbitmq, mode ${mode}`);
+}
+
+function disk({ facts }: Machine): Diagnosis {
+  const { diskFree: free, diskPercent: percent } = facts ?? {};
+  if (free === undefined || percent === undefined) return skipped('disk', 'df reports nothing for the data directory');
+  const message = `${Math.floor(free / 1e6)} MB free on the data disk, ${percent} % in use`;
+  if (free < 50e6)
+    return failure('disk', message, 'Free up disk space: RabbitMQ needs it to boot and to accept messages.');
+  return percent >= 95 ? warning('disk', message, 'Free up disk space.') : ok('disk', message);
+}
+
+function service(node: string, { probe }: Machine): Diagnosis {
+  const unit = (probe?.unit ?? 'rabbitmq-server').replace(/\.service$/, '');
+  const advice = `Start it: ${commandToType('start-node', [node])}\nWhy it did not start: ${commandOnMachine(node, ['journalctl', '-u', unit])}`;
+  const others = probe?.others?.length ? `; other brokers there: ${probe.others.join(', ')}` : '';
+  switch (probe?.service) {
+    case 'active':
+      return ok('service', probe.runner === 'systemd' ? `${unit} is active` : 'running, but not managed by systemd');
+    case 'unknown':
+    case undefined:
+      return probe?.processes === 0
+        ? failure('service', `no process or service belongs to this node${others}`, advice)
+        : skipped('service', 'not managed by systemd');
+    case 'activating':
+      return failure(
+        'service',
+        `${unit} is still starting: it is waiting or keeps failing`,
+        'See the log below. A node that waits for its peers continues once they are started.',
+      );
+    default:
+      return failure(
+        'service',
+        `${unit} is ${probe?.service}${probe?.result === undefined ? '' : ` (${probe.result})`}`,
+        advice,
+      );
+  }
+}
+
+function registration(node: string, { probe, facts }: Machine): readonly Diagnosis[] {
+  if (probe === undefined || (probe.service !== 'active' && probe.processes === 0)) return [];
+  const port = facts?.epmd.get(headOf(node));
+  if (port !== undefined) return [ok('epmd', `knows ${headOf(node)} at port ${port}`)];
+  const others = [...(facts?.epmd.keys() ?? [])];
+  const message = others.length > 0 ? `knows ${others.join(', ')} and not ${headOf(node)}` : 'knows no node';
+  return [
+    failure(
+      'epmd',
+      message,
+      `Is the node called ${node}? Check NODENAME in /etc/rabbitmq/rabbitmq-env.conf. If epmd was restarted meanwhile, restart the node.`,
+    ),
+  ];
+}
+
+function log(node: string, { log: text, probe }: Machine): readonly Diagnosis[] {
+  if (text === undefined) return [];
+  const lines = text.split('\n').filter((line) => /\[(error|critical)\]|BOOT FAILED|CRASH REPORT/i.test(line));
+  const last = [...new Set(lines.map((line) => line.trim().slice(0, 200)))].slice(-3);
+  if (last.length === 0) return [ok('log', 'no recent errors')];
+  const message = `recent errors:\n${last.join('\n')}`;
+  const runs = probe?.service === 'active';
+  const reason = runs ? undefined : reasonInLog(text);
+  const logCommand = runs
+    ? commandToType('log_tail', [], { node })
+    : commandOnMachine(node, ['tail', '-n', '100', `/var/log/rabbitmq/${node}.log`]);
+  const advice = reason === undefined ? `See more: ${logCommand}` : `According to the log, ${reason}.`;
+  return [runs ? warning('log', message, advice) : failure('log', message, advice)];
+}

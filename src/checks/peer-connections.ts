@@ -1,0 +1,95 @@
+import { commandToType } from '../advice.js';
+import { compareVersions } from '../cluster/capabilities.js';
+import type { Node } from '../cluster/cluster.js';
+import { headOf, hostOf } from '../config/node-name.js';
+import { type Branch, type Diagnosis, failure, ok, skipped, warning } from './diagnosis.js';
+import { askEach } from './each-node.js';
+import type { Machine } from './machine-inspection.js';
+
+/** A node and the facts collected from its machine. */
+export interface InspectedNode {
+  readonly node: Node;
+  readonly machine: Machine;
+}
+
+/**
+ * Checks the clustering requirements from this node's side: name resolution, ports 4369 and 25672, same cookie, same
+ * version.
+ */
+export async function checkPeerConnections(
+  inspected: InspectedNode,
+  others: readonly InspectedNode[],
+): Promise<Branch> {
+  const title = 'to the other nodes';
+  if (others.length === 0) return { title, items: [skipped('others', 'no other node is known: name at least two')] };
+  const { found: connections } = await askEach(
+    inspected.machine.facts === undefined ? [] : others,
+    async (other) => [await checkConnection(inspected.node, other)],
+    ({ node }, error) => skipped(node.name, error.message),
+  );
+  return { title, items: [...connections, ...cookies(inspected, others), ...versions(inspected, others)] };
+}
+
+async function checkConnection(from: Node, { node, machine }: InspectedNode): Promise<Diagnosis> {
+  const host = hostOf(node.name);
+  // Where a node does not run, only its epmd can be tried.
+  const port = machine.facts?.epmd.get(headOf(node.name));
+  const ports = ['4369', ...(port === undefined ? [] : [String(port)])];
+  const { stdout, code } = await from.host.run(['bash', '-c', connectionScript, 'rabbitctl', host, ...ports], {
+    deadline: 20_000,
+  });
+  if (code === 127) return skipped(node.name, 'not tested: the machine has no bash');
+  return connectionDiagnosis(node.name, host, stdout, port === undefined);
+}
+
+// /dev/tcp is built into bash, so nothing needs to be installed.
+const connectionScript = `
+host=$1; shift
+address=$(getent hosts "$host" | awk '{ print $1; exit }')
+[ -n "$address" ] || { echo unresolved; exit 0; }
+echo "address $address"
+for port; do timeout 4 bash -c "exec 3<>/dev/tcp/$host/$port" 2>/dev/null || echo "closed $port"; done
+`;
+
+function connectionDiagnosis(name: string, host: string, output: string, isDown: boolean): Diagnosis {
+  if (output.startsWith('unresolved')) {
+    return failure(
+      name,
+      `${host} does not resolve there`,
+      `Put ${host} into DNS or /etc/hosts on that machine: nodes find each other by host name.`,
+    );
+  }
+  const closed = [...output.matchAll(/^closed (\d+)$/gm)].map(([, port = '']) => port);
+  const address = /^address (.*)$/m.exec(output)?.[1];
+  if (closed.length === 0)
+    return ok(name, `${host} is ${address} there, and answers${isDown ? ' (epmd only: the node is not running)' : ''}`);
+  const advice = `Open these ports in both directions: 4369 (epmd) and 25672 (Erlang distribution). Does epmd run there, and is ${address} the right address?`;
+  return failure(name, `${host} (${address}) cannot be reached at port ${closed.join(', ')}`, advice);
+}
+
+function cookies({ machine }: InspectedNode, others: readonly InspectedNode[]): readonly Diagnosis[] {
+  const own = machine.facts?.cookieHash;
+  if (own === undefined) return [];
+  const known = others.filter((other) => other.machine.facts?.cookieHash !== undefined);
+  const different = known.filter((other) => other.machine.facts?.cookieHash !== own).map(({ node }) => node.name);
+  if (different.length > 0) {
+    const advice =
+      'Copy the cluster cookie to the machine that differs (owner rabbitmq, mode 400), and restart its node.';
+    return [failure('cookie', `differs from the cookie of ${different.join(', ')}: the nodes cannot connect`, advice)];
+  }
+  return known.length === 0 ? [] : [ok('cookie', `same as on ${known.map(({ node }) => node.name).join(', ')}`)];
+}
+
+/** Compares the installed package versions; the running version may be older. */
+function versions({ machine }: InspectedNode, others: readonly InspectedNode[]): readonly Diagnosis[] {
+  const own = machine.facts?.version;
+  if (own === undefined) return [];
+  const different = others.flatMap(({ node, machine: { facts } }) =>
+    facts?.version === undefined || compareVersions(facts.version, own) === 0
+      ? []
+      : [`${node.name} has ${facts.version}`],
+  );
+  if (different.length === 0) return [];
+  const advice = `Install the same version before clustering the nodes. In a cluster, finish the upgrade: ${commandToType('rolling-upgrade', ['status'])}`;
+  return [warning('version', `it has ${own}, ${different.join(', ')}`, advice)];
+}

@@ -1,0 +1,125 @@
+import { commandOnMachine, commandToType } from '../advice.js';
+import { ApiUnavailable, NoConnectionInTime } from '../api/errors.js';
+import { NotPermitted, TimedOut } from '../errors.js';
+import { type HealthFinding, type Outcome, outcome } from './finding.js';
+import { joinNames } from './message-parts.js';
+import { answering, type NodeAnswers, rowOf, type Snapshot } from './snapshot.js';
+
+/**
+ * Finds members that do not answer although no peer reports them as out. If no node answers, reports them all. If some
+ * only wait for a hanging node, reports that node and marks them as not checked.
+ */
+export function checkReach({ nodes }: Snapshot, members: readonly string[], isOut: ReadonlySet<string>): Outcome {
+  const silent = nodes.filter(
+    ({ name, view }) => view === undefined && !isOut.has(name) && (members.length === 0 || members.includes(name)),
+  );
+  const hanging = nodes.filter(hangs).map(({ name }) => name);
+  const waiting = hanging.length === 0 ? [] : silent.filter(waitsForPeer);
+  const found = silent.filter((member) => !waiting.includes(member));
+  return outcome(
+    found.map((member) => findingOf(member, nodes, waiting)),
+    waiting.map(({ name: node }) => ({
+      ...{ check: 'reach', node },
+      reason: `it answers local requests, but cluster-wide requests wait for ${joinNames(hanging)}`,
+    })),
+  );
+}
+
+function findingOf(member: NodeAnswers, nodes: readonly NodeAnswers[], waiting: readonly NodeAnswers[]): HealthFinding {
+  const finding = { check: 'reach', level: 'critical', node: member.name } as const;
+  const reason = member.problem?.message ?? 'no answer';
+  if (hangs(member)) {
+    const others = waiting.length === 0 ? '' : `, and ${joinNames(waiting.map(({ name }) => name))} wait for it`;
+    return {
+      ...finding,
+      message: `hangs: its port accepts connections but does not answer${others}`,
+      advice: hangingAdvice(member.name),
+    };
+  }
+  if (waitsForPeer(member)) {
+    return {
+      ...finding,
+      message: `answers, but does not report its view of the cluster: ${reason}`,
+      advice: 'It is waiting for a hanging peer, or its response is very large: try again with a longer --timeout.',
+    };
+  }
+  if (member.problem instanceof NotPermitted) {
+    return {
+      ...finding,
+      message: `answers, but refuses access: ${reason}`,
+      advice: member.problem.hint ?? loginAdvice,
+    };
+  }
+  if (answering(nodes).length === 0) {
+    return {
+      ...finding,
+      message: `does not answer: ${reason}`,
+      advice: [
+        `Check whether it is running: ${commandToType('doctor', [member.name])}`,
+        ...(member.problem?.hint === undefined ? [] : [member.problem.hint]),
+      ].join('\n'),
+    };
+  }
+  return runningButUnreachable(member, nodes, reason);
+}
+
+const loginAdvice = 'Its users differ from those of the other nodes: check that it is in the same cluster.';
+
+function runningButUnreachable(
+  { name, problem }: NodeAnswers,
+  nodes: readonly NodeAnswers[],
+  reason: string,
+): HealthFinding {
+  const finding = { check: 'reach', level: 'critical', node: name } as const;
+  const protocols = protocolsOf(name, nodes);
+  const listens = protocols.some((protocol) => /^https?$/.test(protocol));
+  const plugins = rowOf(name, nodes)?.enabled_plugins;
+  // Disabling the management plugin also disables its agent. Peers then know the node's listeners, but not its plugins.
+  const isOff = plugins === undefined ? protocols.length > 0 && !listens : !plugins.includes('rabbitmq_management');
+  if (isOff) {
+    return {
+      ...{ ...finding, level: 'warning' },
+      message: 'cannot be queried directly: the management plugin is not enabled there',
+      advice: commandToType('plugins enable', ['rabbitmq_management'], { node: name }),
+    };
+  }
+  const isShut = problem instanceof ApiUnavailable && problem.why === 'refused' && listens;
+  const message = `is running according to its peers, but does not answer: ${reason}`;
+  const advice = isShut
+    ? `Its peers report the listener. Either a firewall on its machine blocks the port, or its listeners are suspended: ${commandToType('resume_listeners', [], { node: name })}`
+    : (problem?.hint ?? `Check its log: ${commandToType('log_tail', [], { node: name })}`);
+  return { ...finding, message, advice };
+}
+
+/** Returns the protocols of a node's listeners as its peers report them, including suspended listeners. */
+const protocolsOf = (name: string, nodes: readonly NodeAnswers[]): readonly string[] =>
+  answering(nodes).flatMap(({ overview }) =>
+    (overview.listeners ?? []).flatMap(({ node, protocol }) => (node === name && protocol ? [protocol] : [])),
+  );
+
+type FailedAnswer = Pick<NodeAnswers, 'problem' | 'speaks'>;
+
+/** True if the port accepts connections but even `whoami` times out: the broker is frozen or starved of CPU. */
+export const hangs = ({ problem, speaks }: FailedAnswer): boolean =>
+  !speaks && problem instanceof TimedOut && !(problem instanceof NoConnectionInTime);
+
+/** True if the node answers `whoami` but cluster-wide requests time out: a peer is blocking them. */
+export const waitsForPeer = ({ problem, speaks }: FailedAnswer): boolean => speaks && problem instanceof TimedOut;
+
+/** The pid file is named after the node, so other brokers on the machine are unaffected. `beam` guards against a reused pid. */
+const killArgv = (node: string) => [
+  'pkill',
+  '--signal=KILL',
+  '--pidfile',
+  `/var/lib/rabbitmq/mnesia/${node}.pid`,
+  'beam',
+];
+
+/** Advice for a hanging broker. The other nodes answer again once they consider it down. */
+export const hangingAdvice = (node: string): string =>
+  [
+    `Check whether the machine is busy: ${commandOnMachine(node, ['top'])}`,
+    `If the broker itself hangs, kill it: ${commandOnMachine(node, killArgv(node))}`,
+    `Then start it: ${commandToType('start-node', [node])}`,
+    'The other nodes answer again once they consider it down (net_ticktime, about a minute).',
+  ].join('\n');

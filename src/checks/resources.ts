@@ -1,0 +1,110 @@
+import { commandToType } from '../advice.js';
+import type { ClusterNode } from '../api/nodes.js';
+import { asRecord } from '../api/shapes.js';
+import type { ThresholdName } from '../config/health-thresholds.js';
+import { checkClusterAlarms } from './alarms.js';
+import { type CheckName, type HealthFinding, mergeOutcomes, type Outcome, outcome } from './finding.js';
+import { answering, membersOf, rowOf, type Snapshot } from './snapshot.js';
+import { formatNumber, levelOf, type Thresholds, thresholdText } from './thresholds.js';
+
+/** Alarms, and how far memory, disk and file descriptors of each node are from raising one. */
+export async function checkResources(snapshot: Snapshot): Promise<Outcome> {
+  const raised = await checkClusterAlarms(snapshot);
+  const alarmed = new Set(raised.found.map(({ node, names }) => `${node} ${names?.[0]}`));
+  const rows = membersOf(snapshot.nodes).flatMap((name): readonly ClusterNode[] => {
+    const row = rowOf(name, snapshot.nodes);
+    return row === undefined ? [] : [row];
+  });
+  const near = rows.flatMap((row) => usageFindings(row, snapshot.limits));
+  // Omit threshold findings that an alarm already covers.
+  return mergeOutcomes([raised, outcome(near.filter(({ node, check }) => !alarmed.has(`${node} ${check}`)))]);
+}
+
+function usageFindings(row: ClusterNode, limits: Thresholds): readonly HealthFinding[] {
+  const { mem_used: memory, mem_limit: memoryLimit, fd_used: open, fd_total: fileLimit, disk_free: free } = row;
+  const headroom = row.disk_free_limit === undefined || free === undefined ? undefined : free - row.disk_free_limit;
+  return [
+    ...thresholdFinding('memory', row, percent(memory, memoryLimit), limits, ({ value, than }) => ({
+      message: `uses ${value} % of its memory limit (${than})`,
+      advice: `At 100 % publishers are blocked. See what uses it: ${commandToType('memory_breakdown', [], { node: row.name ?? 'NODE' })}`,
+    })),
+    ...thresholdFinding(
+      'disk',
+      row,
+      headroom === undefined ? undefined : headroom / 1e6,
+      limits,
+      ({ value, than }) => ({
+        message: `has ${value} MB of disk left until publishers are blocked (${than})`,
+        advice: 'Free up space on its data disk, or move the data to a larger disk.',
+      }),
+    ),
+    ...thresholdFinding('file-descriptors', row, percent(open, fileLimit), limits, ({ value, than }) => ({
+      message: `uses ${value} % of its file descriptors (${than})`,
+      advice: 'Close unused connections, or raise LimitNOFILE of the service that runs this node.',
+    })),
+  ];
+}
+
+function thresholdFinding(
+  check: ThresholdName & CheckName,
+  { name }: ClusterNode,
+  measure: number | undefined,
+  limits: Thresholds,
+  describe: (measurement: { value: string; than: string }) => Pick<HealthFinding, 'message' | 'advice'>,
+): readonly HealthFinding[] {
+  const level = levelOf(check, measure, limits);
+  if (level === 'ok' || measure === undefined || name === undefined) return [];
+  const value = Math.round(measure);
+  return [
+    {
+      check,
+      level,
+      node: name,
+      value,
+      ...describe({ value: formatNumber(value), than: thresholdText(check, level, limits) }),
+    },
+  ];
+}
+
+const percent = (used: number | undefined, limit: number | undefined): number | undefined =>
+  used === undefined || limit === undefined || limit <= 0 ? undefined : (used / limit) * 100;
+
+/** Checks connection and channel churn, using each node's own rate over the last few seconds. */
+export const checkChurn = async ({ nodes, limits }: Snapshot): Promise<Outcome> =>
+  outcome(
+    answering(nodes).flatMap(({ name, view }) => {
+      const row = view.find((peer) => peer.name === name) ?? {};
+      return [
+        ...churnFinding('connection', name, rateOf(row.connection_created_details), limits),
+        ...churnFinding('channel', name, rateOf(row.channel_created_details), limits),
+      ];
+    }),
+  );
+
+function churnFinding(
+  kind: 'connection' | 'channel',
+  node: string,
+  rate: number | undefined,
+  limits: Thresholds,
+): readonly HealthFinding[] {
+  const check = `${kind}-churn` as const;
+  const level = levelOf(check, rate, limits);
+  if (level === 'ok' || rate === undefined) return [];
+  return [
+    {
+      ...{ check, level, node, value: rate },
+      message: `has ${formatNumber(rate)} new ${kind}s a second (${thresholdText(check, level, limits)})`,
+      advice: `Clients should keep their ${kind}s open. List them: ${listCommands[kind]()}`,
+    },
+  ];
+}
+
+function rateOf(details: unknown): number | undefined {
+  const { rate } = asRecord(details);
+  return typeof rate === 'number' ? rate : undefined;
+}
+
+const listCommands = {
+  connection: () => commandToType('list_connections'),
+  channel: () => commandToType('list_channels'),
+} as const;

@@ -1,0 +1,69 @@
+/** A setting by its dotted name, its value, and the file that has it. Values may be secrets: they are compared, never shown. */
+export interface Setting {
+  readonly name: string;
+  readonly value: string;
+  readonly file: 'rabbitmq.conf' | 'advanced.config';
+}
+
+/** All settings of both files. */
+export const settingsOf = (files: Readonly<Record<Setting['file'], string>>): readonly Setting[] => [
+  ...settingsOfConf(files['rabbitmq.conf']),
+  ...settingsOfTerms(files['advanced.config']),
+];
+
+/** Parses the `key = value` lines of rabbitmq.conf, ignoring comments. As in the broker, the last value of a key wins. */
+export function settingsOfConf(text: string): readonly Setting[] {
+  const found = new Map<string, string>();
+  for (const line of text.split('\n')) {
+    const [, key, value = ''] = /^\s*([^#=\s][^=]*?)\s*=\s*('[^']*'|.*?)\s*(?:#.*)?$/.exec(line) ?? [];
+    if (key !== undefined) found.set(key, value.replace(/^'(.*)'$/, '$1'));
+  }
+  return [...found].map(([name, value]) => ({ name, value, file: 'rabbitmq.conf' }));
+}
+
+/**
+ * Parses advanced.config. A name joins the first atoms of the enclosing tuples: `[{rabbit, [{frame_max, 4096}]}].`
+ * yields `rabbit.frame_max`. The value is the following term, without whitespace and comments.
+ */
+export function settingsOfTerms(text: string): readonly Setting[] {
+  const tokens = tokensOf(text);
+  const found: Setting[] = [];
+  const enclosingKeys: (string | undefined)[] = [];
+  for (const [index, token] of tokens.entries()) {
+    if (closes.has(token)) enclosingKeys.pop();
+    if (!opens.has(token)) continue;
+    const first = tokens[index + 1] ?? '';
+    const isPair = token === '{' && isPlain(first) && tokens[index + 2] === ',';
+    enclosingKeys.push(isPair ? unquoted(first) : undefined);
+    if (!isPair) continue;
+    const name = enclosingKeys.filter((part) => part !== undefined).join('.');
+    found.push({ name, value: termAt(tokens, index + 3), file: 'advanced.config' });
+  }
+  return found;
+}
+
+const opens = new Set(['{', '[', '<<']);
+const closes = new Set(['}', ']', '>>']);
+
+/** Splits text into atoms, numbers, quoted strings, brackets and commas. Drops comments. */
+function tokensOf(text: string): readonly string[] {
+  const pattern = /%.*|"(?:[^"\\]|\\[\s\S])*"|'(?:[^'\\]|\\[\s\S])*'|<<|>>|[{}[\],]|[^\s{}[\],"'%<>]+/g;
+  return [...text.matchAll(pattern)].map(([token]) => token).filter((token) => !token.startsWith('%'));
+}
+
+/** Returns the term at `start`: an atom, number or string, or everything up to the matching bracket. */
+function termAt(tokens: readonly string[], start: number): string {
+  let depth = 0;
+  for (let end = start; end < tokens.length; end++) {
+    const token = tokens[end] ?? '';
+    if (opens.has(token)) depth++;
+    if (closes.has(token)) depth--;
+    if (depth <= 0) return tokens.slice(start, end + 1).join('');
+  }
+  return tokens.slice(start).join('');
+}
+
+/** An atom or a number. */
+const isPlain = (token: string): boolean => /^['\w-]/.test(token);
+
+const unquoted = (token: string): string => token.replace(/^'(.*)'$/, '$1');

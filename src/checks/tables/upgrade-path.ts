@@ -1,0 +1,157 @@
+import { compareVersions } from '../../cluster/capabilities.js';
+
+export type PathVerdict =
+  /** A rolling upgrade is supported. Includes upgrades within a series and to a higher package revision of the same version. */
+  | { readonly kind: 'legal' }
+  | { readonly kind: 'downgrade' }
+  /** `chain`: the series to go through, such as 3.8, 3.9, 3.10; empty when there is no way. */
+  | { readonly kind: 'illegal'; readonly chain: readonly string[]; readonly reason: string };
+
+export interface PathFacts {
+  /** khepri_db is on. */
+  readonly khepri: boolean;
+}
+
+/**
+ * The direct rolling upgrade targets of each series. Sources: RabbitMQ's upgrade guide (docs/upgrade.md, and
+ * version-3.13's), release notes 3.8.0, 3.9.0, 3.10.0, 3.11.0, 3.12.0, 3.13.0, 4.0.1, 4.1.0, 4.2.0, 4.3.0.
+ */
+const hops: Readonly<Record<string, readonly string[]>> = {
+  '3.7': ['3.8'],
+  '3.8': ['3.9'],
+  '3.9': ['3.10'],
+  '3.10': ['3.11'],
+  '3.11': ['3.12'],
+  '3.12': ['3.13'],
+  '3.13': ['4.0', '4.1', '4.2'],
+  '4.0': ['4.1', '4.2'],
+  '4.1': ['4.2'],
+  '4.2': ['4.3'],
+  '4.3': [],
+};
+
+/**
+ * Newest known patch of each series; later ones are accepted too. Source: the server's tags at v4.3.5, which-erlang for
+ * 4.2.
+ */
+const newestPatch: Readonly<Record<string, string>> = {
+  ...{ '3.8': '3.8.35', '3.9': '3.9.29', '3.10': '3.10.25', '3.11': '3.11.28', '3.12': '3.12.14', '3.13': '3.13.7' },
+  ...{ '4.0': '4.0.9', '4.1': '4.1.8', '4.2': '4.2.10', '4.3': '4.3.5' },
+};
+
+/**
+ * Minimum patch for a rolling upgrade to the next series. Sources: release notes 3.8.0 (from 3.7.18), 3.12.0 (from
+ * 3.11.18).
+ */
+const minimumPatch: Readonly<Record<string, string>> = { '3.7': '3.7.18', '3.11': '3.11.18' };
+
+/** Whether RabbitMQ supports a rolling upgrade from one version to another. */
+export function checkUpgradePath(from: string, to: string, { khepri }: PathFacts): PathVerdict {
+  const [source, target] = [seriesOf(from), seriesOf(to)];
+  if (isBefore(to, from)) return { kind: 'downgrade' };
+  if (source === target) return { kind: 'legal' };
+  const chain = legalChain(from, to);
+  if (hops[source] === undefined || hops[target] === undefined) {
+    const unknown = hops[source] === undefined ? source : target;
+    return { kind: 'illegal', chain: [], reason: `this version of rabbitctl does not know RabbitMQ ${unknown}` };
+  }
+  // Release notes 4.0.1: only blue-green.
+  if (source === '3.13' && khepri) {
+    return {
+      kind: 'illegal',
+      chain: [],
+      reason: 'khepri_db is enabled, and moving from 3.13 with Khepri to 4.x requires a new cluster',
+    };
+  }
+  const least = minimumPatch[source];
+  if (least !== undefined && isOlderThan(from, least)) {
+    return {
+      kind: 'illegal',
+      chain: [`${least} or a later ${source}`, ...chain.slice(1)],
+      reason: `${chain[1]} requires upgrading from ${least} or later`,
+    };
+  }
+  if (hops[source]?.includes(target)) return { kind: 'legal' };
+  return { kind: 'illegal', chain, reason: 'it skips a required release series' };
+}
+
+/** Returns the shortest upgrade path between two series, including both; empty if there is none. */
+export function legalChain(from: string, to: string): readonly string[] {
+  const target = seriesOf(to);
+  let paths: readonly (readonly string[])[] = [[seriesOf(from)]];
+  while (paths.length > 0) {
+    const found = paths.find((path) => path.at(-1) === target);
+    if (found !== undefined) return found;
+    paths = paths.flatMap((path) => (hops[path.at(-1) ?? ''] ?? []).map((next) => [...path, next]));
+  }
+  return [];
+}
+
+interface UpgradeCaveat {
+  readonly from: string;
+  readonly to: string;
+  readonly applies: (from: string, to: string) => boolean;
+  readonly message: string;
+}
+
+const isOlderThan = (version: string, limit: string): boolean => compareVersions(version, limit) < 0;
+
+/** Supported upgrades with a known caveat. Sources: release notes 3.13.4, 4.0.1, 4.1.8, 4.2.3, 4.3.5; server#11380, #15271. */
+const caveats: readonly UpgradeCaveat[] = [
+  {
+    ...{ from: '3.12', to: '3.13', applies: (from, to) => !isOlderThan(from, '3.12.14') && isOlderThan(to, '3.13.4') },
+    message: 'from 3.12.14, upgrade to 3.13.4 or later (server#11380)',
+  },
+  {
+    ...{ from: '4.1', to: '4.2', applies: (from, to) => isOlderThan(from, '4.1.8') && isOlderThan(to, '4.2.3') },
+    message: 'federation between 4.1 and 4.2 needs 4.1.8 or 4.2.3 (server#15271)',
+  },
+  {
+    ...{ from: '4.2', to: '4.3', applies: (_, to) => isOlderThan(to, '4.3.5') },
+    message: 'use 4.3.5 or later: it fixes queries of quorum queues between 4.2 and 4.3',
+  },
+  {
+    ...{ from: '3.13', to: '4', applies: () => true },
+    message:
+      'quorum queues get a delivery limit of 20, beyond which messages are dead-lettered or dropped: make sure that they have a dead-letter exchange, or a policy with another delivery-limit (release notes 4.0.1)',
+  },
+];
+
+/** Returns the caveats of a supported upgrade. */
+export function pathWarnings(from: string, to: string): readonly string[] {
+  const starts = (version: string, series: string) => seriesOf(version) === series || version.startsWith(`${series}.`);
+  const messages = caveats
+    .filter((caveat) => starts(from, caveat.from) && starts(to, caveat.to) && caveat.applies(from, to))
+    .map(({ message }) => message);
+  return seriesOf(from) === seriesOf(to) ? messages : [...messages, ...olderPatchWarnings(from, to)];
+}
+
+/** Source: docs/upgrade.md, release notes 4.3.0: the newest patch of the old series first, then that of the new one. */
+function olderPatchWarnings(from: string, to: string): readonly string[] {
+  const older = [from, to].flatMap((version) => {
+    const newest = newestPatch[seriesOf(version)];
+    return newest !== undefined && isOlderThan(version, newest) ? [`${version} (${newest} is available)`] : [];
+  });
+  return older.length === 0
+    ? []
+    : [`RabbitMQ recommends the newest patch of both series, rather than ${older.join(' and ')}`];
+}
+
+/** A release candidate comes before its release. */
+function isBefore(one: string, other: string): boolean {
+  const difference = compareVersions(one, other);
+  if (difference !== 0) return difference < 0;
+  return compareVersions(prereleaseKey(one), prereleaseKey(other)) < 0;
+}
+
+/**
+ * Returns a sort key for the pre-release stage: 1.x for an alpha, 2.x for a beta, 3.1 for `4.3.0-rc.1`. A release sorts
+ * last.
+ */
+function prereleaseKey(version: string): string {
+  const [, stage = '', number = '0'] = /[-~](alpha|beta|rc)\.?(\d*)/.exec(version) ?? [];
+  return `${{ alpha: 1, beta: 2, rc: 3 }[stage] ?? 4}.${number || '0'}`;
+}
+
+/** Returns `3.10` for 3.10.8. */
+export const seriesOf = (version: string): string => version.split('.').slice(0, 2).join('.');

@@ -1,0 +1,35 @@
+/** The kind of a run, as stored in the journal and the lock. Equals the command name, except for `upgrade` and `restart`. */
+export type RunKind = 'upgrade' | 'restart' | 'backup' | 'restore' | NodeKind | StopKind;
+
+/** Kinds that act on the nodes named on the command line. */
+export type NodeKind = 'restart-node' | 'drain-node' | 'add-node' | 'remove-node' | 'replace-node' | 'create-cluster';
+
+/** Kinds that act on a whole cluster that may be stopped, with no node to query and no lock. */
+export type StopKind = 'stop-cluster' | 'start-cluster';
+
+/** The command name for each kind. */
+export const commandOf: Readonly<Record<RunKind, string>> = {
+  upgrade: 'rolling-upgrade',
+  restart: 'rolling-restart',
+  backup: 'backup',
+  restore: 'restore',
+  'restart-node': 'restart-node',
+  'drain-node': 'drain-node',
+  'add-node': 'add-node',
+  'remove-node': 'remove-node',
+  'replace-node': 'replace-node',
+  'create-cluster': 'create-cluster',
+  'stop-cluster': 'stop-cluster',
+  'start-cluster': 'start-cluster',
+};
+
+/** Whether the command names one node. */
+export const targetsOneNode = (kind: RunKind): boolean =>
+  kind === 'restart-node' || kind === 'drain-node' || kind === 'add-node' || kind === 'remove-node';
+
+/** Whether nodes join or leave in this kind of run. */
+export const changesMembers = (kind: RunKind): boolean =>
+  kind === 'add-node' || kind === 'remove-node' || kind === 'replace-node' || kind === 'create-cluster';
+
+/** Whether the cluster may be stopped before, during or after the run. */
+export const mayBeStopped = (kind: RunKind): kind is StopKind => kind === 'stop-cluster' || kind === 'start-cluster';

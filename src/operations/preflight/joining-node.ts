@@ -1,0 +1,198 @@
+import { commandToType } from '../../advice.js';
+import { errorWithHint, joinNames, queueName } from '../../checks/message-parts.js';
+import { seriesOf } from '../../checks/tables/upgrade-path.js';
+import type { RunOptions } from '../engine/run-options.js';
+import type { JoiningNode } from '../membership/join-survey.js';
+import { isDown } from '../stopping/is-down.js';
+import { brokerFindings } from './reach.js';
+import { type Check, type RunFinding, toVerdicts } from './verdict.js';
+import { runningVersions } from './versions.js';
+
+type Checks = Readonly<Record<string, Check>>;
+
+/** Checks for joining nodes, based on what each node and its machine report. */
+export const newcomerChecks = (newcomers: readonly JoiningNode[]): Checks => ({
+  newcomer: (_, options) =>
+    toVerdicts(
+      'newcomer',
+      newcomers.flatMap((newcomer) => readinessFindings(newcomer, options)),
+      'the node is running and belongs to no other cluster',
+    ),
+  'newcomer-data': () =>
+    toVerdicts('newcomer-data', newcomers.flatMap(data), 'the node has no data to lose', allSeen(newcomers)),
+  'newcomer-version': (survey) => {
+    const versions = runningVersions(survey);
+    const fine = `it runs ${versions.join(' and ')}, too`;
+    const found = newcomers.flatMap((newcomer) => version(newcomer, versions));
+    return toVerdicts('newcomer-version', found, fine, allSeen(newcomers));
+  },
+  cookie: (_, { syncCookie }) => {
+    const found = newcomers.flatMap((newcomer) => cookie(newcomer, syncCookie === true));
+    return toVerdicts('cookie', found, 'the same Erlang cookie everywhere', allSeen(newcomers));
+  },
+  network: () => {
+    const allTried = allSeen(newcomers) && !newcomers.some(isStopped);
+    return toVerdicts('network', newcomers.flatMap(network), 'every host resolves and reaches the others', allTried);
+  },
+  plugins: () => toVerdicts('plugins', newcomers.flatMap(plugins), 'the same plugins everywhere', allSeen(newcomers)),
+});
+
+const allSeen = (newcomers: readonly JoiningNode[]): boolean => newcomers.every(({ machine }) => machine !== undefined);
+
+const findingFor = ({ member }: JoiningNode, level: RunFinding['level'], message: string): RunFinding => ({
+  ...{ level, message },
+  node: member.name,
+});
+
+/** True if the whole broker is stopped, including the Erlang runtime. */
+const isStopped = ({ probe }: JoiningNode): boolean => probe !== undefined && isDown(probe);
+
+function readinessFindings(newcomer: JoiningNode, options: RunOptions): readonly RunFinding[] {
+  const { member, problem, runs, view } = newcomer;
+  if (problem !== undefined) return [findingFor(newcomer, 'blocker', errorWithHint(problem))];
+  if (runs === false) return notRunning(newcomer, options);
+  const others = view?.members.filter((name) => name !== member.name) ?? [];
+  const [other] = others;
+  if (other === undefined) return [];
+  const remove = commandToType('remove-node', [member.name], { node: other });
+  return [
+    findingFor(
+      newcomer,
+      'blocker',
+      `is in a cluster already, with ${joinNames(others)}. First remove it there: ${remove}`,
+    ),
+  ];
+}
+
+/** Only a running node can list its queues and users. */
+function notRunning(newcomer: JoiningNode, options: RunOptions): readonly RunFinding[] {
+  const { name, node } = newcomer.member;
+  const { probe } = newcomer;
+  if (probe?.service === 'unknown') return brokerFindings({ name, machine: node.host.name, probe }, options, '');
+  if (probe?.service === 'activating' || probe?.service === 'deactivating') {
+    const words = probe.service === 'activating' ? 'starting' : 'stopping';
+    return [
+      {
+        ...findingFor(newcomer, 'blocker', `its broker is ${words}: wait until it has finished`),
+        lasting: 'transient',
+      },
+    ];
+  }
+  const [what, start] = isStopped(newcomer)
+    ? ['its broker is stopped', commandToType('start-node', [name])]
+    : ['its RabbitMQ application is stopped', commandToType('start_app', [], { node: name })];
+  return [findingFor(newcomer, 'blocker', `${what}, so its queues and users cannot be listed\nStart it: ${start}`)];
+}
+
+/** Joining permanently deletes the node's queues and replaces its users and virtual hosts with the cluster's. */
+function data(newcomer: JoiningNode): readonly RunFinding[] {
+  const { queues = [], users = [], vhosts = [] } = newcomer.data ?? {};
+  const names = joinNames(queues.map(({ vhost, name }) => queueName(vhost, name)));
+  const lost: RunFinding[] =
+    queues.length === 0
+      ? []
+      : [
+          {
+            ...findingFor(newcomer, 'blocker', `joining deletes its queues and their messages: ${names}`),
+            override: 'data-loss',
+          },
+        ];
+  const replaced = [
+    ...(users.length === 0 ? [] : [`users ${joinNames(users)}`]),
+    ...(vhosts.length === 0 ? [] : [`virtual hosts ${joinNames(vhosts)}`]),
+  ];
+  if (replaced.length === 0) return lost;
+  return [
+    ...lost,
+    findingFor(newcomer, 'warning', `its own ${replaced.join(' and ')} will be replaced by those of the cluster`),
+  ];
+}
+
+function version(newcomer: JoiningNode, versions: readonly string[]): readonly RunFinding[] {
+  const own = newcomer.view?.running[newcomer.member.name];
+  if (own === undefined || own === '' || versions.includes(own)) return [];
+  const message = `runs RabbitMQ ${own}, the cluster ${versions.join(' and ')}`;
+  if (versions.some((other) => seriesOf(other) === seriesOf(own))) return [findingFor(newcomer, 'warning', message)];
+  return [
+    { ...findingFor(newcomer, 'blocker', `${message}: install the cluster's version there`), override: 'version-skew' },
+  ];
+}
+
+/** Compares cookie hashes; the cookies themselves are not read. */
+function cookie(newcomer: JoiningNode, copied: boolean): readonly RunFinding[] {
+  const { machine, around } = newcomer;
+  if (machine === undefined) return [];
+  const cookies = new Set(around.map((peer) => peer.cookie));
+  const [theirs] = cookies;
+  if (cookies.size > 1 || theirs === undefined) {
+    const names = joinNames(
+      around.filter((peer) => peer.cookie !== theirs || theirs === undefined).map(({ member }) => member.name),
+    );
+    return [
+      findingFor(
+        newcomer,
+        'blocker',
+        `the cluster cookie could not be determined: ${names} ${theirs === undefined ? 'have no readable cookie' : 'have a different cookie from the first member'}`,
+      ),
+    ];
+  }
+  if (machine.cookie === theirs) return [];
+  const others = newcomer.probe?.others ?? [];
+  if (others.length > 0) return [findingFor(newcomer, 'blocker', sharedCookie(others))];
+  if (copied)
+    return [
+      findingFor(
+        newcomer,
+        'warning',
+        'its Erlang cookie differs: the run copies the cluster cookie there and restarts its broker',
+      ),
+    ];
+  return [
+    findingFor(
+      newcomer,
+      'blocker',
+      'its Erlang cookie differs from the cluster cookie: copy it there (/var/lib/rabbitmq/.erlang.cookie, owner rabbitmq, mode 400) and restart the node, or use --sync-cookie',
+    ),
+  ];
+}
+
+/** All brokers on a machine read the same cookie file at startup. */
+function sharedCookie(others: readonly string[]): string {
+  const single = others.length === 1;
+  return [
+    `its Erlang cookie differs from the cluster cookie. ${others.join(', ')} on the same machine ${single ? 'uses' : 'use'} the same cookie file: a new cookie would cut ${single ? 'it' : 'them'} off`,
+    `Stop ${single ? 'it' : 'them'} first. When started again, ${single ? 'it has' : 'they have'} the cookie of the cluster, too:`,
+    // A broker without a known name is listed by its process id.
+    ...others.filter((name) => name.includes('@')).map((name) => `  ${commandToType('stop-node', [name])}`),
+  ].join('\n');
+}
+
+function network(newcomer: JoiningNode): readonly RunFinding[] {
+  const { machine, around, beside } = newcomer;
+  // A stopped broker's ports are closed. So may be epmd's, because the broker starts epmd.
+  const inbound = [...around, ...beside].map((view) => (isStopped(newcomer) ? { ...view, closed: [] } : view));
+  const views = machine === undefined ? [] : [machine, ...inbound];
+  return views.flatMap(({ member, unknown, closed }) => {
+    const finding = (message: string): RunFinding => ({ level: 'blocker', node: member.name, message });
+    return [
+      ...(unknown.length === 0
+        ? []
+        : [finding(`its machine cannot resolve ${unknown.join(', ')}: add it to DNS, or to /etc/hosts there`)]),
+      ...(closed.length === 0
+        ? []
+        : [finding(`its machine cannot reach ${closed.join(', ')}: nodes need 4369 (epmd) and 25672 both ways`)]),
+    ];
+  });
+}
+
+function plugins(newcomer: JoiningNode): readonly RunFinding[] {
+  const { machine, around } = newcomer;
+  if (machine === undefined) return [];
+  const theirs = [...new Set(around.flatMap((peer) => peer.plugins))];
+  const missing = theirs.filter(
+    (name) => around.every((peer) => peer.plugins.includes(name)) && !machine.plugins.includes(name),
+  );
+  if (missing.length === 0) return [];
+  const enable = commandToType('plugins enable', [...missing], { node: newcomer.member.name });
+  return [findingFor(newcomer, 'warning', `lacks plugins that all members have. To enable them: ${enable}`)];
+}

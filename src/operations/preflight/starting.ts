@@ -1,0 +1,76 @@
+import { errorWithHint } from '../../checks/message-parts.js';
+import type { RunOptions } from '../engine/run-options.js';
+import type { StartingNode, StartOrder } from '../start-cluster/start-order.js';
+import { forceBootWarning } from '../start-cluster/steps.js';
+import { brokerFindings } from './reach.js';
+import { type Check, type RunFinding, toVerdicts } from './verdict.js';
+
+/** Checks for nodes about to be started, based only on their machines. */
+export const startChecks = (nodes: readonly StartingNode[], order: StartOrder): Readonly<Record<string, Check>> => ({
+  reach: (_, options) =>
+    toVerdicts(
+      'reach',
+      nodes.flatMap((node) => reach(node, options)),
+      'every machine is reachable over SSH, with root access',
+    ),
+  'last-down': () => toVerdicts('last-down', lastDown(nodes, order), orderText(order)),
+  members: () => toVerdicts('members', unknownMembers(nodes), 'the members are known'),
+  'stop-cluster': () => toVerdicts('stop-cluster', unfinished(order), 'no stop-cluster run is unfinished'),
+});
+
+/** With the operator's override, unreachable nodes are skipped and the others are started. */
+function reach({ name, member, problem, probe }: StartingNode, options: RunOptions): readonly RunFinding[] {
+  if (problem !== undefined) {
+    return [{ level: 'blocker', node: name, message: errorWithHint(problem), override: 'unreached-node' }];
+  }
+  return brokerFindings({ name, machine: member.node.host.name, probe }, options);
+}
+
+/** No node can boot until one of the nodes that stopped last has booted. */
+function lastDown(nodes: readonly StartingNode[], { khepri, last }: StartOrder): readonly RunFinding[] {
+  const silent = nodes.filter(({ machine }) => machine === undefined).map(({ name }) => name);
+  const others = nodes.map(({ name }) => name);
+  if (khepri) {
+    if (silent.length * 2 < nodes.length) return [];
+    const message = `${silent.join(', ')} ${silent.length === 1 ? 'is' : 'are'} unreachable, and the other nodes are not a majority: with Khepri, none of them can boot`;
+    return [{ level: 'blocker', message }];
+  }
+  if (nodes.some(({ runs }) => runs)) return [];
+  if (silent.length > 0 && !last.some((name) => !silent.includes(name))) {
+    const message = `the node that stopped last may be ${silent.join(' or ')}, which is unreachable: the other nodes cannot boot without it. Bring its machine back. ${forceBootWarning(silent)}`;
+    return [{ level: 'blocker', message }];
+  }
+  if (last.length < 2) return [];
+  const message = `${last.join(' and ')} each stopped last: the cluster was partitioned. Data written on only one side is lost when both start again`;
+  return [{ level: 'warning', message: `${message}. ${forceBootWarning(others)}` }];
+}
+
+function orderText({ khepri, together, last, by }: StartOrder): string {
+  if (khepri) return 'metadata is in Khepri: the nodes start in parallel, because each waits for a majority';
+  if (together)
+    return 'no node stopped last, as after a power cut: the nodes start in parallel, because each waits for the others';
+  const source = {
+    data: 'according to the data directories',
+    record: 'according to the record of stop-cluster',
+    nobody: 'presumably: the order was not recorded',
+  }[by];
+  return last.length === 0
+    ? 'some nodes are running: the others can rejoin them'
+    : `${last.join(', ')} stopped last and is started first, ${source}`;
+}
+
+/** With Khepri only, no file lists the members, so the nodes would wait in vain for a member that was not named. */
+function unknownMembers(nodes: readonly StartingNode[]): readonly RunFinding[] {
+  const areKnown = nodes.some(
+    ({ runs, machine }) => runs || (machine?.members.length ?? 0) > 0 || machine?.record !== undefined,
+  );
+  if (areKnown) return [];
+  const message = `the member list is unknown, so only the named nodes are started. If there are more, list them all in the config file`;
+  return [{ level: 'warning', message }];
+}
+
+function unfinished({ record }: StartOrder): readonly RunFinding[] {
+  if (record === undefined || record.done) return [];
+  const message = `run ${record.run} of stop-cluster, by ${record.by}, begun ${record.begun}, has not finished: make sure that it is no longer running`;
+  return [{ level: 'warning', message }];
+}

@@ -1,0 +1,40 @@
+import type { ProcessIds } from './marks.js';
+
+/**
+ * Sends signal $2 to the process group led by $1. If $1 leads none, as with some prefixes, signals $1 and its command
+ * $3.
+ * Processes started by sudo belong to other users, so they are signalled through sudo, once per owner. They are listed
+ * by pid, because `kill` of procps 4.0.7 (Debian 14) does not accept `-- -GROUP`.
+ * A starting Erlang VM ignores TERM, so TERM is repeated. Processes that outlive their leader are killed.
+ */
+const killScript = `
+pid=$1 signal=$2 command=$3
+hit() {
+  kill -s "$1" -- "-$pid" 2>/dev/null || kill -s "$1" "$pid" "$command" 2>/dev/null
+  command -v sudo >/dev/null 2>&1 || return 0
+  me=$(id -u)
+  for owner in $(ps -A -o pgid= -o uid= 2>/dev/null | awk -v group="$pid" -v me="$me" '$1 == group && $2 != me { print $2 }' | sort -u); do
+    sudo -n -u "#$owner" kill -s "$1" $(ps -A -o pgid= -o uid= -o pid= | awk -v group="$pid" -v owner="$owner" '$1 == group && $2 == owner { print $3 }') 2>/dev/null
+  done
+}
+lives() {
+  ps -A -o pgid= -o pid= -o stat= 2>/dev/null | awk -v group="$pid" -v one="$1" \
+    '$1 == group && (one == "" || $2 == one) && $3 !~ /^Z/ { found = 1 } END { exit !found }'
+}
+hit "$signal"
+[ "$signal" = TERM ] || exit 0
+for wait in 1 1 1 2 5 5; do
+  lives "" || exit 0
+  sleep "0.$wait"
+  [ "$wait" = 5 ] && lives "" && hit TERM
+done
+lives "" && ! lives "$pid" && hit KILL
+exit 0
+`;
+
+export type KillSignal = 'TERM' | 'KILL';
+
+/** The argv that ends a command and its process group, run on the same machine by the same user. */
+export function killArgv({ leader, command }: ProcessIds, signal: KillSignal): string[] {
+  return ['sh', '-c', killScript, 'rabbitctl-end', String(leader), signal, String(command)];
+}
