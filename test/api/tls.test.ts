@@ -32,10 +32,10 @@ describe('TLS', () => {
     const { port } = await serveSecurely(good, (_request, response) => json(response, {}));
     const unknown = await failure(ask({ url: `https://localhost:${port}` }));
     expect(unknown).toMatchObject({ why: 'tls', reached: false });
-    expect(unknown.message).toContain('signed by an authority that is not known here');
+    expect(unknown.message).toContain('signed by an unknown CA');
     expect(unknown.hint).toMatch(/ca = "ca.pem".*--ca/);
     const other = await failure(ask({ url: `https://localhost:${port}`, ca: stranger.ca }));
-    expect(other.message).toContain(`not signed by the authority in ${stranger.ca}`);
+    expect(other.message).toContain(`not signed by the CA in ${stranger.ca}`);
   });
 
   test('NODE_TLS_REJECT_UNAUTHORIZED does not switch verification off', async () => {
@@ -48,7 +48,7 @@ describe('TLS', () => {
     }
   });
 
-  test('another name, and server_name as the way out', async () => {
+  test('refuses another name unless server_name matches', async () => {
     const wrong = authority.issue('wrong', 'DNS:mq1.internal,DNS:mq2.internal');
     const { port } = await serveSecurely(wrong, (_request, response) => json(response, {}));
     const error = await failure(ask({ url: `https://localhost:${port}`, ca: authority.ca }));
@@ -73,16 +73,16 @@ describe('TLS', () => {
     const { port } = await serveSecurely(old, (_request, response) => json(response, {}));
     const error = await failure(ask({ url: `https://localhost:${port}`, ca: authority.ca }));
     expect(error).toMatchObject({ why: 'tls', reached: false });
-    expect(error.message).toMatch(/has expired \(valid to .* GMT\)/);
+    expect(error.message).toMatch(/has expired \(valid until .* GMT\)/);
   });
 
-  test('a server that speaks nothing as new as wanted', async () => {
+  test('refuses a server below the minimum TLS version', async () => {
     const old = await serveSecurely({ ...good, maxVersion: 'TLSv1.2' }, (_request, response) => json(response, {}));
     const settings = { url: `https://localhost:${old.port}`, ca: authority.ca };
     expect(await ask(settings)).toEqual({});
     const error = await failure(ask({ ...settings, tlsMinVersion: 'TLSv1.3' }));
     expect(error).toMatchObject({ why: 'tls', reached: false });
-    expect(error.message).toBe(`localhost:${old.port} speaks no TLS as new as TLSv1.3`);
+    expect(error.message).toBe(`localhost:${old.port} does not support TLSv1.3 or later`);
     expect(error.hint).toContain('tls_min_version = "TLSv1.2"');
     const { port } = await serveSecurely(good, (request, response) => {
       json(response, { version: (request.socket as import('node:tls').TLSSocket).getProtocol() });

@@ -1,0 +1,31 @@
+import { expect, it } from 'vitest';
+import { LoginRefused, TagNeeded } from '../../src/api/errors.js';
+import type { CommandClass } from '../../src/cli/base-command.js';
+import { withRequiredTag } from '../../src/cli/failure.js';
+
+const queues = { section: 'queues' } as unknown as CommandClass;
+const wholeCluster = { section: 'whole_cluster' } as unknown as CommandClass;
+const refused = (tag: string, username?: string) => new TagNeeded('not so', { tag, username });
+
+it.each([
+  ['add_member', queues, 'monitoring', 'ops', 'administrator\nlog in as a user with that tag'],
+  [
+    'rolling-restart',
+    wholeCluster,
+    'policymaker and permissions',
+    undefined,
+    'administrator: a scope such as rabbitmq.tag:',
+  ],
+  ['health', wholeCluster, 'management', 'ops', 'monitoring\n'],
+  ['list_queues', queues, 'management', 'ops', 'management\n'],
+  // Some versions require a higher tag.
+  ['cluster_status', queues, 'administrator', 'ops', 'administrator\n'],
+])('%s: names the tag that the whole command needs', async (name, definition, tag, username, hint) => {
+  const told = await withRequiredTag(refused(tag, username), name, definition);
+  expect(told).toMatchObject({ message: 'not so', exitCode: 77, hint: expect.stringContaining(`the tag ${hint}`) });
+});
+
+it('leaves a refused login unchanged', async () => {
+  const error = new LoginRefused('no', { credentialsGiven: true, hint: 'the password is wrong' });
+  expect(await withRequiredTag(error, 'rolling-restart', wholeCluster)).toBe(error);
+});
