@@ -220,7 +220,7 @@ describe('a server that fails', () => {
     const named = 'RabbitMQ\'s HTTP API cannot export definitions while the cluster is named "Köln"';
 
     it('falls back for every command that reads definitions, with one notice', async () => {
-      const stderr = `Using rabbitmqctl on the node: ${named}\n`;
+      const stderr = `Asking the node's own rabbitmqctl: ${named}\n`;
       const exported = await ask(['export_definitions', '-']);
       expect({ ...exported, stdout: JSON.parse(exported.stdout) }).toEqual({ code: 0, stdout: definitions, stderr });
       expect(await ask(['diff-definitions', file])).toEqual({ code: 0, stdout: '', stderr });

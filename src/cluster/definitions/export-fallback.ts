@@ -47,7 +47,7 @@ async function* streamExport(
     const { exportViaNodeTool, explainFailedExport } = await import('./export-by-tool.js');
     const explained = await explainFailedExport(api, error);
     if (nodes === undefined) throw explained;
-    warn(`Using rabbitmqctl on the node: ${explained.message}`);
+    warn(`Asking the node's own rabbitmqctl: ${explained.message}`);
     yield await exportViaNodeTool(await nodes(), explained, options);
   }
 }
