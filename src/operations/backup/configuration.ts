@@ -45,12 +45,10 @@ export async function backUpConfiguration({
 
 async function backUpNode(member: QueryableMember, directory: string, withSecrets: boolean): Promise<BackedUpNode> {
   const { name, node } = member;
-  const [overview, view] = await Promise.all([
+  const [overview, { files, leftOut }] = await Promise.all([
     getOverview(node.api, identityColumns),
-    listNodes(node.api, ['name', 'config_files']),
+    listFilesToBackUp(member, withSecrets),
   ]);
-  const configPaths = view.find((entry) => entry.name === name)?.config_files ?? [];
-  const { files, leftOut } = await listConfigurationFiles(member, { withSecrets, read: configPaths });
   const path = join('nodes', name, 'configuration.tar.gz');
   const archive =
     files.length === 0
@@ -68,6 +66,13 @@ async function backUpNode(member: QueryableMember, directory: string, withSecret
     ...{ name, rabbitmq: overview.rabbitmq_version ?? '', erlang: overview.erlang_version ?? '' },
     ...{ configuration: await hashBackupFile(directory, path), files, leftOut },
   };
+}
+
+/** Lists the files that a backup and its plan include. Throws API errors and those of `listConfigurationFiles`. */
+export async function listFilesToBackUp(member: QueryableMember, withSecrets: boolean): Promise<NodeFiles> {
+  const nodes = await listNodes(member.node.api, ['name', 'config_files']);
+  const read = nodes.find(({ name }) => name === member.name)?.config_files ?? [];
+  return listConfigurationFiles(member, { withSecrets, read });
 }
 
 /** The archive for a node without configuration files. */

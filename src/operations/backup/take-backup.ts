@@ -6,7 +6,7 @@ import { readClusterLock } from '../engine/read-lock.js';
 import { lockedBy } from '../engine/run-lock.js';
 import type { RunOptions } from '../engine/run-options.js';
 import { writeDefinitions } from '../steps/before-nodes.js';
-import { backUpConfiguration, listConfigurationFiles } from './configuration.js';
+import { backUpConfiguration, listFilesToBackUp } from './configuration.js';
 import { assertEmptyDirectory, makeBackupDirectory, removeFailedBackup } from './directory.js';
 import { definitionsFile, type Manifest, writeManifest } from './manifest.js';
 
@@ -43,7 +43,7 @@ export async function planBackup(console: RunConsole, options: RunOptions, json:
   const members = await openMembers(cluster, options);
   const withSecrets = options.withSecrets === true;
   const nodes = await Promise.all(
-    members.map(async (member) => ({ name: member.name, ...(await listConfigurationFiles(member, { withSecrets })) })),
+    members.map(async (member) => ({ name: member.name, ...(await listFilesToBackUp(member, withSecrets)) })),
   );
   if (json) {
     console.printJson({ version: 1, directory, nodes });
