@@ -13,7 +13,7 @@ import {
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { commandOf, mayBeStopped, type RunKind } from '../../cluster/lock/run-kind.js';
-import { CheckFailed, FileError } from '../../errors.js';
+import { CheckFailed, DataError, FileError } from '../../errors.js';
 import { fileError } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
 import type { RunEvent } from './event.js';
@@ -82,10 +82,22 @@ export function recordedRuns(state: string): readonly RecordedRun[] {
 
 function readRun(state: string, run: string): RecordedRun {
   const directory = runDirectory(state, run);
-  const plan = JSON.parse(readFileSync(join(directory, planFile), 'utf8')) as Plan;
+  const plan = readPlan(directory);
   const journal = join(directory, journalFile);
   const lines = existsSync(journal) ? readFileSync(journal, 'utf8').split('\n') : [];
   return { run, directory, plan, events: lines.flatMap(parseEvent) };
+}
+
+/** Throws DataError for a damaged plan. Skipping it could hide an unfinished run. */
+function readPlan(directory: string): Plan {
+  const file = join(directory, planFile);
+  try {
+    return JSON.parse(readFileSync(file, 'utf8')) as Plan;
+  } catch (cause) {
+    if (!(cause instanceof SyntaxError)) throw fileError(cause, file, 'read');
+    const hint = `Move ${directory} away. If that run is unfinished, resume it with --take-over: the cluster has its plan.`;
+    throw new DataError(`${file} is damaged: it is not valid JSON`, { hint, cause });
+  }
 }
 
 /** A crash may have truncated the last line. */

@@ -35,6 +35,12 @@ it('records the plan and every event, readable only by the owner', () => {
   for (const file of readdirSync(directory)) expect(statSync(join(directory, file)).mode & 0o777).toBe(0o600);
 });
 
+it('names a damaged plan instead of skipping its run', () => {
+  const file = join(record('20261125-120000-aaaa', plan).directory, 'plan.json');
+  appendFileSync(file, '{');
+  expect(() => recordedRuns(state)).toThrow(`${file} is damaged`);
+});
+
 it('keeps the original plan on resume', () => {
   record('20261125-120000-aaaa', plan, note('one'));
   record('20261125-120000-aaaa', { ...plan, cluster: 'other' }, note('two'));
