@@ -110,6 +110,11 @@ describe('the replica position', () => {
     expect(parseLogPositions(rows('Log Index'), 'c')).toEqual({ goal: 11 });
   });
 
+  it.each([null, '', 'undefined'])('skips a column with the value %j', (unknown) => {
+    const writer = { role: 'writer', node: 'a', committed_offset: unknown, committed_chunk_id: 19 };
+    expect(parseLogPositions([writer], 'b')).toEqual({ goal: 19 });
+  });
+
   it('of a stream, which may be empty', () => {
     const rows = [
       { role: 'writer', node: 'a', offset: 20, committed_offset: 19 },

@@ -29,7 +29,7 @@ export async function changeReplicas(
       } catch (error) {
         // If the peer is unreachable, try the next one. A refusal says nothing about the others.
         if (error instanceof CliError && error.node === peer.name)
-          return error.hint?.split('\n').at(-1) ?? error.message;
+          return error.hint?.split('\n').at(-1) || error.message;
         throw error;
       }
     });

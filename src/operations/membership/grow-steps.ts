@@ -139,8 +139,7 @@ export function parseLogPositions(
 }
 
 function numberIn(row: ReplicaStatusRow, keys: readonly string[]): number | undefined {
-  const found = keys.map((key) => Number(row[key])).find((value) => Number.isFinite(value));
-  return found;
+  return keys.map((key) => Number.parseInt(String(row[key]), 10)).find(Number.isFinite);
 }
 
 /** Names of the classic queues with an unsynchronised mirror on a node (before 4.0). */

@@ -74,7 +74,7 @@ export async function runMaintenanceCommand(context: NodeContext, command: 'drai
   try {
     const run = () => member.node.tool('rabbitmq-upgrade', [command], options);
     const { code, stderr } = await engine.stopwatch.waiting(run);
-    return code === 0 ? '' : (stderr.trim().split('\n').at(-1) ?? `code ${code}`);
+    return code === 0 ? '' : stderr.trim().split('\n').at(-1) || `code ${code}`;
   } catch (error) {
     if (error instanceof Unavailable || error instanceof TimedOut) return error.message;
     throw error;
