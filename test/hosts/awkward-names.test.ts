@@ -103,7 +103,7 @@ withLab('trixie', 'queues of every awkward name, and the way to them', (lab: () 
       const { code, stdout, stderr } = await operatorWith().run('--timeout', '8', 'list_users');
       expect({ code, stderr }).toEqual({
         code: 0,
-        stderr: `${first.node} does not answer (no answer in time): ${second.node} answers instead\n`,
+        stderr: `${first.node} does not answer (no answer in time): using ${second.node} instead\n`,
       });
       expect(stdout).toContain('guest');
     } finally {
@@ -117,7 +117,7 @@ withLab('trixie', 'queues of every awkward name, and the way to them', (lab: () 
       const { code, stderr } = await operatorWith().run('list_vhosts');
       expect({ code, stderr }).toEqual({
         code: 0,
-        stderr: `${first.node} does not answer (no connection in time): ${second.node} answers instead\n`,
+        stderr: `${first.node} does not answer (connection timed out): using ${second.node} instead\n`,
       });
     } finally {
       await first.forgetPartitions();

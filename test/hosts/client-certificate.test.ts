@@ -97,7 +97,7 @@ withLab('trixie', 'a node that wants a client certificate', (lab: () => Lab) => 
 
     test('a certificate with the key of another is our own mistake', async () => {
       const mixed = { ...clientOf('known'), key: file('stranger', 'client.key') };
-      await expectRefusal(operator(mixed), listVhosts, 78, 'belong together');
+      await expectRefusal(operator(mixed), listVhosts, 78, 'must be matching PEM files');
     });
 
     test('--debug does not show the key', async () => {
@@ -108,7 +108,7 @@ withLab('trixie', 'a node that wants a client certificate', (lab: () => Lab) => 
 
   describe('and speaks TLS 1.2 alone, where 1.3 is the least', () => {
     beforeAll(() => speak('tlsv1.2'));
-    const says = ['speaks no TLS as new as TLSv1.3', 'tls_min_version = "TLSv1.2" allows the older one'];
+    const says = ['does not support TLSv1.3 or later', 'tls_min_version = "TLSv1.2" allows the older version'];
 
     test('it is refused, by the config file and by the environment', async () => {
       await expectRefusal(operator({ ...clientOf('known'), tls_min_version: 'TLSv1.3' }), listVhosts, 69, ...says);

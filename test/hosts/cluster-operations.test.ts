@@ -86,7 +86,7 @@ withLab('trixie', 'one node of a cluster', (lab) => {
     const [blocker, ...more] = blockersOf(ran);
     expect(more).toEqual([]);
     expect(blocker?.message).toContain(
-      `${three.node} is a member already: it cannot take the place of ${two.node}, and the cluster would have 2 nodes`,
+      `${three.node} is already a member: it cannot replace ${two.node}, and the cluster would have 2 nodes`,
     );
     expect(await seenBy(one, two, three)).toEqual(['3 3', '3 3', '3 3']);
   });

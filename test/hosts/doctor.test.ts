@@ -52,7 +52,7 @@ withLab('trixie', 'doctor', (lab: () => Lab) => {
       ...[first.node, 'cookie', 'name', 'port', 'HTTP', 'user'],
     ]);
     const { code: plain, stdout } = await operator.run('doctor', second.name);
-    expect({ plain, stdout }).toEqual({ plain: 0, stdout: expect.stringContaining('Nothing stands in the way.') });
+    expect({ plain, stdout }).toEqual({ plain: 0, stdout: expect.stringContaining('No check failed.') });
   });
 
   const cookie = '/var/lib/rabbitmq/.erlang.cookie';
@@ -66,7 +66,7 @@ withLab('trixie', 'doctor', (lab: () => Lab) => {
       `cp -p ${cookie} /root/cookie; printf OTHER > ${cookie}`,
       `cp -p /root/cookie ${cookie}`,
     );
-    expect(other.bad).toEqual([`cookie: differs from that of ${first.node}: they cannot talk to each other`]);
+    expect(other.bad).toEqual([`cookie: differs from the cookie of ${first.node}: the nodes cannot connect`]);
   });
 
   test('a name that does not resolve there', async () => {
@@ -92,7 +92,7 @@ withLab('trixie', 'doctor', (lab: () => Lab) => {
     const removed = await packageWith('s/^Status: .*/Status: deinstall ok config-files/');
     const says = ({ items }: typeof removed, wanted: string) =>
       items.filter(({ name }) => name === wanted).map((item) => `${item.state} ${item.says}`);
-    expect(says(removed, 'package')).toEqual(['warning no package rabbitmq-server is installed']);
+    expect(says(removed, 'package')).toEqual(['warning the rabbitmq-server package is not installed']);
     const skewed = await packageWith('s/^Version: .*/Version: 4.0.9-1/');
     expect(skewed).toMatchObject({ code: 0, bad: [] });
     expect(says(skewed, 'version')).toEqual([

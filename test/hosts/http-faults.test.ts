@@ -28,7 +28,7 @@ withLab('trixie', 'HTTP faults of a real node', (lab: () => Lab) => {
 
   test('a wrong password is an error, and no reason to go round by the own tool', async () => {
     const argv = ['--password-file', passwordFile, 'list_users'];
-    const said = await refused(argv, 77, /refuses the login of user "ops"/, /password is wrong/);
+    const said = await refused(argv, 77, /refused the login of user "ops"/, /password is wrong/);
     expect(said).not.toMatch(/own rabbitmqctl|not the password/);
   });
 

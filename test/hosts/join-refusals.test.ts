@@ -41,7 +41,7 @@ function joinRefusals(suite: string, lab: () => Lab): void {
     const command = new Watched(operator.onTerminal('-n', host.node, 'join_cluster', other.node));
     await command.says(/deletes all of its data.*\[y\/N\]/);
     command.child.stdin.write('n\r');
-    expect(await command.ended).toMatchObject({ code: 64, stdout: expect.stringContaining('nothing was touched') });
+    expect(await command.ended).toMatchObject({ code: 64, stdout: expect.stringContaining('nothing was changed') });
     expect(await members(host)).toEqual([host.node]);
     expect(await toolSays(host, 'list_vhosts')).toContain('precious');
     await toolSays(host, 'delete_vhost', 'precious');
@@ -77,4 +77,4 @@ const wordsOf = (text: string): string =>
     .replaceAll(/rabbitmqcli-\d+-/g, 'rabbitmqcli-N-')
     .replaceAll(/Arguments given:\n.*\n/g, '')
     // What ours adds.
-    .replaceAll(/^.* cannot talk to .*: rabbitctl .* doctor .*\n/gm, '');
+    .replaceAll(/^.* cannot reach .*: rabbitctl .* doctor .*\n/gm, '');

@@ -50,8 +50,8 @@ withLab('trixie', 'a login shell that prints', (lab) => {
       const all = await (operators.get(way) as Operator).run('on-node', '--all-nodes', '--json', ...list);
       expect(JSON.parse(all.stdout)).toEqual(Object.fromEntries(hosts.map(({ node }) => [node, [{ name: '/' }]])));
       const debug = await (operators.get(way) as Operator).run('--debug', '-n', hosts[1]?.node ?? '', 'eval', '1.');
-      expect(debug.stderr).toContain('left out of stdout, from before the command began: "Last login: Monday');
-      expect(debug.stderr.includes('(by ssh)')).toBe(way === 'ssh');
+      expect(debug.stderr).toContain('discarded stdout from before the command started: "Last login: Monday');
+      expect(debug.stderr.includes('(via ssh)')).toBe(way === 'ssh');
     });
 
     test('does not get into files: definitions and archives', async () => {

@@ -65,7 +65,7 @@ withLab('bookworm', 'on-node', (lab: () => Lab) => {
         lines: [first, second].map(({ node }) => `${node}: ${node}`).toSorted(),
       });
       const unnamed = await knowsOne.run('stop_app');
-      expect(unnamed).toMatchObject({ code: 64, stderr: expect.stringContaining(`Say which with -n: ${first.node}`) });
+      expect(unnamed).toMatchObject({ code: 64, stderr: expect.stringContaining(`Select one with -n: ${first.node}`) });
     } finally {
       knowsOne.leave();
     }

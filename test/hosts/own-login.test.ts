@@ -27,9 +27,9 @@ withLab('trixie', 'commands that change the user of rabbitctl itself', (lab: () 
   });
 
   test.each([
-    [['delete_user', 'me'], /no longer accepts.*the user name by environment RABBITCTL_USERNAME.*on-node/s],
+    [['delete_user', 'me'], /no longer accepts.*the user name is set by environment RABBITCTL_USERNAME.*on-node/s],
     [['change_password', 'me', 'new'], /no longer accepts.*the password by environment RABBITCTL_PASSWORD/s],
-    [['set_user_tags', 'me', 'monitoring'], /no administrator any more.*set_user_tags me administrator/s],
+    [['set_user_tags', 'me', 'monitoring'], /no longer an administrator.*set_user_tags me administrator/s],
     [['clear_permissions', 'me'], /can no longer declare queues.*set_permissions me/s],
   ])('%j', async (argv, says) => {
     const ours = await operator.runAs(login, ...argv);

@@ -87,7 +87,7 @@ withLab('trixie', 'where HTTP cannot answer', (lab: () => Lab) => {
       const [ours, theirs] = await Promise.all([operator.run('list_vhosts'), host.ctl('list_vhosts')]);
       expect(ours.code).toBe(theirs.code);
       expect(ours.stderr).toMatch(/rabbitmqctl start_app/);
-      await apiOnly(operator, 69, /nothing listens/, /does the node run/);
+      await apiOnly(operator, 69, /nothing listens/, /is the node running/);
     } finally {
       await toolSays(host, 'start_app');
       await host.awaitBroker();

@@ -65,7 +65,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     await done(...argv);
     await done(...argv);
     expect(await seen(`queues/VHOST/${encodeURIComponent(`${name} ${type}`)}`)).toMatchObject({ type, ...wanted });
-    await refused(65, 'there already', 'declare_queue', `${name} ${type}`, '--arguments', '{"x-expires":99999}');
+    await refused(65, 'already exists', 'declare_queue', `${name} ${type}`, '--arguments', '{"x-expires":99999}');
   });
 
   test('declares exchanges with all that they have', async () => {
@@ -84,7 +84,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     await refused(65, 'unsupported queue type', 'declare_queue', 'x', '--arguments', '{"x-queue-type":"nonsense"}');
     await refused(
       64,
-      '--queue-type says',
+      '--queue-type quorum conflicts with',
       'declare_queue',
       'x',
       '--queue-type',
@@ -92,7 +92,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
       '--arguments',
       '{"x-queue-type":"stream"}',
     );
-    await refused(77, "the server's own", 'declare_queue', 'amq.mine');
+    await refused(77, 'reserved for the server', 'declare_queue', 'amq.mine');
     const nowhere = await operator.run('declare_queue', 'x', '-p', 'nowhere');
     expect(nowhere).toMatchObject({ code: 65, stderr: "Error: Virtual host 'nowhere' does not exist\n" });
   });
@@ -105,7 +105,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
       await done('declare_binding', ...ends, '--routing-key', key, '--arguments', '{"n":9007199254740993,"f":1.0}');
       await done('declare_binding', ...ends, '--routing-key', key);
       await done('delete_binding', ...ends, '--routing-key', key);
-      await refused(65, 'other arguments: {', 'delete_binding', ...ends, '--routing-key', key);
+      await refused(65, 'different arguments: {', 'delete_binding', ...ends, '--routing-key', key);
       await done('delete_binding', ...ends, '--routing-key', key, '--arguments', '{"f":1.0,"n":9007199254740993}');
       await done('delete_binding', ...ends, '--routing-key', key, '--idempotently');
     }
@@ -113,7 +113,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     await done('declare_binding', ...ends, '--routing-key', 'a~b');
     await refused(
       65,
-      'a routing key with ~ and arguments',
+      'a binding with arguments and ~ in its routing key',
       'declare_binding',
       ...ends,
       '--routing-key',
@@ -130,7 +130,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     const argv = ['delete_exchange', '--pattern', '^test-'];
     const both = [{ name: 'test-1' }, { name: 'test-2/ü' }];
     expect(await json(...argv, '--dry-run')).toEqual(both);
-    await refused(64, 'Nothing was touched', ...argv);
+    await refused(64, 'Nothing was changed', ...argv);
     expect(await json(...argv, '--dry-run')).toEqual(both);
     expect(await json(...argv, '--yes')).toEqual(both);
     expect(await json(...argv, '--yes')).toEqual([]);
@@ -140,8 +140,8 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     await done('delete_exchange', 'other');
     await refused(65, 'no exchange "other"', 'delete_exchange', 'other');
     await done('delete_exchange', 'other', '--idempotently');
-    await refused(77, "the server's own", 'delete_exchange', 'amq.direct');
-    await refused(64, 'no regular expression', 'delete_exchange', '--pattern', '(');
+    await refused(77, 'reserved for the server', 'delete_exchange', 'amq.direct');
+    await refused(64, 'not a valid regular expression', 'delete_exchange', '--pattern', '(');
   });
 
   test.each([
@@ -224,18 +224,18 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
   test('a message that goes nowhere is a failure, and so is one that the server does not take', async () => {
     const send = ['publish_message', '--payload', 'x'];
     await done('declare_queue', 'slow', '--queue-type', 'stream');
-    await refused(69, 'no queue got the message', ...send, '--exchange', 'amq.topic', '--routing-key', 'none');
+    await refused(69, 'no queue received the message', ...send, '--exchange', 'amq.topic', '--routing-key', 'none');
     await refused(65, 'There is no exchange "none"', ...send, '--exchange', 'none');
-    await refused(65, 'no property "nonsense"', ...send, '--properties', '{"nonsense":1}');
-    await refused(65, 'priority is a whole number', ...send, '--properties', '{"priority":"a"}');
+    await refused(65, 'unknown message property "nonsense"', ...send, '--properties', '{"nonsense":1}');
+    await refused(65, 'priority must be a whole number', ...send, '--properties', '{"priority":"a"}');
     await refused(65, "invalid expiration 'abc'", ...send, '--properties', '{"expiration":"abc"}');
-    await refused(64, 'exclude each other', ...send, '--file', 'x');
+    await refused(64, 'cannot be combined', ...send, '--file', 'x');
     await refused(65, 'cannot be read: ENO', 'publish_message', '--file', '/dev/null/nothing');
     await refused(65, 'There is no queue "none"', 'get_messages', 'none');
     // A stream that has only just been declared may have no leader yet, and the server then says 500.
     await until('the stream to answer', async () => (await run('get_messages', 'slow')).code === 65);
     await refused(65, 'not supported by stream queues', 'get_messages', 'slow');
-    await refused(64, '--count is at least 1', 'get_messages', 'none', '--count', '0');
+    await refused(64, '--count must be at least 1', 'get_messages', 'none', '--count', '0');
   });
 
   test('what a server refuses in words that it cannot write is found out', async () => {
@@ -245,12 +245,12 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
         stderr: expect.stringContaining(says),
       });
     await operator.run('declare_queue', 'q', '--queue-type', 'stream', '-p', unspeakable);
-    await refusedThere(65, 'queue "q" is there already, and not the same', 'declare_queue', 'q');
-    await refusedThere(65, 'queue "x" is refused', 'declare_queue', 'x', '--arguments', '{"x-max-length":"a"}');
+    await refusedThere(65, 'queue "q" already exists with different properties', 'declare_queue', 'q');
+    await refusedThere(65, 'queue "x" was refused', 'declare_queue', 'x', '--arguments', '{"x-max-length":"a"}');
     await refusedThere(65, 'There is no exchange "x"', 'declare_binding', '--source', 'x', '--destination', 'q');
     await refusedThere(65, 'is a stream', 'get_messages', 'q');
     const internal = ['publish_message', '--exchange', 'amq.rabbitmq.trace', '--payload', 'x'];
-    await refusedThere(65, 'refuses the message', ...internal);
+    await refusedThere(65, 'refused the message', ...internal);
   });
 
   test('an administrator without permissions is told which are needed', async () => {
@@ -260,7 +260,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     await done('declare_exchange', 'kept');
     const needs = async (permission: string, ...argv: string[]) => {
       const ended = await restricted.run(...argv, '-p', vhost);
-      const says = `user "part" needs in virtual host "${vhost}" the permission ${permission}`;
+      const says = `user "part" needs the permission ${permission} in virtual host "${vhost}"`;
       expect({ argv, ...ended }).toMatchObject({ argv, code: 77, stderr: expect.stringContaining(says) });
     };
     await needs('configure for queue "x"', 'declare_queue', 'x');

@@ -56,7 +56,7 @@ withLab('trixie', 'passwords', (lab: () => Lab) => {
 
   test('the password of the API is asked for when nobody gave one, and not echoed either', async () => {
     const command = new Watched(anonymous.onTerminal('--username', lab().username, 'list_vhosts'));
-    await command.says(`Password of ${lab().username}: `);
+    await command.says(`Password for ${lab().username}: `);
     command.child.stdin.write(`${lab().password}\r`);
     const { code, stdout } = await command.ended;
     expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringContaining('Listing vhosts') });

@@ -71,12 +71,19 @@ withLab('bookworm', 'SSH faults of a real host', (lab: () => Lab) => {
     const operator = operatorWith({ identity: ['stranger'] });
     const key = join(operator.home, 'stranger');
     await run(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', key]);
-    await refused(operator, 77, version, /does not let ops log in/, /Tried: .*stranger/, /The server takes: publickey/);
+    await refused(
+      operator,
+      77,
+      version,
+      /refused the login as ops/,
+      /Tried: .*stranger/,
+      /The server accepts: publickey/,
+    );
   });
 
   test('sudo that wants a password, or does not know the user, is told from everything else', async () => {
     for (const user of ['pwsudo', 'nosudo']) {
-      await refused(operatorWith({ user }), 77, version, /^Error: sudo on .*wants a password/, /\/etc\/sudoers\.d/);
+      await refused(operatorWith({ user }), 77, version, /^Error: sudo on .*requires a password/, /\/etc\/sudoers\.d/);
     }
     // Without SSH there is no other way to answer, so HTTP goes on.
     expect(await operatorWith({ user: 'nosudo' }).run('list_vhosts', '-q')).toMatchObject({ code: 0, stderr: '' });
@@ -96,7 +103,7 @@ withLab('bookworm', 'SSH faults of a real host', (lab: () => Lab) => {
     await host.stopSsh();
     try {
       const operator = operatorWith();
-      await refused(operator, 69, version, /:22 refuses connections/, /Does sshd run there/);
+      await refused(operator, 69, version, /:22 refuses connections/, /Check that sshd is listening/);
       // HTTP cannot give a pid, and the way round is shut: both are told.
       const both = await operator.run('list_queues', 'pid');
       expect(both).toMatchObject({ code: 69, stdout: '' });

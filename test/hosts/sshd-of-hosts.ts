@@ -75,7 +75,7 @@ export function describeSshd(lab: () => Lab): void {
       const one = open({ identity: [file], debug: (line) => lines.push(line) });
       const { stdout, stderr, code } = await one.run(['sh', '-c', 'cat; echo err >&2; exit 7'], { input: 'in' });
       expect({ stdout, stderr, code }, lines.join('\n')).toEqual({ stdout: 'in', stderr: 'err\n', code: 7 });
-      expect(lines.join('\n')).toContain("by the system's ssh");
+      expect(lines.join('\n')).toContain("using the system's ssh");
       expect((await one.run(['printf', '%s\\0', ...awkwardArguments])).stdout).toBe(
         awkwardArguments.map((word) => `${word}\0`).join(''),
       );

@@ -88,7 +88,7 @@ withLab('trixie', 'sudoers lines of docs/ssh.md', (lab: () => Lab) => {
     outputOf(line, await host.run(['sh', '-ec', write], { input: `${line}\n` }));
   };
   const on = (...argv: readonly string[]) => operator.run('-n', host.node, ...argv);
-  const refused = /sudo on .* (does not allow|wants a password)/;
+  const refused = /sudo on .* (does not allow|requires a password)/;
 
   test('the page has a line for each group', () => {
     expect([...lines.keys()]).toEqual([...groups, 'rolling']);

@@ -41,7 +41,7 @@ withLab('forky', 'terminals', (lab: () => Lab) => {
       const theirs = way === 'ssh2' ? operator : bySystemsSsh;
       const shell = new Watched(theirs.onTerminal('-n', host.node, '--debug', 'remote_shell'));
       await shell.says(/1> $/);
-      expect(shell.stdout.includes("by the system's ssh")).toBe(theirs === bySystemsSsh);
+      expect(shell.stdout.includes("using the system's ssh")).toBe(theirs === bySystemsSsh);
       shell.child.stdin.write('io:columns().\r');
       await shell.says(columns(100));
       await theirs.resizeTerminal(30, 71);

@@ -51,11 +51,11 @@ withLab('bookworm', 'a node that speaks TLS', (lab: () => Lab) => {
   };
 
   test('an unknown authority is refused, with the way to name it', async () => {
-    await refused([], /authority that is not known here/, /--ca /);
+    await refused([], /signed by an unknown CA/, /--ca /);
   });
 
   test('another authority than the one named is refused', async () => {
-    await refused(['--ca', file('stranger.pem')], /not signed by the authority in .*stranger\.pem/);
+    await refused(['--ca', file('stranger.pem')], /not signed by the CA in .*stranger\.pem/);
   });
 
   test('a certificate for another name is refused, with the name it is for', async () => {

@@ -75,7 +75,7 @@ withLab('trixie', 'a node that takes tokens', (lab: () => Lab) => {
       expect({ code, stdout, stderr }).toEqual({
         code: 77,
         stdout: '',
-        stderr: expect.stringContaining('refuses the token'),
+        stderr: expect.stringContaining('refused the token'),
       });
       expect(stderr).not.toContain(token.slice(-40));
     }

@@ -37,15 +37,15 @@ withLab('trixie', 'watch', (lab: () => Lab) => {
     const file = join(operator.home, 'seen.ndjson');
     const watch = new Watched(operator.onTerminal('watch', '--interval', '1', '--record', file));
     await watch.says(/\x1b\[\?1049h/);
-    await watch.says('2 of 2 nodes run');
+    await watch.says('2 of 2 nodes up');
     await watch.says(/long .*3 /);
     await toolSays(second, 'stop_app');
     await watch.says(`${second.node} is down`);
     await operator.resizeTerminal(24, 80);
     await toolSays(second, 'start_app');
-    await watch.says(`${second.node} runs again`);
+    await watch.says(`${second.node} is running again`);
     watch.child.stdin.write('?');
-    await watch.says('this help, and back');
+    await watch.says('show or hide this help');
     watch.child.stdin.write('q');
     const { code, stdout } = await watch.ended;
     expect(code).toBe(0);
@@ -56,7 +56,7 @@ withLab('trixie', 'watch', (lab: () => Lab) => {
 
   test('Ctrl-C gives the terminal back, too', async () => {
     const watch = new Watched(operator.onTerminal('watch'));
-    await watch.says('nodes run');
+    await watch.says('nodes up');
     watch.child.stdin.write('\x03');
     expect(await watch.ended).toMatchObject({ code: 130, stdout: expect.stringContaining(usualScreen) });
   });
@@ -69,7 +69,7 @@ withLab('trixie', 'watch', (lab: () => Lab) => {
       (await last())?.nodes.every(({ memory }) => memory.used !== null),
     );
     const live = await operator.run('watch', '--for', '3s', '--interval', '1', '--record', file, '--report', page);
-    expect(live).toMatchObject({ code: 0, stderr: `The report is in ${page}\n` });
+    expect(live).toMatchObject({ code: 0, stderr: `Report written to ${page}\n` });
     const seen = records(live.stdout);
     expect(seen.length).toBeGreaterThanOrEqual(3);
     expect(seen.at(-1)).toMatchObject({

@@ -49,7 +49,7 @@ function expected(version: string, line: string, how: Line): Expected {
 function faultOf({ code, stderr }: Finished, tag: Tag, expected: Expected): string | undefined {
   const { needed, other, result, byTool } = expected;
   const named = [...stderr.matchAll(/ (?:needs|or) the tag (\w+)/g)].map(([, name]) => name as Tag);
-  const isLeftToTool = /(without|leave out) --api-only/i.test(stderr);
+  const isLeftToTool = /(omit|remove) --api-only/i.test(stderr);
   const isDone = code === result && !isLeftToTool;
   // Without any tag one may be told of management first.
   const helps = (name: Tag) => ['management', other, needed].includes(name) && !suffices(tag, name);

@@ -143,10 +143,8 @@ withLab('trixie', 'faults in the middle of a run', (lab) => {
       const argv = [...restartOfTwo(), '--state-timeout', 'gate=5'];
       const ran = await runWithFault(operator, argv, { event: 'node-done' }, () => limit('100000GB'));
       const ended = pausedIn(ran, 'gate');
-      expect(ended.message).toContain(`disk space alarm on ${hosts.three.node}`);
-      expect(ran.events.some((event) => event.event === 'waiting' && event.reason.includes('disk space alarm'))).toBe(
-        true,
-      );
+      expect(ended.message).toContain(`disk alarm on ${hosts.three.node}`);
+      expect(ran.events.some((event) => event.event === 'waiting' && event.reason.includes('disk alarm'))).toBe(true);
       expect(Object.values(ended.nodes).toSorted()).toEqual(['done', 'to-do']);
 
       await limit(usualLimit);

@@ -51,7 +51,7 @@ withLab('trixie', 'what health finds of nodes and machines', (lab: () => Lab) =>
     await closePort(second.name, 15672);
     const { findings } = await health(...quiet, '--timeout', '3');
     expect(told(findings)).toEqual([`critical reach ${second.node}`]);
-    expect(findings[0]?.message).toContain('runs, as the others see it, but does not answer: no connection');
+    expect(findings[0]?.message).toContain('is running according to its peers, but does not answer: no connection');
     expect(adviceOf(findings)).toContain('firewall');
   });
 
@@ -60,7 +60,9 @@ withLab('trixie', 'what health finds of nodes and machines', (lab: () => Lab) =>
     await signalBroker(second, 'STOP');
     const { code, findings, notChecked } = await health(...quiet, '--timeout', '4');
     expect({ code, found: told(findings) }).toEqual({ code: 2, found: [`critical reach ${second.node}`] });
-    expect(findings[0]?.message).toContain(`hangs: its port takes connections and nothing answers, and ${first.node}`);
+    expect(findings[0]?.message).toContain(
+      `hangs: its port accepts connections but does not answer, and ${first.node}`,
+    );
     expect(notChecked).toMatchObject([{ check: 'reach', node: first.node }]);
   });
 
@@ -79,7 +81,7 @@ withLab('trixie', 'what health finds of nodes and machines', (lab: () => Lab) =>
       'warning versions',
     ]);
     const says = (check: string) => findings.find((one) => one.check === check)?.message;
-    expect(says('certificates')).toContain('has expired on 2024-01-02');
+    expect(says('certificates')).toContain('expired on 2024-01-02');
     expect(says('versions')).toContain(`4.0.9 on ${second.node}`);
     await otherVersion(second, lab().version);
     // Not asked while versions differ.

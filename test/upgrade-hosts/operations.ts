@@ -159,7 +159,7 @@ function operations(lab: () => Lab, release: string): void {
     // Its stream coordinator asks the dead one to stop the replica, every ten seconds and for good.
     const keepsTheDead = release === '3.10.8';
     expect(left.map(([name]) => name)).toEqual(keepsTheDead ? ['kept-stream'] : []);
-    expect(told.some((text) => text.includes('among the replicas of kept-stream'))).toBe(keepsTheDead);
+    expect(told.some((text) => text.includes('as a replica of kept-stream'))).toBe(keepsTheDead);
     // Of four replicas, one of them gone, a second one that is down would be too many.
     if (keepsTheDead) await asAdministrator(lab(), one)('DELETE', 'queues/%2F/kept-stream');
   });

@@ -76,7 +76,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
     undo.push(() => watermark('0.6'));
     await watermark('0.00001');
     const [blocker] = of('alarms', await refused());
-    expect(blocker?.message).toContain(`memory alarm on ${hosts.two.node}`);
+    expect(blocker?.message).toContain(`${hosts.two.node} has a memory alarm`);
   });
 
   test.runIf(runsTier('all'))('a node that is down', async () => {
