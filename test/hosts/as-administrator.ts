@@ -9,7 +9,7 @@ export function asAdministrator(lab: Lab, host: LabHost): AsAdministrator {
   return async (method, path, body) => {
     const response = await fetch(`http://${host.address}:15672/api/${path}`, {
       method,
-      // On a line that is kept a request fails where the broker closes it in that moment, or was started anew since.
+      // A request on a kept-alive connection fails if the broker closes it at that moment or has restarted.
       headers: { authorization, 'content-type': 'application/json', connection: 'close' },
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     });

@@ -53,12 +53,12 @@ withLab('trixie', 'queues of every awkward name, and the way to them', (lab: () 
     });
     const names = (await toolSays(second, '--silent', 'list_vhosts')).trim().split('\n');
     expect(names.filter((name) => name.startsWith('loop'))).toEqual(['loop a', 'loop b']);
-    // Nobody has gained permissions there.
+    // No user has gained permissions there.
     expect((await toolSays(second, '--silent', 'list_permissions', '-p', 'loop a')).trim()).toBe('');
     for (const name of ['loop a', 'loop b']) await toolSays(second, 'delete_vhost', name);
   };
 
-  test('list_queues as JSON gives every name to jq, and a loop over add_vhost makes each', async () => {
+  test('list_queues passes every name to jq, and a loop over add_vhost creates each virtual host', async () => {
     await expectAllNames(operatorWith());
     await expectLoopMakesBoth(operatorWith());
   });
@@ -71,7 +71,7 @@ withLab('trixie', 'queues of every awkward name, and the way to them', (lab: () 
     expect(stdout.split('\n').length).toBeGreaterThan(awkwardNames.length);
   });
 
-  test('the port is closed to the outside: through a tunnel', async () => {
+  test('uses a tunnel if the port is closed to the outside', async () => {
     await closeToOutside(first);
     try {
       await expectAllNames(operatorWith({ api: { tunnel: true } }));
@@ -83,7 +83,7 @@ withLab('trixie', 'queues of every awkward name, and the way to them', (lab: () 
     }
   });
 
-  test('only another host can reach the node: through that one as jump host', async () => {
+  test('reaches the node through a jump host', async () => {
     // The node answers the other host, but no longer this machine.
     await loseTraffic(first.name, gateway);
     try {

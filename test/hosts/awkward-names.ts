@@ -1,7 +1,7 @@
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 
-/** What AMQP allows as the name of a queue, and somebody will use. */
+/** Unusual queue names that AMQP allows. */
 export const awkwardNames: readonly string[] = [
   'plain',
   'two words',

@@ -11,7 +11,7 @@ import { asAdministrator } from './as-administrator.js';
 import { ensureCluster, toolSays } from './states.js';
 import { lastHosts } from './two-hosts.js';
 
-/** What is taken of a real cluster, compared with it, and put back. */
+/** Backs up a real cluster, compares the backup with it, and restores it. */
 withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
   let [one, two] = [] as unknown as [LabHost, LabHost];
   let operator: UpgradeOperator;
@@ -42,7 +42,7 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
     return `${code} ${event?.event === 'ended' ? event.outcome : event?.event}`;
   };
 
-  test('backup: plan writes nothing; then all is there, for its owner alone, without private keys', async () => {
+  test('backup: plan writes nothing; the backup is complete, private and has no private keys', async () => {
     expect((await run('backup', 'plan', backup())).code).toBe(0);
     expect(existsSync(backup())).toBe(false);
     const { code, stdout, stderr } = await run('backup', backup());
@@ -64,7 +64,7 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
     expect((await run('backup', backup())).code).toBe(65);
   });
 
-  test('diff-definitions: 0 for its own cluster, by whichever node; 1 when it has changed', async () => {
+  test('diff-definitions: exits with 0 through any node, and with 1 after a change', async () => {
     expect(await run('diff-definitions', backup())).toMatchObject({ code: 0 });
     expect(await run('diff-definitions', backup(), two.node)).toMatchObject({ code: 0 });
     await ask('DELETE', 'queues/%2F/orders');
@@ -75,7 +75,7 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
     });
   });
 
-  test('restore: refused for a file that is not as it was, with nothing changed', async () => {
+  test('restore: refuses a modified file and changes nothing', async () => {
     const file = join(backup(), 'definitions.json');
     const text = readFileSync(file, 'utf8');
     writeFileSync(file, `${text} `);
@@ -112,7 +112,7 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
     });
   });
 
-  test('a cluster named Köln: its definitions are exported, compared and backed up all the same', async () => {
+  test('exports, compares and backs up the definitions of a cluster named Köln', async () => {
     await ask('PUT', 'cluster-name', { name: 'Köln' });
     try {
       const [file, directory] = [join(place, 'koeln.json'), join(place, 'koeln')];
@@ -130,7 +130,7 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
     }
   });
 
-  test('restore: killed as it writes files, gone on with; then all is as it was, and a second time nothing is to be done', async () => {
+  test('restore: resumes after a kill while writing files, and is idempotent', async () => {
     await ask('DELETE', 'policies/%2F/ttl');
     await two.run([
       'sh',
@@ -149,7 +149,7 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
     expect(last(await operator.run(...argv))).toBe('0 nothing-to-do');
   });
 
-  test('restore: files that came since are told, and whoever would lose their own password is refused', async () => {
+  test('restore: reports newer files, and refuses to change the password of the current user', async () => {
     const late = '/etc/rabbitmq/conf.d/90-late.conf';
     await two.run(['sh', '-c', `mkdir -p /etc/rabbitmq/conf.d; echo '# late' > ${late}`]);
     const plan = await run('restore', 'plan', backup(), '--configuration');
@@ -176,7 +176,7 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
     expect(await parameters()).not.toContain('rabbitctl_');
   });
 
-  test('import_definitions: a queue that is otherwise is told before and after, and the exit code is that of the tool', async () => {
+  test('import_definitions: reports a conflicting queue, and exits like rabbitmqctl', async () => {
     const file = join(place, 'conflict.json');
     const queue = { name: 'orders', vhost: '/', durable: true, auto_delete: false, arguments: { 'x-max-length': 99 } };
     writeFileSync(file, JSON.stringify({ queues: [queue, { ...queue, name: 'new' }] }));
@@ -192,7 +192,7 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
     expect(await toolSays(one, 'list_queues', 'name', 'arguments', '--quiet')).toContain('10');
   });
 
-  test('rebalance-leaders: what it says is what moves, and then nothing is left to move', async () => {
+  test('rebalance-leaders: makes the planned moves, and is idempotent', async () => {
     const given = { 'x-queue-type': 'quorum', 'x-queue-leader-locator': 'client-local' };
     const names = ['r1', 'r2', 'r3', 'r4'];
     for (const name of names) await ask('PUT', `queues/%2F/${name}`, { durable: true, arguments: given });
@@ -211,7 +211,7 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
   });
 });
 
-/** What queues tell of themselves is up to five seconds old. */
+/** Queue statistics are up to five seconds old. */
 async function untilMoves(ask: () => Promise<Ran>, count: number): Promise<unknown> {
   for (let tries = 0; ; tries++) {
     const plan = JSON.parse((await ask()).stdout) as { readonly moves: readonly unknown[] };

@@ -70,7 +70,7 @@ withLab('trixie', 'a node that wants a client certificate', (lab: () => Lab) => 
   describe.each(['tlsv1.2', 'tlsv1.3'])('and speaks %s alone', (version) => {
     beforeAll(() => speak(version));
 
-    test('a certificate and its key are let in: by the config file, and by options', async () => {
+    test('logs in with a certificate and key from the config file or from options', async () => {
       expect(await operator(clientOf('known')).run(...listVhosts)).toEqual(listed);
       const { cert, key } = clientOf('known');
       expect(await operator().run('--cert', cert, '--key', key, ...listVhosts)).toEqual(listed);
@@ -82,20 +82,20 @@ withLab('trixie', 'a node that wants a client certificate', (lab: () => Lab) => 
         expect(await with_.run('--api-only', command, `behind ${version}`)).toMatchObject({ code: 0 });
     });
 
-    test('without one it is refused, with the way to name it', async () => {
+    test('explains how to specify a missing certificate', async () => {
       await expectRefusal(operator(), listVhosts, 69, `${host.address}:15671`, 'cert = "cert.pem" and key = "key.pem"');
     });
 
-    test('without one nobody is asked another way either', async () => {
+    test('does not fall back to the node tool without a certificate', async () => {
       expect(await expectRefusal(operator(), ['list_vhosts'], 69, 'client certificate')).not.toMatch(/own rabbitmqctl/);
     });
 
-    test('one that a stranger signed is refused, and named', async () => {
+    test('names a refused certificate from an unknown CA', async () => {
       const { cert } = clientOf('stranger');
       await expectRefusal(operator(clientOf('stranger')), listVhosts, 69, `${host.address}:15671`, cert);
     });
 
-    test('a certificate with the key of another is our own mistake', async () => {
+    test('reports a mismatched key as a configuration error', async () => {
       const mixed = { ...clientOf('known'), key: file('stranger', 'client.key') };
       await expectRefusal(operator(mixed), listVhosts, 78, 'must be matching PEM files');
     });
@@ -110,7 +110,7 @@ withLab('trixie', 'a node that wants a client certificate', (lab: () => Lab) => 
     beforeAll(() => speak('tlsv1.2'));
     const says = ['does not support TLSv1.3 or later', 'tls_min_version = "TLSv1.2" allows the older version'];
 
-    test('it is refused, by the config file and by the environment', async () => {
+    test('refuses to connect, with the minimum set in the config file or the environment', async () => {
       await expectRefusal(operator({ ...clientOf('known'), tls_min_version: 'TLSv1.3' }), listVhosts, 69, ...says);
       const { code, stdout, stderr } = await operator(clientOf('known')).runAs(
         { env: { RABBITCTL_TLS_MIN_VERSION: 'TLSv1.3' } },
@@ -127,7 +127,7 @@ withLab('trixie', 'a node that wants a client certificate', (lab: () => Lab) => 
   describe('and speaks TLS 1.3 alone, where that is the least', () => {
     beforeAll(() => speak('tlsv1.3'));
 
-    test('it is let in', async () => {
+    test('connects', async () => {
       const least = { ...clientOf('known'), tls_min_version: 'TLSv1.3' };
       expect(await operator(least).run(...listVhosts)).toEqual(listed);
     });

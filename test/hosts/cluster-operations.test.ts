@@ -9,7 +9,7 @@ import { type Ran, UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js'
 import { asAdministrator } from './as-administrator.js';
 import { ensureAlone, ensureCluster, members, runningMembers, toolSays } from './states.js';
 
-/** Operations on one node: refused with nothing changed, killed in the middle and gone on with, and a second time nothing to do. */
+/** Operations on one node: a refusal changes nothing, a killed run resumes, and a second run has nothing to do. */
 withLab('trixie', 'one node of a cluster', (lab) => {
   let [one, two, three] = [] as unknown as [LabHost, LabHost, LabHost];
   let operator: UpgradeOperator;
@@ -40,7 +40,7 @@ withLab('trixie', 'one node of a cluster', (lab) => {
   };
   const parameters = () => toolSays(one, 'list_global_parameters', '--quiet');
 
-  test('add-node: refused for a queue that it would lose, which is named', async () => {
+  test('add-node: refuses to lose a queue, and names it', async () => {
     await queue(three, 'PUT', 'of-its-own', 'classic');
     const [blocker, ...more] = blockersOf(await operator.run('add-node', three.node, '--yes'));
     expect(more).toEqual([]);
@@ -68,7 +68,7 @@ withLab('trixie', 'one node of a cluster', (lab) => {
     return kept.map((queueName) => rows.find(({ name }) => name === queueName)?.members?.toSorted());
   };
 
-  test('add-node: killed as it joins, gone on with: all see three, and it gets its replicas', async () => {
+  test('add-node: resumes after a kill during the join, and adds replicas', async () => {
     await Promise.all([queue(one, 'PUT', 'kept', 'quorum'), queue(one, 'PUT', 'kept.stream', 'stream')]);
     for (const name of kept) await publishAll(brokerOf(one), name, 100);
     await killedIn('join', 'add-node', three.name, '--allow-data-loss', '--with-replicas');
@@ -81,7 +81,7 @@ withLab('trixie', 'one node of a cluster', (lab) => {
     expect(outcomeOf(await operator.run('add-node', three.node, '--yes'))).toBe('0 nothing-to-do');
   });
 
-  test('replace-node: refused where both are members, for the cluster would have one node less', async () => {
+  test('replace-node: refuses a replacement that is already a member', async () => {
     const ran = await operator.run('replace-node', two.node, three.node, '--yes');
     const [blocker, ...more] = blockersOf(ran);
     expect(more).toEqual([]);
@@ -91,8 +91,8 @@ withLab('trixie', 'one node of a cluster', (lab) => {
     expect(await seenBy(one, two, three)).toEqual(['3 3', '3 3', '3 3']);
   });
 
-  test('drain-node: killed as it empties, gone on with: its peers see it drained, and a second run has nothing to do', async () => {
-    // Who has just joined may still be behind as a replica of the stream coordinator.
+  test('drain-node: resumes after a kill, and is idempotent', async () => {
+    // The stream coordinator replica on a node that has just joined may still be behind.
     await operator.awaitUnblocked('drain-node', 'plan', two.node, '--allow-unavailable-queues');
     await killedIn('verify-drain', 'drain-node', two.node, '--allow-unavailable-queues');
     expectDone(await operator.run('drain-node', 'resume'));
@@ -104,7 +104,7 @@ withLab('trixie', 'one node of a cluster', (lab) => {
     await two.tool('rabbitmq-upgrade', ['revive']);
   });
 
-  test('remove-node: refused for what is on that node alone, by name', async () => {
+  test('remove-node: refuses to lose queues that exist only on that node, and names them', async () => {
     await Promise.all(['plain-1', 'plain-2'].map((name) => queue(three, 'PUT', name, 'classic')));
     // The replicas of the node that was drained may still be behind.
     const hasMajority = async () =>
@@ -118,7 +118,7 @@ withLab('trixie', 'one node of a cluster', (lab) => {
     await Promise.all(['plain-1', 'plain-2'].map((name) => queue(three, 'DELETE', name)));
   });
 
-  test('remove-node: killed as it leaves, gone on with: nothing of it is left', async () => {
+  test('remove-node: resumes after a kill, and leaves no trace of the node', async () => {
     await operator.awaitUnblocked('remove-node', 'plan', three.node);
     await killedIn('leave', 'remove-node', three.node);
     const ran = await operator.run('remove-node', 'resume');

@@ -48,7 +48,7 @@ describe.skipIf(reason)(`a node in a container${reason ? `: skipped, this machin
   const begun = (words: string) => until(`${words} to run inside`, () => inside(words), { every: 200 });
 
   describe.each(places)('%s', (place) => {
-    test('its tool answers, with its own exit codes, stdout and stderr apart', async () => {
+    test('passes on the exit code, stdout and stderr of the node tool', async () => {
       const operator = operatorOf(place);
       expect(await operator.run('-n', container.node, 'eval', 'node().')).toEqual({
         code: 0,
@@ -64,7 +64,7 @@ describe.skipIf(reason)(`a node in a container${reason ? `: skipped, this machin
       expect(thrown).toMatchObject({ code: 69, stdout: '', stderr: expect.stringContaining('oops') });
     });
 
-    test('Ctrl-C ends what runs inside', async () => {
+    test('Ctrl-C ends the command in the container', async () => {
       const command = new Watched(operatorOf(place).start('-n', container.node, 'eval', 'timer:sleep(600000).'));
       await begun('timer:sleep(600000)');
       command.child.kill('SIGINT');
@@ -80,7 +80,7 @@ describe.skipIf(reason)(`a node in a container${reason ? `: skipped, this machin
       await gone('log_tail_stream');
     });
 
-    test('a terminal reaches in: window sizes, keys, exit code', async () => {
+    test('forwards window size, keys and exit code on a terminal', async () => {
       const operator = operatorOf(place);
       const shell = new Watched(operator.onTerminal('-n', container.node, 'remote_shell'));
       await shell.says(/1> $/);

@@ -30,7 +30,7 @@ withLab('trixie', 'what doctor finds of ports, disks and machines', (lab: () => 
 
   const sh = async (host: LabHost, line: string) => outputOf(line, await host.run(['sh', '-ec', line]));
 
-  /** What is not well of the second node, `--url` or `ssh` being these. */
+  /** Runs doctor on the second node with these settings, and returns its failures and warnings. */
   const doctor = async (api = {}, ssh = {}) => {
     const operator = new Operator(lab(), { hosts: [first, second], api, ssh });
     const { code, stdout } = await operator.run('doctor', '--json', '--timeout', '4', second.node);
@@ -42,7 +42,7 @@ withLab('trixie', 'what doctor finds of ports, disks and machines', (lab: () => 
     return { code, first: node?.first?.name, failed: of('failed'), warned: of('warning') };
   };
 
-  test('ports that firewalls close: that of the other node from there, HTTP from here', async () => {
+  test('finds a blocked distribution port and a blocked HTTP port', async () => {
     undo.push(
       () => openPorts(first.name),
       () => openPorts(second.name),
@@ -59,14 +59,14 @@ withLab('trixie', 'what doctor finds of ports, disks and machines', (lab: () => 
     });
   });
 
-  test('another clock, a disk that is full, root only with a password', async () => {
+  test('finds clock skew, a full disk, and sudo that requires a password', async () => {
     const date = '/usr/local/bin/date';
     const small = '/var/lib/rabbitmq/mnesia';
     undo.push(() =>
       sh(second, `rm -f ${date}; umount ${small}; [ ! -e /root/sudoers ] || mv /root/sudoers /etc/sudoers.d/ops`),
     );
     await sh(second, `printf '#!/bin/sh\\nexec /usr/bin/date -d "+1 hour" "$@"\\n' > ${date}; chmod 755 ${date}`);
-    // Over the data of the broker that runs, which has its files open and is stopped by nobody meanwhile.
+    // Mounted over the data of the running broker, which keeps its open files.
     await sh(second, `mount -t tmpfs -o size=8m tmpfs ${small}`);
     const { code, failed, warned } = await doctor();
     expect({ code, failed }).toEqual({ code: 69, failed: [expect.stringMatching(/^disk: 8 MB free/)] });
@@ -79,7 +79,7 @@ withLab('trixie', 'what doctor finds of ports, disks and machines', (lab: () => 
     });
   });
 
-  test('HTTP from here: no such name, something else, a certificate that has expired', async () => {
+  test('finds an unknown host name, a port without HTTP, and an expired certificate', async () => {
     expect(await doctor({ url: 'http://mq.invalid:15672' })).toMatchObject({ code: 69, first: 'name' });
     expect(await doctor({ url: 'http://{host}:22' })).toMatchObject({ code: 69, first: 'HTTP' });
     const directory = '/var/lib/rabbitmq';
@@ -98,7 +98,7 @@ withLab('trixie', 'what doctor finds of ports, disks and machines', (lab: () => 
     });
   });
 
-  test('a configuration that the broker does not understand: the service, and the log says why', async () => {
+  test('reports the failed service if the configuration is invalid', async () => {
     await second.stopBroker();
     await sh(second, 'echo "no_such_key = 1" >> /etc/rabbitmq/rabbitmq.conf');
     await second.run(['systemctl', 'start', 'rabbitmq-server']);

@@ -44,7 +44,7 @@ withLab('trixie', 'doctor', (lab: () => Lab) => {
     }
   };
 
-  test('nothing stands in the way', async () => {
+  test('passes every check on a healthy node', async () => {
     const { code, bad, items } = await doctor();
     expect({ code, bad }).toEqual({ code: 0, bad: [] });
     expect(items.map(({ name }) => name)).toEqual([
@@ -57,7 +57,7 @@ withLab('trixie', 'doctor', (lab: () => Lab) => {
 
   const cookie = '/var/lib/rabbitmq/.erlang.cookie';
 
-  test('a cookie that others may read, one of somebody else, another one', async () => {
+  test('finds a cookie with the wrong mode, owner or content', async () => {
     const open = await during(`chmod 644 ${cookie}`, `chmod 400 ${cookie}`);
     expect(open).toMatchObject({ code: 69, first: 'cookie', bad: [expect.stringContaining('mode 644')] });
     const foreign = await during(`chown root ${cookie}`, `chown rabbitmq ${cookie}`);
@@ -69,7 +69,7 @@ withLab('trixie', 'doctor', (lab: () => Lab) => {
     expect(other.bad).toEqual([`cookie: differs from the cookie of ${first.node}: the nodes cannot connect`]);
   });
 
-  test('a name that does not resolve there', async () => {
+  test('finds a peer name that does not resolve on the node', async () => {
     const hide = `cp -p /etc/hosts /root/hosts; grep -v -w ${first.name} /root/hosts > /etc/hosts`;
     const { first: reason, bad } = await during(hide, 'cp -p /root/hosts /etc/hosts');
     expect({ reason, bad }).toEqual({
@@ -86,7 +86,7 @@ withLab('trixie', 'doctor', (lab: () => Lab) => {
       `cp -p /root/dpkg-status ${dpkg}`,
     );
 
-  test('a package that was cut short, one that was removed, another version than its peer has', async () => {
+  test('finds a half-configured package, a removed package and a version mismatch', async () => {
     const half = await packageWith('s/^Status: .*/Status: install ok half-configured/');
     expect(half).toMatchObject({ code: 69, first: 'package', bad: [expect.stringContaining('half-configured')] });
     const removed = await packageWith('s/^Status: .*/Status: deinstall ok config-files/');
@@ -100,7 +100,7 @@ withLab('trixie', 'doctor', (lab: () => Lab) => {
     ]);
   });
 
-  test.runIf(runsTier('all'))('epmd does not know the node that runs', async () => {
+  test.runIf(runsTier('all'))('finds a running node that is missing from epmd', async () => {
     // The node itself puts it right when it looks again, a minute later at most.
     const leave =
       'timer:send_after(30000, rabbit_epmd_monitor, check), sys:replace_state(erl_epmd, fun(S) -> gen_tcp:close(element(2, S)), setelement(2, S, -1) end), ok.';
@@ -120,14 +120,14 @@ withLab('trixie', 'doctor', (lab: () => Lab) => {
     await first.ctl('delete_user', 'plain');
   });
 
-  test('a lost line between the nodes: the first to mend, whatever else hangs by it', async () => {
+  test('reports a broken link between nodes as the first thing to fix', async () => {
     await second.partitionFrom([first]);
     const { first: reason, bad } = await doctor().finally(() => lab().heal());
     expect(reason).toBe(first.node);
     expect(bad[0]).toContain(`(${first.address}) cannot be reached at port 4369`);
   });
 
-  test('a broker that does not run; nobody gets in over SSH', async () => {
+  test('finds a stopped broker and a stopped sshd', async () => {
     await second.stopBroker();
     const { first: reason, bad } = await doctor();
     expect(reason).toBe('service');

@@ -20,20 +20,20 @@ withLab('trixie', 'values that need no node', (lab) => {
     '#{k => 1.5}',
     "'A b'",
   ];
-  test.each(terms)('the node decrypts what is encrypted here: %s', async (term) => {
+  test.each(terms)('the node decrypts a term that rabbitctl encrypted: %s', async (term) => {
     const { stdout, code } = await operator.run('-q', 'encode', term, 'pass phrase');
     expect(code).toBe(0);
     const decoded = await host.ctl('-q', 'decode', stdout.trim(), 'pass phrase');
     expect(parseErlang(decoded.stdout)).toEqual(parseErlang(term));
   });
 
-  test('and a value for rabbitmq.conf', async () => {
+  test('the node decrypts a value for rabbitmq.conf', async () => {
     const { stdout } = await operator.run('-q', 'encrypt_conf_value', '"a value"', 'pass phrase');
     const decrypted = await host.ctl('-q', 'decrypt_conf_value', `"${stdout.trim()}"`, 'pass phrase');
     expect(decrypted.stdout).toContain('a value');
   });
 
-  test('a hash of ours is a password there', async () => {
+  test('the node accepts a password hash from rabbitctl', async () => {
     const { stdout } = await operator.run('-q', 'hash_password', 'open sesame');
     await host.ctl('add_user', 'hashed', stdout.trim(), '--pre-hashed-password');
     const { stdout: said } = await host.ctl('authenticate_user', 'hashed', 'open sesame');

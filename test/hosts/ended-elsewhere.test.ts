@@ -29,7 +29,7 @@ withLab('trixie', 'a restart that is disturbed', (lab) => {
   const restart = (...argv: readonly string[]) => ['-n', one.node, 'rolling-restart', ...argv];
   const status = async () => JSON.parse((await operator.run(...restart('status'))).stdout) as object;
 
-  test('a queue that was deleted meanwhile pauses it, and the pause names the option for that', async () => {
+  test('pauses if a queue disappears, and names the override', async () => {
     const argv = restart('--nodes', two.node, '--allow-unavailable-queues', '--state-timeout', 'verify=12', '--yes');
     const { code, events } = await runAndAct(operator, argv, { event: 'state', state: 'start' }, () =>
       asAdministrator(lab(), one)('DELETE', 'queues/%2F/doomed'),
@@ -41,13 +41,13 @@ withLab('trixie', 'a restart that is disturbed', (lab) => {
     });
   });
 
-  test('a terminal that is closed pauses it at a known place', async () => {
+  test('pauses in a known state if the terminal closes', async () => {
     const argv = restart('resume', '--state-timeout', 'verify=300');
     await runAndAct(operator, argv, { event: 'state', state: 'verify' }, async (child) => child.kill('SIGHUP'));
     expect(await status()).toMatchObject({ standing: 'paused', claim: 'ours', state: 'verify' });
   });
 
-  test('another account accepts the loss and ends it; status here says that it is over', async () => {
+  test('status reports the run as over after another account finishes it', async () => {
     expect(await colleague.run(...restart('resume', '--allow-missing-queues'))).toMatchObject({ code: 0 });
     expect(await status()).toMatchObject({ standing: 'over', claim: 'gone', nodes: [{ standing: 'done' }] });
     expect(await operator.run(...restart('resume'))).toMatchObject({ code: 69 });

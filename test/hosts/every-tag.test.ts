@@ -5,7 +5,7 @@ import { reads, wholeCluster, writes } from './tagged-commands.js';
 import { TaggedHost } from './tagged-host.js';
 import { wrongAnswers } from './wrong-answers.js';
 
-// Each user gets what was asked for, or is told of the tag that helps; one test a version, for a table of all that is wrong.
+// Each user gets the result, or an error that names the required tag. One test per version lists all wrong answers.
 // The other versions are asked by `npm run test:parity`, as most rows of the parity table are.
 const suites = runsTier('all') ? ['trixie', 'bookworm', 'bullseye', 'forky'] : ['trixie'];
 for (const suite of suites) {
@@ -16,11 +16,11 @@ for (const suite of suites) {
     });
     afterAll(() => host?.leave());
 
-    test('commands of RabbitMQ’s tools, and ours for queues and messages', async () => {
+    test('the commands of the node tools, and those for queues and messages', async () => {
       expect([...(await wrongAnswers(host, reads)), ...(await wrongAnswers(host, writes))]).toEqual([]);
     });
 
-    // What they ask is the same in every version.
+    // Their requests are the same in every version.
     test.runIf(suite === 'trixie' && runsTier('all'))('operations of a whole cluster', async () => {
       expect(await wrongAnswers(host, wholeCluster)).toEqual([]);
     });

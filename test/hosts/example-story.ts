@@ -42,15 +42,15 @@ const story = words(`
 /** Of commands in the story these lines are not run. */
 const leftOut: readonly (readonly [reason: string, lines: RegExp])[] = [
   [
-    'they restart, stop, fill or empty whole nodes, which test/upgrade-hosts does; their plans are run',
+    'they restart, stop, restore or reset nodes, which test/upgrade-hosts covers; only their plans are run',
     /^rabbitctl -C prod (restart-node|drain-node|remove-node|stop-cluster|start-cluster|rolling-restart) (?!.*plan)|^rabbitctl -C prod (stop-cluster|rolling-restart|start-cluster)$|--cold|--data|mq2 revive$/,
   ],
-  ['they go on until somebody ends them, or for an hour', /observer|prod watch$|--for 1h|--record|--replay/],
-  ['they name clusters, ports or protocols that the hosts have not', /blue green|amqps|mqtt|--ssh ops@/],
+  ['they run until interrupted, or for an hour', /observer|prod watch$|--for 1h|--record|--replay/],
+  ['they name clusters, ports or protocols that the test hosts do not have', /blue green|amqps|mqtt|--ssh ops@/],
 ];
 
 const notInStory: Readonly<Record<string, readonly string[]>> = {
-  'RabbitMQ 4.0.5, on which the examples run, lacks them or does nothing': words(`
+  'RabbitMQ 4.0.5, on which the examples run, lacks or ignores them': words(`
     activate_stream_consumer await_online_synchronized_mirror cancel_sync_queue change_cluster_node_type
     check_for_quorum_queues_without_an_elected_leader check_if_cluster_has_classic_queue_mirroring_policy
     check_if_metadata_store_is_initialized check_if_metadata_store_is_initialized_with_data decommission_mqtt_node
@@ -60,17 +60,17 @@ const notInStory: Readonly<Record<string, readonly string[]>> = {
     message_size_stats remove_classic_queue_mirroring_from_policies rename_cluster_node reset_offset rotate_logs
     set_channel_interceptor_priorities sync_queue update_cluster_nodes queues_transfer_leadership streams_grow
     streams_shrink streams_transfer_leadership`),
-  'they need a plugin that the hosts have not enabled': words(`
+  'they need a plugin that is not enabled on the test hosts': words(`
     add_signing_key add_super_stream add_uaa_key clear_auth_backend_cache consistent_hash_exchange_ring_state
     delete_shovel delete_super_stream federation_status list_mqtt_connections list_stomp_connections
     list_stream_connections list_stream_consumer_groups list_stream_consumers list_stream_group_consumers
     list_stream_publishers list_trust_store_certificates list_web_mqtt_connections refresh_trust_store
     restart_federation_link restart_shovel set_parameter clear_parameter generate_prometheus`),
-  'they restart, stop, fill or empty whole nodes, which test/upgrade-hosts and test/hosts/lifecycle do': words(`
+  'they restart, stop, add or reset nodes, which test/upgrade-hosts and test/hosts/lifecycle.test.ts cover': words(`
     add-node create-cluster replace-node rolling-upgrade start-node stop-node force_boot force_reset force_standalone_khepri_boot
     forget_cluster_node shutdown stop`),
-  'shells of their own run them, in test/cli/shells.test.ts': ['completion'],
-  'they go on until somebody ends them, or name what is new each time, or a file of the node': words(`
+  'test/cli/shells.test.ts runs them in each shell': ['completion'],
+  'they run until interrupted, or need a live connection name or a file on the node': words(`
     close_connection eval_file consume_event_stream log_tail_stream observer remote_shell`),
 };
 

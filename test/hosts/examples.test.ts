@@ -9,7 +9,7 @@ import { examples } from './example-story.js';
 import { Operator } from './operator.js';
 import { ensureAlone, toolSays } from './states.js';
 
-// What help shows, run by a shell against a cluster of three, in an order in which each finds what it needs.
+// Runs the examples of the help in a shell against a three-node cluster, in dependency order.
 
 withLab('trixie', 'examples of help', (lab: () => Lab) => {
   let operator: Operator;
@@ -24,7 +24,7 @@ withLab('trixie', 'examples of help', (lab: () => Lab) => {
 
   beforeAll(async () => {
     const [first, ...others] = hosts();
-    // What other tests left is in nobody's way then.
+    // Removes the leftovers of other tests.
     await Promise.all(hosts().map((host) => host.reset()));
     for (const host of others) {
       for (const step of [['stop_app'], ['reset'], ['join_cluster', first.node], ['start_app']])
@@ -36,7 +36,7 @@ withLab('trixie', 'examples of help', (lab: () => Lab) => {
     for (const folder of ['.local/bin', 'backups']) mkdirSync(join(operator.home, folder), { recursive: true });
     writeFileSync(join(operator.home, 'message.bin'), 'hello');
     writeFileSync(join(operator.home, '.rabbitmqadmin.conf'), '[default]\nhostname = mq1\n');
-    // What examples in the virtual host / are about.
+    // The objects that the examples use in the virtual host /.
     await http('PUT', 'queues/%2F/orders', { durable: true, arguments: { 'x-queue-type': 'quorum' } });
     await http('PUT', 'queues/%2F/events', { durable: true, arguments: { 'x-queue-type': 'stream' } });
     for (const exchange of ['a', 'b', 'events']) await http('PUT', `exchanges/%2F/${exchange}`, { type: 'topic' });
@@ -54,7 +54,7 @@ withLab('trixie', 'examples of help', (lab: () => Lab) => {
     await ensureAlone(...hosts());
   });
 
-  /** As with the real tool, nobody may do anything in a new virtual host yet. */
+  /** As with rabbitmqctl, no user has permissions in a new virtual host. */
   const furnished = async () => {
     await http('PUT', `permissions/shop/${lab().username}`, { configure: '.*', write: '.*', read: '.*' });
     await http('PUT', 'queues/shop/events', { durable: true, arguments: { 'x-queue-type': 'stream' } });
@@ -73,7 +73,7 @@ withLab('trixie', 'examples of help', (lab: () => Lab) => {
     const encrypted = named.includes('$ENCRYPTED') ? `ENCRYPTED=$("$@" -q encode '"text"' pass);` : '';
     const packed = named.includes('zcat') ? 'gzip -kf backup.json;' : '';
     const start = `cd '${operator.home}'; jq() { cat; }; SECRET=s3cret; PASSPHRASE=pass; ${encrypted} ${packed}`;
-    // A password, for whoever asks for one.
+    // Supplies a password in case the command asks for one.
     return named.includes('<') || /^\S+ .*\| "\$@"/.test(named)
       ? `${start} ${named}`
       : `${start} echo s3cret | ${named}`;
@@ -87,7 +87,7 @@ withLab('trixie', 'examples of help', (lab: () => Lab) => {
     if (line.includes(' add_vhost ')) await furnished();
   });
 
-  test('completion asks it for names', async () => {
+  test('completion fetches names from the cluster', async () => {
     await http('PUT', 'queues/%2F/orders-of-completion', { durable: true });
     for (const [words, expected] of [
       [['=orders-', 'purge_queue'], /^orders-of-completion\n$/],

@@ -19,7 +19,7 @@ function forgetOffline(lab: () => Lab): void {
     ({ first, second, operator } = cluster);
   });
 
-  test('the last node that was up is lost: another one forgets it, and starts without it', async () => {
+  test('a stopped node forgets the last running node and starts without it', async () => {
     await first.stopBroker();
     await second.stopBroker();
     const online = await operator.run('-n', first.node, 'forget_cluster_node', second.node);

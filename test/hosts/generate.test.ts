@@ -69,7 +69,7 @@ withLab('trixie', 'generate, by the tools that read it', (lab: () => Lab) => {
     });
   };
 
-  test('haproxy takes it, and lets AMQP through', async () => {
+  test('haproxy accepts the configuration and forwards AMQP', async () => {
     const path = file(
       'haproxy.cfg',
       await generate(
@@ -88,7 +88,7 @@ withLab('trixie', 'generate, by the tools that read it', (lab: () => Lab) => {
     expect(answer.status).toBe(200);
   });
 
-  test('nginx takes it, and lets AMQP through', async () => {
+  test('nginx accepts the configuration and forwards AMQP', async () => {
     const path = nginxFile(
       await generate(
         'nginx',
@@ -105,7 +105,7 @@ withLab('trixie', 'generate, by the tools that read it', (lab: () => Lab) => {
     await throughPort(25_020);
   });
 
-  test('promtool takes it, and what it names is there', async () => {
+  test('promtool accepts the configuration, and its target serves metrics', async () => {
     const text = await generate('prometheus', '--interval', '30s');
     const path = file('prometheus.yml', text);
     expect(await tryRun([promtool, 'check', 'config', path])).toMatchObject({ code: 0 });
@@ -113,7 +113,7 @@ withLab('trixie', 'generate, by the tools that read it', (lab: () => Lab) => {
     expect(await (await fetch(`http://${target}/metrics`)).text()).toContain('rabbitmq_identity_info');
   });
 
-  test('all protocols, TLS, IPv6, odd names: the three take them', async () => {
+  test('all three accept every protocol, TLS, IPv6 and unusual names', async () => {
     const members = [...three, 'rabbit@10.0.0.9'];
     const hosts = Object.fromEntries(members.map((name, at) => [name, at === 0 ? '[fe80::1]' : `10.0.0.${at + 1}`]));
     const of = await clusterServices({
@@ -138,7 +138,7 @@ withLab('trixie', 'generate, by the tools that read it', (lab: () => Lab) => {
     expect(await tryRun([promtool, 'check', 'config', '--syntax-only', yml])).toMatchObject({ code: 0 });
   });
 
-  test('systemd takes the drop-in for the unit of the package', async () => {
+  test('systemd accepts the drop-in for the packaged unit', async () => {
     const text = await generate('systemd-override', '--memory-max', '90%', '--tasks', '30000', '--core-dumps');
     const directory = '/etc/systemd/system/rabbitmq-server.service.d';
     await host.run(['mkdir', '-p', directory]);

@@ -8,7 +8,7 @@ export interface Found {
   readonly advice: string;
 }
 
-/** `health --json` as somebody runs it. */
+/** Runs `health --json` and parses the report. */
 export const healthAsked =
   (operator: Operator) =>
   async (...argv: readonly string[]) => {

@@ -39,7 +39,7 @@ export async function clientsOf(lab: Lab, first: LabHost) {
           await wait(200);
         }
       })();
-      // Told by stop; where the test fails before, its own failure is what counts.
+      // `stop` rethrows the error. An earlier failure of the test takes precedence.
       ended.catch(() => {});
       return {
         stop: async () => {

@@ -27,7 +27,7 @@ withLab('trixie', 'health', (lab: () => Lab) => {
     await Promise.all([first, second].map((host) => host.run(['rm', '-f', '/usr/local/bin/date'])));
   });
 
-  test('a cluster with which all is well', async () => {
+  test('finds nothing in a healthy cluster', async () => {
     const { code, level, findings, notChecked, passed } = await health('--disk', '1');
     expect(findings).toEqual([]);
     expect({ code, level, notChecked, passed }).toMatchObject({ code: 0, level: 'ok', notChecked: [] });
@@ -39,7 +39,7 @@ withLab('trixie', 'health', (lab: () => Lab) => {
     });
   });
 
-  test('the commands that findings advise work as they stand', async () => {
+  test('advises commands that work as printed', async () => {
     const obey = async (check: string, command: string) => {
       const { findings } = await health('--skip', 'clock,certificates');
       const advice = findings
@@ -61,7 +61,7 @@ withLab('trixie', 'health', (lab: () => Lab) => {
     expect(await operator.run('delete_queue', 'alone')).toMatchObject({ code: 0 });
   });
 
-  test('what is not well is told, each on its node and with its level', async () => {
+  test('reports each problem with its node and level', async () => {
     clients = await clientsOf(lab(), first);
     await Promise.all([clients.longQueue(), clients.replicatedQueue(), clients.transientQueue()]);
     await Promise.all([memoryAlarm(first), littleDisk(second), strangeClock(second), expiringCertificate(first)]);
@@ -102,7 +102,7 @@ withLab('trixie', 'health', (lab: () => Lab) => {
     });
   });
 
-  test('a partition is told by both sides, also after the network is mended', async () => {
+  test('reports a partition on both sides, and still reports it after the network recovers', async () => {
     await second.partitionFrom([first]);
     // Else it takes net_ticktime until they know, and seven seconds for each try to find each other again.
     const part = 'application:set_env(kernel, net_setuptime, 1), erlang:disconnect_node(hd(nodes())).';
@@ -118,7 +118,7 @@ withLab('trixie', 'health', (lab: () => Lab) => {
     expect(await partitions()).toContain(`critical partitions ${first.node}`);
   });
 
-  test('a node that is down, and a queue that has lost its majority by that', async () => {
+  test('reports a stopped node and the queue that lost its majority', async () => {
     await second.stopBroker();
     const { code, findings } = await health(
       '--skip',
@@ -165,7 +165,7 @@ const expiringCertificate = async (host: LabHost) => {
   await toolSays(host, 'eval', `rabbit_networking:start_ssl_listener(5671, [${options}], 1).`);
 };
 
-/** The supervisor of a virtual host is killed until nobody starts it again: five times in a row it is not there. */
+/** Kills the supervisor of a virtual host until it is absent five times in a row. */
 const vhostDown = async (host: LabHost) => {
   await toolSays(host, 'add_vhost', 'lame');
   const kill =

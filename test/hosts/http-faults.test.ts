@@ -26,13 +26,13 @@ withLab('trixie', 'HTTP faults of a real node', (lab: () => Lab) => {
   const refused = (argv: readonly string[], code: number, ...says: readonly (string | RegExp)[]) =>
     expectRefusal(operator, argv, code, ...says);
 
-  test('a wrong password is an error, and no reason to go round by the own tool', async () => {
+  test('fails on a wrong password without falling back to the node tool', async () => {
     const argv = ['--password-file', passwordFile, 'list_users'];
     const said = await refused(argv, 77, /refused the login of user "ops"/, /password is wrong/);
     expect(said).not.toMatch(/own rabbitmqctl|not the password/);
   });
 
-  test('a user without the tag that is needed is told which one', async () => {
+  test('names the tag that the user lacks', async () => {
     for (const [user, tag] of [['untagged'], ['manager', 'management']] as const) {
       await toolSays(host, 'add_user', user, 'not the password');
       if (tag) await toolSays(host, 'set_user_tags', user, tag);

@@ -50,7 +50,7 @@ withLab('bookworm', 'commands that somebody ends early', (lab: () => Lab) => {
     await untilGone(host, tail);
   });
 
-  test('log_tail_stream ends when its reader has seen enough', async () => {
+  test('log_tail_stream ends when its reader closes the pipe', async () => {
     const line = `"$@" ${tail} | head -1; echo "\${PIPESTATUS[0]}"`;
     const ended = operator.shell(`exec bash -c '${line}' bash "$@"`);
     await untilRunning(host, tail);
@@ -70,7 +70,7 @@ withLab('bookworm', 'commands that somebody ends early', (lab: () => Lab) => {
     await untilGone(host, tail);
   });
 
-  test('list_queues into a reader that goes away says nothing about it', async () => {
+  test('list_queues ends silently when its reader closes the pipe', async () => {
     const line = '"$@" list_queues | head -1; echo "${PIPESTATUS[0]}"';
     expect(await operator.shell(`exec bash -c '${line}' bash "$@"`)).toEqual({
       code: 0,

@@ -23,7 +23,7 @@ function joinRefusals(suite: string, lab: () => Lab): void {
   });
   afterAll(() => operator?.leave());
 
-  /** Ours fails with the code and the words of the node's own tool, and the node stays alone. */
+  /** Expects rabbitctl to fail with the exit code and message of the node tool. */
   const refusedLikeTheTool = async (member: string, says: RegExp) => {
     const ours = await operator.run('-n', host.node, 'join_cluster', member);
     const theirs = await host.ctl('join_cluster', member);
@@ -35,7 +35,7 @@ function joinRefusals(suite: string, lab: () => Lab): void {
     expect(ours.stderr).toMatch(says);
   };
 
-  test('on a running node: refused up to 3.x, asked about since', async () => {
+  test('on a running node: fails on 3.x, and asks for confirmation on later versions', async () => {
     if (suite === 'bookworm') return refusedLikeTheTool(other.node, /must be stopped|to be stopped/);
     await toolSays(host, 'add_vhost', 'precious');
     const command = new Watched(operator.onTerminal('-n', host.node, 'join_cluster', other.node));
@@ -47,7 +47,7 @@ function joinRefusals(suite: string, lab: () => Lab): void {
     await toolSays(host, 'delete_vhost', 'precious');
   });
 
-  test('with itself, with nobody, with a node of another cookie', async () => {
+  test('fails to join itself, an unknown node, or a node with another cookie', async () => {
     await toolSays(host, 'stop_app');
     // From now on this node knocks at the other one with a cookie that is not the other one's.
     await toolSays(host, 'eval', `erlang:set_cookie('${other.node}', wrong), erlang:disconnect_node('${other.node}').`);
@@ -76,5 +76,5 @@ const wordsOf = (text: string): string =>
     .replaceAll(/\d\d:\d\d:\d\d\.\d+/g, 'TIME')
     .replaceAll(/rabbitmqcli-\d+-/g, 'rabbitmqcli-N-')
     .replaceAll(/Arguments given:\n.*\n/g, '')
-    // What ours adds.
+    // The hint that rabbitctl adds.
     .replaceAll(/^.* cannot reach .*: rabbitctl .* doctor .*\n/gm, '');

@@ -1,6 +1,6 @@
 import { createSign, generateKeyPairSync } from 'node:crypto';
 
-/** Who signs tokens, with a key of its own. */
+/** Signs tokens with its own key. */
 export class Issuer {
   readonly #pair = generateKeyPairSync('rsa', { modulusLength: 2048 });
 

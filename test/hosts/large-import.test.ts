@@ -58,7 +58,7 @@ withLab('trixie', 'a file of 100 MB, over TLS', (lab: () => Lab) => {
     operator?.leave();
   });
 
-  /** What the broker does not look at, and a queue at the very end, by which it is seen that all was read. */
+  /** Writes padding that the broker ignores, then a queue that proves that the whole file was read. */
   async function definitions(name: string, bytes: number): Promise<void> {
     const out = createWriteStream(file(name));
     const piece = `{"comment":"${'x'.repeat(10_000)}"},`;
@@ -85,7 +85,7 @@ withLab('trixie', 'a file of 100 MB, over TLS', (lab: () => Lab) => {
     return most;
   }
 
-  test('is taken by the broker, and our memory does not grow with it', async () => {
+  test('is imported with bounded memory', async () => {
     const small = await importing('small');
     const large = await importing('large');
     expect(await http('GET', 'queues/%2F/last-large')).toMatchObject({ name: 'last-large', durable: true });
@@ -99,7 +99,7 @@ withLab('trixie', 'a file of 100 MB, over TLS', (lab: () => Lab) => {
     expect(await http('GET', 'queues/%2F/last-large')).toMatchObject({ name: 'last-large' });
   });
 
-  test('beyond the limit of the broker it is refused, with the name of that limit', async () => {
+  test('names the size limit of the broker if the file exceeds it', async () => {
     await limit(20 * megabyte);
     const { code, stderr } = await operator.run('--api-only', 'import_definitions', file('large'));
     expect({ code, stderr }).toEqual({ code: 69, stderr: expect.stringContaining('management.http.max_body_size') });

@@ -7,7 +7,7 @@ import type { Operator } from './operator.js';
 import { runningOn, Watched } from './processes.js';
 import { members, toolSays } from './states.js';
 
-/** What nobody tries on a node that is needed: each test leaves both hosts running, but for the last. */
+/** Destructive commands. Each test continues from the state that the previous one left. */
 withLab('trixie', 'nodes that are stopped and forced', (lab: () => Lab) => {
   let first: LabHost;
   let second: LabHost;
@@ -21,7 +21,7 @@ withLab('trixie', 'nodes that are stopped and forced', (lab: () => Lab) => {
   const broker = (host: LabHost) => runningOn(host, 'beam.smp');
   const pidFile = ({ node }: LabHost) => `/var/lib/rabbitmq/mnesia/${node}.pid`;
 
-  test('stop stops the runtime, and says 69 where there is none; with --idempotent that is fine', async () => {
+  test('stop stops the runtime; on a stopped node it exits with 69, or 0 with --idempotent', async () => {
     const stopped = await on(second, 'stop', pidFile(second));
     expect(stopped).toMatchObject({ code: 0, stderr: '' });
     expect(stopped.stdout).toContain(`Stopping and halting node ${second.node} (will monitor pid file`);
@@ -57,7 +57,7 @@ withLab('trixie', 'nodes that are stopped and forced', (lab: () => Lab) => {
     expect(await on(second, 'wait', '/no/such/file', '-t', '1')).toMatchObject({ code: 75 });
   });
 
-  test('force_boot is refused while the node runs, and starts one whose companion is gone', async () => {
+  test('force_boot refuses a running node, and lets a node start without its peer', async () => {
     expect(await on(first, 'force_boot')).toMatchObject({ code: 64 });
     // The one that stopped last would have to come first.
     await first.stopBroker();

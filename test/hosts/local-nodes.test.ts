@@ -20,7 +20,7 @@ describe.skipIf(reason)(title, () => {
   };
   const nameOf = (number: number): string => brokers.names[number - 1] ?? '';
   const runningAt = async (node: string): Promise<unknown> =>
-    // Right after a start the node's own tool answers, in an order of its own.
+    // Right after a start the node tool answers, in a different order.
     (
       JSON.parse(await ok('-n', node, 'cluster_status', '--formatter', 'json')) as { running_nodes: string[] }
     ).running_nodes.toSorted();
@@ -33,7 +33,7 @@ describe.skipIf(reason)(title, () => {
   });
   afterAll(() => brokers?.stop());
 
-  test('a short name is answered by that very node, not by who sits on 15672', async () => {
+  test('a short name selects that node, not the node on port 15672', async () => {
     for (const number of [1, 2, 3]) {
       expect(await ok('-n', `test_rabbit_${number}`, 'list_vhosts', '--silent')).toBe(`/\nof-node-${number}\n`);
       expect(await runningAt(`test_rabbit_${number}`)).toEqual([nameOf(number)]);

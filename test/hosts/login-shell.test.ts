@@ -43,7 +43,7 @@ withLab('trixie', 'a login shell that prints', (lab) => {
       return finished.stdout;
     };
 
-    test('is left out of what tools answer, and told with --debug', async () => {
+    test('is removed from the output of node tools, and shown with --debug', async () => {
       expect(JSON.parse(await run(way, 'list_queues', 'name', 'pid', '--formatter', 'json'))).toEqual([]);
       expect(await run(way, '-q', 'eval', 'node().')).toBe(`${hosts[0]?.node}\n`);
       const list = ['--', 'rabbitmqctl', 'list_vhosts', '--formatter', 'json'];

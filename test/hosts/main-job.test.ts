@@ -46,7 +46,7 @@ function mainJob(lab: () => Lab): void {
     for (const host of lab().hosts) expect(await runningMembers(host)).toEqual([first, second, third].map(nodeOf));
   });
 
-  // What HTTP tells of a node that has just started comes some seconds late.
+  // HTTP reports a newly started node a few seconds late.
   const soon = { timeout: 120_000, interval: 500 };
 
   test('cluster_status prints the text of the node itself', async () => {
@@ -75,7 +75,7 @@ function mainJob(lab: () => Lab): void {
     const nodes = (hosts: readonly LabHost[]) => hosts.map(nodeOf).join(',');
     const text = classic.stdout.replaceAll(/\s/g, '');
     expect(text).toContain(`[{nodes,[{disc,[${nodes([first, second, third])}]}]},{running_nodes,[`);
-    // Until somebody sets it, each node of 3.10 makes a cluster name of its own name.
+    // Until it is set, each 3.10 node derives the cluster name from its own name.
     const [name] = /\{cluster_name,<<.*?>>\}/.exec(theirs) ?? [];
     expect(text).toContain(`${name},{partitions,[]},{alarms,[`);
     expect(classic).toMatchObject({ code: 0, stderr: '' });

@@ -70,7 +70,7 @@ withLab('trixie', 'many nodes at once', (lab: () => Lab) => {
     });
     afterAll(() => findTraffic(lost.name));
 
-    test('the other two are done long before; the end comes at its deadline, and says who failed', async () => {
+    test('prints the other two answers early, and names the failed node after its timeout', async () => {
       const begun = Date.now();
       const command = new Watched(operator.start('eval', 'node().', '--nodes', names.join(',')));
       let over = false;

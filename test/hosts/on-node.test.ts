@@ -15,7 +15,7 @@ withLab('bookworm', 'on-node', (lab: () => Lab) => {
     ({ first, second, operator } = cluster);
   });
 
-  test('runs a tool on the node that is named, words unharmed, with its own exit code', async () => {
+  test('runs a tool on the given node, preserving arguments and exit code', async () => {
     const awkward = '^a b\\.c$`id`"\'$HOME';
     const argv = ['on-node', '--', 'rabbitmqctl', 'set_policy', 'awkward', awkward, '{"max-length":1}'];
     expect(await operator.run('-n', second.node, ...argv)).toMatchObject({ code: 0, stderr: '' });
@@ -71,7 +71,7 @@ withLab('bookworm', 'on-node', (lab: () => Lab) => {
     }
   });
 
-  test('in a terminal a full-screen tool draws, and ends with the key that ends it', async () => {
+  test('a full-screen tool draws on a terminal and quits on q', async () => {
     const command = new Watched(
       operator.onTerminal('on-node', '-n', first.node, '--', 'rabbitmq-diagnostics', 'observer'),
     );
@@ -91,7 +91,7 @@ withLab('bookworm', 'on-node', (lab: () => Lab) => {
     await untilGone(first, 'log_tail_stream');
   });
 
-  test('--all-nodes with a node down: its error stands beside the answer of the other', async () => {
+  test('--all-nodes prints the error of a stopped node and the answer of the other', async () => {
     await second.stopBroker();
     await second.stopSsh();
     const argv = ['on-node', '--all-nodes', '--', 'rabbitmqctl', 'eval', 'node().'];

@@ -12,7 +12,7 @@ export interface RunAs {
   readonly env?: NodeJS.ProcessEnv;
 }
 
-/** Somebody at this machine who runs rabbitctl against hosts of a lab, with a config file and a home of their own. */
+/** Runs rabbitctl against lab hosts, with its own config file and home directory. */
 export class Operator {
   readonly home = mkdtempSync(join(tmpdir(), 'rabbitctl-hosts-'));
   readonly configFile = join(this.home, 'config.toml');
@@ -38,7 +38,7 @@ export class Operator {
     return tryRun(['sh', '-c', line, 'sh', ...programArgv([])], { env: this.#env, deadline: 200 });
   }
 
-  /** For what runs on until somebody ends it. */
+  /** Starts a long-running command. */
   start(...argv: readonly string[]): ChildProcessWithoutNullStreams {
     return startWith(this.#env, programArgv(argv));
   }
@@ -50,7 +50,7 @@ export class Operator {
     );
   }
 
-  /** The window of what `onTerminal` started last gets another size, as if somebody dragged its corner. */
+  /** Resizes the terminal of the last `onTerminal` call. */
   async resizeTerminal(rows: number, columns: number): Promise<void> {
     const tty = readFileSync(this.#ttyName, 'utf8').trim();
     await run(['stty', '-F', tty, 'rows', String(rows), 'cols', String(columns)]);
@@ -69,7 +69,7 @@ export class Operator {
   }
 }
 
-/** Nothing of whoever runs the tests: no agent, no variables, no ~/.ssh. */
+/** An environment without the agent, variables and ~/.ssh of the user who runs the tests. */
 export function localEnvironment(home = '/nonexistent'): NodeJS.ProcessEnv {
   return { PATH: process.env.PATH, HOME: home, LANG: 'C.UTF-8' };
 }

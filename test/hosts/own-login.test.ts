@@ -6,7 +6,7 @@ import { Operator } from './operator.js';
 import { toolSays } from './states.js';
 import { lastHosts } from './two-hosts.js';
 
-/** A command that takes the login from rabbitctl itself ends as the node's own tool does, and says how to go on. */
+/** A command that locks rabbitctl out exits like the node tool, and explains how to recover. */
 withLab('trixie', 'commands that change the user of rabbitctl itself', (lab: () => Lab) => {
   let host: LabHost;
   let operator: Operator;
@@ -40,7 +40,7 @@ withLab('trixie', 'commands that change the user of rabbitctl itself', (lab: () 
     expect({ code: ours.code, stdout: ours.stdout }).toEqual({ code: theirs.code, stdout: theirs.stdout });
   });
 
-  test('the line that works without a login works when it is typed', async () => {
+  test('the advised command restores the tag without a login', async () => {
     const { stderr } = await operator.runAs(login, 'set_user_tags', 'me', 'monitoring');
     const [, line = ''] = /: rabbitctl (.*)$/m.exec(stderr) ?? [];
     expect(await operator.runAs(login, ...line.split(' '))).toMatchObject({ code: 0 });

@@ -45,7 +45,7 @@ withLab('trixie', 'where HTTP cannot answer', (lab: () => Lab) => {
     expect(await pids()).toBe('');
   });
 
-  test('port 15672 is shut to the outside: the own tool answers', async () => {
+  test('falls back to the node tool if port 15672 is closed', async () => {
     await closeToOutside(host);
     try {
       await vhostsByTool(operator, /nothing listens on .*:15672/);
@@ -55,7 +55,7 @@ withLab('trixie', 'where HTTP cannot answer', (lab: () => Lab) => {
     }
   });
 
-  test('the management plugin is off: the own tool answers, and --api-only says how to enable it', async () => {
+  test('falls back if the management plugin is disabled; --api-only says how to enable it', async () => {
     await managementPlugin(host, 'disable');
     try {
       await vhostsByTool(operator, /nothing listens/);
@@ -65,7 +65,7 @@ withLab('trixie', 'where HTTP cannot answer', (lab: () => Lab) => {
     }
   });
 
-  test('guest is deleted, and nobody named a user: the own tool answers', async () => {
+  test('falls back if guest is deleted and no user is configured', async () => {
     expect(await anonymous.run('list_vhosts')).toMatchObject({ code: 0, stderr: '' });
     await toolSays(host, 'delete_user', 'guest');
     try {
@@ -78,7 +78,7 @@ withLab('trixie', 'where HTTP cannot answer', (lab: () => Lab) => {
     }
   });
 
-  test('the application is stopped: the own tool answers what it can, and says itself what it cannot', async () => {
+  test('falls back if the application is stopped, and passes on errors of the node tool', async () => {
     await toolSays(host, 'stop_app');
     try {
       const ping = await operator.run('ping');

@@ -39,7 +39,7 @@ withLab('trixie', 'a management API below a path of its own', (lab: () => Lab) =
     expect(await ours.run('--api-only', 'clear_policy', '-p', '/', 'below')).toMatchObject({ code: 0 });
   });
 
-  test('is missed where the address has none, and the prefix is named', async () => {
+  test('hints at the path prefix if the URL lacks it', async () => {
     await expectRefusal(operator('http://{host}:15672'), ['--api-only', 'list_vhosts'], 69, 'path prefix');
   });
 });

@@ -27,7 +27,7 @@ withLab('bookworm', 'a command that a plugin of somebody adds', (lab: () => Lab)
     operator.leave();
   });
 
-  test('is found on the node that is named, and prints what it prints there', async () => {
+  test('runs on the given node with unchanged output', async () => {
     const argv = ['greet', "all of 'you' é", '--formatter', 'json'];
     // Since 4.0 Debian's tool does not look there by itself.
     const inPlugins = `exec rabbitmqctl --plugins-dir "${plugins}" "$@"`;
@@ -47,12 +47,12 @@ withLab('bookworm', 'a command that a plugin of somebody adds', (lab: () => Lab)
     expect({ code, stdout }).toEqual({ code: 0, stdout: `${host.node}: you, says ${host.node}\n` });
   });
 
-  test('refuses wrong words as it does there; one that nobody has is not found there either', async () => {
+  test('rejects wrong arguments and unknown commands like the node tool', async () => {
     const { code, stderr } = await operator.run('-n', host.node, 'greet');
     expect({ code, stderr }).toEqual({ code: 64, stderr: expect.stringContaining('not enough arguments') });
     const nobody = await operator.run('-n', host.node, 'wxyz_of_nobody');
     expect(nobody.code).toBe(64);
-    // Without a node nobody is asked.
+    // Without -n, rabbitctl asks no node.
     expect((await operator.run('greet', 'you')).stderr).toContain("Command 'greet' not found");
   });
 });

@@ -3,7 +3,7 @@ import type { Finished } from '../lab/child-process.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { until } from '../lab/until.js';
 
-/** What a child has said so far, and how it ends. */
+/** Collects the output and exit code of a child process. */
 export class Watched {
   readonly child: ChildProcessWithoutNullStreams;
   readonly ended: Promise<Finished>;

@@ -68,7 +68,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     await refused(65, 'already exists', 'declare_queue', `${name} ${type}`, '--arguments', '{"x-expires":99999}');
   });
 
-  test('declares exchanges with all that they have', async () => {
+  test('declares exchanges with all properties', async () => {
     const argv = ['declare_exchange', name, '--type', 'topic', '--internal', '--no-durable', '--auto-delete'];
     await done(...argv, '--arguments', '{"alternate-exchange":"amq.fanout"}');
     expect(await seen(`exchanges/VHOST/${encodeURIComponent(name)}`)).toMatchObject({
@@ -78,7 +78,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     await refused(65, "unknown exchange type 'nonsense'", 'declare_exchange', 'x', '--type', 'nonsense');
   });
 
-  test('what cannot be declared says why', async () => {
+  test('explains why a queue cannot be declared', async () => {
     await refused(65, 'line break', 'declare_queue', 'a\nb');
     await refused(65, '255 bytes', 'declare_queue', 'ü'.repeat(128));
     await refused(65, 'unsupported queue type', 'declare_queue', 'x', '--arguments', '{"x-queue-type":"nonsense"}');
@@ -125,7 +125,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     await refused(64, 'default exchange', 'declare_binding', '--source', '', '--destination', 'to/ü');
   });
 
-  test('deletes by pattern: shown first, asked, and only then gone', async () => {
+  test('deletes by pattern only after confirmation', async () => {
     for (const exchange of ['test-1', 'test-2/ü', 'other']) await done('declare_exchange', exchange);
     const argv = ['delete_exchange', '--pattern', '^test-'];
     const both = [{ name: 'test-1' }, { name: 'test-2/ü' }];
@@ -208,7 +208,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     expect(await json('get_messages', 'm/ü')).toEqual([]);
   });
 
-  test('messages go back to the queue unless told otherwise, and are cut when asked', async () => {
+  test('requeues messages by default, and truncates them on request', async () => {
     await done('declare_queue', 'back');
     await done('publish_message', '--routing-key', 'back', '--payload', 'hello');
     expect((await json('get_messages', 'back', '--truncate', '2'))[0]).toMatchObject({
@@ -221,7 +221,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     expect(await json('get_messages', 'back')).toEqual([]);
   });
 
-  test('a message that goes nowhere is a failure, and so is one that the server does not take', async () => {
+  test('fails for an unroutable or rejected message', async () => {
     const send = ['publish_message', '--payload', 'x'];
     await done('declare_queue', 'slow', '--queue-type', 'stream');
     await refused(69, 'no queue received the message', ...send, '--exchange', 'amq.topic', '--routing-key', 'none');
@@ -238,7 +238,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     await refused(64, '--count must be at least 1', 'get_messages', 'none', '--count', '0');
   });
 
-  test('what a server refuses in words that it cannot write is found out', async () => {
+  test('explains refusals that the server cannot encode', async () => {
     const refusedThere = async (code: number, says: string, ...argv: string[]) =>
       expect({ argv, ...(await operator.run(...argv, '-p', unspeakable)) }).toMatchObject({
         ...{ argv, code },
@@ -253,7 +253,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     await refusedThere(65, 'refused the message', ...internal);
   });
 
-  test('an administrator without permissions is told which are needed', async () => {
+  test('names the permissions that an administrator lacks', async () => {
     await done('declare_queue', 'own');
     await done('declare_queue', 'other');
     await done('declare_exchange', 'own-exchange', '--type', 'topic');

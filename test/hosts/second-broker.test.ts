@@ -83,7 +83,7 @@ function twoBrokers(lab: () => Lab, asService: boolean): void {
     expect(await ask('POST', `queues/%2F/${queue}/get`, all)).toMatchObject(messages);
   };
 
-  test('restart-node: another process of exactly that node, with the ports that it had', async () => {
+  test('restart-node restarts only that node, with the same ports', async () => {
     const before = await brokers();
     await withTraffic({ ...lab(), hosts: [one, two] }, false, async () =>
       expectDone(await command('restart-node', node, '--yes', '--allow-low-capacity')),
@@ -95,7 +95,7 @@ function twoBrokers(lab: () => Lab, asService: boolean): void {
     expect((await second(two, 'status')).stdout).toContain(`port: ${secondPorts.amqp}, protocol: amqp`);
   });
 
-  test('stop-node and start-node: the other one runs on', async () => {
+  test('stop-node and start-node leave the other broker running', async () => {
     const before = await brokers();
     expect(await command('stop-node', node, '--yes', '--allow-unavailable-queues')).toMatchObject({ code: 0 });
     expect(await brokers()).toEqual({ 'rabbit@': before['rabbit@'] });
@@ -108,7 +108,7 @@ function twoBrokers(lab: () => Lab, asService: boolean): void {
   });
 
   test.runIf(runsTier('all') && !asService)(
-    'killed as health advises, without a record: given commands start and stop it',
+    'custom commands start and stop a broker that was killed and has no record',
     async () => {
       const neighbour = { 'rabbit@': (await brokers())['rabbit@'] };
       const [advised = 'false'] = /pkill .*/.exec(hangingAdvice(node)) ?? [];
@@ -144,7 +144,7 @@ function twoBrokers(lab: () => Lab, asService: boolean): void {
     expect((await two.run(['systemctl', 'is-active', 'rabbitmq-server'])).stdout.trim()).toBe('active');
   });
 
-  test('remove-node: it is stopped, and the member beside it serves on', async () => {
+  test('remove-node stops the node and leaves the other broker running', async () => {
     const before = await brokers();
     await withConfirmedMessages('outlives-removal', async () => {
       await operator.awaitUnblocked('-n', one.node, 'remove-node', 'plan', node);

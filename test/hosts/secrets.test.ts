@@ -54,7 +54,7 @@ withLab('trixie', 'passwords', (lab: () => Lab) => {
     await mayLogIn('alice', newPassword);
   });
 
-  test('the password of the API is asked for when nobody gave one, and not echoed either', async () => {
+  test('prompts for a missing API password without echo', async () => {
     const command = new Watched(anonymous.onTerminal('--username', lab().username, 'list_vhosts'));
     await command.says(`Password for ${lab().username}: `);
     command.child.stdin.write(`${lab().password}\r`);
@@ -63,7 +63,7 @@ withLab('trixie', 'passwords', (lab: () => Lab) => {
     expect(stdout).not.toContain(lab().password);
   });
 
-  test('Ctrl-C at the question ends with 130, and nobody was added', async () => {
+  test('Ctrl-C at the prompt exits with 130 and adds no user', async () => {
     const command = new Watched(byFile.onTerminal('add_user', 'alice'));
     await command.says('Password: ');
     command.child.stdin.write('\u0003');
@@ -88,7 +88,7 @@ withLab('trixie', 'passwords', (lab: () => Lab) => {
     await done(anonymous.runAs({ input: password }, ...asOps, '--password-stdin', 'list_vhosts'));
     await done(byFile.runAs({ input: `${newPassword}\n` }, '--debug', 'add_user', 'alice'));
     await toolSays(host, 'delete_user', 'alice');
-    // Now by the node's own tool.
+    // Now through the node tool.
     await closeToOutside(host);
     await done(byFile.runAs({ input: `${newPassword}\n` }, '--debug', 'add_user', 'alice')).finally(() =>
       openToAll(host),
@@ -99,7 +99,7 @@ withLab('trixie', 'passwords', (lab: () => Lab) => {
     await mayLogIn('alice', newPassword);
   });
 
-  test('commands that fail say no secret either, in no form', async () => {
+  test('failing commands print no secret, plain or encoded', async () => {
     const encoded = Buffer.from(`${lab().username}:${lab().password}`).toString('base64');
     const wrong = 'wr0ng-S3cret-of-ops';
     const secrets = [lab().password, newPassword, wrong, encoded];
@@ -109,7 +109,7 @@ withLab('trixie', 'passwords', (lab: () => Lab) => {
       for (const secret of secrets) expect(stdout + stderr).not.toContain(secret);
     };
     await toolSays(host, 'add_user', 'alice', newPassword);
-    // What somebody typed on our command line is theirs, and goes no further.
+    // A password typed on the command line must not be repeated.
     await failed(byFile.run('--debug', 'add_user', 'alice', newPassword, 'surplus'), 64);
     await failed(byFile.run('--debug', 'add_user', 'alice', newPassword, `--${newPassword}`), 64);
     const watch = watchCommandLines(secrets);
@@ -121,7 +121,7 @@ withLab('trixie', 'passwords', (lab: () => Lab) => {
     const url = `http://${lab().username}:${wrong}@${host.address}:15672`;
     await failed(anonymous.runAs({ env: { RABBITCTL_URL: url } }, '--debug', 'list_users'), 77);
     await failed(anonymous.runAs({ env: { RABBITCTL_URL: url } }, '--debug', '--api-only', 'stop_app'), 64);
-    // By the node's own tool, which refuses it, and by one that cannot be started.
+    // Through the node tool: first it refuses, then it cannot be started.
     await closeToOutside(host);
     await failed(byFile.runAs(adding, '--debug', 'add_user', 'alice'), 70).finally(() => openToAll(host));
     await failed(byFile.runAs(adding, '--debug', '--ssh', 'nosudo@', 'add_user', 'alice'), 64);
@@ -129,7 +129,7 @@ withLab('trixie', 'passwords', (lab: () => Lab) => {
     await toolSays(host, 'delete_user', 'alice');
   });
 
-  test('the watch over command lines sees what it is there for', async () => {
+  test('watchCommandLines detects a secret', async () => {
     const watch = watchCommandLines([newPassword]);
     await host.run(['sh', '-c', 'sleep 0.2', newPassword]);
     expect(watch.end()).not.toEqual([]);

@@ -12,7 +12,7 @@ import { expectRefusal } from './refusals.js';
 import { outputOf } from './states.js';
 import { lastHosts } from './two-hosts.js';
 
-// sshd of bookworm: that of trixie answers failed logins with a penalty for whoever comes next.
+// Uses bookworm: after failed logins, the sshd of trixie penalises the next client.
 withLab('bookworm', 'SSH faults of a real host', (lab: () => Lab) => {
   let host: LabHost;
   const operators: Operator[] = [];
@@ -35,7 +35,7 @@ withLab('bookworm', 'SSH faults of a real host', (lab: () => Lab) => {
   const refused = (operator: Operator, code: number, argv: readonly string[], ...says: readonly (string | RegExp)[]) =>
     expectRefusal(operator, argv, code, host.address, ...says);
 
-  test('an unknown host key is refused with its fingerprint, and taken when that is allowed', async () => {
+  test('refuses an unknown host key with its fingerprint, unless new keys are allowed', async () => {
     const operator = operatorWith({ known_hosts: ['known_hosts'] });
     const knownHosts = join(operator.home, 'known_hosts');
     writeFileSync(knownHosts, '');
@@ -46,7 +46,7 @@ withLab('bookworm', 'SSH faults of a real host', (lab: () => Lab) => {
     expect(await operator.run(...version)).toMatchObject({ code: 0, stdout: `${lab().version}\n` });
   });
 
-  test('a changed host key is refused, whatever is allowed, and nothing is run', async () => {
+  test('always refuses a changed host key', async () => {
     const before = await fingerprint(host);
     await shell(
       host,
@@ -67,7 +67,7 @@ withLab('bookworm', 'SSH faults of a real host', (lab: () => Lab) => {
     expect(await operatorWith().run(...version)).toMatchObject({ code: 0 });
   });
 
-  test('a key that the host does not know gives no login, and the error says what was tried', async () => {
+  test('lists the keys it tried when the login is refused', async () => {
     const operator = operatorWith({ identity: ['stranger'] });
     const key = join(operator.home, 'stranger');
     await run(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', key]);
@@ -81,7 +81,7 @@ withLab('bookworm', 'SSH faults of a real host', (lab: () => Lab) => {
     );
   });
 
-  test('sudo that wants a password, or does not know the user, is told from everything else', async () => {
+  test('explains that sudo requires a password', async () => {
     for (const user of ['pwsudo', 'nosudo']) {
       await refused(operatorWith({ user }), 77, version, /^Error: sudo on .*requires a password/, /\/etc\/sudoers\.d/);
     }
@@ -89,7 +89,7 @@ withLab('bookworm', 'SSH faults of a real host', (lab: () => Lab) => {
     expect(await operatorWith({ user: 'nosudo' }).run('list_vhosts', '-q')).toMatchObject({ code: 0, stderr: '' });
   });
 
-  test('a host without RabbitMQ’s tools says so', async () => {
+  test('reports missing node tools', async () => {
     const tools = '/usr/lib/rabbitmq/bin';
     await shell(host, `mv ${tools}/rabbitmqctl ${tools}/elsewhere`);
     try {
@@ -99,12 +99,12 @@ withLab('bookworm', 'SSH faults of a real host', (lab: () => Lab) => {
     }
   });
 
-  test('a host without sshd says so', async () => {
+  test('reports a stopped sshd', async () => {
     await host.stopSsh();
     try {
       const operator = operatorWith();
       await refused(operator, 69, version, /:22 refuses connections/, /Check that sshd is listening/);
-      // HTTP cannot give a pid, and the way round is shut: both are told.
+      // HTTP has no pid and the fallback fails: the error reports both.
       const both = await operator.run('list_queues', 'pid');
       expect(both).toMatchObject({ code: 69, stdout: '' });
       expect(both.stderr).toMatch(/HTTP .* pid[\s\S]*refuses connections/);
@@ -113,7 +113,7 @@ withLab('bookworm', 'SSH faults of a real host', (lab: () => Lab) => {
     }
   });
 
-  test('a line that is cut in mid-command says that the command may have run', async () => {
+  test('warns that the command may have run if the connection is lost', async () => {
     const operator = operatorWith();
     const command = new Watched(
       operator.start('on-node', '-n', host.node, '--', 'rabbitmqctl', 'eval', 'timer:sleep(60000).'),

@@ -19,7 +19,7 @@ const keyTypes: Readonly<Record<string, readonly string[]>> = {
   'an RSA key in PEM': ['-t', 'rsa', '-b', '3072', '-m', 'PEM'],
 };
 
-/** What every release's sshd must let us do. Debian's differ by eight years of OpenSSH: algorithms, processes, limits. */
+/** Tests the sshd of a Debian release. Their OpenSSH versions differ in algorithms, processes and limits. */
 export function describeSshd(lab: () => Lab): void {
   describe('sshd', () => {
     let directory: string;
@@ -66,7 +66,7 @@ export function describeSshd(lab: () => Lab): void {
       expect(stdout).toBe('ops\n');
     });
 
-    test('lets in with a certificate, by the system’s ssh, which does all the same', async () => {
+    test('logs in with a certificate through the system’s ssh', async () => {
       const [authority, file] = [keygen('authority', []), keygen('certified', [])];
       const sign = ['-q', '-s', authority, '-I', 'ops', '-n', 'ops', '-V', '+1h', `${file}.pub`];
       execFileSync('ssh-keygen', sign);
@@ -81,7 +81,7 @@ export function describeSshd(lab: () => Lab): void {
       );
     });
 
-    test('keeps streams and codes apart, and takes much input', async () => {
+    test('separates stdout, stderr and exit code, and accepts large input', async () => {
       const output = await host.run(['sh', '-c', 'wc -c; echo err >&2; exit 7'], { input: Buffer.alloc(5_000_000) });
       expect(output).toMatchObject({ stdout: '5000000\n', stderr: 'err\n', code: 7 });
       expect(await host.run(['sh', '-c', 'kill -KILL $$'])).toMatchObject({ code: 137 });
@@ -92,13 +92,13 @@ export function describeSshd(lab: () => Lab): void {
       expect(stdout.split('\0').slice(0, -1)).toEqual(awkwardArguments);
     });
 
-    test('runs more at once than it has sessions for', async () => {
+    test('runs more concurrent commands than sshd allows sessions', async () => {
       const many = Array.from({ length: 25 }, (_, index) => host.run(['sh', '-c', `sleep 0.2; echo ${index}`]));
       const outputs = (await Promise.all(many)).map(({ stdout }) => Number(stdout));
       expect(outputs).toEqual(Array.from({ length: 25 }, (_, index) => index));
     });
 
-    test('ends what is given up, children included', async () => {
+    test('kills an aborted command and its children', async () => {
       const there = async () => (await host.run(['pgrep', '-fc', '^sleep 4719'])).stdout.trim();
       const abort = new AbortController();
       const running = host.run(['sh', '-c', 'sleep 4719.1 & sleep 4719.2'], { signal: abort.signal });

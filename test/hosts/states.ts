@@ -2,7 +2,7 @@ import type { Finished } from '../lab/child-process.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { membersAt } from '../lab/management.js';
 
-/** What a node's own tool says; an exit code of its own is an error. */
+/** Returns the stdout of rabbitmqctl on the host. Throws on a non-zero exit code. */
 export async function toolSays(host: LabHost, ...argv: readonly string[]): Promise<string> {
   return outputOf(`${host.name}: rabbitmqctl ${argv.join(' ')}`, await host.ctl(...argv));
 }
@@ -12,7 +12,7 @@ export function outputOf(what: string, { stdout, stderr, code }: Finished): stri
   return withoutEscapes(stdout);
 }
 
-/** Up to 3.12 titles are bold in pipes too; ours never are. */
+/** Up to 3.12 the node tools print bold titles into pipes too; rabbitctl does not. */
 export const withoutEscapes = (text: string): string => text.replaceAll(/\u001b\[[0-9;]*m/g, '');
 
 export async function members(host: LabHost): Promise<readonly string[]> {
@@ -23,7 +23,7 @@ export async function runningMembers(host: LabHost): Promise<readonly string[]> 
   return (await status(host)).running.toSorted();
 }
 
-/** Two hosts as one cluster with nobody else in it; nothing is done when they are. */
+/** Makes exactly these two hosts a cluster, unless they already are one. */
 export async function ensureCluster(first: LabHost, second: LabHost): Promise<void> {
   const wanted = String([first.node, second.node].toSorted());
   const seen = await Promise.all([runningMembers(first), members(second)]).catch(() => []);

@@ -6,7 +6,7 @@ import { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
 import { asAdministrator } from './as-administrator.js';
 import { ensureCluster, runningMembers, toolSays } from './states.js';
 
-/** A whole cluster: refused with nothing changed; killed in the middle and gone on with, when it stops and when it starts. */
+/** A refusal changes nothing, and a killed stop or start resumes. */
 withLab('trixie', 'a whole cluster is stopped and started', (lab) => {
   let [one, two] = [] as unknown as [LabHost, LabHost];
   let operator: UpgradeOperator;
@@ -36,7 +36,7 @@ withLab('trixie', 'a whole cluster is stopped and started', (lab) => {
       child.kill('SIGKILL'),
     );
 
-  test('a stop is refused where a machine is not reached: nothing is touched', async () => {
+  test('stop-cluster changes nothing if a machine is unreachable', async () => {
     await two.stopSsh();
     try {
       const { code, events } = await command('stop-cluster', '--yes');
@@ -50,7 +50,7 @@ withLab('trixie', 'a whole cluster is stopped and started', (lab) => {
     }
   });
 
-  test('killed as a node stops, gone on with: all are down, and their machines know the order', async () => {
+  test('stop-cluster resumes after a kill, and records the stop order on the machines', async () => {
     await killedIn('prove-down', 'stop-cluster');
     expectDone(await command('stop-cluster', 'resume'));
     expect(await services()).toEqual(['inactive', 'inactive']);
@@ -63,7 +63,7 @@ withLab('trixie', 'a whole cluster is stopped and started', (lab) => {
     });
   });
 
-  test('started again, killed as the first one boots, gone on with: last down, first up, and nothing is lost', async () => {
+  test('start-cluster resumes after a kill, starts in reverse order and loses nothing', async () => {
     const { stdout } = await one.run(['cat', '/var/lib/rabbitmq/rabbitctl-stop.json']);
     const { order } = JSON.parse(stdout) as { readonly order: readonly string[] };
     const killed = await killedIn('start', 'start-cluster');

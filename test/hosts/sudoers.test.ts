@@ -53,7 +53,7 @@ const mayNot = {
 type Group = keyof typeof may;
 const groups = Object.keys(may) as Group[];
 
-/** What no line but that for root allows, as whomever. */
+/** Commands that only the sudoers line for root allows. */
 const otherPrograms = [
   ['sudo', '-n', 'id'],
   ['sudo', '-n', '-u', 'rabbitmq', 'id'],
@@ -99,7 +99,7 @@ withLab('trixie', 'sudoers lines of docs/ssh.md', (lab: () => Lab) => {
 
     test.each(may[group].map((argv) => [argv]))('runs %j', async (argv) => {
       const { stderr } = await on(...argv);
-      // Whatever the tool then says: it ran.
+      // The tool may fail, but sudo must have run it.
       expect(stderr).not.toMatch(refused);
       expect(stderr).not.toContain('rabbitctl-cannot');
     });

@@ -1,20 +1,20 @@
 import type { Tag } from './tagged-users.js';
 
-/** What the lab's administrator asks of HTTP; what a DELETE is about may be gone. */
+/** An HTTP request by the lab's administrator. The target of a DELETE may be missing. */
 export type Request = readonly [method: string, path: string, body?: unknown];
 
 export interface Line {
-  /** What is there before it is tried, made anew after everyone who may do it. */
+  /** Setup requests, repeated after each user who was allowed to run the command. */
   readonly before?: readonly Request[];
-  /** What must be listed then: a path whose answer is no empty list. */
+  /** A path that must return a non-empty list after the setup. */
   readonly listed?: string;
   /** It closes the administrator's connection, which is there before. */
   readonly closes?: true;
-  /** What it ends with for who may do it; 0 when it is not given. */
+  /** The exit code for a permitted user; 0 by default. */
   readonly result?: number;
-  /** The first version that answers over HTTP; `never` where the node's own tool does, whoever asks. */
+  /** The first version that answers over HTTP; `never` if the node tool always answers. */
   readonly overHttp?: string;
-  /** The first version whose own tool answers again. */
+  /** The first version that needs the node tool again. */
   readonly overHttpUntil?: string;
   /** The tag it needs where that is not the one that `help` names (src/cli/help/requirements.ts): always, or in these versions. */
   readonly tag?: Tag | Readonly<Record<string, Tag>>;
@@ -47,7 +47,7 @@ const shovel: Request = [
   { value: { 'src-protocol': 'amqp091', 'dest-protocol': 'amqp091', ...ends } },
 ];
 
-/** RabbitMQ mirrors nothing any more, whoever asks. */
+/** Fails for every user, because RabbitMQ no longer mirrors queues. */
 const mirrorsNothing: Line = { result: 69 };
 
 /** Command lines that change nothing, with a semicolon between. */
@@ -78,7 +78,7 @@ export const reads: Lines = {
   ...each('alarms; check_alarms; check_port_listener 5672', { tag: { '3.8.9': 'monitoring' } }),
   check_local_alarms: { tag: { '3.8.9': 'monitoring' }, overHttpUntil: '4.3.0' },
   'list_user_limits --global': { tag: { '3.10.8': 'management', '4.0.5': 'management' } },
-  // There feature flags are told to administrators alone.
+  // These versions show feature flags only to administrators.
   cluster_status: { tag: { '3.8.9': 'administrator', '3.10.8': 'administrator' }, mayName: 'monitoring' },
   list_feature_flags: { tag: { '3.8.9': 'administrator', '3.10.8': 'administrator' } },
   ...each('environment', { overHttp: '3.10.13' }),
@@ -170,7 +170,7 @@ export const writes: Lines = {
   reset_stats_db: {},
 };
 
-/** What people ask of a whole cluster. */
+/** Commands for a whole cluster. */
 export const wholeCluster: Lines = {
   ...each('generate haproxy; generate nginx; generate prometheus; health; watch --interval 500ms --for 1s', {
     tag: 'monitoring',
@@ -182,7 +182,7 @@ export const wholeCluster: Lines = {
     tag: 'administrator',
     needsSsh: true,
   }),
-  // What follows the plan needs more.
+  // The backup itself needs more rights than its plan.
   'backup plan DIRECTORY/backup': { tag: 'monitoring', mayName: 'administrator', needsSsh: true },
   // Its leaders have nowhere to go: it is alone.
   'drain-node plan NODE': { tag: 'administrator', needsSsh: true, result: 69 },

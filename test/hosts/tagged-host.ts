@@ -48,7 +48,7 @@ export class TaggedHost {
     // Each list comes from a cache of its own, which on a busy host may be from before.
     for (const list of ['consumers', 'connections', 'channels'])
       await until(`${list} to be listed`, async () => ((await http('GET', list)) as unknown[]).length > 0);
-    // It tells of them with its statistics; before, lists of connections say that their plugin is off.
+    // The node reports plugins with its statistics. Until then, connection lists say that their plugin is disabled.
     await until('its plugins', async () => {
       const told = JSON.stringify(await http('GET', 'nodes?columns=enabled_plugins'));
       return pluginsOf(lab.version).every((plugin) => told.includes(`"${plugin}"`));
@@ -60,19 +60,19 @@ export class TaggedHost {
     return this.#lab.version;
   }
 
-  /** What each user is answered. */
+  /** Runs the command line as each user. */
   async askAll(line: string, how: Line): Promise<ReadonlyMap<Tag, Finished>> {
     const answers = new Map<Tag, Finished>();
     if (how.before === undefined && !how.closes && !how.needsSsh) {
       const ask = async (tag: Tag) => answers.set(tag, await this.#ask(tag, line));
-      // 3.8.9 fails to answer some of those who ask at once for what nobody has asked for before.
+      // 3.8.9 fails some concurrent requests for a resource that was never requested before.
       await ask('administrator');
       await Promise.all(tags.filter((tag) => tag !== 'administrator').map(ask));
       return answers;
     }
     let isReady = false;
     for (const tag of tags) {
-      // Who is refused changes nothing.
+      // A refused command changes nothing.
       if (!isReady) await this.#makeReady(how);
       const answer = await this.#ask(tag, line, how.needsSsh);
       answers.set(tag, answer);
@@ -143,7 +143,7 @@ const queuesOf = (version: string): Readonly<Record<string, string>> => ({
   ...(isSince(version, '3.9.0') && { 'tagged-stream': 'stream' }),
 });
 
-/** What is to go may be gone; what a version does not know is not there. */
+/** Ignores a DELETE of an object that is missing or that this version does not support. */
 const orGone = (method: Request[0], asked: Promise<unknown>): Promise<unknown> =>
   asked.catch((error: unknown) => {
     if (method !== 'DELETE' || !/: 40[45] /.test(String(error))) throw error;

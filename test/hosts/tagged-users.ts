@@ -5,7 +5,7 @@ import { canRunHere, runOursHere } from '../parity/ours.js';
 import type { AsAdministrator } from './as-administrator.js';
 import { Operator } from './operator.js';
 
-/** Whoever may do the least comes first. */
+/** Ordered from the fewest rights to the most. */
 export const tags = ['none', 'management', 'policymaker', 'monitoring', 'administrator'] as const;
 export type Tag = (typeof tags)[number];
 

@@ -9,7 +9,7 @@ import { untilGone, untilRunning, Watched } from './processes.js';
 import { ensureAlone } from './states.js';
 
 const ctrlC = '\u0003';
-/** What the terminal shows of it, not the echo of what was typed. */
+/** The shell's answer, as opposed to the echoed input. */
 const columns = (count: number) => `{ok,${count}}`;
 
 // The newest system and Erlang: what ends a program there is not what it was.
@@ -60,7 +60,7 @@ withLab('forky', 'terminals', (lab: () => Lab) => {
     },
   );
 
-  test('Ctrl-C in remote_shell is the tool’s: its exit code is ours', async () => {
+  test('Ctrl-C in remote_shell goes to the tool, whose exit code is passed on', async () => {
     const shell = onTerminal('remote_shell');
     await shell.says(/1> $/);
     shell.child.stdin.write(ctrlC);
@@ -78,7 +78,7 @@ withLab('forky', 'terminals', (lab: () => Lab) => {
     await untilGone(host, 'observer');
   });
 
-  test('a terminal that is closed takes the far side with it', async () => {
+  test('closing the terminal ends the remote command', async () => {
     const observer = onTerminal('observer');
     await observer.says(/q\(quit\)/);
     observer.child.kill('SIGKILL');
@@ -93,7 +93,7 @@ withLab('forky', 'terminals', (lab: () => Lab) => {
     await untilGone(host, name);
   });
 
-  test('consume_event_stream tells what happens while it happens', async () => {
+  test('consume_event_stream prints events as they happen', async () => {
     const stream = onTerminal('consume_event_stream', '--pattern', 'vhost.*');
     await untilRunning(host, 'consume_event_stream');
     // It is there before it listens.

@@ -46,28 +46,28 @@ withLab('bookworm', 'a node that speaks TLS', (lab: () => Lab) => {
 
   const refused = async (argv: readonly string[], ...says: readonly (string | RegExp)[]) => {
     const said = await expectRefusal(operator, [...argv, 'list_vhosts'], 69, ...says);
-    // Who cannot be trusted with HTTP is not asked another way.
+    // A TLS failure must not cause a fallback to the node tool.
     expect(said).not.toMatch(/own rabbitmqctl/);
   };
 
-  test('an unknown authority is refused, with the way to name it', async () => {
+  test('refuses an unknown CA and suggests --ca', async () => {
     await refused([], /signed by an unknown CA/, /--ca /);
   });
 
-  test('another authority than the one named is refused', async () => {
+  test('refuses a certificate that the given CA did not sign', async () => {
     await refused(['--ca', file('stranger.pem')], /not signed by the CA in .*stranger\.pem/);
   });
 
-  test('a certificate for another name is refused, with the name it is for', async () => {
+  test('refuses a certificate for another name, and prints that name', async () => {
     await refused(['--ca', file('broker.pem')], /is for broker\.internal, not for/, /server_name = "broker\.internal"/);
   });
 
-  test('the right authority and the right name are let through', async () => {
+  test('connects with the right CA and server name', async () => {
     const ended = await operator.run('--ca', file('broker.pem'), '--server-name', 'broker.internal', 'list_vhosts');
     expect(ended).toEqual({ code: 0, stderr: '', stdout: 'Listing vhosts ...\nname\n/\n' });
   });
 
-  test('plain HTTP to the TLS port is told apart', async () => {
+  test('suggests https for plain HTTP to the TLS port', async () => {
     const url = `http://${host.address}:15671`;
     await refused(['--url', url, '--api-only'], `https://${host.address}:15671`);
   });

@@ -58,7 +58,7 @@ withLab('trixie', 'a node that takes tokens', (lab: () => Lab) => {
   };
   const listed = 'Listing vhosts ...\nname\n/\n';
 
-  test('a token of a file; its scopes decide, and the tag that is missing is named', async () => {
+  test('reads a token from a file, and names a missing scope', async () => {
     const { home, run } = bound(operator({ token_file: 'token' }));
     writeFileSync(join(home, 'token'), issuer.issue('tests', all));
     expect(await run('--api-only', 'list_vhosts')).toEqual({ code: 0, stderr: '', stdout: listed });
@@ -67,7 +67,7 @@ withLab('trixie', 'a node that takes tokens', (lab: () => Lab) => {
     expect({ code, stderr }).toEqual({ code: 77, stderr: expect.stringContaining('rabbitmq.tag:administrator') });
   });
 
-  test('one that has ended, or that another one signed, is refused, and SSH is no way round that', async () => {
+  test('fails on an expired or foreign token without falling back to SSH', async () => {
     const { home, run } = bound(operator({ token_file: 'token' }));
     for (const token of [issuer.issue('tests', all, -60), new Issuer().issue('tests', all)]) {
       writeFileSync(join(home, 'token'), token);
@@ -81,7 +81,7 @@ withLab('trixie', 'a node that takes tokens', (lab: () => Lab) => {
     }
   });
 
-  test('client credentials: fetched, kept, and fetched anew when the node refuses what was kept', async () => {
+  test('client credentials: caches the token, and renews it when the node refuses it', async () => {
     const tokens = [issuer.issue('service', all, -60), issuer.issue('service', all), issuer.issue('service', all)];
     const { url, asked } = await serverOf({ '/token': tokens.map((token) => given(token)) });
     const oauth = { token_url: `${url}/token`, client_id: 'tests', client_secret_file: 'client-secret' };
@@ -105,7 +105,7 @@ withLab('trixie', 'a node that takes tokens', (lab: () => Lab) => {
     }
   });
 
-  test('a device code: said on the terminal, waited for, and not asked for again', async () => {
+  test('device code: shows the code, waits for the login and caches the token', async () => {
     const { url } = await serverOf({
       '/device': [
         [200, { device_code: 'd', user_code: 'WDJB-MJHT', verification_uri: 'https://sso/device', interval: 1 }],

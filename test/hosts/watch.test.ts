@@ -33,7 +33,7 @@ withLab('trixie', 'watch', (lab: () => Lab) => {
     await first?.ctl('delete_queue', 'long');
   });
 
-  test('on a terminal: nodes go and come, the window changes, and what stood there comes back', async () => {
+  test('on a terminal: follows nodes that stop and start, survives a resize, and restores the screen', async () => {
     const file = join(operator.home, 'seen.ndjson');
     const watch = new Watched(operator.onTerminal('watch', '--interval', '1', '--record', file));
     await watch.says(/\x1b\[\?1049h/);
@@ -54,16 +54,16 @@ withLab('trixie', 'watch', (lab: () => Lab) => {
     expect(kinds).toEqual(expect.arrayContaining(['down', 'up']));
   });
 
-  test('Ctrl-C gives the terminal back, too', async () => {
+  test('restores the screen after Ctrl-C', async () => {
     const watch = new Watched(operator.onTerminal('watch'));
     await watch.says('nodes up');
     watch.child.stdin.write('\x03');
     expect(await watch.ended).toMatchObject({ code: 130, stdout: expect.stringContaining(usualScreen) });
   });
 
-  test('in a pipe a record an interval; a page and a replay are made of them', async () => {
+  test('in a pipe: prints one record per interval, writes a report and replays the records', async () => {
     const [file, page] = ['night.ndjson', 'out.html'].map((name) => join(operator.home, name)) as [string, string];
-    // A broker that has just started tells of its memory a few seconds later.
+    // A newly started broker reports its memory a few seconds late.
     const last = async () => records((await operator.run('watch', '--for', '1s', '--interval', '1')).stdout).at(-1);
     await until('both to tell of their memory', async () =>
       (await last())?.nodes.every(({ memory }) => memory.used !== null),
@@ -90,7 +90,7 @@ withLab('trixie', 'watch', (lab: () => Lab) => {
     expect(again).toMatchObject({ code: 0, stdout: live.stdout });
   });
 
-  test('a reader that has seen enough ends it', async () => {
+  test('ends when its reader closes the pipe', async () => {
     expect(await operator.shell('"$@" watch --interval 200ms | head -n 1 | wc -l')).toMatchObject({
       code: 0,
       stdout: '1\n',

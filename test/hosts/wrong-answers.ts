@@ -30,7 +30,7 @@ interface Expected {
   readonly needed: Tag;
   readonly other: Tag | undefined;
   readonly result: number;
-  /** Only the node's own tool answers. */
+  /** Only the node tool can answer. */
   readonly byTool: boolean;
 }
 
@@ -51,7 +51,7 @@ function faultOf({ code, stderr }: Finished, tag: Tag, expected: Expected): stri
   const named = [...stderr.matchAll(/ (?:needs|or) the tag (\w+)/g)].map(([, name]) => name as Tag);
   const isLeftToTool = /(omit|remove) --api-only/i.test(stderr);
   const isDone = code === result && !isLeftToTool;
-  // Without any tag one may be told of management first.
+  // For a user without tags, the error may name management first.
   const helps = (name: Tag) => ['management', other, needed].includes(name) && !suffices(tag, name);
   const isTold = code === 77 && named.some(helps);
   // The version, or what there is, may be asked first.

@@ -13,7 +13,7 @@ const packages = [
   ...['rabbitmq-server', 'openssh-server', 'sudo'],
 ];
 
-/** Who may log in, and what sudo says to them. */
+/** The login users and their sudo rights. */
 const users = [
   { name: 'ops', sudo: 'ops ALL=(ALL:ALL) NOPASSWD: ALL\n' },
   { name: 'pwsudo', sudo: 'pwsudo ALL=(ALL:ALL) ALL\n' },
@@ -101,13 +101,13 @@ function calmBrokers(root: string): void {
   writeFileSync(join(directory, 'brokers.conf'), `[Manager]\nDefaultEnvironment=${variable}\n`);
 }
 
-/** What each host must have of its own is not inherited from here. */
+/** Hosts must not inherit files that are unique to each host. */
 function forgetIdentity(root: string): void {
   for (const file of readdirSync(join(root, 'etc/ssh'))) {
     if (file.startsWith('ssh_host_')) rmSync(join(root, 'etc/ssh', file));
   }
   rmSync(join(root, 'var/lib/rabbitmq/.erlang.cookie'), { force: true });
-  // Hosts know each other from /etc/hosts and ask nobody else.
+  // Hosts resolve each other through /etc/hosts only.
   writeFileSync(join(root, 'etc/resolv.conf'), '');
 }
 

@@ -34,7 +34,7 @@ export function tryRun(argv: readonly string[], options: StartOptions = {}): Pro
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       output.stderr += text;
     });
-    // A program that reads no input may close its stdin early: no error of ours.
+    // A program that reads no input may close its stdin early, which is not an error.
     child.stdin.on('error', () => {});
     child.stdin.end(options.input ?? '');
     child.on('error', reject).on('close', (code) => {

@@ -93,7 +93,7 @@ function nspawnCommand(prefix: string, host: string): string[] {
   ];
 }
 
-/** The pid of systemd-nspawn: whatever process on this machine runs our very command line, whoever started it. */
+/** The pid of systemd-nspawn, found by its exact command line even if another process started it. */
 function supervisorOf(prefix: string, host: string): number | undefined {
   const commandLine = nspawnCommand(prefix, host).join('\0');
   return processes().find((pid) => {

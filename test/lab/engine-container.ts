@@ -14,7 +14,7 @@ const podman = ['podman', '--runtime', 'runc'];
 export class EngineContainer {
   readonly name: string;
   readonly node: string;
-  /** What stands before a command that is to run inside. */
+  /** The prefix that runs a command in the container. */
   readonly exec: readonly string[];
   readonly #place: string;
 

@@ -1,7 +1,7 @@
 import { run } from './child-process.js';
 import { namespaceOf } from './network.js';
 
-/** Connections to that port of a host are dropped, from wherever they come: nobody is told. */
+/** Silently drops all connections to a port of the host. */
 export async function closePort(host: string, port: number): Promise<void> {
   await iptables(host, '-I', 'INPUT', '-p', 'tcp', '--dport', String(port), '-j', 'DROP');
 }

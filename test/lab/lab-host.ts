@@ -99,7 +99,7 @@ sed -i '1a ${startEpmd}' /usr/lib/erlang/bin/erl /usr/lib/erlang/erts-*/bin/erl`
     await findTraffic(this.name);
   }
 
-  /** Waits until the management API answers and systemd, told a moment later, counts the broker as started; says the version. */
+  /** Waits until the management API answers and systemd reports the broker as started. Returns the version. */
   async awaitBroker(): Promise<string> {
     const version = await until(`RabbitMQ on ${this.name} to answer`, () => rabbitVersionAt(this.address), {
       seconds: 300,
@@ -113,7 +113,7 @@ sed -i '1a ${startEpmd}' /usr/lib/erlang/bin/erl /usr/lib/erlang/erts-*/bin/erl`
     return until(`sshd on ${this.name} to answer`, () => sshAnswers(this.address));
   }
 
-  /** Pulls the plug: nothing is written back, nobody is told. */
+  /** Simulates a power failure: no flush and no shutdown. */
   async powerOff(): Promise<void> {
     await pullPlug(this.#lab.prefix, this.name);
   }

@@ -10,9 +10,9 @@ export interface HostRecord {
   readonly cookie: string;
 }
 
-/** What is kept on disk about a lab, written before anything is started, so that anybody can clear it away. */
+/** The record of a lab on disk. It is written before anything starts, so that any process can clean up. */
 export interface LabRecord {
-  /** New with every lab, so that two labs of one name are told apart. */
+  /** Distinguishes two labs with the same name. */
   readonly id: string;
   readonly prefix: string;
   readonly suite: string;
@@ -28,7 +28,7 @@ export interface LabRecord {
   readonly owner?: ProcessIdentity;
 }
 
-/** A pid alone may be somebody else's by now. */
+/** The pid may have been reused. */
 export interface ProcessIdentity {
   readonly pid: number;
   readonly started: string;

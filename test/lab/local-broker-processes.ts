@@ -7,7 +7,7 @@ import { until } from './until.js';
 
 const variable = 'RABBITCTL_LOCAL_BROKERS';
 
-/** Readable for user rabbitmq, unlike much else that is ours. */
+/** Readable by the user rabbitmq, unlike most files of the tests. */
 export function brokersDirectory(id: string): string {
   return join(tmpdir(), `rabbitctl-brokers-${id}`);
 }

@@ -18,7 +18,7 @@ export interface LocalBrokerOptions {
   readonly amqpPort?: number;
   /** The first broker's management port, the next ones follow; 15672 when not given. */
   readonly managementPort?: number;
-  /** What their names begin with; test_rabbit when not given. */
+  /** The prefix of the node names; test_rabbit by default. */
   readonly name?: string;
   readonly report?: Report;
 }
@@ -122,7 +122,7 @@ async function joinAll([first = '', ...others]: readonly string[]): Promise<void
   }
 }
 
-/** Two brokers on one port would be a riddle; somebody else's broker there is a fact worth a clear word. */
+/** Fails with a clear message if another broker already uses the port. */
 async function requireFree(port: number): Promise<void> {
   const taken = await new Promise<boolean>((resolve) => {
     const socket = connect({ host: '127.0.0.1', port });

@@ -8,7 +8,7 @@ export async function withLock<T>(file: string, action: () => Promise<T>): Promi
   mkdirSync(dirname(file), { recursive: true });
   const holder = spawn('flock', [file, 'cat'], { stdio: ['pipe', 'pipe', 'inherit'] });
   const ended = once(holder, 'close');
-  // cat starts once the lock is held, so its echo says that it is ours.
+  // cat starts once the lock is held, so its echo confirms the lock.
   holder.stdin.write('held\n');
   await Promise.race([once(holder.stdout, 'data'), ended]);
   if (holder.exitCode !== null) throw new Error(`cannot lock ${file}`);

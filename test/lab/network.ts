@@ -8,7 +8,7 @@ export const subnets = Array.from({ length: 250 }, (_, index) => `10.213.${index
 export const bridgeOf = (prefix: string) => `rlbr-${prefix}`;
 export const namespaceOf = (host: string) => `rl-${host}`;
 
-/** The subnets of ours that no interface of this machine is in. */
+/** The lab subnets that no interface of this machine uses. */
 export async function freeSubnet(): Promise<string> {
   const taken = await run(['ip', '-4', '-oneline', 'addr', 'show']);
   const free = subnets.find((subnet) => !taken.includes(` ${subnet}.`));
@@ -49,7 +49,7 @@ export async function removeBridge(prefix: string): Promise<void> {
   await removeLink(bridgeOf(prefix));
 }
 
-/** From now on, what this host sends to that address reaches nobody, and nobody tells it. */
+/** Silently drops all packets from this host to that address. */
 export async function loseTraffic(host: string, address: string): Promise<void> {
   const nowhere = ['lladdr', '02:00:00:00:00:00', 'dev', 'eth0', 'nud', 'permanent'];
   await run(['ip', '-n', namespaceOf(host), 'neigh', 'replace', address, ...nowhere]);

@@ -5,7 +5,7 @@ import type { Lab } from './lab.js';
 import type { LabHost } from './lab-host.js';
 import { hostPlaces } from './places.js';
 
-/** What all hosts of a lab had on their disks at one moment: packages, settings, cluster, queues, messages. */
+/** A snapshot of the disks of all lab hosts: packages, settings, cluster, queues, messages. */
 export interface SavedCluster {
   /** All hosts as they were then, and their brokers started; whatever came since is gone. Takes seconds. */
   layBack(): Promise<void>;
@@ -31,7 +31,7 @@ export async function saveCluster(lab: Lab): Promise<SavedCluster> {
   return { layBack };
 }
 
-/** What the host has written so far lies beneath its next root, where nothing writes to it; says all layers beneath. */
+/** Turns the host's changes into a read-only layer under its next root. Returns all lower layers. */
 async function setAside(prefix: string, host: LabHost): Promise<string> {
   const { directory, upper, root } = hostPlaces(prefix, host.name);
   const beneath = layersBeneath(root);

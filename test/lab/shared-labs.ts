@@ -7,7 +7,7 @@ import { readRecord } from './lab-record.js';
 import { neededLabs } from './needed-labs.js';
 import { type Report, reportToStderr, stopwatch } from './report.js';
 
-/** What tests are told about the hosts that all of them share; read it with `withLab`. */
+/** Describes the shared hosts to the tests; read it with `withLab`. */
 export interface SharedLabs {
   /** Prefixes by suite. */
   readonly prefixes: Readonly<Record<string, readonly string[]>>;
@@ -112,7 +112,7 @@ export async function startLab({ suite, hosts, prefix }: Wanted, report: Report)
   }
 }
 
-/** Somebody else's lab has the name: another test run, say. */
+/** Another lab has this name, for example from another test run. */
 function freePrefix(prefix: string): string {
   return readRecord(prefix) ? freePrefix(`${prefix}${prefix[0]}`) : prefix;
 }

@@ -1,6 +1,6 @@
 import { ctl, get, type HttpStep, type Step } from './row.js';
 
-/** Before 3.8.10 HTTP tells of alarms from statistics, which are up to five seconds late. */
+/** Before 3.8.10 HTTP reports alarms from statistics, which are up to five seconds late. */
 const isTold = (alarm: 'mem_alarm' | 'disk_free_alarm', raised: boolean): HttpStep => ({
   ...get(`nodes?columns=${alarm}`),
   until: (nodes) => Array.isArray(nodes) && nodes.some((node) => node[alarm] === true) === raised,

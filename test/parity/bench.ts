@@ -10,12 +10,12 @@ import type { HttpStep, Row, Step } from './row.js';
 import { ToolFell, ToolServer } from './tool-server.js';
 import { ToolSession } from './tool-session.js';
 
-/** What one side printed and left behind. */
+/** The output and effects of one side. */
 export interface Side {
   readonly answer: Answer;
   /** Exit code and stdout, as far as they must be equal. */
   readonly printed: string;
-  /** What the probes found. */
+  /** The results of the probes. */
   readonly effect: string;
 }
 
@@ -34,7 +34,7 @@ interface Done {
 /** Asks one side for what a command line says. */
 type Asked = (argv: readonly string[]) => Promise<Answer>;
 
-/** Runs rows on the hosts of one suite, through their own tools and through ours. */
+/** Runs rows on the hosts of one suite, through the node tools and through rabbitctl. */
 export class Bench {
   readonly lab: Lab;
   /** Two a host: rows that change nothing run in both. */
@@ -42,7 +42,7 @@ export class Bench {
   readonly #servers = new Map<number, ToolServer>();
   readonly #isBatched: boolean;
   readonly #saidAlone: (row: Row, tool: Side) => boolean;
-  /** Rows for which both sides were started anew although they were batched. */
+  /** The number of batched rows that had to be repeated in new processes. */
   anew = 0;
 
   /**
@@ -68,7 +68,7 @@ export class Bench {
     return (await this.#batched(row, both)) ?? both(anew, (argv) => this.#ours(row, argv));
   }
 
-  /** First the tool's side with its setup and probes, then ours with the same. */
+  /** Runs the node tool, then rabbitctl, each with the setup and the probes. */
   async write(row: Row): Promise<Outcome> {
     const both = async (theirs: Asked, ours: Asked) => {
       const tool = await this.#side(row, theirs);
@@ -138,7 +138,7 @@ export class Bench {
     return run(this.lab, this.#host(row.host ?? 1).node, words, row.stdin);
   }
 
-  /** What is to be removed may be gone already; anything else that fails would make the row prove less than it says. */
+  /** Runs a setup step. Ignores a missing object; any other failure would weaken the row, so it throws. */
   async #prepare(step: Step, row: Row): Promise<void> {
     if ('method' in step && step.before && compareVersions(this.lab.version, step.before) >= 0) return;
     if ('method' in step && step.until !== undefined) return this.#await(step, step.until, row);
@@ -146,7 +146,7 @@ export class Bench {
       'method' in step ? code < 300 || code === 404 : code === 0;
     let done = await this.#carryOut(step, row);
     if (worked(done) || step.mayFail === true) return;
-    // What was made a moment ago may not be ready for the next step: a stream without its leader yet.
+    // A new object may not be ready for the next step, such as a stream without a leader.
     await setTimeout(2000);
     done = await this.#carryOut(step, row);
     if (!worked(done)) throw new Error(`setup: ${JSON.stringify(step)}: ${done.text}${done.said ?? ''}`);

@@ -11,7 +11,7 @@ export interface Shown {
   readonly difference?: number;
 }
 
-/** What was proven: throws where the two sides differ. */
+/** Classifies the outcome. Throws if the two sides differ unexpectedly. */
 export function checkOutcome(row: Row, version: string, { tool, ours }: Outcome): Shown {
   const onlyToolCrashes = tool.answer.code === 70 && ours.answer.code !== 70;
   const meant = differences.find(
@@ -28,7 +28,7 @@ export function checkOutcome(row: Row, version: string, { tool, ours }: Outcome)
   // Else the tool might be compared with itself.
   const asked = /^Asking the node's own /m.test(ours.answer.stderr);
   expect(asked, `answered by the node's own tool: ${ours.answer.stderr}`).toBe(asksTool(row, version));
-  // Words on stderr are ours; what a script reads there are the keys.
+  // The wording on stderr may differ, but scripts rely on the JSON keys.
   if (!asked)
     expect(keysOfError(ours.answer.stderr), said).toEqual(expect.arrayContaining(keysOfError(tool.answer.stderr)));
   if (meant?.onlyEffect === true) expect(ours.effect, 'listed in differences.ts, but equal').not.toBe(tool.effect);
@@ -41,7 +41,7 @@ function asksTool({ asksTool: asks }: Row, version: string): boolean {
   return typeof asks === 'string' ? compareVersions(version, asks) < 0 : asks === true;
 }
 
-/** Of what is told of a failure as one line of JSON. */
+/** Returns the keys of an error printed as JSON. */
 function keysOfError(stderr: string): string[] {
   try {
     const told: unknown = JSON.parse(stderr);

@@ -11,7 +11,7 @@ export interface Reading {
   readonly mask?: Mask;
 }
 
-/** What of an answer must be equal: the exit code, the banner and header as they are, the rows in any order. */
+/** Returns the parts that must be equal: exit code, banner, header, and the rows in any order. */
 export function comparable({ code, stdout }: Answer, reading: Reading): string {
   if (reading.only === 'exit code') return `exit ${code}`;
   return `exit ${code}\n${comparableText(stdout, reading)}`;
@@ -42,7 +42,7 @@ function maskText(text: string, mask: Mask = {}): string {
   return kept.replaceAll(hidden, (_, group) => `${typeof group === 'string' ? group : ''}***`);
 }
 
-/** Up to 3.12 the tool writes escapes into pipes too, and pretty_table is drawn with a terminal's line set: ours never. */
+/** Removes the escapes and line-drawing codes that the node tools write into pipes up to 3.12. */
 export function withoutEscapes(text: string): string {
   return text
     .replace(/\x1b\(0([a-z]+)\x1b\(B/g, (_, lines: string) =>

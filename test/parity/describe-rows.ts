@@ -13,7 +13,7 @@ import { type OpenLab, paritySuites, type Suite } from './suites.js';
 
 declare module 'vitest' {
   export interface TaskMeta {
-    /** What a row proved; the reporter counts them. */
+    /** The outcome of a row, which the reporter counts. */
     parity?: RecordedRow['outcome'] | 'failed';
     /** Which of the documented differences it showed. */
     difference?: number;
@@ -24,7 +24,7 @@ declare module 'vitest' {
 const startsEach = process.env.RABBITCTL_PARITY_ALONE === '1';
 /** Only rows whose names it matches: to see again what had failed. What is recorded of the others stays. */
 const only = process.env.RABBITCTL_PARITY_ROWS;
-/** What the tools answer is written to `recorded/`. */
+/** Writes the answers of the node tools to `recorded/`. */
 const isRecording = process.env.RABBITCTL_PARITY_RECORD === '1';
 
 export interface RowsOptions {

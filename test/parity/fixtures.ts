@@ -32,7 +32,7 @@ export async function blankFirstHost(lab: Lab): Promise<void> {
   await until('statistics of the first host', told, { seconds: 60, every: 200 });
 }
 
-/** A busy broker has taken more than half a minute to delete a virtual host; made anew, it is blank as well. */
+/** A busy broker can take over 30 s to delete a virtual host. A reset also leaves it empty. */
 async function clearOrReset(lab: Lab): Promise<void> {
   try {
     await clear(lab);

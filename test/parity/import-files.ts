@@ -4,7 +4,7 @@ import { gzipSync } from 'node:zlib';
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 
-/** Where each of the two tools finds the same files: one on its host, ours here. Suites run at the same time. */
+/** The same path on the host (for the node tool) and here (for rabbitctl). Suites run concurrently. */
 export const importPlace = '/tmp/rabbitctl-parity-import-HOST1';
 
 const queue = { name: 'ü 1', vhost: 'imported/ü', durable: true, auto_delete: false };

@@ -1,14 +1,14 @@
-/** What no two calls print alike. */
+/** Hides output that changes from call to call. */
 export interface Mask {
   /** Columns of a list, keys of JSON at any depth. */
   readonly columns?: readonly string[];
   /** Whether such a column has anything is hidden, too. */
   readonly emptyToo?: true;
-  /** What matches is left out. */
+  /** Matches are removed. */
   readonly drop?: RegExp;
   /** Of a JSON object only these keys. */
   readonly pick?: readonly string[];
-  /** What matches is replaced, on both sides; the first group, where there is one, stays. */
+  /** Matches are replaced on both sides. The first group, if any, is kept. */
   readonly text?: RegExp;
 }
 
@@ -23,7 +23,7 @@ export const masks = {
   capacity: { columns: ['consumer_utilisation', 'consumer_capacity'], emptyToo: true, text: /\d\.\d+e-\d+/g },
   /** Heartbeats, which HTTP counts up to five seconds later. */
   traffic: { columns: ['recv_oct', 'recv_cnt', 'send_oct', 'send_cnt', 'send_pend'] },
-  /** Every request of ours counts, and of HTTP at once. */
+  /** Every HTTP request of rabbitctl is counted immediately. */
   attempts: {
     columns: ['auth_attempts', 'auth_attempts_failed', 'auth_attempts_succeeded'],
     text: /(auth_attempts(?:_\w+)?"?(?:,|:) ?)\d+|\t\d+/g,
@@ -34,7 +34,7 @@ export const masks = {
   refusalLog: { drop: /\n?\d\d:\d\d:\d\d\.\d{3} \[error\] .*\n\n?/g },
   /** Its word about a pid of an earlier life, which leaks whole, in part or not at all. */
   earlierLife: { drop: /\n+(\d\d:\d\d:\d\d\.\d{3} \[error\] Discarding .*)?\n*$/g },
-  /** What the server's log says meanwhile: from 4.2 on of every login. */
+  /** Server log lines: since 4.2, one for every login. */
   logLines: { drop: /(?:\n|^)\d{4}-\d\d-\d\d .*|\n+$/gm },
   /** Lines of the server's log that leak through the tool. */
   logTimes: { text: /^\d\d:\d\d:\d\d\.\d{3}/gm },
@@ -53,6 +53,6 @@ export const masks = {
   },
   /** The salt is another one each time. */
   encrypted: { text: /(^|["\s]|encrypted:)[A-Za-z0-9+/]{40,}=*/gm },
-  /** Ours asks on stderr: stdout is for data. */
+  /** rabbitctl prompts on stderr, because stdout is for data. */
   prompt: { drop: /^Password: \n/gm },
 } as const satisfies Readonly<Record<string, Mask>>;

@@ -5,7 +5,7 @@ import { nodeToolChangeRows, nodeToolRows } from './rows/node-tools.js';
 import { withoutNodeRows } from './rows/without-node.js';
 import { wrongWordRows } from './rows/wrong-words.js';
 
-// What a node tells of itself, and what only its own tool does.
+// Node information, and commands that only the node tools can run.
 describeRows(
   'node',
   {

@@ -10,7 +10,7 @@ import type { Answer } from './answers.js';
 /** Another executable would not be what runs in this process. */
 export const canRunHere = program.endsWith('.js');
 
-/** Runs our tool from outside, told by its environment alone which node it is about. */
+/** Runs rabbitctl as a child process. The environment selects the node. */
 export function runOurs(lab: Lab, node: string, argv: readonly string[], stdin = ''): Promise<Answer> {
   const env = environment(lab, node);
   return tryRun(programArgv(argv), { env, input: stdin, deadline: 120 });

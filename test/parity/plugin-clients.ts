@@ -71,7 +71,7 @@ async function stream(lab: Lab): Promise<Socket> {
 async function joinGroup(socket: Socket, subscription: Buffer): Promise<void> {
   const member = table({ name: 'group é', 'single-active-consumer': 'true' });
   socket.write(frame(7, Buffer.concat([number(7), Buffer.from([4]), subscription, member])));
-  // The broker asks from where on, and ends the connection when nobody answers.
+  // The broker asks for the starting offset, and closes the connection without an answer.
   const question = await answered(socket, (bytes) => keyOf(bytes) === 26);
   socket.write(frame(0x801a, Buffer.concat([question.subarray(8, 12), Buffer.from([0, 1, 0, 1])])));
 }
@@ -83,7 +83,7 @@ function open(lab: Lab, port: number): Promise<Socket> {
   });
 }
 
-/** What comes until it is so; bytes come in pieces. */
+/** Reads until the condition holds, because bytes arrive in pieces. */
 function answered(socket: Socket, isSo: (bytes: Buffer) => boolean): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     let bytes = Buffer.alloc(0);

@@ -7,11 +7,11 @@ import { formatterOf } from './compare.js';
 import type { Row } from './row.js';
 import { nameOf } from './row-name.js';
 
-/** What a row showed on one suite when it was recorded last. Rows that failed are not there. */
+/** The last recorded result of a row on one suite. Failed rows are not recorded. */
 export interface RecordedRow {
-  /** What the tool printed, as far as it is compared; apart from what is another on every lab and in every run. */
+  /** The compared part of the tool's output, without values that vary between labs and runs. */
   readonly tool: string;
-  /** As ours calls it: `plugins list`. */
+  /** The name in rabbitctl: `plugins list`. */
   readonly command: string;
   /** `text` where none was asked for. */
   readonly formatter: string;
@@ -25,7 +25,7 @@ export interface Recorded {
   readonly rows: Readonly<Record<string, RecordedRow>>;
 }
 
-/** What the last `RABBITCTL_PARITY_RECORD=1 npm run test:parity` saw on a suite. */
+/** The results of the last `RABBITCTL_PARITY_RECORD=1 npm run test:parity` on a suite. */
 export function recorded(suite: string): Recorded {
   const file = fileOf(suite);
   return existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : { version: '', rows: {} };
@@ -110,7 +110,7 @@ export function recordedAnswer({ hosts, version }: Lab, { printed }: { readonly 
   return createHash('sha256').update(anywhere).digest('base64url').slice(0, 12);
 }
 
-/** What the broker or the kernel draws anew each time. */
+/** Random values chosen by the broker or the kernel. */
 const passing: readonly (readonly [RegExp, string])[] = [
   [/(amq\.gen|cluster-id)-[\w-]{22}/g, '$1-NAME'],
   [/[.<]\d+\.\d+\.\d+>/g, '.PID>'],

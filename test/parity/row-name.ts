@@ -1,6 +1,6 @@
 import type { Row } from './row.js';
 
-/** What a row is called in reports: its own name, or its command line. */
+/** The name of a row in reports; its command line by default. */
 export const nameOf = (row: Row): string =>
   row.name ??
   [

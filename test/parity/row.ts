@@ -8,37 +8,37 @@ export type ToolName =
   | 'rabbitmq-queues'
   | 'rabbitmq-streams';
 
-/** One argv line, given to the node's own tool and to ours. HOST1, HOST2 … in it are the names of the suite's hosts. */
+/** One command line, given to the node tool and to rabbitctl. HOST1, HOST2 … stand for the suite's hosts. */
 export interface Row {
   readonly argv: readonly string[];
   /** rabbitmqctl when it is not given. */
   readonly tool?: ToolName;
-  /** The word that ours wants before, where tools share a name: `streams grow`. */
+  /** The prefix that rabbitctl needs if several tools share a command name: `streams grow`. */
   readonly topic?: 'plugins' | 'queues' | 'streams';
-  /** What the test is called; the argv when it is not given. */
+  /** The test's name; the argv by default. */
   readonly name?: string;
   /** Only on versions from this one on. */
   readonly since?: string;
   /** Only on versions before this one. */
   readonly until?: string;
-  /** What both get on stdin; nothing when it is not given. */
+  /** The input for both sides; empty by default. */
   readonly stdin?: string;
-  /** The host on which the tool runs and which ours is told to talk to; the first when it is not given. */
+  /** The host that runs the tool and that rabbitctl connects to; the first by default. */
   readonly host?: number;
   /** Brings the world into the same state before each side. */
   readonly setup?: readonly Step[];
-  /** What both sides must leave equal. */
+  /** Steps whose results must be equal after both sides. */
   readonly probes?: readonly Step[];
   /** Text without an order of its own: its lines are compared as a multiset, and lists anywhere in JSON too. */
   readonly unordered?: true;
-  /** Help is ours, and so is our version. */
+  /** For help and version output, which differ by design. */
   readonly only?: 'exit code';
   readonly mask?: Mask;
-  /** Ours hands the row to the node's own tool: always, or on versions before this one. Any other row is answered over HTTP. */
+  /** rabbitctl uses the node tool: always, or before this version. Other rows must be answered over HTTP. */
   readonly asksTool?: true | string;
-  /** What both must end with, where two equal failures would prove nothing. */
+  /** The required exit code, for rows where two equal failures would prove nothing. */
   readonly code?: number;
-  /** What one run of the tool leaves in its VM, the next one would find: it is started anew. */
+  /** Starts the tool in a new VM, because it leaves state behind. */
   readonly alone?: true;
   /** A fault of the tool that comes and goes, by its stderr: then either side is asked a second time. */
   readonly again?: RegExp;
@@ -51,7 +51,7 @@ export interface HttpStep {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
   readonly path: string;
   readonly body?: unknown;
-  /** Who asks; the lab's administrator when it is not given. */
+  /** The lab's administrator by default. */
   readonly login?: readonly [username: string, password: string];
   /** Asked again until the answer is so, two minutes at most. */
   readonly until?: (answer: unknown) => boolean;
@@ -84,7 +84,7 @@ export const remove = (path: string): HttpStep => ({ method: 'DELETE', path });
 export const ctl = (...run: string[]): ToolStep => ({ run });
 export const shell = (host: number, script: string): HostStep => ({ program: ['sh', '-ec', script], host });
 
-/** HTTP has it from that version on; before, the node's own tool is asked, but for what is not carried out. */
+/** Marks rows that use the node tool before this version, except dry runs. */
 export const overHttpSince = (version: string, rows: readonly Row[]): readonly Row[] =>
   rows.map((row) => (row.argv.includes('--dry-run') ? row : { ...row, asksTool: version }));
 

@@ -51,7 +51,7 @@ export function paritySuites(allVersions: boolean): readonly Suite[] {
   });
 }
 
-/** Who names hosts, or none, wants no others. */
+/** If the user specified the labs, start no others. */
 const canStart = (): boolean => process.env.RABBITCTL_LABS === undefined && sharedLabs(usual[0] ?? '').length > 0;
 
 const ownHosts = (suite: string) => async (hosts: number) => {

@@ -37,12 +37,12 @@ function arm64(lab: () => Lab): void {
   });
   afterAll(() => rmSync(place, { recursive: true, force: true }));
 
-  test('says what it is', async () => {
+  test('prints its version and architecture', async () => {
     const { stdout } = await ours('version', '--client');
     expect(stdout).toMatch(/^\d+\.\d+\.\d+\ncommit: .+\nbuild: standalone, Bun .+, linux-arm64\n$/);
   });
 
-  test('its Debian package has it, with manual pages and completion', async () => {
+  test('its Debian package contains the executable, manual pages and completion', async () => {
     const about = await run(['dpkg-deb', '--info', debian]);
     expect(about).toMatch(/^ Package: rabbitctl\n Version: \d.*\n Architecture: arm64$/m);
     const lines = (await run(['dpkg-deb', '--contents', debian])).split('\n');
@@ -64,7 +64,7 @@ function arm64(lab: () => Lab): void {
     expect(onNode).toMatchObject({ code: 0, stdout: `${lab().version}\n` });
   });
 
-  test('a mistyped command is 64', async () => {
+  test('exits with 64 for a mistyped command', async () => {
     const unknown = await ours('list_qeues');
     expect(unknown).toMatchObject({ code: 64, stderr: expect.stringContaining("Did you mean 'list_queues'?") });
   });

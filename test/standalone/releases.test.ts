@@ -9,7 +9,7 @@ import { hostPlaces } from '../lab/places.js';
 import { withLab } from '../lab/with-lab.js';
 import { buildReleases, committedSources, type Releases } from './built-releases.js';
 
-// What people are given, built as docs/releases.md says: it works where nothing of this tree is, and a second build has the same bytes.
+// The release files, built as docs/releases.md describes, must work without this tree and be reproducible.
 
 const client = /^\d+\.\d+\.\d+\ncommit: [0-9a-f]{40}\nbuild: /;
 
@@ -29,14 +29,11 @@ withLab('trixie', 'releases', (lab: () => Lab) => {
 
   // Everything is built once more for it: a part of `npm run test:standalone` alone.
   const buildsTwice = process.env.RABBITCTL_BIN !== undefined;
-  test.runIf(buildsTwice)(
-    'two clones of one commit, made by people with other umasks, build the same bytes',
-    async () => {
-      const again = await buildReleases(repository, join(place, 'other-directory'), '077');
-      for (const what of ['npm', 'standalone', 'debian'] as const)
-        expect([what, sum(again[what])]).toEqual([what, sum(built[what])]);
-    },
-  );
+  test.runIf(buildsTwice)('two clones of one commit with different umasks build the same bytes', async () => {
+    const again = await buildReleases(repository, join(place, 'other-directory'), '077');
+    for (const what of ['npm', 'standalone', 'debian'] as const)
+      expect([what, sum(again[what])]).toEqual([what, sum(built[what])]);
+  });
 
   test('standalone: over HTTP, through a tunnel, over SSH', async () => {
     const listed = await runAs(built.standalone, 'list_users', '--formatter', 'json');
@@ -52,7 +49,7 @@ withLab('trixie', 'releases', (lab: () => Lab) => {
     expect({ stdout, code }).toEqual({ stdout: `${lab().version}\n`, code: 0 });
   });
 
-  test('standalone: its version, a mistyped command, and the settings of the directory are not its own', async () => {
+  test('standalone: prints its version, suggests commands, and ignores .env and bunfig.toml', async () => {
     expect((await runAs(built.standalone, 'version', '--client')).stdout).toMatch(client);
     const unknown = await runAs(built.standalone, 'list_qeues');
     expect(unknown).toMatchObject({ code: 64, stderr: expect.stringContaining("Did you mean 'list_queues'?") });

@@ -51,7 +51,7 @@ export class Consumer {
       }
       this.#latest = Date.now();
       const number = Number(message.content.toString());
-      // What an earlier run left in the queue is only cleared away.
+      // Discards messages from an earlier run.
       if (message.properties.correlationId === this.#run) {
         this.consumed.set(number, (this.consumed.get(number) ?? 0) + 1);
       }

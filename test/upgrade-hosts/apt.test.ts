@@ -77,7 +77,7 @@ describe.each(suites)('apt of $suite', ({ suite, later, prefix }) => {
 
     const said = async (...argv: string[]) => (await machine().run(argv)).stdout.trim();
 
-    test('what was staged is installed without a repository, and starts nothing', async () => {
+    test('installs staged packages without a repository, and starts nothing', async () => {
       expect(await detectPackageManager(host)).toBe('apt');
       const patch = await apt.candidate(`${present}+patch1`);
       expect(await apt.changes(patch)).toEqual([{ name: 'rabbitmq-server', from: present, to: patch }]);
@@ -94,7 +94,7 @@ describe.each(suites)('apt of $suite', ({ suite, later, prefix }) => {
       await done(apt.installArgv(patch));
     });
 
-    test.runIf(runsTier('all'))('package lists that were renewed since then need not know it any more', async () => {
+    test.runIf(runsTier('all'))('installs a staged version that the package lists no longer contain', async () => {
       const patch = `${present}+patch1`;
       await apt.stage(patch);
       const renew = 'mv /srv/repository/Packages /srv/ && touch /srv/repository/Packages && apt-get update';
@@ -109,14 +109,14 @@ describe.each(suites)('apt of $suite', ({ suite, later, prefix }) => {
       await machine().run(['sh', '-c', 'mv /srv/Packages /srv/repository/ && apt-get update']);
     });
 
-    test('a repository that is down is found out when staging, and what is not staged is not installed', async () => {
+    test('fails to stage if the repository is down, and installs nothing unstaged', async () => {
       await machine().run(['sh', '-c', takeDown]);
       await expect(apt.stage(`${present}+patch1`)).rejects.toThrow(Unavailable);
       expect(await job(apt.installArgv(`${present}+patch1`))).toMatchObject({ state: 'failed' });
       expect((await apt.installed()).version).toBe(present);
     });
 
-    test('a later release brings its Erlang along, and all of it goes back without a repository', async () => {
+    test('installs a later release with its Erlang, and rolls both back without a repository', async () => {
       const version = await apt.candidate(later === 'forky' ? '4.3.6' : '3.10.8');
       const changes = await apt.changes(version);
       expect(changes.map(({ name }) => name)).toContain('erlang-base');
@@ -128,7 +128,7 @@ describe.each(suites)('apt of $suite', ({ suite, later, prefix }) => {
       expect((await apt.installed()).packages).toEqual(before);
     });
 
-    test('a post-install that fails is finished by the same words, once it does not fail any more', async () => {
+    test('repeating the command completes an installation whose post-install failed', async () => {
       const broken = `${present}+broken`;
       await apt.stage(broken);
       expect(await job(apt.installArgv(broken))).toMatchObject({
@@ -142,7 +142,7 @@ describe.each(suites)('apt of $suite', ({ suite, later, prefix }) => {
       expect((await apt.installed()).version).toBe(broken);
     });
 
-    test('an installation that the machine did not survive is finished by the same words', async () => {
+    test('repeating the command completes a killed installation', async () => {
       const patch = `${present}+patch2`;
       await apt.stage(patch);
       const killed = machine().run(['sh', '-c', killScript, 'sh', 'rabbitctl-apt-cut.service']);
@@ -155,7 +155,7 @@ describe.each(suites)('apt of $suite', ({ suite, later, prefix }) => {
       expect((await apt.installed()).version).toBe(patch);
     });
 
-    test('others who have a lock are waited for', async () => {
+    test('waits for the apt and dpkg locks', async () => {
       await apt.stage(`${present}+patch1`);
       for (const lock of ['/var/cache/apt/archives/lock', '/var/lib/dpkg/lock-frontend']) {
         await machine().run(['systemd-run', '--quiet', 'perl', '-e', lockScript, lock, '4']);
@@ -169,7 +169,7 @@ describe.each(suites)('apt of $suite', ({ suite, later, prefix }) => {
       }
     });
 
-    test.runIf(runsTier('all'))('a unit of the own machine in /etc is not started either', async () => {
+    test.runIf(runsTier('all'))('does not start a custom unit in /etc either', async () => {
       const own = '/etc/systemd/system/rabbitmq-server.service';
       await machine().run([
         'sh',

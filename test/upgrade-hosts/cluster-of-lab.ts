@@ -36,7 +36,7 @@ export async function putBack(host: LabHost, version: string): Promise<void> {
   await host.awaitBroker();
 }
 
-/** What the package manager has of it now: `install ok installed 4.0.5-5`. */
+/** Returns the package status: `install ok installed 4.0.5-5`. */
 export async function installedOn(host: LabHost): Promise<string> {
   const { stdout } = await host.run(['dpkg-query', '-W', '-f', '${Status} ${Version}', 'rabbitmq-server']);
   return stdout.trim();

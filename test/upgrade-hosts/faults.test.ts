@@ -10,7 +10,7 @@ import { expectDone, pausedIn, runAndAct, runWithFault, touchesOf } from './run-
 import { UpgradeOperator } from './upgrade-operator.js';
 import { expectServing, expectWhole, makeWhole, usualLimit } from './whole-cluster.js';
 
-/** What goes wrong around a run. In most tests only the nodes that matter are behind. */
+/** Faults during a run. In most tests only the relevant nodes have the old package. */
 withLab('trixie', 'faults in the middle of a run', (lab) => {
   let operator: UpgradeOperator;
   let versions: Versions;
@@ -40,7 +40,7 @@ withLab('trixie', 'faults in the middle of a run', (lab) => {
   const upgrade = (...more: readonly string[]) => ['rolling-upgrade', '--to', versions.patch1, '--yes', ...more];
   const restartOfTwo = () => ['rolling-restart', '--nodes', `${hosts.one.node},${hosts.two.node}`, '--yes'];
 
-  test('post-install fails: pauses with the words of apt, the others serve, abort puts the old package back', async () => {
+  test('post-install fails: pauses with the output of apt, the other nodes serve, abort restores the old package', async () => {
     await behind(...lab().hosts);
     const ran = await operator.run('rolling-upgrade', '--to', versions.broken, '--yes');
     const ended = pausedIn(ran, 'install');
@@ -60,7 +60,7 @@ withLab('trixie', 'faults in the middle of a run', (lab) => {
     await expectWhole(lab());
   });
 
-  test.runIf(runsTier('all'))('--canary 1 stops after one node, whatever --yes says, and resume goes on', async () => {
+  test.runIf(runsTier('all'))('--canary 1 pauses after one node despite --yes, and resume continues', async () => {
     await behind(hosts.one, hosts.two);
     const two = `${hosts.one.node},${hosts.two.node}`;
     const ended = pausedIn(await operator.run(...upgrade('--nodes', two, '--canary', '1')), 'canary');
@@ -69,7 +69,7 @@ withLab('trixie', 'faults in the middle of a run', (lab) => {
     await expectWhole(lab());
   });
 
-  test.runIf(runsTier('all'))('a hook that says no: the node is not touched, and the run can be given up', async () => {
+  test.runIf(runsTier('all'))('a failing hook leaves the node unchanged, and the run can be aborted', async () => {
     await behind(hosts.three);
     const before = await touchesOf(hosts.three);
     pausedIn(await operator.run(...upgrade('--hook-before', 'false')), 'hook-before', hosts.three);
@@ -98,31 +98,28 @@ withLab('trixie', 'faults in the middle of a run', (lab) => {
     await expectWhole(lab());
   });
 
-  test.runIf(runsTier('all'))(
-    'a second node dies while the first is drained: the first is not stopped, but taken back',
-    async () => {
-      await behind(hosts.three);
-      const before = await touchesOf(hosts.three);
-      const moment = { event: 'state-done', state: 'drain', host: hosts.three } as const;
-      const ran = await runWithFault(operator, upgrade(), moment, async () => {
-        await hosts.two.killBroker();
-        const gone = async () => !(await runningMembers(hosts.three)).includes(hosts.two.node);
-        await until(`${hosts.three.name} to see that ${hosts.two.name} is down`, gone);
-      });
-      const ended = pausedIn(ran, 'stop', hosts.three);
-      expect(ended.message).toContain(`${hosts.two.node} is down`);
-      expect(ended.hint).toContain('back in service');
-      // A run that is paused keeps the package held.
-      const { starts, installs } = before;
-      expect(await touchesOf(hosts.three)).toMatchObject({ starts, installs });
-      await expectServing(lab(), hosts.three);
+  test.runIf(runsTier('all'))('revives the drained node instead of stopping it if a second node dies', async () => {
+    await behind(hosts.three);
+    const before = await touchesOf(hosts.three);
+    const moment = { event: 'state-done', state: 'drain', host: hosts.three } as const;
+    const ran = await runWithFault(operator, upgrade(), moment, async () => {
+      await hosts.two.killBroker();
+      const gone = async () => !(await runningMembers(hosts.three)).includes(hosts.two.node);
+      await until(`${hosts.three.name} to see that ${hosts.two.name} is down`, gone);
+    });
+    const ended = pausedIn(ran, 'stop', hosts.three);
+    expect(ended.message).toContain(`${hosts.two.node} is down`);
+    expect(ended.hint).toContain('back in service');
+    // A run that is paused keeps the package held.
+    const { starts, installs } = before;
+    expect(await touchesOf(hosts.three)).toMatchObject({ starts, installs });
+    await expectServing(lab(), hosts.three);
 
-      await hosts.two.startBroker();
-      expectDone(await operator.run('rolling-upgrade', 'resume', '--yes'));
-      expect(await touchesOf(hosts.three)).toMatchObject({ starts: before.starts + 1, installs: before.installs + 1 });
-      await expectWhole(lab());
-    },
-  );
+    await hosts.two.startBroker();
+    expectDone(await operator.run('rolling-upgrade', 'resume', '--yes'));
+    expect(await touchesOf(hosts.three)).toMatchObject({ starts: before.starts + 1, installs: before.installs + 1 });
+    await expectWhole(lab());
+  });
 
   test.runIf(runsTier('all'))('Ctrl-C while a node is being stopped: 130, and resume starts it once', async () => {
     await behind(hosts.three);
@@ -136,24 +133,21 @@ withLab('trixie', 'faults in the middle of a run', (lab) => {
     await expectWhole(lab());
   });
 
-  test.runIf(runsTier('all'))(
-    'a disk alarm between two nodes: the next one is not touched until it is gone',
-    async () => {
-      const limit = (value: string) => hosts.three.ctl('set_disk_free_limit', value);
-      const argv = [...restartOfTwo(), '--state-timeout', 'gate=5'];
-      const ran = await runWithFault(operator, argv, { event: 'node-done' }, () => limit('100000GB'));
-      const ended = pausedIn(ran, 'gate');
-      expect(ended.message).toContain(`disk alarm on ${hosts.three.node}`);
-      expect(ran.events.some((event) => event.event === 'waiting' && event.reason.includes('disk alarm'))).toBe(true);
-      expect(Object.values(ended.nodes).toSorted()).toEqual(['done', 'to-do']);
+  test.runIf(runsTier('all'))('waits for a disk alarm to clear before the next node', async () => {
+    const limit = (value: string) => hosts.three.ctl('set_disk_free_limit', value);
+    const argv = [...restartOfTwo(), '--state-timeout', 'gate=5'];
+    const ran = await runWithFault(operator, argv, { event: 'node-done' }, () => limit('100000GB'));
+    const ended = pausedIn(ran, 'gate');
+    expect(ended.message).toContain(`disk alarm on ${hosts.three.node}`);
+    expect(ran.events.some((event) => event.event === 'waiting' && event.reason.includes('disk alarm'))).toBe(true);
+    expect(Object.values(ended.nodes).toSorted()).toEqual(['done', 'to-do']);
 
-      await limit(usualLimit);
-      expectDone(await operator.run('rolling-restart', 'resume', '--yes'));
-      await expectWhole(lab());
-    },
-  );
+    await limit(usualLimit);
+    expectDone(await operator.run('rolling-restart', 'resume', '--yes'));
+    await expectWhole(lab());
+  });
 
-  test.runIf(runsTier('all'))('sshd of the next node is gone: it is not touched', async () => {
+  test.runIf(runsTier('all'))('leaves the next node unchanged if its sshd is down', async () => {
     let next: LabHost | undefined;
     let starts = 0;
     const ran = await runWithFault(operator, restartOfTwo(), { event: 'node-done' }, async (node) => {

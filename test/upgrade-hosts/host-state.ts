@@ -3,7 +3,7 @@ import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { installedOn, startsOn } from './cluster-of-lab.js';
 
-/** What a run could have touched: packages, services and units of every host, and what the cluster has been told. */
+/** Returns the state that a run could change: packages, services, units and global parameters. */
 export async function stateOf(lab: Lab) {
   const [first] = lab.hosts;
   if (first === undefined) throw new Error('a lab without hosts');

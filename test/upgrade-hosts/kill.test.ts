@@ -22,7 +22,7 @@ withLab('trixie', 'kill -9 in the middle of a node', (lab) => {
 
   // CI runs the group with the installation, which continues on the machine after the kill.
   const groups = inTurn(statesOf('trixie'), 4).filter((states) => runsTier('all') || states.includes('install'));
-  test.each(groups)('where %s begins, then where %s, %s and %s do: nothing is done twice', async (...states) => {
+  test.each(groups)('repeats nothing after kills at the start of %s, %s, %s and %s', async (...states) => {
     const resume = ['rolling-upgrade', 'resume', '--yes'];
     for (const [index, state] of states.entries())
       await middle.killedAt(operator, { event: 'state', state }, index === 0 ? middle.upgrade : resume);
@@ -30,20 +30,17 @@ withLab('trixie', 'kill -9 in the middle of a node', (lab) => {
     await middle.expectDoneOnce();
   });
 
-  test.runIf(runsTier('all'))(
-    'somebody elsewhere is refused, and takes the run over when its owner is gone',
-    async () => {
-      await middle.killedAt(operator, { event: 'state-done', state: 'stop' });
-      const other = new UpgradeOperator(lab());
-      try {
-        expect((await other.run(...middle.upgrade)).code).toBe(75);
-        expectDone(await other.run('rolling-upgrade', 'resume', '--take-over', '--yes'));
-        await middle.expectDoneOnce();
-      } finally {
-        other.leave();
-      }
-    },
-  );
+  test.runIf(runsTier('all'))('refuses another user, who can then take over the abandoned run', async () => {
+    await middle.killedAt(operator, { event: 'state-done', state: 'stop' });
+    const other = new UpgradeOperator(lab());
+    try {
+      expect((await other.run(...middle.upgrade)).code).toBe(75);
+      expectDone(await other.run('rolling-upgrade', 'resume', '--take-over', '--yes'));
+      await middle.expectDoneOnce();
+    } finally {
+      other.leave();
+    }
+  });
 });
 
 /** Every state once, those of one group far from each other: `groups` runs are killed as often as there are states in one. */

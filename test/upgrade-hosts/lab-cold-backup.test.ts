@@ -37,7 +37,7 @@ function coldBackup(lab: () => Lab, withSecrets: boolean): void {
     await lab().formCluster();
     operator = new UpgradeOperator(lab());
     place = mkdtempSync(join(tmpdir(), 'rabbitctl-cold-'));
-    // What they print must be in no archive.
+    // Login shell output must not get into an archive.
     await printInLoginShells(hosts);
     for (const host of hosts) outputOf('a key', await host.run(['sh', '-c', makeKey]));
     for (const type of queues) {
@@ -60,7 +60,7 @@ function coldBackup(lab: () => Lab, withSecrets: boolean): void {
     return asAdministrator(lab(), first)(method, path, body);
   };
 
-  test('killed as it starts the first node, and gone on with: every node was copied, and all is well', async () => {
+  test('resumes after a kill while starting the first node, and copies every node', async () => {
     const secrets = withSecrets ? ['--with-secrets'] : [];
     const argv = ['backup', join(place, 'cold'), '--cold', ...secrets, '--allow-unavailable-queues', '--yes'];
     await runAndAct(operator, argv, { event: 'state', state: 'start' }, async (child) => child.kill('SIGKILL'));
@@ -82,7 +82,7 @@ function coldBackup(lab: () => Lab, withSecrets: boolean): void {
     }
   });
 
-  test.runIf(withSecrets)('keys are put back, with their owner and mode', async () => {
+  test.runIf(withSecrets)('restores keys with their owner and mode', async () => {
     for (const host of hosts) outputOf('rm', await host.run(['rm', key]));
     expectDone(await operator.run('restore', join(place, 'cold'), '--configuration', '--yes'));
     for (const host of hosts) {
@@ -95,7 +95,7 @@ function coldBackup(lab: () => Lab, withSecrets: boolean): void {
     }
   });
 
-  test('put back: refused while a node runs, gone on with after a kill, and what came since is gone', async () => {
+  test('restore refuses running nodes, resumes after a kill, and discards newer data', async () => {
     await ask('DELETE', 'queues/%2F/quorum');
     await ask('PUT', 'queues/%2F/later', { durable: true });
     const argv = ['restore', join(place, 'cold'), '--data', '--yes'];

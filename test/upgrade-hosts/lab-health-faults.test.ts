@@ -31,7 +31,7 @@ withLab('trixie', 'what health finds of nodes and machines', (lab: () => Lab) =>
   const skip = (names: string) => ['--skip', `clock,disk,${names}`];
   const adviceOf = (findings: readonly Found[]) => findings[0]?.advice;
 
-  test('suspended listeners: the node runs, and nobody listens; a drained one is told as such', async () => {
+  test('distinguishes suspended listeners from a drained node', async () => {
     await toolSays(second, 'eval', 'rabbit_maintenance:suspend_all_client_listeners().');
     const { findings } = await health(...quiet);
     expect(told(findings)).toEqual([`critical reach ${second.node}`]);
@@ -46,7 +46,7 @@ withLab('trixie', 'what health finds of nodes and machines', (lab: () => Lab) =>
     expect((await health(...quiet)).findings).toEqual([]);
   });
 
-  test('a port that a firewall closes: the node runs, its packets are lost', async () => {
+  test('reports a running node behind a blocked port', async () => {
     undo.push(() => openPorts(second.name));
     await closePort(second.name, 15672);
     const { findings } = await health(...quiet, '--timeout', '3');
@@ -55,7 +55,7 @@ withLab('trixie', 'what health finds of nodes and machines', (lab: () => Lab) =>
     expect(adviceOf(findings)).toContain('firewall');
   });
 
-  test('a broker that is frozen holds up its peer: it is told, and the peer is not', async () => {
+  test('reports a frozen broker, not the peer that waits for it', async () => {
     undo.push(() => signalBroker(second, 'CONT'));
     await signalBroker(second, 'STOP');
     const { code, findings, notChecked } = await health(...quiet, '--timeout', '4');
@@ -89,7 +89,7 @@ withLab('trixie', 'what health finds of nodes and machines', (lab: () => Lab) =>
     expect(off).toMatchObject({ level: 'warning', message: expect.stringContaining('late_flag') });
   });
 
-  test('the cookie of one node is changed: each tells that it does not see the other', async () => {
+  test('reports a partition on both nodes if one cookie changes', async () => {
     const part = 'erlang:set_cookie(node(), other), [erlang:disconnect_node(Node) || Node <- nodes()].';
     await toolSays(second, 'eval', part);
     const { findings } = await health(...skip('certificates,feature-flags,quorum'));
@@ -97,7 +97,7 @@ withLab('trixie', 'what health finds of nodes and machines', (lab: () => Lab) =>
     expect(adviceOf(findings)).toContain('cookie');
   });
 
-  test('few file descriptors, and connections that take most of them', async () => {
+  test('reports a node that is short of file descriptors', async () => {
     const settings = '/etc/systemd/system/rabbitmq-server.service.d';
     const restart = 'systemctl daemon-reload && systemctl restart rabbitmq-server';
     const limit = async (line: string) => {
@@ -116,8 +116,8 @@ withLab('trixie', 'what health finds of nodes and machines', (lab: () => Lab) =>
     expect(found[0]?.message).toMatch(/uses (8[5-9]|9\d|100) % of its file descriptors/);
   });
 
-  test('a full disk; the plugin that tells is off there', async () => {
-    // Started anew it has the old cookie, and forgets what it was told of versions and listeners.
+  test('reports a full disk and a disabled management plugin', async () => {
+    // The restart restores the old cookie, version and listeners.
     undo.push(await onSmallDisk(second));
     const full = await until('the disk alarm', async () => {
       const { findings } = await health('--skip', 'clock,feature-flags,quorum,partitions');
@@ -132,7 +132,7 @@ withLab('trixie', 'what health finds of nodes and machines', (lab: () => Lab) =>
     expect(told(off)).toEqual([`warning reach ${second.node}`]);
   });
 
-  test('a node that was reset counts other members than those that still list it', async () => {
+  test('reports a reset node that its peers still list', async () => {
     await second.reset();
     const { findings } = await health(...quiet);
     expect(told(findings)).toEqual([`critical members ${second.node}`]);
@@ -163,7 +163,7 @@ async function expiredCertificate(host: LabHost): Promise<void> {
   await toolSays(host, 'eval', `rabbit_networking:start_ssl_listener(5671, ${files}, 1).`);
 }
 
-/** What the node says of itself: as if another package were installed. */
+/** Makes the node report another version. */
 async function otherVersion(host: LabHost, version: string): Promise<void> {
   // The sixth of `#appl{}` is its vsn; the table is the controller's own.
   const insert = `[{Key, App}] = ets:lookup(ac_tab, {loaded, rabbit}), ets:insert(ac_tab, {Key, setelement(6, App, "${version}")})`;

@@ -9,7 +9,7 @@ import type { LabHost } from '../lab/lab-host.js';
 import { until } from '../lab/until.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
 
-/** What health finds that only some versions have: mirrored queues up to 3.13, Khepri alone from 4.2 on. */
+/** Version-specific findings: mirrored queues up to 3.13, and Khepri as the only store since 4.2. */
 for (const [suite, release] of [
   ['bullseye', '3.8.9'],
   ['bookworm', '3.10.8'],
@@ -17,7 +17,7 @@ for (const [suite, release] of [
   withOwnLab({ suite, hosts: 2, prefix: `hm${suite[1]}` }, `mirrors of RabbitMQ ${release}`, (lab) => {
     const cluster = pair(lab);
 
-    test('a mirror that came after the messages is not synchronised, until it is made so', async () => {
+    test('reports a mirror until it is synchronised', async () => {
       const { first, health } = cluster();
       const ask = asAdministrator(lab(), first);
       await ask('PUT', 'queues/%2F/mirrored', { durable: true });
@@ -42,7 +42,7 @@ withOwnLab({ suite: 'forky', hosts: 2, prefix: 'hk' }, 'the metadata store of Ra
   // Of two nodes each is needed, all the time.
   const skipped = ['--skip', 'clock,disk,quorum'];
 
-  test('one that has not come up is told on its node, until it has', async () => {
+  test('reports the store until it is initialised', async () => {
     const { second, health } = cluster();
     expect((await health(...skipped)).findings).toEqual([]);
     // As it is while a node that boots waits for its store.

@@ -30,7 +30,7 @@ describe.skipIf(reason)(`hosts${reason ? `: skipped, this machine ${reason}` : '
 
   test('are real systems, with the version that the base system says', async () => {
     for (const host of lab.hosts) {
-      // Not `is-system-running`: on a busy machine some unit that nobody needs may have given up.
+      // Not `is-system-running`: on a busy machine an irrelevant unit may have failed.
       const { stdout } = await host.run(['systemctl', 'is-active', 'rabbitmq-server', 'ssh', 'dbus']);
       expect(stdout).toBe('active\nactive\nactive\n');
       expect(await rabbitVersionAt(host.address)).toBe(lab.version);

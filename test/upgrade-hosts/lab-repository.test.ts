@@ -32,7 +32,7 @@ withLab('trixie', 'a repository of the hosts', (lab) => {
     }
   });
 
-  test('can be down: its versions are known, and cannot be had', async () => {
+  test('lists its versions but serves no packages while it is down', async () => {
     const [later] = (await versions()) ?? [];
     const fetchLater = () => apt('install', '--download-only', `rabbitmq-server=${later}`);
     await apt('clean');

@@ -6,7 +6,7 @@ import { saveCluster } from '../lab/saved-cluster.js';
 import { withLab } from '../lab/with-lab.js';
 
 withLab('trixie', 'a saved cluster', (lab) => {
-  test('is laid back with its members, files and messages, on hosts that are off or cut off by then', async () => {
+  test('restores members, files and messages, even on powered-off or partitioned hosts', async () => {
     const { hosts } = lab();
     const [first, second, third] = hosts;
     if (!first || !second || !third) throw new Error('three hosts are needed');

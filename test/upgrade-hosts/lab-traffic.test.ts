@@ -5,7 +5,7 @@ import { withLab } from '../lab/with-lab.js';
 import { startTraffic } from '../traffic/traffic.js';
 
 withLab('trixie', 'traffic', (lab) => {
-  test('goes on while one broker dies and others are stopped, and tells of messages that somebody takes away', async () => {
+  test('continues while brokers die or stop, and reports missing messages', async () => {
     await lab().reset();
     await lab().formCluster();
     const { username, password, hosts } = lab();

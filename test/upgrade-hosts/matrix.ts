@@ -23,19 +23,19 @@ export function describeMatrix(suite: string): void {
     afterAll(() => middle?.end());
 
     describe.each(statesOf(suite))('%s', (state) => {
-      test('killed where it begins, taken over from elsewhere', async () => {
+      test('another user takes over after a kill at its start', async () => {
         await middle.killedAt(operator, { event: 'state', state });
         expectDone(await other.run('rolling-upgrade', 'resume', '--take-over', '--yes'));
         await middle.expectDoneOnce();
       });
 
-      test('killed where it ends, resumed', async () => {
+      test('resumes after a kill at its end', async () => {
         await middle.killedAt(operator, { event: 'state-done', state });
         expectDone(await operator.run('rolling-upgrade', 'resume', '--yes'));
         await middle.expectDoneOnce();
       });
 
-      test('SSH is cut in it', async () => {
+      test('survives a lost SSH connection', async () => {
         const ran = await runAndAct(
           operator,
           middle.upgrade,

@@ -38,14 +38,14 @@ withOwnLab({ suite: 'bullseye', hosts: 3, prefix: 'ub' }, 'RabbitMQ 3.8.9', (lab
     });
   });
 
-  test('a mirrored queue without a synchronised mirror: is refused, and names it', async () => {
+  test('refuses and names a mirrored queue without a synchronised mirror', async () => {
     const [first] = lab().hosts;
     if (first === undefined) throw new Error('a lab without hosts');
     const ask = asAdministrator(lab(), first);
     await ask('PUT', 'queues/%2F/behind', { durable: true });
     const message = { properties: {}, routing_key: 'behind', payload: 'x', payload_encoding: 'string' };
     await ask('POST', 'exchanges/%2F/amq.default/publish', message);
-    // Mirrors that come later have nothing of what was there, and nobody fills them.
+    // With manual synchronisation, new mirrors lack the earlier messages.
     const definition = { 'ha-mode': 'all', 'ha-sync-mode': 'manual' };
     await ask('PUT', 'policies/%2F/behind', { pattern: '^behind$', definition });
     try {
@@ -61,7 +61,7 @@ withOwnLab({ suite: 'bullseye', hosts: 3, prefix: 'ub' }, 'RabbitMQ 3.8.9', (lab
     }
   });
 
-  test('3.8.9 → 3.10.8 is refused with the way through 3.9', async () => {
+  test('refuses 3.8.9 → 3.10.8 and names the path through 3.9', async () => {
     const { code, events } = await operator.run('rolling-upgrade', '--to', later, '--yes');
     expect(code).toBe(69);
     const verdict = events.find((event) => event.event === 'verdict' && event.check === 'path');
@@ -69,7 +69,7 @@ withOwnLab({ suite: 'bullseye', hosts: 3, prefix: 'ub' }, 'RabbitMQ 3.8.9', (lab
     expect(JSON.stringify(verdict)).toContain('3.8 → 3.9 → 3.10');
   });
 
-  test('with --allow-unsupported-path it is done, and loses nothing', async () => {
+  test('upgrades with --allow-unsupported-path and loses nothing', async () => {
     const argv = ['rolling-upgrade', '--to', later, '--yes', '--allow-unsupported-path'];
     const ran = await withTraffic(lab(), true, () => operator.run(...argv));
     printShare('3.8.9 → 3.10.8', ran.events);

@@ -51,7 +51,7 @@ withLab('trixie', 'a broker that does not start after its upgrade', (lab) => {
     expect(standings).toEqual(['half-way', 'to-do', 'to-do']);
   });
 
-  test('status says what is half-way, and how it comes back', async () => {
+  test('status shows the half-upgraded node and how to roll it back', async () => {
     const { stdout } = await operator.run('rolling-upgrade', 'status');
     const status = JSON.parse(stdout);
     const node = status.nodes.find(({ name }: { name: string }) => name === first?.node);
@@ -71,7 +71,7 @@ withLab('trixie', 'a broker that does not start after its upgrade', (lab) => {
     // By a node that had lost its metadata the administrator would not be let in.
     for (const host of lab().hosts) await expectServing(lab(), host);
     const kept = await first?.run(['sh', '-c', 'ls -d /var/lib/rabbitmq/rabbitctl-*']);
-    // What the new version made of its data: told, and left to whoever may miss something.
+    // The data that the new version changed is kept for the operator.
     expect(kept?.stdout).toMatch(/^\S+\.before-1\n$/);
   });
 });

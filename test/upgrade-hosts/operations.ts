@@ -28,7 +28,7 @@ function operations(lab: () => Lab, release: string): void {
     if (!one || !two || !three || !four) throw new Error('four hosts are needed');
     hosts = [one, two, three, four];
     await lab().reset();
-    // What they print must be in no cookie and in no answer.
+    // Login shell output must not get into a cookie or an answer.
     await printInLoginShells(hosts);
     operator = new UpgradeOperator(lab());
   });
@@ -54,7 +54,7 @@ function operations(lab: () => Lab, release: string): void {
       durable: true,
       arguments: { 'x-queue-type': type, ...more },
     });
-  /** By name; 3.8.9's own tool does not tell them. */
+  /** Replicas by queue name. The node tool of 3.8.9 does not list them. */
   const replicas = async (host: LabHost): Promise<Readonly<Record<string, readonly string[]>>> => {
     const rows = (await asAdministrator(lab(), host)('GET', 'queues?columns=name,members')) as {
       readonly name: string;
@@ -64,7 +64,7 @@ function operations(lab: () => Lab, release: string): void {
   };
   const replicated = release === '3.8.9' ? ['quorum'] : ['quorum', 'stream'];
 
-  test('create-cluster: another cookie is refused; with it brought, killed in the import, gone on with', async () => {
+  test('create-cluster: refuses a different cookie, copies it on request, and resumes after a kill during the import', async () => {
     const [one, two, three] = hosts;
     for (const host of [two, three]) await host.run(['sh', '-c', anotherCookie]);
     const refused = await command('create-cluster', one.node, two.node, three.node, '--yes');
@@ -100,7 +100,7 @@ function operations(lab: () => Lab, release: string): void {
     });
   });
 
-  test('replace-node: a classic queue that is there alone stands against it, by name', async () => {
+  test('replace-node: refuses to lose a classic queue, and names it', async () => {
     const [, , three, four] = hosts;
     await queue(three, 'lonely', 'classic');
     const { code, events } = await command('replace-node', three.node, four.node, '--yes');
@@ -111,7 +111,7 @@ function operations(lab: () => Lab, release: string): void {
     await asAdministrator(lab(), three)('DELETE', 'queues/%2F/lonely');
   });
 
-  test('replace-node: killed while replicas are filled, gone on with: they are on the new node, and nothing is lost', async () => {
+  test('replace-node: resumes after a kill while replicas synchronise, and loses nothing', async () => {
     const [one, two, three, four] = hosts;
     const ask = asAdministrator(lab(), one);
     for (const type of replicated) await queue(three, `kept-${type}`, type);
@@ -135,7 +135,7 @@ function operations(lab: () => Lab, release: string): void {
       expect(await countMessages(broker, `kept-${type}`, { expected: 100, isStream: type === 'stream' })).toBe(100);
   });
 
-  test('replace-node: one whose machine has no power, by one that is fresh', async () => {
+  test('replace-node: replaces a powered-off node', async () => {
     const [one, two, three, four] = hosts;
     await asAdministrator(lab(), one)('DELETE', 'queues/%2F/single');
     await fresh(three);
@@ -164,7 +164,7 @@ function operations(lab: () => Lab, release: string): void {
     if (keepsTheDead) await asAdministrator(lab(), one)('DELETE', 'queues/%2F/kept-stream');
   });
 
-  test('remove-node: a dead one, killed in the middle and gone on with', async () => {
+  test('remove-node: removes a dead node, resuming after a kill', async () => {
     const [one, two, three] = hosts;
     await three.powerOff();
     await seenDown(one, three);
@@ -177,7 +177,7 @@ function operations(lab: () => Lab, release: string): void {
     expect(Object.values(await replicas(one)).flat()).not.toContain(three.node);
   });
 
-  test('stop-cluster and start-cluster, each killed in the middle and gone on with', async () => {
+  test('stop-cluster and start-cluster resume after a kill', async () => {
     const [one, two] = hosts;
     await killedIn('prove-down', 'stop-cluster');
     expectDone(await command('stop-cluster', 'resume'));

@@ -51,7 +51,7 @@ withLab('trixie', 'a rolling upgrade within a series', (lab) => {
   });
 
   test.runIf(runsTier('all'))(
-    'a rolling restart loses no confirmed message either, nor does the name of the cluster stop it',
+    'a rolling restart loses no confirmed message, even with a non-ASCII cluster name',
     async () => {
       // HTTP cannot export the definitions of such a cluster.
       await lab().hosts[0]?.ctl('set_cluster_name', 'Köln');
@@ -65,7 +65,7 @@ withLab('trixie', 'a rolling upgrade within a series', (lab) => {
     },
   );
 
-  test.runIf(runsTier('all'))('a rolling restart by commands of your own', async () => {
+  test.runIf(runsTier('all'))('a rolling restart works with custom commands', async () => {
     const starts = await Promise.all(lab().hosts.map(startsOn));
     const { code, stderr, events } = await operator.run(
       ...[
@@ -84,7 +84,7 @@ withLab('trixie', 'a rolling upgrade within a series', (lab) => {
     expect(now.map((count, index) => count - (starts[index] ?? 0))).toEqual([1, 0, 0]);
   });
 
-  test('history tells of all', async () => {
+  test('history lists all runs', async () => {
     const { stdout } = await operator.run('rolling-upgrade', 'history');
     const runs = JSON.parse(stdout) as readonly { readonly kind: string; readonly outcome: string }[];
     expect(runs.map(({ kind, outcome }) => `${kind} ${outcome}`)).toEqual([

@@ -14,7 +14,7 @@ import { pausedIn, runAndAct } from './run-with-fault.js';
 import { type Ran, UpgradeOperator } from './upgrade-operator.js';
 import { expectWhole, makeWhole } from './whole-cluster.js';
 
-/** What cannot work is refused before anything is touched: hosts and cluster are the same before and after. */
+/** A refused run must leave the hosts and the cluster unchanged. */
 withLab('trixie', 'a run that is refused', (lab) => {
   let versions: Versions;
   let hosts: { readonly one: LabHost; readonly two: LabHost; readonly three: LabHost };
@@ -49,7 +49,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
     return blockersOf(ran);
   };
 
-  test.runIf(runsTier('all'))('4.0 → 4.3: names the legal chain, and the option', async () => {
+  test.runIf(runsTier('all'))('4.0 → 4.3: names the supported path and the override', async () => {
     undo.push(() => publishAll());
     await publishAll(...(await packagesOf('trixie', 'forky')));
     const [blocker] = of('path', await refused('4.3.6'));
@@ -87,7 +87,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
     ]);
   });
 
-  test('a quorum queue of one replica, which no waiting helps: names it, and the option', async () => {
+  test('a quorum queue with one replica: names the queue and the override', async () => {
     undo.push(() => deleteQueue('lonely'));
     await declareQueue('lonely', { 'x-quorum-initial-group-size': 1 });
     expect(of('quorum', await refused())).toMatchObject([
@@ -95,7 +95,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
     ]);
   });
 
-  test('a quorum queue of which one replica is down: names it, and waiting helps', async () => {
+  test('a quorum queue with a stopped replica: names the queue as a transient blocker', async () => {
     undo.push(() => deleteQueue('wounded'));
     await declareQueue('wounded', {});
     await toolSays(hosts.three, 'eval', `ra:stop_server(quorum_queues, {'%2F_wounded', node()}).`);
@@ -116,7 +116,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
   test.runIf(runsTier('all'))(
     'a repository that is down after its lists were read: pauses before the first node, and nothing is left',
     async () => {
-      // What an earlier run has downloaded needs no repository.
+      // Packages cached by an earlier run would need no repository.
       await Promise.all(lab().hosts.map((host) => host.run(['apt-get', 'clean'])));
       const before = await stateOf(lab());
       const operator = new UpgradeOperator(lab());
@@ -148,7 +148,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
     ]);
   });
 
-  test('a run of somebody else: names its owner', async () => {
+  test('a run of another user: names its owner', async () => {
     const other = new UpgradeOperator(lab());
     undo.push(async () => other.leave());
     undo.push(() => other.run('rolling-upgrade', 'abort', '--yes'));
@@ -163,7 +163,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
     });
   });
 
-  test.runIf(runsTier('all'))('a partition: names who does not see whom', async () => {
+  test.runIf(runsTier('all'))('a partition: names the separated nodes', async () => {
     const { one, two, three } = hosts;
     undo.push(() => three.startBroker());
     undo.push(() => three.stopBroker());
@@ -206,7 +206,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
 
 type Blocker = Extract<RunEvent, { event: 'verdict' }>;
 
-/** What stood in the way of a run that was blocked. */
+/** Expects a blocked run and returns its blockers. */
 function blockersOf({ code, stderr, events }: Ran): readonly Blocker[] {
   expect({ code, stderr }).toMatchObject({ code: 69 });
   expect(events.at(-1)).toMatchObject({ event: 'ended', outcome: 'blocked' });

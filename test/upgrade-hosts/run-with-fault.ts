@@ -46,7 +46,7 @@ export async function runAndAct(
   const running = operator.start(argv, (now, child) => {
     if (acted !== undefined || !isAt(now, moment)) return;
     acted = act(child, 'node' in now ? now.node : undefined);
-    // Told where it is awaited.
+    // The await below rethrows the error.
     acted.catch(() => {});
   });
   const ran = await running.ended;
@@ -79,12 +79,12 @@ export function expectDone(ran: Ran): void {
   expect(ran.code).toBe(0);
 }
 
-/** Whatever a run does to a host's broker: how often it was started, how often installed, and what is there. */
+/** Returns the number of starts and installations of a host's broker, and its package status. */
 export async function touchesOf(host: LabHost) {
   return { starts: await startsOn(host), installs: await installsOn(host), installed: await installedOn(host) };
 }
 
-/** What kept it from beginning; what it found missing in the end is no such thing. */
+/** Returns the blockers from before the run started. */
 function blockersOf({ events }: Ran): readonly RunEvent[] {
   const begun = events.findIndex(({ event }) => event === 'started');
   return events

@@ -16,7 +16,7 @@ export interface Ran {
   readonly events: readonly RunEvent[];
 }
 
-/** Somebody who upgrades a lab's cluster, with a home of their own. Runs are read by their events. */
+/** Runs operations on a lab's cluster from its own home directory, and parses their events. */
 export class UpgradeOperator {
   readonly home = mkdtempSync(join(tmpdir(), 'rabbitctl-upgrade-'));
   readonly #env: NodeJS.ProcessEnv;

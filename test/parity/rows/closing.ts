@@ -16,7 +16,7 @@ const clients = {
     put('permissions/clients/guest', { configure: '.*', write: '.*', read: '.*' }),
     newClients,
   ],
-  // What is closed is known for some more moments; HTTP of later versions knows late of what is open, too.
+  // Closed connections stay listed for a moment. Later versions also list new ones late.
   probes: [ctl('eval', 'timer:sleep(500).'), ctl('list_connections', 'vhost', 'user', '-q')],
 };
 const all = (...words: string[]): Row => ({ argv: ['close_all_connections', ...words] });

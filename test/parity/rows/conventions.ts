@@ -16,7 +16,7 @@ const needsArguments = {
 const takesNone = ['cluster_status', 'ping', 'await_startup', 'stop_app', 'reset', 'list_users'];
 const words = (count: number): string[] => Array.from({ length: count }, (_, index) => `word${index}`);
 
-/** What holds for all commands: argument counts, options and where they stand, help, formatters. Nothing here is carried out. */
+/** Conventions of all commands: argument counts, options and their position, help, formatters. Nothing is executed. */
 export const conventionRows: readonly Row[] = [
   ...Object.entries(needsArguments).flatMap(([command, count]): Row[] => [
     { argv: [command, ...words(count - 1)], stdin: '' },

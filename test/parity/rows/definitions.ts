@@ -8,7 +8,7 @@ const probes: readonly Step[] = [
   get(`vhosts/${vhost}?columns=name,description,tags,default_queue_type,metadata,tracing`),
   get('users/imported'),
   get('users/imported/permissions'),
-  // Whoever imports has none there.
+  // The importing user has no permissions there.
   get(`vhosts/${vhost}/permissions`),
   get(`queues/${vhost}?disable_stats=true&columns=name,type,durable,auto_delete,arguments`),
   get(`exchanges/${vhost}?disable_stats=true`, 'user_who_performed_action'),

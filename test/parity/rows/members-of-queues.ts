@@ -48,7 +48,7 @@ const critical: readonly Row[] = [
   ...failing(queueOf(2), 'rabbitmq-upgrade', 'await_online_quorum_plus_one', '-t', '1'),
 ];
 
-/** A mirror that comes when the message is there already, and is not told of it. */
+/** A mirror that is added after the message and is not synchronised. */
 const unsynchronised: readonly Step[] = [
   joinedBefore,
   put('policies/%2F/mirrors', { pattern: '^mirrored$', definition: { 'ha-mode': 'all', 'ha-sync-mode': 'manual' } }),
@@ -80,7 +80,7 @@ const peek = (...words: string[]): Row => ({
   ...{ tool: 'rabbitmq-queues', since: '3.8.10', setup: message },
 });
 
-/** What becomes of the members of a queue and a stream, on two nodes. */
+/** Membership changes of a queue and a stream on two nodes. */
 export const memberOfQueueRows: readonly Row[] = [
   { ...queueTool('add_member', 'raft', 'rabbit@HOST2'), setup: [...joined, ...queueOf(1)], probes, code: 0 },
   { ...queueTool('add_member', 'raft', 'rabbit@HOST2', '--formatter', 'json'), ...alone, code: 0 },

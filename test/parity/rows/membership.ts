@@ -5,7 +5,7 @@ const on = (host: number, ...run: string[]): ToolStep => ({ run, host });
 const running = ctl('eval', 'rabbit:is_running().');
 const members = on(1, 'cluster_status', '--formatter', 'json');
 const blank: readonly Step[] = [on(2, 'stop_app'), on(2, 'reset')];
-/** Whatever it was: Mnesia lets go of a member that its cluster has forgotten only by force, Khepri knows no force. */
+/** Works from any state: Mnesia needs a forced reset for a forgotten member, and Khepri has none. */
 export const emptied: readonly Step[] = [
   { ...on(2, 'stop_app'), mayFail: true },
   { ...on(2, 'reset'), mayFail: true },
@@ -78,7 +78,7 @@ const application: readonly Row[] = [
     setup: [...blank, ...started],
     probes: [members],
   }),
-  // What 4.3 logs of its refusal comes late at times, when the tool is gone.
+  // 4.3 sometimes logs its refusal after the tool has exited.
   second({ argv: ['force_reset'], setup: blank, mask: masks.refusalLog }),
 ];
 
@@ -162,7 +162,7 @@ const apart: readonly Row[] = [
 /** The second side finds it done: then the third node's own tool may not talk to it any more. */
 const anotherCookie: Step = { ...on(3, 'eval', "erlang:set_cookie(node(), 'ANOTHER')."), mayFail: true };
 
-/** Last: from here on the third node has a cookie that nobody else knows. */
+/** Last, because the third node has a different cookie from here on. */
 const otherCookie: readonly Row[] = [
   second({
     argv: ['join_cluster', 'rabbit@HOST3'],

@@ -21,7 +21,7 @@ const mirroringLists = [
   ...['list_policies_with_classic_queue_mirroring', 'list_operator_policies_with_classic_queue_mirroring'],
 ];
 
-/** What a node tells of itself, and nothing changes. */
+/** Read-only node information. */
 export const nodeFactRows: readonly Row[] = [
   ...allWays('alarms'),
   said('alarms', '--formatter', 'erlang'),

@@ -43,7 +43,7 @@ export const nodeListRows: readonly Row[] = [
   { argv: ['list_unresponsive_queues', '--queue-timeout', 'soon'], code: 64 },
 ];
 
-/** Counting anew, and by the address and user of who logs in. */
+/** Resetting the login counters, and counting by address and user. */
 export const authAttemptRows: readonly Row[] = [
   { ...countAnew(), probes: [get('auth/attempts/rabbit@HOST1/source')] },
   ...['json', 'csv', 'erlang'].map((formatter) => countAnew('--formatter', formatter)),

@@ -18,7 +18,7 @@ const shares: Mask = { text: /[ \d.%]+/g };
 /** Of a long text only what its parts are called: each has rows of its own. */
 const headings: Mask = { drop: /^(?!.* \.\.\.$).*\n?/gm };
 
-/** What only the node's own tool can tell: the words go there and what it says comes back unchanged. */
+/** Commands that only the node tool can answer. Arguments and output pass through unchanged. */
 export const nodeToolRows: readonly Row[] = [
   said('certificates'),
   said('cipher_suites', '--format', 'openssl', '--all', ...json),

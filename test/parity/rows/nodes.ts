@@ -4,7 +4,7 @@ import { get, put, type Row } from '../row.js';
 
 const logged = { again: /no connection/, mask: masks.logLines };
 
-/** What a node says about itself and its cluster. Listeners come in no order of their own, kinds of memory by size. */
+/** Node and cluster information. Listeners are unordered, and memory categories are sorted by size. */
 export const nodeRows: readonly Row[] = [
   { argv: ['cluster_status'], unordered: true },
   { argv: ['cluster_status', '-q'], unordered: true },
@@ -56,7 +56,7 @@ const alarm = {
   code: 69,
 } as const;
 
-/** What changes a node or the whole cluster for a moment. */
+/** Commands that briefly change a node or the cluster. */
 export const nodeChangeRows: readonly Row[] = [
   { argv: ['set_cluster_name', 'a "new" name é'], ...name },
   { argv: ['set_cluster_name', 'plain', '-q'], ...name },

@@ -52,7 +52,7 @@ const goAway = ctl(
 );
 const used = { setup: [...declared('used'), consume], probes: [...names, goAway] };
 
-/** The tool asks for nobody's permission, HTTP does. */
+/** HTTP checks permissions; the node tool does not. */
 const withoutPermission = {
   setup: [
     remove('vhosts/closed'),

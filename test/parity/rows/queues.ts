@@ -12,7 +12,7 @@ const overHttp = columns.filter((column) => {
   return fields !== undefined && since === undefined && column !== 'memory';
 });
 
-/** What only the node's own tool can tell of these queues: one of them has arguments of every type. */
+/** Columns that need the node tool: one of these queues has arguments of every type. */
 const onlyOnNode = [
   ...[
     'pid',

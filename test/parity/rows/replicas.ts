@@ -98,7 +98,7 @@ const manyQueues: readonly Row[] = byTool(
   queueTool('rebalance', 'classic', '-q'),
 );
 
-/** What only quorum queues have, and only later versions. */
+/** Only for quorum queues on later versions. */
 const laterTools: readonly Row[] = [
   { ...queueTool('force_checkpoint'), since: '4.1.1' },
   { ...queueTool('force_checkpoint', '--queue-pattern', '^raft$', '--formatter', 'json'), since: '4.1.1' },

@@ -1,7 +1,7 @@
 import { ctl, type Row, shell } from '../row.js';
 
 const symmetric = '{"kty":"oct","k":"c2VjcmV0"}';
-/** Of nobody's private key any more. */
+/** Its private key no longer exists. */
 const pem = `-----BEGIN PUBLIC KEY-----
 MIGfMA0GCSqGSIb3DQEBAQUAA4GNADCBiQKBgQDNeQ+qSGOauEEGH9WwMp7JlTZK
 tt0+LEG0UWAbp7mJN1jeahmidPLnDIGDSMvw11Bhu09Xt5e26z9jaNocl1sY+PzF

@@ -20,7 +20,7 @@ const add = (...words: string[]): Row => of('add_super_stream', 'orders', ...wor
 /** Made, over HTTP where there is a request for it. */
 const makes = (...words: string[]): Row => ({ ...add(...words), setup: blank, probes, asksTool: '4.1.1' });
 const limits = ['--max-length-bytes', '20gb', '--stream-max-segment-size-bytes', '500mb', '--max-age', 'P1DT2H30M5S'];
-/** Whoever makes a virtual host over HTTP may do everything in it. */
+/** The user who creates a virtual host over HTTP gets full permissions in it. */
 const elsewhere = [remove(`vhosts/${segment('su/per é')}`), put(`vhosts/${segment('su/per é')}`)];
 const given = ['--binding-keys', 'a, b,,'];
 
@@ -48,7 +48,7 @@ export const superStreamRows: readonly Row[] = [
     ...{ setup: elsewhere, asksTool: '4.1.1' },
     probes: [get(`queues/${segment('su/per é')}?columns=name,arguments`)],
   },
-  // Nobody may write there, and the tool asks for no permission.
+  // No user may write there, but the node tool checks no permissions.
   {
     ...add('-p', 'su/per é'),
     ...{ name: 'add_super_stream where the user has no permissions', asksTool: true },

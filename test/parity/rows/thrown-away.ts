@@ -36,7 +36,7 @@ const withoutNode: readonly Row[] = [
   ],
 ].map((argv) => ({ argv, name: `${argv.join(' ')} where no node runs`, asksTool: true, code: 69 }));
 
-/** What nobody tries on a node that is needed. Each row begins by making the node what it is to be. */
+/** Destructive commands. Each row first puts the node into the state that it needs. */
 export const thrownAwayRows: readonly Row[] = [
   third({ argv: ['update_cluster_nodes', 'rabbit@HOST1'], setup: joined, probes: membersWhenStarted, code: 0 }),
   third({

@@ -5,7 +5,7 @@ import type { Row } from '../row.js';
 const secret = '{encrypted,<<"4UTDxAvGb6QsV5nkTmzN3NV97IkA5YHnXGvgzu0Tp8car8E7wB+jY98gAdj3jtnc">>}';
 const text = '{encrypted,<<"JsjTcCIQ0ce2ScfxTZqIgPtPtNYOiM2PvSyoR47dNfa8KPKKKrAfjdBxPvAqFVjP">>}';
 const value = 'encrypted:CNDskPyujf6YbzCeCSeZxB2t+RCN3lYNtgKN4G3231RxobqnXySjJeW88zfjXI/t';
-/** Made by ours, for the tools of every version to read. */
+/** Created by rabbitctl; the tools of every version must read it. */
 const ours = [
   '{encrypted,<<"PpKlbdt0cJzxFKmrpGbItBvOS8EYlMroMFkTfv40QXPqfel7DQ4poUKnnDfsMle8l3CXseJ19VLqmEJu6J+etGpmvHkbj4rgLDP5S+KV5vE=">>}',
   '{encrypted,<<"avmujM15kSIjfAwFtqecwZuHYYprNcBYG9/9NmZRdwfk0/HuQmXiikE88ExLBota">>}',
@@ -13,7 +13,7 @@ const ours = [
 ] as const;
 const another = ['--cipher', 'aes_128_cbc', '--hash', 'sha256', '--iterations', '10'];
 
-/** What needs no node is done here; that the tools take it is shown by test/hosts/encrypted-values.test.ts. */
+/** Commands that need no node. test/hosts/encrypted-values.test.ts shows that the node tools accept their output. */
 export const withoutNodeRows: readonly Row[] = [
   { argv: ['decode', secret, 'pass'] },
   { argv: ['decode', secret, 'pass', '--formatter', 'json'] },

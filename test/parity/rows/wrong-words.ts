@@ -9,7 +9,7 @@ const of = (tool: ToolName, line: string, more: Partial<Row> = {}): Row => ({
 const ctl = (line: string, more: Partial<Row> = {}): Row => of('rabbitmqctl', line, more);
 const said = (line: string): Row => of('rabbitmq-diagnostics', line);
 
-/** What the tools refuse before they connect to a node; ours does so without a connection to its machine. */
+/** Arguments that the tools reject before connecting. rabbitctl rejects them without connecting too. */
 export const wrongWordRows: readonly Row[] = [
   ...['resolve_hostname localhost --address-family IPv5', 'resolve_hostname a b', 'os_env extra', 'log_tail extra'].map(
     said,
