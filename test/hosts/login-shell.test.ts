@@ -43,15 +43,15 @@ withLab('trixie', 'a login shell that prints', (lab) => {
       return finished.stdout;
     };
 
-    test('is left out of what tools answer, and told with --debug', async () => {
+    test('is removed from the output of node tools, and shown with --debug', async () => {
       expect(JSON.parse(await run(way, 'list_queues', 'name', 'pid', '--formatter', 'json'))).toEqual([]);
       expect(await run(way, '-q', 'eval', 'node().')).toBe(`${hosts[0]?.node}\n`);
       const list = ['--', 'rabbitmqctl', 'list_vhosts', '--formatter', 'json'];
       const all = await (operators.get(way) as Operator).run('on-node', '--all-nodes', '--json', ...list);
       expect(JSON.parse(all.stdout)).toEqual(Object.fromEntries(hosts.map(({ node }) => [node, [{ name: '/' }]])));
       const debug = await (operators.get(way) as Operator).run('--debug', '-n', hosts[1]?.node ?? '', 'eval', '1.');
-      expect(debug.stderr).toContain('left out of stdout, from before the command began: "Last login: Monday');
-      expect(debug.stderr.includes('(by ssh)')).toBe(way === 'ssh');
+      expect(debug.stderr).toContain('discarded stdout from before the command started: "Last login: Monday');
+      expect(debug.stderr.includes('(via ssh)')).toBe(way === 'ssh');
     });
 
     test('does not get into files: definitions and archives', async () => {

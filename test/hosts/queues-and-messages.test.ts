@@ -65,10 +65,10 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     await done(...argv);
     await done(...argv);
     expect(await seen(`queues/VHOST/${encodeURIComponent(`${name} ${type}`)}`)).toMatchObject({ type, ...wanted });
-    await refused(65, 'there already', 'declare_queue', `${name} ${type}`, '--arguments', '{"x-expires":99999}');
+    await refused(65, 'already exists', 'declare_queue', `${name} ${type}`, '--arguments', '{"x-expires":99999}');
   });
 
-  test('declares exchanges with all that they have', async () => {
+  test('declares exchanges with all properties', async () => {
     const argv = ['declare_exchange', name, '--type', 'topic', '--internal', '--no-durable', '--auto-delete'];
     await done(...argv, '--arguments', '{"alternate-exchange":"amq.fanout"}');
     expect(await seen(`exchanges/VHOST/${encodeURIComponent(name)}`)).toMatchObject({
@@ -78,13 +78,13 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     await refused(65, "unknown exchange type 'nonsense'", 'declare_exchange', 'x', '--type', 'nonsense');
   });
 
-  test('what cannot be declared says why', async () => {
+  test('explains why a queue cannot be declared', async () => {
     await refused(65, 'line break', 'declare_queue', 'a\nb');
     await refused(65, '255 bytes', 'declare_queue', 'ü'.repeat(128));
     await refused(65, 'unsupported queue type', 'declare_queue', 'x', '--arguments', '{"x-queue-type":"nonsense"}');
     await refused(
       64,
-      '--queue-type says',
+      '--queue-type quorum conflicts with',
       'declare_queue',
       'x',
       '--queue-type',
@@ -92,7 +92,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
       '--arguments',
       '{"x-queue-type":"stream"}',
     );
-    await refused(77, "the server's own", 'declare_queue', 'amq.mine');
+    await refused(77, 'reserved for the server', 'declare_queue', 'amq.mine');
     const nowhere = await operator.run('declare_queue', 'x', '-p', 'nowhere');
     expect(nowhere).toMatchObject({ code: 65, stderr: "Error: Virtual host 'nowhere' does not exist\n" });
   });
@@ -105,7 +105,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
       await done('declare_binding', ...ends, '--routing-key', key, '--arguments', '{"n":9007199254740993,"f":1.0}');
       await done('declare_binding', ...ends, '--routing-key', key);
       await done('delete_binding', ...ends, '--routing-key', key);
-      await refused(65, 'other arguments: {', 'delete_binding', ...ends, '--routing-key', key);
+      await refused(65, 'different arguments: {', 'delete_binding', ...ends, '--routing-key', key);
       await done('delete_binding', ...ends, '--routing-key', key, '--arguments', '{"f":1.0,"n":9007199254740993}');
       await done('delete_binding', ...ends, '--routing-key', key, '--idempotently');
     }
@@ -113,7 +113,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     await done('declare_binding', ...ends, '--routing-key', 'a~b');
     await refused(
       65,
-      'a routing key with ~ and arguments',
+      'a binding with arguments and ~ in its routing key',
       'declare_binding',
       ...ends,
       '--routing-key',
@@ -125,12 +125,12 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     await refused(64, 'default exchange', 'declare_binding', '--source', '', '--destination', 'to/ü');
   });
 
-  test('deletes by pattern: shown first, asked, and only then gone', async () => {
+  test('deletes by pattern only after confirmation', async () => {
     for (const exchange of ['test-1', 'test-2/ü', 'other']) await done('declare_exchange', exchange);
     const argv = ['delete_exchange', '--pattern', '^test-'];
     const both = [{ name: 'test-1' }, { name: 'test-2/ü' }];
     expect(await json(...argv, '--dry-run')).toEqual(both);
-    await refused(64, 'Nothing was touched', ...argv);
+    await refused(64, 'Nothing was changed', ...argv);
     expect(await json(...argv, '--dry-run')).toEqual(both);
     expect(await json(...argv, '--yes')).toEqual(both);
     expect(await json(...argv, '--yes')).toEqual([]);
@@ -140,8 +140,8 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     await done('delete_exchange', 'other');
     await refused(65, 'no exchange "other"', 'delete_exchange', 'other');
     await done('delete_exchange', 'other', '--idempotently');
-    await refused(77, "the server's own", 'delete_exchange', 'amq.direct');
-    await refused(64, 'no regular expression', 'delete_exchange', '--pattern', '(');
+    await refused(77, 'reserved for the server', 'delete_exchange', 'amq.direct');
+    await refused(64, 'not a valid regular expression', 'delete_exchange', '--pattern', '(');
   });
 
   test.each([
@@ -208,7 +208,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     expect(await json('get_messages', 'm/ü')).toEqual([]);
   });
 
-  test('messages go back to the queue unless told otherwise, and are cut when asked', async () => {
+  test('requeues messages by default, and truncates them on request', async () => {
     await done('declare_queue', 'back');
     await done('publish_message', '--routing-key', 'back', '--payload', 'hello');
     expect((await json('get_messages', 'back', '--truncate', '2'))[0]).toMatchObject({
@@ -221,46 +221,46 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     expect(await json('get_messages', 'back')).toEqual([]);
   });
 
-  test('a message that goes nowhere is a failure, and so is one that the server does not take', async () => {
+  test('fails for an unroutable or rejected message', async () => {
     const send = ['publish_message', '--payload', 'x'];
     await done('declare_queue', 'slow', '--queue-type', 'stream');
-    await refused(69, 'no queue got the message', ...send, '--exchange', 'amq.topic', '--routing-key', 'none');
+    await refused(69, 'no queue received the message', ...send, '--exchange', 'amq.topic', '--routing-key', 'none');
     await refused(65, 'There is no exchange "none"', ...send, '--exchange', 'none');
-    await refused(65, 'no property "nonsense"', ...send, '--properties', '{"nonsense":1}');
-    await refused(65, 'priority is a whole number', ...send, '--properties', '{"priority":"a"}');
+    await refused(65, 'unknown message property "nonsense"', ...send, '--properties', '{"nonsense":1}');
+    await refused(65, 'priority must be a whole number', ...send, '--properties', '{"priority":"a"}');
     await refused(65, "invalid expiration 'abc'", ...send, '--properties', '{"expiration":"abc"}');
-    await refused(64, 'exclude each other', ...send, '--file', 'x');
+    await refused(64, 'cannot be combined', ...send, '--file', 'x');
     await refused(65, 'cannot be read: ENO', 'publish_message', '--file', '/dev/null/nothing');
     await refused(65, 'There is no queue "none"', 'get_messages', 'none');
     // A stream that has only just been declared may have no leader yet, and the server then says 500.
     await until('the stream to answer', async () => (await run('get_messages', 'slow')).code === 65);
     await refused(65, 'not supported by stream queues', 'get_messages', 'slow');
-    await refused(64, '--count is at least 1', 'get_messages', 'none', '--count', '0');
+    await refused(64, '--count must be at least 1', 'get_messages', 'none', '--count', '0');
   });
 
-  test('what a server refuses in words that it cannot write is found out', async () => {
+  test('explains refusals that the server cannot encode', async () => {
     const refusedThere = async (code: number, says: string, ...argv: string[]) =>
       expect({ argv, ...(await operator.run(...argv, '-p', unspeakable)) }).toMatchObject({
         ...{ argv, code },
         stderr: expect.stringContaining(says),
       });
     await operator.run('declare_queue', 'q', '--queue-type', 'stream', '-p', unspeakable);
-    await refusedThere(65, 'queue "q" is there already, and not the same', 'declare_queue', 'q');
-    await refusedThere(65, 'queue "x" is refused', 'declare_queue', 'x', '--arguments', '{"x-max-length":"a"}');
+    await refusedThere(65, 'queue "q" already exists with different properties', 'declare_queue', 'q');
+    await refusedThere(65, 'queue "x" was refused', 'declare_queue', 'x', '--arguments', '{"x-max-length":"a"}');
     await refusedThere(65, 'There is no exchange "x"', 'declare_binding', '--source', 'x', '--destination', 'q');
     await refusedThere(65, 'is a stream', 'get_messages', 'q');
     const internal = ['publish_message', '--exchange', 'amq.rabbitmq.trace', '--payload', 'x'];
-    await refusedThere(65, 'refuses the message', ...internal);
+    await refusedThere(65, 'refused the message', ...internal);
   });
 
-  test('an administrator without permissions is told which are needed', async () => {
+  test('names the permissions that an administrator lacks', async () => {
     await done('declare_queue', 'own');
     await done('declare_queue', 'other');
     await done('declare_exchange', 'own-exchange', '--type', 'topic');
     await done('declare_exchange', 'kept');
     const needs = async (permission: string, ...argv: string[]) => {
       const ended = await restricted.run(...argv, '-p', vhost);
-      const says = `user "part" needs in virtual host "${vhost}" the permission ${permission}`;
+      const says = `user "part" needs the permission ${permission} in virtual host "${vhost}"`;
       expect({ argv, ...ended }).toMatchObject({ argv, code: 77, stderr: expect.stringContaining(says) });
     };
     await needs('configure for queue "x"', 'declare_queue', 'x');
