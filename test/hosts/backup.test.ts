@@ -116,7 +116,7 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
     await ask('PUT', 'cluster-name', { name: 'Köln' });
     try {
       const [file, directory] = [join(place, 'koeln.json'), join(place, 'koeln')];
-      const byTool = { code: 0, stderr: expect.stringMatching(/^Using rabbitmqctl on the node: .*"Köln"\n$/) };
+      const byTool = { code: 0, stderr: expect.stringMatching(/^Asking the node's own rabbitmqctl: .*"Köln"\n$/) };
       expect(await run('export_definitions', file)).toMatchObject(byTool);
       expect(readFileSync(file, 'utf8')).toContain('"Köln"');
       expect(await run('import_definitions', file, '--dry-run')).toMatchObject(byTool);
