@@ -1,8 +1,12 @@
+import type { ManagementApi } from '../api/management-api.js';
 import type { Clock } from '../clock.js';
 import { Frame } from './frame.js';
+import { Inspector } from './inspector.js';
+import { applyKey, nextIn, splitKeys } from './keys.js';
+import { mainList } from './main-list.js';
 import { type EventRecord, type QueueSort, queueSorts, type WatchRecord } from './record.js';
-import { maxScrollOffsets, type Size, screenLines } from './screen-lines.js';
-import { History, initialView, type ScreenSection, type ScreenState, sections, type View } from './screen-state.js';
+import { keyContext, type Size, screenLines } from './screen-lines.js';
+import { History, initialView, queueKey, type ScreenState, type Subject, type View } from './screen-state.js';
 
 /** The output terminal. */
 export interface Canvas {
@@ -15,6 +19,8 @@ export interface LiveViewOptions {
   readonly clock: Clock;
   readonly colour: boolean;
   readonly replay?: { readonly file: string; readonly speed: number } | undefined;
+  /** Returns the API of a node that answers. A replay has no such function. */
+  readonly api?: (() => ManagementApi | undefined) | undefined;
   /** Requests another sort key for the longest queues. */
   readonly sort: (by: QueueSort) => void;
   readonly quit: (how: 'quit' | 'interrupt') => void;
@@ -27,6 +33,10 @@ const maxEvents = 500;
 export class LiveView {
   readonly #frame: Frame;
   readonly #history = new History();
+  readonly #list: Inspector | undefined;
+  readonly #details: Inspector | undefined;
+  /** The row that the user moved to. The selection follows it when the order changes. */
+  #selected: Subject | undefined;
   #events: readonly EventRecord[] = [];
   #record: WatchRecord | undefined;
   #view: View = initialView;
@@ -42,14 +52,26 @@ export class LiveView {
     readonly options: LiveViewOptions,
   ) {
     this.#frame = new Frame(options.colour);
+    const inspector = () => options.api && new Inspector(options.api, options.clock, () => this.#dataChanged());
+    this.#list = inspector();
+    this.#details = inspector();
   }
 
   /** Shows a record. While paused, still collects history and events for later. */
   show(record: WatchRecord): void {
     this.#history.add(record);
     this.#events = [...this.#events, ...record.events].slice(-maxEvents);
-    if (!this.#view.paused) this.#record = record;
-    this.draw();
+    if (!this.#view.paused) {
+      this.#record = record;
+      (this.#view.opened === undefined ? this.#list : this.#details)?.refresh();
+    }
+    this.#dataChanged();
+  }
+
+  /** Cancels the requests, so that no late answer draws on the restored terminal. */
+  close(): void {
+    this.#list?.ask(undefined);
+    this.#details?.ask(undefined);
   }
 
   /** Marks the end of the records. The screen stays open. */
@@ -60,6 +82,8 @@ export class LiveView {
 
   typed(text: string): void {
     for (const key of splitKeys(text)) this.#press(key);
+    const at = this.#view.scroll.queues;
+    this.#selected = at === 0 ? undefined : this.#subjects()[at];
     this.draw();
   }
 
@@ -93,20 +117,37 @@ export class LiveView {
 
   #press(key: string): void {
     const { quit, sort } = this.options;
-    const limits = {
-      furthest: maxScrollOffsets(this.#state(), this.#size),
-      page: Math.max(1, Math.floor(this.#size.rows / 4)),
-    };
-    const effect = applyKey(key, this.#view, limits);
+    // Typed text does not depend on the screen, and a paste may be long.
+    const context =
+      this.#view.draft === undefined ? keyContext(this.#state(), this.#size) : { furthest: this.#view.scroll, page: 0 };
+    const effect = applyKey(key, this.#view, context);
     if (effect === 'quit' || effect === 'interrupt') quit(effect);
     else if (effect === 'redraw') this.#frame.forget();
     else if (effect === 'sort' || effect === 'sort-back') this.#cycleSort(effect, sort);
     else this.#view = effect;
+    const { list, filter, opened } = this.#view;
+    this.#list?.ask(list === 'queues' && filter === '' ? undefined : { list, filter, sort: this.#sort });
+    this.#details?.ask(opened);
+  }
+
+  #dataChanged(): void {
+    if (this.#selected !== undefined) {
+      const { scroll } = this.#view;
+      const keys = this.#subjects().map(queueKey);
+      const found = keys.indexOf(queueKey(this.#selected));
+      const at = found === -1 ? Math.max(0, Math.min(scroll.queues, keys.length - 1)) : found;
+      this.#view = { ...this.#view, scroll: { ...scroll, queues: at } };
+    }
+    this.draw();
+  }
+
+  #subjects(): readonly Subject[] {
+    return mainList(this.#state(), this.#size.columns).subjects;
   }
 
   #cycleSort(effect: 'sort' | 'sort-back', sort: (by: QueueSort) => void): void {
-    const at = queueSorts.indexOf(this.#sort) + (effect === 'sort' ? 1 : queueSorts.length - 1);
-    this.#sort = queueSorts[at % queueSorts.length] ?? 'messages';
+    this.#sort = nextIn(queueSorts, this.#sort, effect === 'sort' ? 1 : -1);
+    this.#view = { ...this.#view, scroll: { ...this.#view.scroll, queues: 0 } };
     sort(this.#sort);
   }
 
@@ -122,6 +163,9 @@ export class LiveView {
         history: this.#history,
         events: this.#events,
         now: clock.now(),
+        sort: this.#sort,
+        listed: this.#list?.answer,
+        detailed: this.#details?.answer,
       },
       ...{ view: this.#view, replay: replay && { ...replay, ended: this.#ended } },
     };
@@ -133,56 +177,5 @@ function sortQueues(record: WatchRecord | undefined, by: QueueSort): WatchRecord
   const { queues } = record ?? {};
   if (record === undefined || !queues || queues.sorted_by === by) return record;
   const longest = queues.longest.toSorted((a, b) => b[by] - a[by]);
-  return { ...record, queues: { ...queues, sorted_by: by, longest } };
-}
-
-/** A key action other than a view change. */
-export type KeyAction = 'quit' | 'interrupt' | 'sort' | 'sort-back' | 'redraw';
-
-/** The maximum scroll offset of each list, and the PgDn step. */
-export interface ScrollLimits {
-  readonly furthest: Readonly<Record<ScreenSection, number>>;
-  readonly page: number;
-}
-
-/** Returns a key's effect: a new view or an action. */
-export function applyKey(key: string, view: View, { furthest, page }: ScrollLimits): View | KeyAction {
-  if (key === '\x03') return 'interrupt';
-  if (key === 'q' || key === 'Q') return 'quit';
-  if (key === '\x0c') return 'redraw';
-  if (key === '?' || key === 'h') return { ...view, help: !view.help };
-  if (view.help) return { ...view, help: false };
-  if (key === ' ') return { ...view, paused: !view.paused };
-  if (key === '\t') return { ...view, focus: cycleFocus(view.focus, 1) };
-  if (key === '\x1b[Z') return { ...view, focus: cycleFocus(view.focus, -1) };
-  if (key === 's' || arrow(key) === 'C') return 'sort';
-  if (arrow(key) === 'D') return 'sort-back';
-  const by = scrollDistance(key, page);
-  if (by === undefined) return view;
-  const at = Math.max(0, Math.min(furthest[view.focus], view.scroll[view.focus] + by));
-  return { ...view, scroll: { ...view.scroll, [view.focus]: at } };
-}
-
-/** Splits input into keys. Fast typing or a slow connection can put several in one chunk. */
-export const splitKeys = (text: string): readonly string[] => text.match(/\x1b[[O][\d;]*[A-Za-z~]|[\s\S]/gu) ?? [];
-
-function cycleFocus(focus: View['focus'], by: number): View['focus'] {
-  return sections[(sections.indexOf(focus) + by + sections.length) % sections.length] ?? focus;
-}
-
-/** `A` up, `B` down, `C` right, `D` left, in both ways that terminals send them. */
-const arrow = (key: string): string | undefined => /^\x1b[[O]([ABCDHF])$/.exec(key)?.[1];
-
-function scrollDistance(key: string, page: number): number | undefined {
-  const byKey: Readonly<Record<string, number>> = {
-    ...{ '\x1b[5~': -page, '\x1b[6~': page, '\x1b[1~': Number.NEGATIVE_INFINITY, '\x1b[4~': Number.POSITIVE_INFINITY },
-    ...{ k: -1, j: 1 },
-  };
-  const byArrow: Readonly<Record<string, number>> = {
-    A: -1,
-    B: 1,
-    H: Number.NEGATIVE_INFINITY,
-    F: Number.POSITIVE_INFINITY,
-  };
-  return byKey[key] ?? byArrow[arrow(key) ?? ''];
+  return { ...record, queues: { ...queues, longest } };
 }

@@ -11,7 +11,9 @@ export function nodeLines(
   history: History,
   columns: number,
 ): { title: (focused: boolean) => Line; rows: readonly Line[] } {
-  const all = fitColumns(columnsOf(record, history, columns), columns, { least: 16, most: 40 });
+  // The name shrinks before the state is dropped.
+  const least = Math.max(3, Math.min(16, columns - stateWidth(columns) - 2));
+  const all = fitColumns(columnsOf(record, history, columns), columns, { least, most: 40 });
   return {
     title: (focused) => titleLine(all, focused),
     rows: record.nodes.toSorted((a, b) => rank(a, record) - rank(b, record)).map((node) => rowLine(all, node)),
@@ -39,14 +41,16 @@ export function stateOf(
 const rank = (node: NodeRecord, record: WatchRecord): number =>
   ['bad', 'warn', 'good'].indexOf(stateOf(node, record).tone);
 
+const stateWidth = (width: number): number => (width >= 120 ? 20 : width >= 24 ? 11 : 7);
+
 function columnsOf(record: WatchRecord, history: History, width: number): readonly ScreenColumn<NodeRecord>[] {
   const state = (node: NodeRecord) => stateOf(node, record);
   const wide = width >= 120;
   return [
-    { title: 'node', width: 0, rank: 99, show: ({ name }) => name },
+    { title: 'node', width: 0, rank: 99, show: ({ name }) => (width < 29 ? name.replace(/^rabbit@/, '') : name) },
     {
       title: 'state',
-      width: wide ? 20 : 11,
+      width: stateWidth(width),
       rank: 90,
       show: (node) => state(node).text,
       tone: (node) => state(node).tone,

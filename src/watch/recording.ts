@@ -42,17 +42,19 @@ export class Recording {
 }
 
 /**
- * Yields the records of a file in order. Ignores a truncated last line, as left by a killed recorder. Throws DataError
- * with the line number for an invalid record.
+ * Yields the records of a file in order. Ignores a truncated last line after a record, as left by a killed recorder.
+ * Throws DataError with the line number for an invalid record.
  */
 export async function* readRecording(path: string): AsyncGenerator<WatchRecord, void> {
   let pending: { readonly text: string; readonly number: number } | undefined;
   let number = 0;
+  let isOnlyLine = true;
   try {
     for await (const text of createInterface({ input: createReadStream(path), crlfDelay: Number.POSITIVE_INFINITY })) {
       number++;
       if (text.trim() === '') continue;
       if (pending !== undefined) yield parseRecord(path, pending);
+      isOnlyLine = pending === undefined;
       pending = { text, number };
     }
   } catch (error) {
@@ -60,7 +62,7 @@ export async function* readRecording(path: string): AsyncGenerator<WatchRecord, 
     throw fileError(error, path, 'read');
   }
   if (pending === undefined) throw new DataError(`--replay: ${path} is empty`);
-  if (isValidJson(pending.text)) yield parseRecord(path, pending);
+  if (isOnlyLine || isValidJson(pending.text)) yield parseRecord(path, pending);
 }
 
 function parseRecord(path: string, { text, number }: { readonly text: string; readonly number: number }): WatchRecord {
@@ -71,7 +73,9 @@ function parseRecord(path: string, { text, number }: { readonly text: string; re
   throw new DataError(`--replay: line ${number} of ${path} is not a valid rabbitctl watch record`, {
     hint: isNewer
       ? `It has format version ${record.version}: a newer rabbitctl wrote it.`
-      : `The field ${invalidField} does not match the format of watch --record FILE.`,
+      : record === undefined
+        ? 'The line is not JSON. Name a file that watch --record FILE wrote.'
+        : `The field ${invalidField} does not match the format of watch --record FILE.`,
   });
 }
 

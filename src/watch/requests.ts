@@ -1,4 +1,4 @@
-import { type ManagementApi, path } from '../api/management-api.js';
+import { type ManagementApi, path, type RequestOptions } from '../api/management-api.js';
 import { type ClusterNode, listNodes } from '../api/nodes.js';
 import { asRecord, columnList, expectList } from '../api/shapes.js';
 import type {
@@ -71,7 +71,7 @@ const nodeColumns = [
   ...['connection_created_details.rate', 'channel_created_details.rate'],
 ];
 
-type Fields = Readonly<Record<string, unknown>>;
+export type Fields = Readonly<Record<string, unknown>>;
 
 function totalsOf(queued: Fields, objects: Fields): TotalsRecord {
   return {
@@ -105,7 +105,7 @@ function ratesOf({ message_stats, churn_rates, rates_mode }: Fields): RatesRecor
 }
 
 /** Reads a rate such as `publish_details.rate`. */
-const rateIn = (stats: Fields, name: string): number | null => numberOf(asRecord(stats[`${name}_details`]).rate);
+export const rateIn = (stats: Fields, name: string): number | null => numberOf(asRecord(stats[`${name}_details`]).rate);
 
 const sum = (one: number | null, other: number | null): number | null =>
   one === null && other === null ? null : (one ?? 0) + (other ?? 0);
@@ -113,11 +113,11 @@ const sum = (one: number | null, other: number | null): number | null =>
 const usage = (amount: unknown, limit: unknown) => ({ used: numberOf(amount), limit: numberOf(limit) });
 
 /** Up to 3.x, some statistics are strings when unavailable. */
-const numberOf = (value: unknown): number | null =>
+export const numberOf = (value: unknown): number | null =>
   typeof value === 'number' ? value : value instanceof Number ? Number(value) : null;
 
 /** Number of queues to request. The server sorts them, since a cluster may have 100,000. */
-const pageSize = 100;
+export const pageSize = 100;
 
 /** Fetches the longest queues and the total queue count. API errors propagate. */
 export async function fetchLongestQueues(
@@ -126,17 +126,33 @@ export async function fetchLongestQueues(
   time: string,
   deadline: number,
 ): Promise<QueuesRecord> {
+  const { queues, answer } = await fetchQueuePage(api, sort, { deadline });
+  const longest = queues.map(queueRecord).filter((queue) => queue[sort] > 0);
+  return { time, count: Number(answer.total_count ?? queues.length), sorted_by: sort, longest };
+}
+
+/** Fetches the longest queues whose names contain `name`, including empty ones, and counts all matches. */
+export async function fetchMatchingQueues(
+  api: ManagementApi,
+  sort: QueueSort,
+  name: string,
+  options: RequestOptions,
+): Promise<{ readonly queues: readonly ListedQueue[]; readonly count: number }> {
+  const { queues, answer } = await fetchQueuePage(api, sort, { ...options, query: { name } });
+  return { queues: queues.map(listedQueue), count: Number(answer.filtered_count ?? queues.length) };
+}
+
+async function fetchQueuePage(api: ManagementApi, sort: QueueSort, options: RequestOptions) {
   const query = {
+    ...options.query,
     page: 1,
     page_size: pageSize,
     sort: sortFields[sort],
     sort_reverse: true,
     columns: columnList(queueColumns),
   };
-  const answer = asRecord(await api.request('GET', path`queues`, { query, deadline }));
-  const items = Array.isArray(answer.items) ? answer.items.map(asRecord) : [];
-  const longest = items.map(queueRecord).filter((queue) => queue[sort] > 0);
-  return { time, count: Number(answer.total_count ?? items.length), sorted_by: sort, longest };
+  const answer = asRecord(await api.request('GET', path`queues`, { ...options, query }));
+  return { answer, queues: Array.isArray(answer.items) ? answer.items.map(asRecord) : [] };
 }
 
 const sortFields = {
@@ -150,6 +166,14 @@ const queueColumns = [
   ...['message_stats.publish_details.rate', 'message_stats.deliver_get_details.rate'],
 ];
 
+/** A queue that is down or new is `uncounted`: its zeros do not mean that it is empty. */
+export type ListedQueue = QueueRecord & { readonly uncounted?: boolean };
+
+export const listedQueue = (queue: Fields): ListedQueue => ({
+  ...queueRecord(queue),
+  uncounted: numberOf(queue.messages) === null,
+});
+
 function queueRecord(queue: Readonly<Record<string, unknown>>): QueueRecord {
   const stats = asRecord(queue.message_stats);
   return {
@@ -161,7 +185,7 @@ function queueRecord(queue: Readonly<Record<string, unknown>>): QueueRecord {
   };
 }
 
-const textOf = (value: unknown): string | null => (typeof value === 'string' ? value : null);
+export const textOf = (value: unknown): string | null => (typeof value === 'string' ? value : null);
 const countOrZero = (value: unknown): number => (typeof value === 'number' ? value : 0);
 
 /** Derives the alarms from the node rows, without an extra request. */

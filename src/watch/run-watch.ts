@@ -109,6 +109,7 @@ class Watch {
       await view?.drawn();
     } finally {
       stopClock?.();
+      view?.close();
       canvas?.close();
       // An abandoned request may still be in flight.
       records.return().catch(() => {});
@@ -150,6 +151,7 @@ class Watch {
       clock: systemClock,
       colour: colour.stdout,
       replay: file === undefined ? undefined : { file, speed: speed ?? 1 },
+      api: file === undefined ? () => this.#sampler.api : undefined,
       sort: (by) => {
         this.#sampler.sort = by;
       },

@@ -1,3 +1,4 @@
+import type { ManagementApi } from '../api/management-api.js';
 import type { ClusterNode } from '../api/nodes.js';
 import type { Clock } from '../clock.js';
 import type { Cluster } from '../cluster/cluster.js';
@@ -47,6 +48,11 @@ export class Sampler {
     this.#options = options;
     this.#statistics = new BackgroundRequest(options.clock);
     this.#queues = new BackgroundRequest(options.clock);
+  }
+
+  /** The API of the node that answered last; undefined if none answers. */
+  get api(): ManagementApi | undefined {
+    return this.#lead?.node.api;
   }
 
   /**
@@ -139,7 +145,7 @@ export class Sampler {
 
   /** Spends at most a tenth of the time on listing queues, however many there are. */
   #fetchQueues(time: string): Promise<void> {
-    const api = this.#lead?.node.api;
+    const { api } = this;
     return this.#queues.ask(time, 10, api && (() => fetchLongestQueues(api, this.sort, time, 30_000)));
   }
 

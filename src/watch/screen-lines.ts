@@ -1,9 +1,12 @@
+import { displayWidth } from '../format/display-width.js';
 import { clockTime } from '../format/time-text.js';
+import { type KeyContext, nextIn } from './keys.js';
 import { clipLine, type Line, segment } from './layout.js';
+import { mainList } from './main-list.js';
 import { nodeLines } from './node-lines.js';
-import { queueLines } from './queue-lines.js';
+import { pageLines } from './page-lines.js';
 import { type EventRecord, needsAttention } from './record.js';
-import type { ScreenSection, ScreenState } from './screen-state.js';
+import { mainLists, type ScreenSection, type ScreenState } from './screen-state.js';
 import { gaugeLines, headLine, totalsLine } from './summary-lines.js';
 
 export interface Size {
@@ -11,71 +14,98 @@ export interface Size {
   readonly rows: number;
 }
 
-/** Returns the maximum scroll offset of each list. */
-export function maxScrollOffsets(state: ScreenState, { columns, rows }: Size): Readonly<Record<ScreenSection, number>> {
-  const { record, events } = state;
-  if (record === undefined) return { nodes: 0, queues: 0, events: 0 };
-  const wanted = { nodes: record.nodes.length, queues: record.queues?.longest.length ?? 0, events: events.length };
-  const share = allocateRows(bodyRows(state, { columns, rows }), atLeastOne(wanted));
-  const left = (section: ScreenSection) => Math.max(0, wanted[section] - share[section]);
-  return { nodes: left('nodes'), queues: left('queues'), events: left('events') };
+/** Returns how far the keys can move on this screen, and the selected row. */
+export function keyContext(state: ScreenState, size: Size): KeyContext {
+  const { subjects } = mainList(state, size.columns);
+  const room = bodyRows(state, size);
+  const share = shareRows(state, room, subjects.length);
+  const page = pageLines(state, size.columns);
+  return {
+    furthest: {
+      nodes: Math.max(0, (state.record?.nodes.length ?? 0) - share.nodes),
+      queues: Math.max(0, subjects.length - 1),
+      events: Math.max(0, state.events.length - share.events),
+    },
+    furthestInPage: Math.max(0, (page?.length ?? 0) - room),
+    page: Math.max(1, page === undefined ? share[state.view.focus] : room),
+    selected: subjects[state.view.scroll.queues],
+  };
 }
 
 /** Renders the screen as exactly `rows` lines of at most `columns` width. Depends only on state and size. */
 export function screenLines(state: ScreenState, { columns, rows }: Size): readonly Line[] {
   const head = headLines(state, { columns, rows });
-  const foot = [footLine(state, columns)];
   const room = bodyRows(state, { columns, rows });
-  const body = state.view.help ? helpLines(room) : listLines(state, columns, room);
-  return padLines([...head, ...body], rows - foot.length)
-    .concat(foot)
+  const page = pageLines(state, columns);
+  const hidden = Math.max(0, (page?.length ?? 0) - room);
+  const body = page?.slice(Math.min(state.view.pageScroll, hidden)) ?? listLines(state, columns, room);
+  return padLines([...head, ...body], rows - 1)
+    .concat([footLine(state, columns, hidden > 0)])
     .slice(0, rows)
     .map((line) => clipLine(line, columns));
 }
 
-const headLines = (state: ScreenState, { columns, rows }: Size): readonly Line[] => [
-  headLine(state, columns),
-  ...(rows < 10 ? [] : [...gaugeLines(state, columns), totalsLine(state, columns)]),
-];
+/** Rates and totals appear only if they leave room for the nodes and a few queues. */
+function headLines(state: ScreenState, { columns, rows }: Size): readonly Line[] {
+  const all = [headLine(state, columns), ...gaugeLines(state, columns), totalsLine(state, columns)];
+  const hasRoom = rows - all.length >= Math.min(state.record?.nodes.length ?? 0, 5) + 6;
+  return hasRoom && !state.view.help && state.view.opened === undefined ? all : all.slice(0, 1);
+}
 
 const bodyRows = (state: ScreenState, size: Size): number => Math.max(0, size.rows - headLines(state, size).length - 1);
 
-/** An empty list needs one row for its placeholder. */
-const atLeastOne = (wanted: Readonly<Record<ScreenSection, number>>): Readonly<Record<ScreenSection, number>> => ({
-  ...{ nodes: wanted.nodes, queues: Math.max(1, wanted.queues), events: Math.max(1, wanted.events) },
-});
+/** Like `allocateRows`, but a list that has no room gets the whole screen while the user works with it. */
+function shareRows({ record, events, view }: ScreenState, room: number, mainRows: number): RowAllocation {
+  // An empty list needs one row for its placeholder.
+  const wanted = {
+    nodes: record?.nodes.length ?? 0,
+    queues: Math.max(1, mainRows),
+    events: Math.max(1, events.length),
+  };
+  const share = allocateRows(room, wanted);
+  const isInUse =
+    view.focus !== 'queues' ||
+    view.list !== 'queues' ||
+    view.scroll.queues > 0 ||
+    view.filter !== '' ||
+    view.draft !== undefined;
+  if (share[view.focus] > 0 || !isInUse) return share;
+  return { nodes: 0, queues: 0, events: 0, blank: false, [view.focus]: Math.max(1, room - 1) };
+}
 
-/** Renders nodes, queues and events in the available rows. */
+/** Renders the nodes, the main list and the events in the available rows. */
 function listLines(state: ScreenState, columns: number, room: number): readonly Line[] {
   const { record, history, view } = state;
   if (record === undefined) return [];
   const nodes = nodeLines(record, history, columns);
-  const queues = queueLines(record, history, columns);
+  const main = mainList(state, columns);
   const events = state.events.toReversed().map((event) => eventLine(event));
-  const wanted = { nodes: nodes.rows.length, queues: queues.rows.length, events: events.length };
-  const share = allocateRows(room, atLeastOne(wanted));
+  const share = shareRows(state, room, main.rows.length);
   const part = (section: ScreenSection, title: Line, all: readonly Line[], placeholder: string): readonly Line[] => {
     const height = share[section];
     if (height < 1) return [];
-    const from = Math.min(view.scroll[section], Math.max(0, all.length - height));
+    const at = view.scroll[section];
+    // The main list shows the page that has the selected row.
+    const from = Math.min(section === 'queues' ? at - (at % height) : at, Math.max(0, all.length - height));
     const shown = all.slice(from, from + height);
     const blank = share.blank && section !== 'events' ? [[]] : [];
     const lines = all.length === 0 ? [[segment(placeholder, 'faint')]] : shown;
+    if (height >= room) return lines;
     // The last section takes the remaining rows; padding is added once, at the end.
     return [withHiddenCount(title, all.length - from - shown.length, from), ...lines, ...blank];
   };
   const isFocused = (section: ScreenSection) => view.focus === section;
+  const mainRows = main.rows.map((row, at) =>
+    isFocused('queues') && at === view.scroll.queues ? highlighted(row) : row,
+  );
   return [
     ...part('nodes', nodes.title(isFocused('nodes')), nodes.rows, 'no nodes'),
-    ...part('queues', queues.title(isFocused('queues')), queues.rows, queuesPlaceholder(state)),
+    ...part('queues', main.title(isFocused('queues') && mainRows.length === 0), mainRows, main.placeholder),
     ...part('events', [segment('events', isFocused('events') ? 'chosen' : 'title')], events, 'no events yet'),
   ];
 }
 
-function queuesPlaceholder({ record }: ScreenState): string {
-  if (record?.queues === null) return record.answered_by === null ? '' : 'loading …';
-  return 'all queues are empty';
-}
+const highlighted = (row: Line): Line => row.map((cell, at) => (at === 0 ? { ...cell, tone: 'chosen' } : cell));
 
 /** Appends the number of hidden rows to the title. */
 function withHiddenCount(title: Line, below: number, above: number): Line {
@@ -88,11 +118,20 @@ const eventLine = (event: EventRecord): Line => [
   segment(event.message, needsAttention(event) ? 'bad' : 'plain'),
 ];
 
-function footLine({ replay }: ScreenState, columns: number): Line {
-  const keys = `q quit   tab next list   ↑↓ page   ←→ sort queues   space pause   ? help`;
-  const short = 'q quit  ? help';
+function footLine({ replay, view }: ScreenState, columns: number, pageScrolls: boolean): Line {
+  if (view.draft !== undefined) {
+    const typed = [...`/${view.draft}`];
+    while (typed.length > 0 && displayWidth(typed.join('')) >= columns) typed.shift();
+    return [segment(typed.join('')), segment(' ', 'chosen'), segment('  enter search  esc cancel', 'faint')];
+  }
+  if (view.help || view.opened !== undefined)
+    return [segment(`esc back${pageScrolls ? '  ↑↓ scroll' : ''}  q quit`, 'faint')];
+  if (view.filter !== '')
+    return [segment(`/${view.filter}`, 'warn'), segment('  esc clear  enter details  q quit  ? help', 'faint')];
+  const keys = `q quit  / filter  enter details  c ${nextIn(mainLists, view.list)}  ←→ sort  space pause  ? help`;
   const file = replay === undefined ? '' : `   ${replay.file}`;
-  return clipLine([segment(columns < keys.length ? short : `${keys}${file}`, 'faint')], columns);
+  const offered = view.list === 'queues' ? keys : keys.replace('←→ sort  ', '');
+  return [segment(columns < offered.length ? 'q quit  ? help' : `${offered}${file}`, 'faint')];
 }
 
 const padLines = (lines: readonly Line[], rows: number): readonly Line[] =>
@@ -106,43 +145,17 @@ export type RowAllocation = Readonly<Record<ScreenSection, number>> & { readonly
  * get a fifth, or the rows that queues do not need. A short screen drops events first, then queues.
  */
 function allocateRows(room: number, wanted: Readonly<Record<ScreenSection, number>>): RowAllocation {
-  const parts = room >= 10 ? 3 : room >= 6 ? 2 : 1;
+  const parts = room >= 10 ? 3 : room >= wanted.nodes + 3 ? 2 : 1;
   const blank = room >= 14;
   const rows = Math.max(0, room - parts - (blank ? parts - 1 : 0));
-  if (parts === 1) return { nodes: Math.min(rows, wanted.nodes), queues: 0, events: 0, blank };
-  const minEventRows = parts === 3 ? Math.max(2, Math.floor(rows / 5)) : 0;
+  // If necessary, a node takes the row of the title.
+  if (parts === 1) return { nodes: Math.min(room, wanted.nodes), queues: 0, events: 0, blank };
+  if (parts === 2) return { nodes: wanted.nodes, queues: rows - wanted.nodes, events: 0, blank };
+  const minEventRows = Math.max(2, Math.floor(rows / 5));
   const nodes = Math.min(wanted.nodes, Math.max(3, Math.floor((rows * 2) / 5)), rows - minEventRows - 1);
-  if (parts === 2) return { nodes, queues: rows - nodes, events: 0, blank };
   const queues = Math.min(wanted.queues, rows - nodes - minEventRows);
   const left = rows - nodes - queues;
   const events = Math.min(left, Math.max(minEventRows, wanted.events));
   const more = Math.min(wanted.nodes - nodes, left - events);
   return { nodes: nodes + more, queues, events, blank };
-}
-
-const keyHelp: readonly (readonly [string, string])[] = [
-  ['q, Ctrl-C', 'quit'],
-  ['tab', 'select the next list: queues, nodes, events'],
-  ['↑ ↓, PgUp PgDn, Home End', 'scroll the selected (highlighted) list'],
-  ['← →, s', 'sort queues by total, ready or unacknowledged messages'],
-  ['space', 'pause or resume the display'],
-  ['Ctrl-L', 'redraw the screen'],
-  ['?', 'show or hide this help'],
-];
-
-const helpNotes: readonly string[] = [
-  'Rates come from the server: the mean of its latest samples, about 5 s.',
-  'http: response time of the node for a small request; none: no response.',
-  'A node is silent if its peers report it as running but it does not answer.',
-];
-
-/** The keys and what they do. */
-function helpLines(rows: number): readonly Line[] {
-  const lines: readonly Line[] = [
-    [],
-    ...keyHelp.map(([key, action]): Line => [segment(key.padEnd(26), 'title'), segment(action)]),
-    [],
-    ...helpNotes.map((text): Line => [segment(text, 'faint')]),
-  ];
-  return lines.slice(0, Math.max(0, rows));
 }

@@ -1,5 +1,6 @@
 import { percentUsed } from './format-numbers.js';
-import type { EventRecord, QueueRecord, WatchRecord } from './record.js';
+import type { Answer } from './inspector.js';
+import type { EventRecord, QueueRecord, QueueSort, WatchRecord } from './record.js';
 
 /** Everything that the screen shows: the data and the user's view settings. */
 export interface ScreenState {
@@ -11,17 +12,46 @@ export interface ScreenState {
   /** ms since 1970. */
   readonly now: number;
   readonly view: View;
+  /** The order that the user chose. The record follows with its next queue list. */
+  readonly sort?: QueueSort;
+  /** The filtered queues, the connections or the channels; undefined until the server answers. */
+  readonly listed?: Answer | undefined;
+  /** The details of `view.opened`. */
+  readonly detailed?: Answer | undefined;
   /** Set while a recording is replayed. */
   readonly replay?: { readonly file: string; readonly speed: number; readonly ended: boolean } | undefined;
 }
 
 export interface View {
   readonly focus: ScreenSection;
-  /** Scroll offset of each list, in rows. */
+  /** Scroll offset of each list, in rows. For `queues`, the section of the main list, it is the selected row. */
   readonly scroll: Readonly<Record<ScreenSection, number>>;
   readonly help: boolean;
   readonly paused: boolean;
+  readonly list: MainList;
+  /** Text that the rows of the main list must contain. */
+  readonly filter: string;
+  /** The filter while the user types it. */
+  readonly draft?: string | undefined;
+  /** The object whose details are shown instead of the lists. */
+  readonly opened?: Subject | undefined;
+  /** Scroll offset of the details or the help. */
+  readonly pageScroll: number;
 }
+
+export const mainLists = ['queues', 'connections', 'channels'] as const;
+export type MainList = (typeof mainLists)[number];
+
+/** Identifies a row of the main list. */
+export interface Subject {
+  readonly kind: 'queue' | 'connection' | 'channel';
+  readonly vhost: string;
+  readonly name: string;
+}
+
+/** A filter is plain text, and ignores case. */
+export const containsText = (text: string, filter: string): boolean =>
+  text.toLowerCase().includes(filter.toLowerCase());
 
 export const sections = ['queues', 'nodes', 'events'] as const;
 export type ScreenSection = (typeof sections)[number];
@@ -31,6 +61,9 @@ export const initialView: View = {
   scroll: { queues: 0, nodes: 0, events: 0 },
   help: false,
   paused: false,
+  list: 'queues',
+  filter: '',
+  pageScroll: 0,
 };
 
 /** Maximum sparkline width. */

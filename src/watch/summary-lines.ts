@@ -1,3 +1,4 @@
+import { shorten } from '../format/display-width.js';
 import { clockTime } from '../format/time-text.js';
 import { formatAmount, formatRate } from './format-numbers.js';
 import { cell, clipLine, justifyLine, type Line, segment, sparkline } from './layout.js';
@@ -7,7 +8,9 @@ import type { ScreenState } from './screen-state.js';
 /** Renders the header: cluster, status, answering node and time. */
 export function headLine({ record, now, view, replay }: ScreenState, columns: number): Line {
   if (record === undefined) return clipLine([segment('loading …', 'title')], columns);
-  const left = [segment(record.cluster, 'title'), segment('  '), ...clusterSummary(record)];
+  // On a narrow screen, the state matters more than the name.
+  const name = shorten(record.cluster, Math.max(3, columns - 26));
+  const left = [segment(name, 'title'), segment('  '), ...clusterSummary(record)];
   const isStale = replay === undefined && now - Date.parse(record.time) > Math.max(3000, record.interval * 3000);
   const pace =
     replay === undefined ? `every ${record.interval} s` : `replay ×${replay.speed}${replay.ended ? ', ended' : ''}`;

@@ -37,6 +37,8 @@ test('skips the partial line of a killed recorder', async () => {
 
 test.each([
   ['', /is empty/],
+  ['nonsense\n', /line 1 of/],
+  ['\n{"version":1,"ti', /line 2 of/],
   ['{"version":1}\n{}\n', /line 1 of .* is not a valid rabbitctl watch record/],
   [
     `${JSON.stringify(record())}\nnonsense\n${JSON.stringify(record())}\n`,

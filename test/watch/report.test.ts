@@ -2,7 +2,9 @@ import { mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { formatBytes } from '../../src/watch/format-numbers.js';
 import type { WatchRecord } from '../../src/watch/record.js';
+import { chartFigure } from '../../src/watch/report/chart.js';
 import { ReportWriter } from '../../src/watch/report/report-writer.js';
 import { Slots } from '../../src/watch/report/slots.js';
 import { nodeRecord, noon, queueRecord, record } from './records.js';
@@ -68,4 +70,16 @@ test('keeps at most 600 slots, each with its worst value', () => {
   expect([slots.peak('most'), Math.min(...slots.series('least').map(Number))]).toEqual([99, 0]);
   expect(slots.series('most').filter((value) => value === 99)).toHaveLength(1);
   expect(slots.series('nobody')).toEqual(Array(313).fill(null));
+});
+
+test.each([
+  [75.2, '50.0 GiB', '100 GiB'],
+  [900, '512 GiB', '1.0 TiB'],
+])('a disk with %d GiB free has round marks, and the legend names the lowest value', (free, middle, top) => {
+  const lines = [{ label: 'mq1', values: [3 * 2 ** 30, null, free * 2 ** 30] }];
+  const figure = chartFigure(
+    { title: '', unit: formatBytes, freeBytes: true, lines },
+    { start: 0, width: 1, count: 3 },
+  );
+  for (const text of [`>${middle}<`, `>${top}<`, 'at least 3.0 GiB']) expect(figure).toContain(text);
 });

@@ -12,6 +12,8 @@ export interface Chart {
   readonly unit: (value: number) => string;
   /** Top of the scale; raised if a value exceeds it. */
   readonly top?: number | undefined;
+  /** The values are free bytes: the lowest is the worst, and the scale is round in KiB, MiB or GiB. */
+  readonly freeBytes?: true;
 }
 
 /** The time axis: `start` is the epoch time of the first point, `width` the distance between points, both in ms. */
@@ -25,19 +27,20 @@ const size = { width: 720, height: 200, left: 64, right: 8, top: 8, bottom: 22 }
 const plot = { width: size.width - size.left - size.right, height: size.height - size.top - size.bottom };
 
 /**
- * Renders a chart as a figure with inline SVG. Lines differ in colour and dash; the legend shows their last and largest
+ * Renders a chart as a figure with inline SVG. Lines differ in colour and dash; the legend shows their last and worst
  * values.
  */
-export function chartFigure({ title, lines, unit, top }: Chart, span: TimeAxis): string {
+export function chartFigure({ title, lines, unit, top, freeBytes }: Chart, span: TimeAxis): string {
   const largest = lines.reduce((most, { values }) => Math.max(most, peakOf(values)), 0);
-  const scaleTop = niceTop(Math.max(largest, top ?? 0));
+  const scaleTop = (freeBytes ? niceBytesTop : niceTop)(Math.max(largest, top ?? 0));
   const paths = lines.map(
     ({ values }, at) =>
       `<path class="line c${at % 8}${at >= 8 ? ' dashed' : ''}" d="${pathOf(values, scaleTop, span.count)}"/>`,
   );
   const legend = lines.map(({ label, values }, at) => {
     const last = values.findLast((value) => value !== null);
-    const summary = last === undefined || last === null ? 'unknown' : `${unit(last)}, peak ${unit(peakOf(values))}`;
+    const worst = freeBytes ? `at least ${unit(lowestOf(values))}` : `peak ${unit(peakOf(values))}`;
+    const summary = last === undefined || last === null ? 'unknown' : `${unit(last)}, ${worst}`;
     return `<li><i class="c${at % 8}${at >= 8 ? ' dashed' : ''}"></i>${escapeHtml(label)} <small>${escapeHtml(summary)}</small></li>`;
   });
   return `<figure><figcaption>${escapeHtml(title)}</figcaption>
@@ -88,6 +91,14 @@ const y = (share: number): number => round(size.top + (1 - Math.min(1, Math.max(
 const round = (value: number): number => Math.round(value * 10) / 10;
 const peakOf = (values: readonly (number | null)[]): number =>
   values.reduce<number>((most, value) => Math.max(most, value ?? 0), 0);
+const lowestOf = (values: readonly (number | null)[]): number => Math.min(...values.filter((value) => value !== null));
+
+/** Like `niceTop`, in the binary unit in which the value is shown. */
+function niceBytesTop(bytes: number): number {
+  const unit = 1024 ** Math.floor(Math.log2(Math.max(1, bytes)) / 10);
+  const top = niceTop(bytes / unit);
+  return (top >= 1000 ? 1024 : top) * unit;
+}
 
 /** Rounds up to 1, 2 or 5 times a power of ten. */
 function niceTop(value: number): number {

@@ -92,7 +92,7 @@ function chartsOf(data: WatchReportData): readonly Chart[] {
       ]),
     },
     { title: 'Memory use, relative to the limit', unit: percent, top: 100, lines: perNode('memory') },
-    { title: 'Free disk', unit: formatBytes, lines: perNode('disk') },
+    { title: 'Free disk', unit: formatBytes, freeBytes: true, lines: perNode('disk') },
     { title: 'File descriptors in use', unit: percent, top: 100, lines: perNode('fds') },
     { title: 'Nodes running (1) or down (0)', unit: formatAmount, lines: perNode('runs') },
     { title: 'HTTP response time', unit: (value) => `${formatAmount(value)} ms`, lines: perNode('http') },
@@ -163,6 +163,7 @@ body{margin:1.5rem auto;max-width:96rem;padding:0 1rem;font:15px/1.45 system-ui,
 h1{font-size:1.5rem;margin:0}h2{font-size:1.1rem;margin:1.5rem 0 .5rem}
 table{border-collapse:collapse;display:block;overflow-x:auto}th,td{text-align:left;padding:.2rem .9rem .2rem 0;vertical-align:top}
 td:first-child{white-space:nowrap}th{color:var(--faint);font-weight:600}.bad{color:var(--bad)}
+@media (max-width:34rem){table{font-size:13px}th,td{padding-right:.45rem}td:first-child{white-space:normal;overflow-wrap:anywhere;min-width:6em}}
 .charts{display:grid;grid-template-columns:repeat(auto-fill,minmax(min(100%,34rem),1fr));gap:1.5rem}
 figure{margin:0;break-inside:avoid;min-width:0}figcaption{font-weight:600}svg{width:100%;height:auto;display:block}
 svg text{fill:var(--faint);font-size:11px}.grid{stroke:var(--grid);fill:none}

@@ -1,0 +1,58 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { connect } from 'amqplib';
+import { expect, test } from 'vitest';
+import { withLab } from '../lab/with-lab.js';
+import { Grid } from '../watch/screen.js';
+import { Operator } from './operator.js';
+import { Watched } from './processes.js';
+
+const vhost = 'watch/details';
+
+withLab('trixie', 'watch in detail', (lab) => {
+  test('filters, and opens a queue, a connection and a channel', async ({ onTestFinished }) => {
+    const { username, password } = lab();
+    const hosts = lab().hosts.slice(0, 1);
+    const operator = new Operator(lab(), { hosts });
+    onTestFinished(async () => {
+      await operator.run('delete_vhost', vhost);
+      operator.leave();
+    });
+    await operator.run('add_vhost', vhost);
+    await operator.run('set_permissions', '-p', vhost, username, '.*', '.*', '.*');
+    const login = { protocol: 'amqp', hostname: hosts[0]?.address ?? '', username, password, vhost };
+    const connection = await connect(login, { clientProperties: { connection_name: 'billing' } });
+    onTestFinished(() => connection.close());
+    const channel = await connection.createChannel();
+    await channel.assertQueue('café (idle)', { durable: true, arguments: { 'x-max-length': 9 } });
+    await channel.prefetch(7);
+    await channel.consume('café (idle)', () => {}, { consumerTag: 'worker' });
+
+    const file = join(operator.home, 'seen.ndjson');
+    const watch = new Watched(operator.onTerminal('watch', '--interval', '500ms', '--record', file));
+    onTestFinished(() => void watch.child.kill());
+    const shows = (keys: string, wanted: RegExp) => {
+      watch.child.stdin.write(keys);
+      return expect.poll(() => screenOf(watch), { timeout: 60_000, interval: 200 }).toMatch(wanted);
+    };
+    await shows('', /q quit/);
+    await shows('/CAFé (\r', /queues: 1 .*\ncafé \(idle\)/);
+    await shows('\r', /arguments .*x-max-length=9.*prefetch 7, tag worker/s);
+    await shows('\rc/billing\r', /connections: 1 .*\nbilling /);
+    await shows('\r', /client name +billing.*channel +1: consumers 1/s);
+    await shows(`\rc/${vhost}\r`, /channels: 1 /);
+    await shows('\r', /queue café \(idle\), prefetch 7/);
+    await channel.close();
+    await shows('', /this channel no longer exists/);
+    await shows('\r', /no channel matches/);
+    watch.child.stdin.write('q');
+    expect((await watch.ended).code).toBe(0);
+    expect(readFileSync(file, 'utf8')).not.toMatch(/café \(idle\)|billing/);
+  });
+});
+
+function screenOf({ stdout }: Watched): string {
+  const grid = new Grid(100, 40);
+  grid.write(stdout.replace(/\x1b\[\?\d+[hl]/g, ''));
+  return grid.text.join('\n');
+}
