@@ -39,7 +39,7 @@ export async function removeLinks(
     const file = join(directory, tool);
     const status = await classifyPath(file, program);
     if (status === 'current' || status === 'earlier') {
-      await orConfigError(rm(file));
+      await orConfigError(file, rm(file));
       removed.push(`removed ${file}`);
     } else if (status !== 'nothing') note(`${file} was kept: it is not a known rabbitctl link`);
   }
@@ -94,7 +94,10 @@ async function isRabbitctlPackage(directory: string): Promise<boolean> {
 /** Replaces the file atomically, so the tool name always exists. */
 async function replaceLink(program: string, file: string): Promise<void> {
   const temporary = `${file}.rabbitctl-${process.pid}`;
-  await orConfigError(symlink(program, temporary).then(() => rename(temporary, file)));
+  await orConfigError(
+    file,
+    symlink(program, temporary).then(() => rename(temporary, file)),
+  );
 }
 
 async function requireDirectory(directory: string): Promise<void> {
@@ -103,12 +106,15 @@ async function requireDirectory(directory: string): Promise<void> {
 }
 
 /** The usual cause is a folder owned by root. */
-async function orConfigError<T>(changing: Promise<T>): Promise<T> {
+async function orConfigError<T>(link: string, changing: Promise<T>): Promise<T> {
   try {
     return await changing;
   } catch (cause) {
-    const { code, path } = cause as NodeJS.ErrnoException;
+    const { code } = cause as NodeJS.ErrnoException;
     const reason = code === 'EACCES' || code === 'EPERM' ? 'permission denied' : code;
-    throw new ConfigError(`${path ?? 'the link'} cannot be changed: ${reason}`, { cause });
+    throw new ConfigError(`${link} cannot be changed: ${reason}`, {
+      hint: 'Choose a directory that you can write to.',
+      cause,
+    });
   }
 }

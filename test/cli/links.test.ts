@@ -13,6 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { installLinks } from '../../src/cli/install-links.js';
 import { tools } from '../../src/cli/program.js';
 import { toolScript } from '../../src/ssh/tool-script.js';
 import { builtTool } from './built-tool.js';
@@ -173,4 +174,10 @@ describe('a node that has the links instead of node tools', () => {
     // On another machine the path of rabbitctl is unknown: the file name or the mark identifies it.
     expect(await found(place)).toMatchObject({ code: 69, stderr: 'rabbitctl-cannot: rabbitmq-missing\n' });
   });
+});
+
+it('names the link that cannot be created', async () => {
+  const place = folder();
+  // Unlike missing permissions, a target that is too long also stops root.
+  await expect(installLinks(place, 'x'.repeat(5000), false)).rejects.toThrow(`${place}/rabbitmqctl cannot be changed`);
 });
