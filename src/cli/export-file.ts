@@ -65,7 +65,11 @@ export function redirectToFile(passed: PassThroughResult, file: string, banner: 
 async function writeChunk(content: PassThrough, chunk: Uint8Array): Promise<void> {
   if (content.destroyed || content.write(chunk)) return;
   await new Promise<void>((resolve) => {
-    content.once('drain', resolve).once('close', resolve);
+    const resume = () => {
+      content.off('drain', resume).off('close', resume);
+      resolve();
+    };
+    content.on('drain', resume).on('close', resume);
   });
 }
 
