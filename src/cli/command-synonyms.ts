@@ -14,7 +14,7 @@ export function translateSynonym(typed: readonly string[], names: readonly strin
 }
 
 function findPhrase(typed: string, names: readonly string[]): string | undefined {
-  const phrase = phrases[typed];
+  const phrase = Object.hasOwn(phrases, typed) ? phrases[typed] : undefined;
   return phrase !== undefined && names.some((name) => `${phrase} `.startsWith(`${name} `)) ? phrase : undefined;
 }
 
@@ -25,7 +25,7 @@ function splits(word: string): readonly (readonly [string, string])[] {
 }
 
 function findByVerbAndNoun(verb = '', noun = '', names: readonly string[]): string | undefined {
-  if (noun === '') return undefined;
+  if (noun === '' || !Object.hasOwn(verbs, verb)) return undefined;
   const candidates = (verbs[verb] ?? []).flatMap((synonym) => nounForms(noun).map((form) => `${synonym}_${form}`));
   return candidates.find((name) => names.includes(name));
 }

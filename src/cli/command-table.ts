@@ -1,7 +1,7 @@
 import type { Config } from '@oclif/core';
 import { commandToType } from '../advice.js';
 import type { CommandClass } from './base-command.js';
-import { valueOptionsOf } from './bridge.js';
+import { type CommandLine, splitCommandLine, valueOptionsOf } from './bridge.js';
 import { type Tool, tools } from './program.js';
 
 /** Command metadata available without loading the command's file. */
@@ -68,6 +68,23 @@ export function commandsOfTool(tool: Tool, table: CommandTable): CommandTable {
     },
     load: (name) => table.load(fullNames.get(name) ?? name),
   };
+}
+
+/** Returns the node tool that a word names: `rabbitmq-queues`, or `queues` for short. Under a tool's name there is none. */
+export const toolNamed = (word: string | undefined, table: CommandTable): Tool | undefined =>
+  table.tool === undefined ? tools.find((tool) => tool === word || tool === `rabbitmq-${word}`) : undefined;
+
+/** Like `splitCommandLine`, but also finds a command after its node tool: `queues grow`, `rabbitmq-plugins list`. */
+export function findCommand(words: readonly string[], table: CommandTable): CommandLine {
+  const first = splitCommandLine(words, table);
+  const tool = toolNamed(first.name, table);
+  if (tool === undefined) return first;
+  const second = splitCommandLine(first.argv, table);
+  if (second.name === 'help') return { ...second, argv: [tool, ...second.argv] };
+  const name = table.names.findLast(
+    (known) => known.split(' ').at(-1) === second.name && hasCommand(tool, table.describe(known)),
+  );
+  return name === undefined ? first : { ...second, name };
 }
 
 /** Returns the node tools that have a command. Source: `scopes` in rabbitmq_cli. */

@@ -1,6 +1,9 @@
-import { CheckFailed, CliError, DataError, NoSuchUser, TimedOut, UsageError } from '../errors.js';
+import type { Settings } from '../config/settings.js';
+import { targetHint } from '../config/target-hint.js';
+import { CheckFailed, CliError, DataError, NoSuchUser, TimedOut, Unavailable, UsageError } from '../errors.js';
 import { unhandledFileError } from '../file-error.js';
 import { wantsColour } from '../format/colours.js';
+import { folded } from '../format/prose.js';
 import type { CommandClass } from './base-command.js';
 import { requestedFormatter } from './output-plan.js';
 import type { ParsedInput } from './parse.js';
@@ -21,15 +24,14 @@ export async function reportFailure(
   const { errorText } = await import('../format/error-text.js');
   const json = input === undefined ? argvRequestsJson(argv) : wantsJson(input);
   const colour = wantsColour(proc.stderr, proc.env, input?.flags.color ?? !argv.includes('--no-color'));
-  proc.stderr.write(
-    errorText(error, {
-      json,
-      colour,
-      terminal: proc.stderr.isTTY === true,
-      stack: input?.flags['print-stacktrace'] ?? false,
-      ...(node === undefined ? {} : { node }),
-    }),
-  );
+  const text = errorText(error, {
+    json,
+    colour,
+    terminal: proc.stderr.isTTY === true,
+    stack: input?.flags['print-stacktrace'] ?? false,
+    ...(node === undefined ? {} : { node }),
+  });
+  proc.stderr.write(json ? text : folded(text, proc.stderr));
   return exitCode(error, json);
 }
 
@@ -50,6 +52,13 @@ function exitCode(error: unknown, json: boolean): number {
   if (!(error instanceof CliError)) return 70;
   const isBrokerError = error instanceof DataError || error instanceof NoSuchUser || error instanceof CheckFailed;
   return json && isBrokerError && !error.sameInJson && ![64, 65].includes(error.exitCode) ? 69 : error.exitCode;
+}
+
+/** Adds the way to a remote cluster if this machine does not answer and the user may not have meant it. */
+export function withTargetHint(error: unknown, settings: Settings | undefined, typedNode: string | undefined): unknown {
+  if (!(error instanceof Unavailable) || error.reached || settings === undefined) return error;
+  const hint = targetHint(settings, typedNode);
+  return hint === undefined ? error : Object.assign(error, { hint: [error.hint, hint].filter(Boolean).join('\n') });
 }
 
 /** A structural type for the API's error, so that commands without HTTP need not load its module. */

@@ -1,6 +1,6 @@
 import type { Config } from '@oclif/core';
 import { isTopic, splitCommandLine } from './bridge.js';
-import { type CommandTable, createCommandTable } from './command-table.js';
+import { type CommandTable, commandsOfTool, createCommandTable, findCommand, toolNamed } from './command-table.js';
 import { reportFailure } from './failure.js';
 import { type CliProcess, overrideProcess } from './process.js';
 import { invokedTool } from './program.js';
@@ -9,7 +9,7 @@ import { invokedTool } from './program.js';
 export async function main(words: readonly string[], config: Config, proc: CliProcess): Promise<number> {
   const tool = invokedTool();
   const all = createCommandTable(config);
-  const table = tool === undefined ? all : (await import('./command-table.js')).commandsOfTool(tool, all);
+  const table = tool === undefined ? all : commandsOfTool(tool, all);
   return dispatch(words, table, proc);
 }
 
@@ -21,11 +21,11 @@ async function dispatch(words: readonly string[], table: CommandTable, proc: Cli
   // The same rewrite as in rabbitmqctl.ex.
   if (words[0] === '--auto-complete')
     return words.length === 1 ? 0 : dispatch(['autocomplete', ...words.slice(1)], table, proc);
-  const { name, argv, before } = splitCommandLine(words, table);
+  const { name, argv, before } = findCommand(words, table);
   if (name === undefined) return runWithoutCommand(argv, table, proc);
   if (name === 'help') return showHelp(argv, table, proc);
   if (!table.names.includes(name)) {
-    if (argv.some(isHelpFlag) && isTopic(name, table)) return showHelp(words, table, proc);
+    if (argv.some(isHelpFlag) && (isTopic(name, table) || toolNamed(name, table))) return showHelp(words, table, proc);
     const [{ mayBePluginCommand, unknownCommand }, { unknownOption }, { buildOnNodeArgv }] = await Promise.all([
       import('./unknown-command.js'),
       import('./unknown-option.js'),
@@ -51,8 +51,25 @@ async function runCommand(
   proc: CliProcess,
 ): Promise<number> {
   const command = await table.load(name);
-  return new command([...argv], table.config, overrideProcess(proc, { commands: table.names }))._run();
+  const run = (inner: CliProcess): Promise<number> =>
+    new command([...argv], table.config, overrideProcess(inner, { commands: table.names }))._run();
+  const isList = command.returnsRows || /(^| )list(_|$)/.test(name);
+  // After other arguments, --help may belong to a program that the command runs.
+  return isList || isHelpFlag(argv[0] ?? '') ? paged(argv, proc, run) : run(proc);
 }
+
+/** Loads the pager only if all three streams are terminals. */
+async function paged(
+  argv: readonly string[],
+  proc: CliProcess,
+  work: (proc: CliProcess) => Promise<number>,
+): Promise<number> {
+  const onTerminal = proc.stdinIsTerminal && proc.stdout.isTTY && proc.stderr.isTTY;
+  if (!onTerminal || argv.some(isNoPagerFlag)) return work(proc);
+  return (await import('./pager.js')).withPager(proc, work);
+}
+
+const isNoPagerFlag = (word: string): boolean => /^--(no[-_]pager|pager=false)$/.test(word);
 
 /**
  * Handles `--version` and `--help`. With neither, prints the usage to stderr and exits with 64, like rabbitmqctl. Under
@@ -65,29 +82,49 @@ async function runWithoutCommand(argv: readonly string[], table: CommandTable, p
     proc.stdout.write(`${table.config.version}\n`);
     return 0;
   }
-  if (argv.some(isHelpFlag)) return showHelp([], table, proc);
+  if (argv.some(isHelpFlag)) return showHelp(argv, table, proc);
   const { unknownGlobalOption } = await import('./unknown-option.js');
   const mistyped = unknownGlobalOption(argv);
   if (mistyped !== undefined) return reportFailure(mistyped, undefined, proc, argv);
   const { RabbitHelp } = await import('./help/help.js');
-  proc.stderr.write(new RabbitHelp(table.config, proc.stderr).overview(table));
+  proc.stderr.write(new RabbitHelp(table.config, proc.stderr).firstScreen(table));
   return 64;
 }
 
 const isHelpFlag = (word: string): boolean => ['--help', '-h', '-?'].includes(word);
 
 async function showHelp(words: readonly string[], table: CommandTable, proc: CliProcess): Promise<number> {
-  const { name, argv } = splitCommandLine(words, table);
-  if (name !== undefined && table.names.includes(name)) return runCommand(name, ['--help'], table, proc);
+  const { name, argv } = findCommand(words, table);
+  if (name !== undefined && table.names.includes(name))
+    return runCommand(name, ['--help', ...argv.filter(isNoPagerFlag)], table, proc);
+  const text = await helpText(name, argv, table, proc);
+  if (text === undefined) {
+    const { unknownHelpTopic } = await import('./unknown-command.js');
+    return reportFailure(unknownHelpTopic(name ?? '', argv, table), undefined, proc, argv);
+  }
+  return paged(argv, proc, async ({ stdout }) => {
+    stdout.write(text);
+    return 0;
+  });
+}
+
+/** Returns the page for a word that is not a command, or undefined if there is none. */
+async function helpText(
+  name: string | undefined,
+  argv: readonly string[],
+  table: CommandTable,
+  proc: CliProcess,
+): Promise<string | undefined> {
   const { RabbitHelp } = await import('./help/help.js');
   const pages = new RabbitHelp(table.config, proc.stdout);
-  const namesTopic = isTopic(name, table) && splitCommandLine(argv, table).name === undefined;
-  if (name === undefined || name === 'help') proc.stdout.write(pages.overview(table));
-  else if (name === 'options') proc.stdout.write(pages.globalOptionsHelp());
-  else if (namesTopic) proc.stdout.write(pages.topicHelp(name, table));
-  else {
-    const { unknownCommand } = await import('./unknown-command.js');
-    return reportFailure(unknownCommand(name, argv, table), undefined, proc, argv);
-  }
-  return 0;
+  // --list-commands is rabbitmqctl's option.
+  const wantsAll = argv.includes('--all') || argv.includes('--list-commands');
+  if (name === undefined || name === 'help') return wantsAll ? pages.overview(table) : pages.firstScreen(table);
+  if (name === 'options') return pages.globalOptionsHelp();
+  const second = splitCommandLine(argv, table).name;
+  const typed = second === undefined ? name : `${name} ${second}`;
+  if (/^exit[-_ ]codes$/.test(typed)) return pages.exitCodesHelp();
+  if (isTopic(typed, table)) return pages.topicHelp(typed, table);
+  const tool = toolNamed(typed, table);
+  return pages.sectionHelp(typed, table) ?? (tool && pages.toolHelp(commandsOfTool(tool, table)));
 }

@@ -1,6 +1,7 @@
 import { isatty } from 'node:tty';
 import type { Config } from '@oclif/core';
 import { fileError } from '../file-error.js';
+import { foldFor } from '../format/prose.js';
 import { main } from './main.js';
 import type { CliProcess } from './process.js';
 import { invokedTool, programPath } from './program.js';
@@ -13,6 +14,7 @@ export async function start(config: Config): Promise<void> {
   const onSignal = () => interruption.abort();
   process.once('SIGINT', onSignal).once('SIGTERM', onSignal);
   process.env.RABBITCTL_PROGRAM = programPath();
+  foldFor(process.stdout);
   const words = process.argv.slice(2);
   const { proc, closeStdin } = wrapProcess(interruption.signal);
   process.exitCode = await main(words, config, proc);

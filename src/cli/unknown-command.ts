@@ -3,8 +3,9 @@ import { UsageError } from '../errors.js';
 import { editDistance, nearest } from '../nearest.js';
 import { normaliseDashes, splitCommandLine, splitShortOptions, takesNextWord, valueOptionsOf } from './bridge.js';
 import { translateSynonym } from './command-synonyms.js';
-import type { CommandTable } from './command-table.js';
+import { type CommandTable, commandsOfTool, toolNamed } from './command-table.js';
 import { globalFlags } from './flags/global.js';
+import { helpTopics } from './help/topics.js';
 import type { Flag } from './input.js';
 import type { CliProcess } from './process.js';
 import { programName, type Tool } from './program.js';
@@ -27,8 +28,17 @@ export function unknownCommand(
   if (otherToolCommand !== undefined && !isPhrase) return notFound(name, otherToolCommand, '');
   const synonym =
     phrase ?? table.names.find((known) => known === `${name}s ${second}`) ?? listCommandFor(name, table.names);
+  const tool = toolNamed(name, table);
   const subcommands = subcommandsOf(name, table.names);
-  if (subcommands.length > 0) return unknownSubcommand(name, second, subcommands, synonym);
+  if (subcommands.length > 0) {
+    const ofTool = table.names.filter((known) => tool && !known.includes(' ') && table.describe(known)?.tool === tool);
+    const all = [...subcommands, ...ofTool];
+    const isMistyped = !isPhrase && all.some((known) => editDistance(known, second ?? '') === 1);
+    return unknownSubcommand(name, second, all, isMistyped ? undefined : synonym);
+  }
+  const toolError =
+    tool === undefined || isPhrase ? undefined : unknownToolCommand(name, second, commandsOfTool(tool, table), synonym);
+  if (toolError !== undefined) return toolError;
   const typed = isPhrase ? `${name} ${second}` : name;
   const suggestion = synonym ?? guessCommand(name, table.names);
   return notFound(
@@ -37,6 +47,27 @@ export function unknownCommand(
     listCommandsHint(name, argv, table),
     keyValueHint(argv, suggestion) + pluginHint(name, argv, table, nodeNamed),
   );
+}
+
+/** Like `unknownCommand`, but also suggests the sections and pages of the help. */
+export function unknownHelpTopic(name: string, argv: readonly string[], table: CommandTable): UsageError {
+  const topic = [...helpTopics.keys()].find((known) => editDistance(known, name) === 1);
+  return topic === undefined ? unknownCommand(name, argv, table) : notFound(name, `help ${topic}`, '');
+}
+
+/** The error for a node tool's name without one of its commands. Undefined if `synonym` is the better guess. */
+function unknownToolCommand(
+  name: string,
+  second: string | undefined,
+  { tool, names, elsewhere }: CommandTable,
+  synonym: string | undefined,
+): UsageError | undefined {
+  const guess = second === undefined ? undefined : guessCommand(second, names);
+  const meant = elsewhere?.(second ?? '') ?? (guess && `${name} ${guess}`);
+  if (meant === undefined && synonym !== undefined) return undefined;
+  const hint = `${programName()} help ${tool} lists its commands.`;
+  if (second === undefined) return new UsageError(`Command '${name}' needs a subcommand`, { hint });
+  return notFound(`${name} ${second}`, meant, hint);
 }
 
 /** Returns a hint for rabbitmqadmin's `declare queue name=orders`, where rabbitctl would take `name=orders` as the name. */
@@ -72,7 +103,7 @@ const notFound = (typed: string, guess: string | undefined, fallbackHint: string
 function listCommandsHint(name: string, argv: readonly string[], table: CommandTable): string {
   const otherToolsHint =
     table.tool === undefined ? '' : '\nRun as rabbitctl, this program has the commands of all tools.';
-  return `${programName()} help lists all commands.${pluginHint(name, argv, table, false)}${otherToolsHint}`;
+  return `${programName()} help${table.tool === undefined ? ' --all' : ''} lists all commands.${pluginHint(name, argv, table, false)}${otherToolsHint}`;
 }
 
 /** Returns a hint on how to send the command to the node anyway. For a likely typo, only if the user named a node. */
@@ -88,7 +119,7 @@ function pluginHint(name: string, argv: readonly string[], table: CommandTable, 
  * (`greet`, `reset`) does not rule that out.
  */
 export function mayBePluginCommand(name: string, argv: readonly string[], table: CommandTable): boolean {
-  if (!isUnclaimedName(name, table)) return false;
+  if (!isUnclaimedName(name, table) || toolNamed(name, table) !== undefined) return false;
   const second = splitCommandLine(argv, table).name;
   const words = second === undefined ? [name] : [name, second];
   return translateSynonym(words, table.names) === undefined && !table.names.some((known) => isTypoOf(known, name));

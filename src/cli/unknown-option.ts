@@ -33,7 +33,7 @@ export function unknownGlobalOption(argv: readonly string[]): UsageError | undef
   );
   const typed = unknown === undefined ? undefined : optionName(unknown);
   if (typed === undefined) return undefined;
-  const suggestion = nearest(typed, ['version', ...Object.keys(globalFlags)]);
+  const suggestion = typed === 'v' ? 'version' : nearest(typed, ['version', ...Object.keys(globalFlags)]);
   const hint =
     foreignOptionHints.get(typed) ?? (suggestion === undefined ? undefined : `Did you mean --${suggestion}?`);
   return new UsageError(

@@ -79,7 +79,9 @@ describe('habits of rabbitmqctl that oclif lacks', () => {
   });
 
   it('help lists the commands by section', async () => {
-    expect((await run(['help'])).stdout).toMatch(/\nUsers:\n {2}add_user .*\nPolicies:\n {2}clear_operator_policy /s);
+    expect((await run(['help', '--all'])).stdout).toMatch(
+      /\nUsers:\n {2}add_user .*\nPolicies:\n {2}clear_operator_policy /s,
+    );
   });
 
   it('TAB works in fish', async () => {

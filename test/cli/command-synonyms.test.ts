@@ -53,7 +53,6 @@ describe.each([
       'queues declare': 'declare_queue',
       'queues delete': 'delete_queue',
       'queues purge': 'purge_queue',
-      'queues rebalance': 'rebalance',
       'streams declare': 'declare_queue --queue-type stream',
       'users list': 'list_users',
       'users declare': 'add_user',

@@ -7,7 +7,7 @@ it.each<readonly [string, readonly string[], number, string]>([
     'a name that resembles no command',
     ['frobnicate'],
     64,
-    "Error: Command 'frobnicate' not found.\n  rabbitctl help lists all commands.\n  For a plugin command, specify the node: rabbitctl -n NODE frobnicate …\n",
+    "Error: Command 'frobnicate' not found.\n  rabbitctl help --all lists all commands.\n  For a plugin command, specify the node: rabbitctl -n NODE frobnicate …\n",
   ],
   [
     'an unknown second word',
@@ -87,7 +87,7 @@ it.each<readonly [string, readonly string[], number, string]>([
     'does not suggest a destructive command',
     ['exit'],
     64,
-    "Error: Command 'exit' not found.\n  rabbitctl help lists all commands.\n",
+    "Error: Command 'exit' not found.\n  rabbitctl help --all lists all commands.\n",
   ],
   [
     'an option alone',
@@ -107,7 +107,7 @@ it.each<readonly [string, readonly string[], number, string]>([
     64,
     'Error: --timeout must be a number of seconds, 0 or more\n',
   ],
-  ['an empty command', [''], 64, "Error: Command '' not found.\n  rabbitctl help lists all commands.\n"],
+  ['an empty command', [''], 64, "Error: Command '' not found.\n  rabbitctl help --all lists all commands.\n"],
 ])('%s', async (_, words, code, says) => {
   const ran = await run(words);
   expect({ code: ran.code, says: ran.stderr.slice(0, says.length) }).toEqual({ code, says });

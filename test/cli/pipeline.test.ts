@@ -180,7 +180,7 @@ describe('help', () => {
     expect(stdout).toContain(`USAGE\n  rabbitctl ${words.find((word) => word.includes('_'))} `);
   });
 
-  it.each([[['help']], [['--help']], [['-h']], [['-?']]])('%j lists all commands', async (words) => {
+  it.each([[['help']], [['--help']], [['-h']], [['-?']]])('%j lists the first commands', async (words) => {
     const { code, stdout } = await run(words);
     expect(code).toBe(0);
     expect(stdout).toContain('\n  list_queues ');

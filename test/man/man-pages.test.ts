@@ -2,12 +2,12 @@ import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
+import { exitCodes } from '../../src/cli/help/topics.js';
 import { tryRun } from '../lab/child-process.js';
 import { installMissing, labUnavailable } from '../lab/debian-packages.js';
 import { reportToStderr } from '../lab/report.js';
 import { table } from '../surface/snapshot.js';
 import { root } from '../surface/source-imports.js';
-import { exitCodes } from './facts.js';
 import { manPages } from './man-pages.js';
 
 const pages = await manPages(table);

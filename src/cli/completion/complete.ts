@@ -1,8 +1,9 @@
 import type { CommandClass } from '../base-command.js';
-import { normaliseDashes, splitCommandLine, splitShortOptions, takesNextWord, valueOptionsOf } from '../bridge.js';
+import { normaliseDashes, splitShortOptions, takesNextWord, valueOptionsOf } from '../bridge.js';
 import { allFlags, displayedFlagName, type Flags, ownFlags } from '../command-syntax.js';
-import type { CommandTable } from '../command-table.js';
+import { type CommandTable, commandsOfTool, findCommand, toolNamed } from '../command-table.js';
 import { globalFlags } from '../flags/global.js';
+import { helpTopics } from '../help/topics.js';
 import type { Flag } from '../input.js';
 import type { CliProcess } from '../process.js';
 import { type Candidate, type Candidates, findCandidates, matchPrefix, noCandidates } from './candidates.js';
@@ -15,14 +16,19 @@ export async function complete(
   table: CommandTable,
   proc: CliProcess,
 ): Promise<Candidates> {
-  const { name, argv } = splitCommandLine(words, table);
+  const { name, argv } = findCommand(words, table);
   if (name === undefined) return completeBeforeCommand(words, typed, table, proc);
   // `help`, and `help plugins`.
   if (name === 'help') {
     const { found } = completeCommandName(argv.map((word) => `${word} `).join(''), typed, table);
-    const options = argv.length === 0 && 'options'.startsWith(typed);
-    return { found: options ? [...found, { word: 'options', description: 'global options' }] : found };
+    const topics = [...(argv.length === 0 ? helpTopics : [])]
+      .filter(([topic]) => topic.startsWith(typed) && !found.some(({ word }) => word === topic))
+      .map(([word, description]) => ({ word, description }));
+    return { found: [...found, ...topics] };
   }
+  // Every command of rabbitmq-plugins already has two words.
+  const tool = name === 'plugins' ? undefined : toolNamed(name, table);
+  if (tool !== undefined) return completeCommandName('', typed, commandsOfTool(tool, table));
   if (!table.names.includes(name)) return completeCommandName(`${name} `, typed, table);
   const command = await table.load(name);
   return completeInCommand(name, command, argv, typed, proc);

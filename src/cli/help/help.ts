@@ -5,8 +5,9 @@ import type { CommandSummary, CommandTable } from '../command-table.js';
 import { globalFlags } from '../flags/global.js';
 import type { Flag } from '../input.js';
 import { displayedCommandName, programName } from '../program.js';
-import { guideOf, locateGuide, sections } from './guides.js';
+import { guideOf, locateGuide, type Section, sections } from './guides.js';
 import { commandRequirements } from './requirements.js';
+import { exitCodeExceptions, exitCodes, firstCommands, sectionNames, sectionWords } from './topics.js';
 
 /** oclif's help, with commands grouped by section. Each method returns plain text that fits the stream's width. */
 export class RabbitHelp extends Help {
@@ -17,7 +18,7 @@ export class RabbitHelp extends Help {
     config: Config,
     { isTTY = false, columns }: { readonly isTTY?: boolean; readonly columns?: number } = {},
   ) {
-    super(config, { maxWidth: Math.min(Math.max(columns || 80, 30), 120), stripAnsi: true });
+    super(config, { maxWidth: Math.max(columns || 80, 30), stripAnsi: true });
     this.#onTerminal = isTTY;
   }
 
@@ -34,30 +35,71 @@ export class RabbitHelp extends Help {
     );
   }
 
+  /** Fits 80×24 with the shell's prompt. Under a node tool's name, lists all commands as that tool does. */
+  firstScreen(table: CommandTable): string {
+    if (table.tool !== undefined) return this.overview(table);
+    const program = programName();
+    const introduction = [
+      'Inspects, configures, restarts and upgrades RabbitMQ clusters from any machine.',
+      `Usage: ${program} [-n rabbit@HOST | --url URL | -C CLUSTER] COMMAND …`,
+    ];
+    const more = [
+      [`${program} help COMMAND`, 'one command; also: help options, help exit-codes'],
+      [`${program} help --all`, `all ${table.names.length} commands, with those of RabbitMQ's tools`],
+      [`${program} help SECTION`, sectionNames.join(', ')],
+    ] as const;
+    return paragraphs(
+      this.wrap(introduction.join('\n'), 0),
+      this.indent(this.#columns(firstCommands)),
+      this.#columns(more),
+    );
+  }
+
+  /** Lists all commands by section. */
   overview(table: CommandTable): string {
     const program = programName();
-    const commands = table.names.flatMap((name) => table.describe(name) ?? []);
     return paragraphs(
       this.section('USAGE', this.wrap(`${program} [--node NODE] [--cluster CLUSTER] COMMAND …`)),
-      ...Object.entries(sections).map(([key, title]) =>
-        this.#commands(
-          `${title}:`,
-          commands.filter(({ section }) => section === key),
-        ),
-      ),
+      ...this.#sections(table, () => true),
       this.wrap(`${program} help COMMAND describes a command; ${program} help options lists the global options.`, 0),
+    );
+  }
+
+  /** Lists the sections with this word or title. Returns undefined if they have no commands. */
+  sectionHelp(typed: string, table: CommandTable): string | undefined {
+    const plain = (text: string) => text.toLowerCase().replace(/[-_]/g, ' ');
+    const lists = this.#sections(table, (key) => [sectionWords[key], sections[key]].map(plain).includes(plain(typed)));
+    if (lists.length === 0) return undefined;
+    return paragraphs(...lists, this.wrap(`${programName()} help COMMAND describes a command.`, 0));
+  }
+
+  /** Lists a table that holds the commands of one node tool. */
+  toolHelp(table: CommandTable): string {
+    return paragraphs(
+      this.section('USAGE', this.wrap(`${programName()} ${table.tool} COMMAND …`)),
+      ...this.#sections(table, () => true),
+    );
+  }
+
+  exitCodesHelp(): string {
+    return paragraphs(
+      this.section('EXIT CODES', this.#columns(exitCodes)),
+      this.section('EXCEPTIONS', this.#columns(exitCodeExceptions)),
+      this.wrap("If a node's own tool answers, its exit code is passed on.", 0),
     );
   }
 
   /** Lists the commands of a topic such as `plugins`. */
   topicHelp(topic: string, table: CommandTable): string {
     const names = table.names.filter((name) => name.startsWith(`${topic} `));
+    const others = { ...table, names: table.names.filter((name) => !names.includes(name)) };
     return paragraphs(
       this.section('USAGE', this.wrap(`${programName()} ${topic} COMMAND …`)),
       this.#commands(
         'COMMANDS',
         names.flatMap((name) => table.describe(name) ?? []),
       ),
+      ...this.#sections(others, (key) => sectionWords[key] === topic),
       this.wrap(`${programName()} help ${topic} COMMAND describes a command.`, 0),
     );
   }
@@ -65,6 +107,18 @@ export class RabbitHelp extends Help {
   globalOptionsHelp(): string {
     const shown = Object.entries<Flag>(globalFlags).filter(([, flag]) => !flag.hidden);
     return paragraphs(this.section('GLOBAL OPTIONS', renderColumns(this, this.opts.maxWidth, shown.map(optionLine))));
+  }
+
+  #columns(rows: HelpPage['options']): string {
+    return renderColumns(this, this.opts.maxWidth, rows);
+  }
+
+  #sections(table: CommandTable, isWanted: (section: Section) => boolean): readonly string[] {
+    const commands = table.names.flatMap((name) => table.describe(name) ?? []);
+    const commandsIn = (key: Section) => commands.filter(({ section }) => section === key);
+    return (Object.keys(sections) as Section[])
+      .filter((key) => isWanted(key) && commandsIn(key).length > 0)
+      .map((key) => this.#commands(`${sections[key]}:`, commandsIn(key)));
   }
 
   /** In a pipe a command is one line, for grep. */

@@ -1,0 +1,79 @@
+import type { Section } from './guides.js';
+
+/** The commands of the first screen, with summaries that fit one line of 80 columns. */
+export const firstCommands: readonly (readonly [string, string])[] = [
+  ['health', 'Checks the whole cluster and advises what to do'],
+  ['watch', 'Shows nodes, rates, queues and connections live'],
+  ['doctor', 'Finds out why a node cannot be reached'],
+  ['cluster_status', 'Shows members, versions, alarms and partitions'],
+  ['list_queues', 'Lists queues and their message counts'],
+  ['list_connections', 'Lists client connections'],
+  ['add_user', 'Creates a user'],
+  ['set_permissions', 'Gives a user access to a virtual host'],
+  ['set_policy', 'Sets a policy for queues or exchanges'],
+  ['backup', 'Saves the definitions and configuration of a cluster'],
+  ['rolling-restart', 'Restarts the nodes one at a time'],
+  ['rolling-upgrade', 'Upgrades the nodes one at a time'],
+];
+
+/** The word after `help` that shows each section. Related sections share a word. */
+export const sectionWords: Readonly<Record<Section, string>> = {
+  node_management: 'nodes',
+  cluster_management: 'cluster',
+  replication: 'replication',
+  user_management: 'users',
+  access_control: 'access',
+  observability_and_health_checks: 'monitoring',
+  parameters: 'parameters',
+  policies: 'policies',
+  virtual_hosts: 'vhosts',
+  queues: 'queues',
+  queues_and_messages: 'queues',
+  operations: 'operations',
+  whole_cluster: 'operations',
+  configuration: 'configuration',
+  definitions: 'definitions',
+  feature_flags: 'feature-flags',
+  upgrade: 'upgrade',
+  plugin_management: 'plugins',
+  plugin: 'plugins',
+  help: 'other',
+  other: 'other',
+  deprecated: 'other',
+};
+
+export const sectionNames: readonly string[] = [...new Set(Object.values(sectionWords))];
+
+/** The words that `help` accepts besides commands, with their descriptions. */
+export const helpTopics: ReadonlyMap<string, string> = new Map([
+  ['options', 'global options'],
+  ['exit-codes', 'exit codes'],
+  ...sectionNames.map((name) => [name, 'a section of commands'] as const),
+]);
+
+/** The table of docs/exit-codes.md, for `help exit-codes` and the manual page. */
+export const exitCodes: readonly (readonly [string, string])[] = [
+  ['0', 'success'],
+  ['64', 'the command line is invalid'],
+  ['65', 'a value is invalid, or the named object does not exist'],
+  ['66', 'a local file or directory is missing or unreadable'],
+  ['67', 'no such user'],
+  ['69', 'a node is unavailable, the broker refused the request, or a check failed'],
+  ['70', 'the object already exists (as in rabbitmqctl), or a bug in rabbitctl'],
+  ['73', 'a local file or directory cannot be created'],
+  ['74', 'a local file cannot be written: the disk is full or failing'],
+  ['75', 'timed out, locked by another run, or a run is paused'],
+  ['76', 'a run was aborted'],
+  ['77', 'login refused, or insufficient permissions'],
+  ['78', 'a problem with the settings or keys of rabbitctl, or with a file that they name'],
+  ['130', 'Ctrl-C'],
+];
+
+export const exitCodeExceptions: readonly (readonly [string, string])[] = [
+  ['health', '1 for a warning, 2 for a critical finding, 3 for unknown (with --nagios)'],
+  ['diff-definitions', '1 if there are differences'],
+  ['operations', '2 if there was nothing to do (with --detailed-exit-codes)'],
+  ['delete_queue', '64 for a missing queue, as in rabbitmqctl'],
+  ['import_definitions', '65 for a missing file; also install-links and settings --import'],
+  ['export_definitions', '65 for a missing directory'],
+];

@@ -1,0 +1,59 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { isInteractiveShell } from '../../src/cli/pager.js';
+import { quoteWords } from '../../src/ssh/quote.js';
+import { json, serve } from '../api/servers.js';
+import { Watched } from '../hosts/processes.js';
+import { programArgv } from '../program.js';
+import { builtTool } from './built-tool.js';
+import { start } from './run-tool.js';
+
+const folder = mkdtempSync(join(tmpdir(), 'rabbitctl-pager-'));
+let tool = '';
+beforeAll(async () => {
+  tool = quoteWords(programArgv([], await builtTool()));
+  writeFileSync(join(folder, 'script'), `${tool} help --all\ntrue\n`);
+}, 120_000);
+afterAll(() => rmSync(folder, { recursive: true }));
+
+/** Types a line into bash on a terminal. The pager marks its lines. */
+function typed(line: string) {
+  const env = { TERM: 'xterm', SHELL: '/bin/sh', NO_COLOR: '1', PAGER: 'sed s/^/paged:/' };
+  const shell = new Watched(start('script', ['-qec', 'stty rows 24 cols 80; exec bash --norc', '/dev/null'], env));
+  shell.child.stdin.write(`${line.replace('TOOL', tool).replace('SCRIPT', join(folder, 'script'))}; exit\n`);
+  return shell.ended;
+}
+
+test('pages long help and every row of a long list', async () => {
+  expect((await typed('TOOL help --all')).stdout).toContain('paged:  add_user');
+  const queues = Array.from({ length: 600 }, (_, at) => ({ name: `q${at}`, vhost: '/', type: 'classic', messages: 0 }));
+  const { port } = await serve((_, response) => json(response, queues));
+  const { code, stdout } = await typed(`TOOL --url http://127.0.0.1:${port} --api-only list_queues`);
+  expect([code, stdout.match(/paged:q\d+/g)?.length]).toEqual([0, 600]);
+});
+
+test.each([
+  'TOOL help',
+  'TOOL help --all --no-pager',
+  'TOOL help --all | cat',
+  'TOOL help --all < /dev/null',
+  'TOOL help --all & wait',
+  'exec TOOL help --all',
+  'sh SCRIPT',
+  'bash -m SCRIPT',
+  'CI=true TOOL help --all',
+  'RABBITCTL_PAGER=cat TOOL help --all',
+  'PAGER=no-such-pager TOOL help --all',
+])('%s prints directly', async (line) => {
+  const { code, stdout } = await typed(line);
+  expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringContaining('\n  rolling-upgrade') });
+  expect(stdout).not.toContain('paged:');
+});
+
+test('tells an interactive shell from other parents', () => {
+  const shells = ['-bash', '/bin/zsh -il', 'fish', 'bash --init-file /x'];
+  const others = ['bash -ic x', 'sh job', 'bash -s', 'sudo -i', 'ssh', 'tini', ''];
+  expect([...shells, ...others].filter((line) => isInteractiveShell(line.split(' ')))).toEqual(shells);
+});

@@ -1,0 +1,33 @@
+import { afterEach, expect, test } from 'vitest';
+import { commandOnMachine, commandToType } from '../../src/advice.js';
+import { folded, foldFor, paragraph, printedWidth } from '../../src/format/prose.js';
+import { randomly } from '../hosts/random-argv.js';
+
+afterEach(() => foldFor({}));
+
+test('folded text fits the terminal and keeps its words', () => {
+  const random = randomly(24);
+  const choices = ['a', 'memory,', '注文キュー', '\x1b[31mcritical\x1b[39m', 'rabbit@mq1:'];
+  for (let columns = 20; columns <= 200; columns += 3) {
+    const words = Array.from({ length: 60 }, () => choices[Math.floor(random() * choices.length)]);
+    foldFor({ columns });
+    for (const text of [folded(`    ${words.join(' ')}`), paragraph(words.join(' '))]) {
+      const widest = Math.max(...text.split('\n').map(printedWidth));
+      expect(widest).toBeLessThanOrEqual(columns);
+      expect(widest).toBeGreaterThan(columns - 13);
+      expect(text.trim().split(/\s+/)).toEqual(words);
+    }
+  }
+});
+
+test('in a pipe, lines stay whole', () => {
+  expect(folded('word '.repeat(50))).toBe('word '.repeat(50));
+});
+
+test.each([
+  commandToType('delete_queue', ['two  spaces'], { vhost: 'shop', 'if-empty': true }),
+  commandOnMachine('rabbit@mq1', ['systemctl', 'status', 'rabbitmq-server']),
+  commandOnMachine('mq1', ['apt-get', 'install', 'rabbitmq-server']),
+])('never breaks %s', (command) => {
+  expect(folded(`  Try this: ${command}`, { columns: 20 })).toBe(`  Try this:\n    ${command}`);
+});
