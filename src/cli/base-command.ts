@@ -7,7 +7,7 @@ import type { PassThroughResult, Result } from '../format/result.js';
 import type { Arguments, Flags } from './command-syntax.js';
 import { adviceRoute, connect } from './connect.js';
 import type { Context, NodeToolOptions } from './context.js';
-import { reportFailure, withRequiredTag } from './failure.js';
+import { reportFailure, withRequiredTag, withTargetHint } from './failure.js';
 import { type GlobalFlags, globalFlags } from './flags/global.js';
 import type { Section } from './help/guides.js';
 import type { Values } from './input.js';
@@ -173,7 +173,8 @@ export abstract class BaseCommand<T extends CommandDeclaration = CommandDeclarat
     // After Ctrl-C, report any failure as an interruption. Keep a command's own Interrupted, which has more detail.
     const isInterruption = proc.signal.aborted && !(thrown instanceof Interrupted);
     const cause = isInterruption ? new Interrupted('interrupted', { cause: thrown }) : thrown;
-    const error = await withRequiredTag(cause, this.#name, this.#class);
+    const hinted = withTargetHint(cause, this.settings, this.#input?.flags.node ?? proc.env.RABBITCTL_NODE);
+    const error = await withRequiredTag(hinted, this.#name, this.#class);
     const onStdout = this.#input && (await this.failureOnStdout?.(error));
     if (onStdout !== undefined) {
       proc.stdout.write(`${onStdout.line}\n`);

@@ -20,7 +20,8 @@ export function completeNodeName(name: string, machine: Machine, longnames: bool
   const head = at === -1 ? name : name.slice(0, at) || 'rabbit';
   const host = (at === -1 ? '' : name.slice(at + 1)) || (longnames ? fullHost(machine) : shortHost(machine.hostname));
   if (!/^[0-9A-Za-z_-]+$/.test(head)) {
-    throw new DataError(`invalid node name '${name}': before the @ only letters, digits, _ and - are allowed`);
+    const facts = isFullName(`rabbit@${name}`) ? { hint: `Did you mean rabbit@${name}?` } : {};
+    throw new DataError(`invalid node name '${name}': before the @ only letters, digits, _ and - are allowed`, facts);
   }
   if (!/^[A-Za-z0-9._:-]+$/.test(host)) {
     throw new DataError(`invalid node name '${name}': '${host}' is not a host name`);

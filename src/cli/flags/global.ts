@@ -39,6 +39,7 @@ export const globalFlags = {
   'api-only': rabbitctlOnly(optionalFlag('use only HTTP: run nothing on the machines')),
   json: rabbitctlOnly(flag('short for --formatter json')),
   color: rabbitctlOnly({ ...flag('no colours'), default: true }),
+  pager: rabbitctlOnly({ ...flag('no pager for long lists and help'), default: true }),
   yes: rabbitctlOnly(flag('answer yes to every question')),
   debug: rabbitctlOnly(flag('print requests and remote commands to stderr')),
   printer: ignored(),
