@@ -1,11 +1,12 @@
 import { type Diagnosis, firstFailure, type NodeDiagnosis } from '../checks/diagnosis.js';
 import { type Paint, painter } from '../format/colours.js';
+import { folded } from '../format/prose.js';
 import { visible } from '../format/visible.js';
 
 /** Formats each node's tree of checks and its first failure as text. */
 export function treeText(nodes: readonly NodeDiagnosis[], colour: boolean): string {
   const paint = painter(colour);
-  return nodes.map((node) => treeOf(node, paint)).join('\n\n');
+  return nodes.map((node) => folded(treeOf(node, paint))).join('\n\n');
 }
 
 function treeOf(examined: NodeDiagnosis, paint: Paint): string {

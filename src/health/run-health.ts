@@ -8,8 +8,10 @@ import {
   thresholdNames,
 } from '../config/health-thresholds.js';
 import type { Settings } from '../config/settings.js';
+import { targetHint } from '../config/target-hint.js';
 import { ConfigError, UsageError } from '../errors.js';
 import type { StreamColours } from '../format/colours.js';
+import { folded } from '../format/prose.js';
 import type { Result } from '../format/result.js';
 import { visibleJson, visibleLines } from '../format/visible.js';
 import { nearest } from '../nearest.js';
@@ -25,6 +27,7 @@ export interface HealthContext {
   readonly flags: { readonly [Name in ThresholdName]?: ThresholdValues | undefined } & {
     readonly skip: string | undefined;
     readonly nagios: boolean;
+    readonly node?: string | undefined;
   };
   readonly outputFormat: 'text' | 'json' | 'erlang';
   readonly colour: StreamColours;
@@ -42,7 +45,9 @@ export function runHealth(context: HealthContext): Result {
       const report = await takeHealth(cluster, options);
       if (flags.nagios) await print(visibleLines(nagiosLine(report, options.limits)));
       else if (outputFormat === 'json') await print(visibleJson(JSON.stringify(reportJson(report), null, 2)));
-      else await print(reportText(report, colour.stdout));
+      else await print(folded(reportText(report, colour.stdout)));
+      const hint = report.nodes.some(({ running }) => running) ? undefined : targetHint(settings, flags.node);
+      if (hint && outputFormat === 'text' && !flags.nagios) await print(folded(`\n${hint}`));
       return exitCodeOf[report.level];
     },
   };

@@ -1,5 +1,5 @@
 import type { StateName } from '../../cluster/lock/state-name.js';
-import { paragraph, wrapped } from '../../format/prose.js';
+import { folded, paragraph, textWidth, wrapped } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
 import type { NodeProgress, RunEvent } from '../engine/event.js';
 import { afterwardsText } from './membership-text.js';
@@ -15,12 +15,15 @@ export interface EndedFacts {
 
 /** Returns a run's final summary: outcome, state of each node, next steps and duration. */
 export function endedText(ended: RunEndedEvent, facts: EndedFacts): string {
-  return paragraphs([headline(ended), progressLines(ended, facts.states)], closingParagraphs(ended, facts.commands));
+  return paragraphs(
+    [folded(headline(ended)), progressLines(ended, facts.states)],
+    closingParagraphs(ended, facts.commands),
+  );
 }
 
 /** Like `endedText` without the nodes, which are already shown above it. */
 export function endedTextBelowNodes(ended: RunEndedEvent, { commands }: EndedFacts): string {
-  return paragraphs([headline(ended)], closingParagraphs(ended, commands));
+  return paragraphs([folded(headline(ended))], closingParagraphs(ended, commands));
 }
 
 function headline({ outcome, reason, node, message }: RunEndedEvent): string {
@@ -58,7 +61,7 @@ function group(title: string, names: readonly string[], stateOf: (name: string) 
     const state = stateOf(name);
     return `${name}${state === undefined ? '' : ` (${state})`}${at < names.length - 1 ? ',' : ''}`;
   });
-  return `  ${title.padEnd(11)}${wrapped(shown, 90, ' '.repeat(13))}`;
+  return `  ${title.padEnd(11)}${wrapped(shown, textWidth(103) - 13, ' '.repeat(13))}`;
 }
 
 const progressLabels: Readonly<Record<NodeProgress, string>> = {
@@ -69,7 +72,7 @@ const progressLabels: Readonly<Record<NodeProgress, string>> = {
 
 const closingParagraphs = (ended: RunEndedEvent, commands: RunCommands): readonly string[] => [
   ...(ended.afterwards === undefined ? [] : [paragraph(afterwardsText(ended.afterwards, 'now'))]),
-  ...(ended.hint === undefined ? [] : [ended.hint]),
+  ...(ended.hint === undefined ? [] : [folded(ended.hint)]),
   ...(ended.outcome === 'paused' ? [nextStepsText(commands)] : []),
   ...(ended.seconds > 0 ? [durationText(ended)] : []),
 ];

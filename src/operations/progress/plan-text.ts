@@ -1,6 +1,6 @@
 import { changesMembers, mayBeStopped, targetsOneNode } from '../../cluster/lock/run-kind.js';
 import { type Grouped, groupByMessage } from '../../format/grouped.js';
-import { counted, paragraph } from '../../format/prose.js';
+import { counted, folded, paragraph } from '../../format/prose.js';
 import { type NodePlan, nothingToDo, type Plan } from '../engine/plan.js';
 import { overrides, type RunOptions, replacedNode } from '../engine/run-options.js';
 import type { Verdict } from '../preflight/verdict.js';
@@ -33,7 +33,7 @@ export function planText(plan: Plan, verdicts: readonly Verdict[]): string {
     nothingToDo(plan) ? '' : paragraph(runTextsOf(kind).course(plan.options, plan)),
     verdictsText(verdicts),
   ];
-  return `${paragraphs.filter((text) => text !== '').join('\n\n')}\n`;
+  return folded(`${paragraphs.filter((text) => text !== '').join('\n\n')}\n`);
 }
 
 /** Returns the plan as JSON (docs/rolling-upgrade.md), versioned by `version`. Omits the baseline, which may be large. */
