@@ -44,7 +44,7 @@ interface ConfiguredPort {
 
 function configuredPorts(terms: string): readonly ConfiguredPort[] {
   return settingsOfTerms(terms).flatMap(({ name, value }) => {
-    const protocol = protocols[name];
+    const protocol = Object.hasOwn(protocols, name) ? protocols[name] : undefined;
     return protocol === undefined ? [] : portsIn(value).map((port) => ({ protocol, port }));
   });
 }

@@ -163,6 +163,6 @@ function describeSkippedKeys(section: Section): string[] {
       : [`# Not imported: ${key} = ${JSON.stringify(section[key])} (${skipReasons[key]}).`],
   );
   // Omit the values of unknown keys: they may be secrets.
-  const unknown = Object.keys(section).filter((key) => !importedKeys.has(key) && skipReasons[key] === undefined);
+  const unknown = Object.keys(section).filter((key) => !importedKeys.has(key) && !Object.hasOwn(skipReasons, key));
   return [...lines, ...unknown.map((key) => `# Not imported: ${key.replaceAll(/[^\w-]/g, '?')} (unknown key).`)];
 }

@@ -50,9 +50,10 @@ const fieldText = ({ field, from, to }: FieldDifference): string => `${field} ${
 
 function splitByKey({ field, from, to }: FieldDifference): readonly FieldDifference[] {
   if (!isPlainObject(from) || !isPlainObject(to)) return [{ field, from, to }];
-  const names = [...new Set([...Object.keys(from), ...Object.keys(to)])];
+  const [before, after] = [new Map(Object.entries(from)), new Map(Object.entries(to))];
+  const names = [...new Set([...before.keys(), ...after.keys()])];
   return names
-    .map((name) => ({ field: `${field}.${name}`, from: from[name], to: to[name] }))
+    .map((name) => ({ field: `${field}.${name}`, from: before.get(name), to: after.get(name) }))
     .filter((difference) => canonicalJson(difference.from ?? null) !== canonicalJson(difference.to ?? null));
 }
 
