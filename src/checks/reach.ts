@@ -11,7 +11,11 @@ import { answering, type NodeAnswers, rowOf, type Snapshot } from './snapshot.js
  */
 export function checkReach({ nodes }: Snapshot, members: readonly string[], isOut: ReadonlySet<string>): Outcome {
   const silent = nodes.filter(
-    ({ name, view }) => view === undefined && !isOut.has(name) && (members.length === 0 || members.includes(name)),
+    ({ name, view, indirect }) =>
+      view === undefined &&
+      indirect === undefined &&
+      !isOut.has(name) &&
+      (members.length === 0 || members.includes(name)),
   );
   const hanging = nodes.filter(hangs).map(({ name }) => name);
   const waiting = hanging.length === 0 ? [] : silent.filter(waitsForPeer);

@@ -4,7 +4,7 @@ import { asRecord } from '../api/shapes.js';
 import type { ThresholdName } from '../config/health-thresholds.js';
 import { checkClusterAlarms } from './alarms.js';
 import { type CheckName, type HealthFinding, mergeOutcomes, type Outcome, outcome } from './finding.js';
-import { answering, membersOf, rowOf, type Snapshot } from './snapshot.js';
+import { membersOf, rowOf, type Snapshot } from './snapshot.js';
 import { formatNumber, levelOf, type Thresholds, thresholdText } from './thresholds.js';
 
 /** Alarms, and how far memory, disk and file descriptors of each node are from raising one. */
@@ -72,8 +72,8 @@ const percent = (used: number | undefined, limit: number | undefined): number | 
 /** Checks connection and channel churn, using each node's own rate over the last few seconds. */
 export const checkChurn = async ({ nodes, limits }: Snapshot): Promise<Outcome> =>
   outcome(
-    answering(nodes).flatMap(({ name, view }) => {
-      const row = view.find((peer) => peer.name === name) ?? {};
+    nodes.flatMap(({ name, view, indirect }) => {
+      const row = (indirect === undefined ? view?.find((peer) => peer.name === name) : rowOf(name, nodes)) ?? {};
       return [
         ...churnFinding('connection', name, rateOf(row.connection_created_details), limits),
         ...churnFinding('channel', name, rateOf(row.channel_created_details), limits),

@@ -15,6 +15,8 @@ export interface NodeAnswers {
   readonly problem?: CliError;
   /** True if the node answered `whoami`, which needs no peer. Its other requests may be waiting for a peer. */
   readonly speaks: boolean;
+  /** Why this client cannot send a request to this very node. Any responses came through a load balancer. */
+  readonly indirect?: string;
 }
 
 /** A node that has answered. */
@@ -35,6 +37,12 @@ export const askNodes = (nodes: readonly Node[]): Promise<readonly NodeAnswers[]
 /** Returns the nodes that answered. */
 export const answering = (nodes: readonly NodeAnswers[]): readonly AnsweringNode[] =>
   nodes.filter((node): node is AnsweringNode => node.view !== undefined);
+
+/** Narrows a snapshot for checks that only the node itself can answer. */
+export const askedDirectly = (snapshot: Snapshot): Snapshot => ({
+  ...snapshot,
+  nodes: snapshot.nodes.filter(({ indirect }) => indirect === undefined),
+});
 
 /** Returns a node's row from its own view, else from the first peer that sees it running. */
 export function rowOf(name: string, nodes: readonly NodeAnswers[]): ClusterNode | undefined {

@@ -1,14 +1,14 @@
 import { commandToType } from '../advice.js';
 import { compareVersions } from '../cluster/capabilities.js';
 import { type HealthFinding, type Outcome, outcome } from './finding.js';
-import { answering, type Snapshot } from './snapshot.js';
+import type { Snapshot } from './snapshot.js';
 
 /** Nodes that run different versions of RabbitMQ or of Erlang. */
 export async function checkVersions({ nodes }: Snapshot): Promise<Outcome> {
-  const all = answering(nodes).map(({ name, overview }) => ({
+  const all = nodes.map(({ name, overview }) => ({
     name,
-    rabbitmq: overview.rabbitmq_version ?? '',
-    erlang: overview.erlang_version ?? '',
+    rabbitmq: overview?.rabbitmq_version ?? '',
+    erlang: overview?.erlang_version ?? '',
   }));
   return outcome([...skew(all, 'rabbitmq'), ...skew(all, 'erlang')]);
 }

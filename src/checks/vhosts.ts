@@ -1,13 +1,31 @@
 import { commandToType } from '../advice.js';
 import { path } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
-import type { HealthFinding } from './finding.js';
+import { eachNode, firstNode } from './each-node.js';
+import { type HealthFinding, mergeOutcomes, type Outcome } from './finding.js';
 import { joinNames } from './message-parts.js';
 import { failedServerCheck, type NamedNode } from './node-queries.js';
+import { askedDirectly, rowOf, type Snapshot } from './snapshot.js';
+
+/** Asks each node. For nodes that cannot be asked directly, uses the states that any node reports for all. */
+export async function checkVhostsOfCluster(snapshot: Snapshot): Promise<Outcome> {
+  const { nodes } = snapshot;
+  const others = nodes.filter(({ name, indirect }) => indirect !== undefined && rowOf(name, nodes) !== undefined);
+  const direct = eachNode(askedDirectly(snapshot), 'vhosts', checkVhosts);
+  if (others.length === 0) return direct;
+  const reported = firstNode(snapshot, 'vhosts', async (via) => {
+    const states = await vhostStates(via);
+    return others.flatMap(({ name }) => findingsOf(name, downOn(name, states)));
+  });
+  return mergeOutcomes(await Promise.all([direct, reported]));
+}
 
 /** Finds virtual hosts that are down on this node. */
 export async function checkVhosts({ node, name }: NamedNode): Promise<readonly HealthFinding[]> {
-  const down = await vhostsDown({ node, name });
+  return findingsOf(name, await vhostsDown({ node, name }));
+}
+
+function findingsOf(name: string, down: readonly string[]): readonly HealthFinding[] {
   if (down.length === 0) return [];
   return [
     {
@@ -31,9 +49,15 @@ async function vhostsDown(member: NamedNode): Promise<readonly string[]> {
     if (answer === undefined) return [];
     return Array.isArray(names) ? names.map(String) : [String(answer.reason ?? 'unknown')];
   }
-  const vhosts = await member.node.api.request('GET', path`vhosts`, { query: { columns: 'name,cluster_state' } });
+  return downOn(member.name, await vhostStates(member));
+}
+
+const vhostStates = ({ node }: NamedNode): Promise<unknown> =>
+  node.api.request('GET', path`vhosts`, { query: { columns: 'name,cluster_state' } });
+
+function downOn(node: string, vhosts: unknown): readonly string[] {
   return (Array.isArray(vhosts) ? vhosts : [])
     .map(asRecord)
-    .filter((vhost) => (asRecord(vhost.cluster_state)[member.name] ?? 'running') !== 'running')
+    .filter((vhost) => (asRecord(vhost.cluster_state)[node] ?? 'running') !== 'running')
     .map((vhost) => String(vhost.name));
 }

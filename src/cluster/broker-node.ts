@@ -10,12 +10,15 @@ import { allowsFallback } from './fallback.js';
 import { createApiFactory, createNodeHost, type SharedCredentials } from './node-clients.js';
 import { listenersViaTool, nodeNameViaTool, versionViaTool } from './node-tool-queries.js';
 import { PinnedApi } from './pinned-api.js';
+import type { Retry } from './retry.js';
+import { reportingTo } from './retry-api.js';
 
 /** State shared by all nodes of an invocation. */
 export interface SharedNodeState extends SharedCredentials {
   readonly apiOnly: boolean;
   /** Request timeout in seconds. */
   readonly timeout: number | undefined;
+  readonly retry?: Retry | undefined;
 }
 
 /** A node built from its settings. Connects on first use. */
@@ -27,6 +30,8 @@ export class BrokerNode implements Node {
   readonly api: PinnedApi;
   readonly #shared: SharedNodeState;
   #name: string | undefined;
+  /** The attempt of --retry in which the name had to be guessed. The next attempt asks again. */
+  #guessedIn: number | undefined;
   #version: Promise<NodeVersion> | undefined;
 
   constructor(settings: NodeSettings, options: ProcessContext, shared: SharedNodeState) {
@@ -35,7 +40,8 @@ export class BrokerNode implements Node {
     this.sudo = settings.ssh.sudo.value;
     const host = createNodeHost(settings, options);
     this.host = shared.apiOnly ? apiOnlyHost(host) : host;
-    const open = createApiFactory(settings, this.host, options, shared);
+    const create = createApiFactory(settings, this.host, options, shared);
+    const open = (url: string) => (shared.retry ? reportingTo(shared.retry, create(url)) : create(url));
     this.address = open(settings.api.url.value);
     this.api = new PinnedApi({
       name: settings.name.value,
@@ -52,7 +58,11 @@ export class BrokerNode implements Node {
 
   /** Resolves the name of a node known only by address: over HTTP, then with the node tool, or else `rabbit@HOST`. */
   async learnName(): Promise<string> {
-    this.#name ??= (await this.#answeringName()) ?? `rabbit@${shortHost(new URL(this.address.url).hostname)}`;
+    const attempt = this.#shared.retry?.restarts ?? 0;
+    if (this.#name !== undefined && (this.#guessedIn ?? attempt) === attempt) return this.#name;
+    const name = await this.#answeringName();
+    this.#guessedIn = name === undefined ? attempt : undefined;
+    this.#name = name ?? `rabbit@${shortHost(new URL(this.address.url).hostname)}`;
     return this.#name;
   }
 

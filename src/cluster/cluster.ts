@@ -1,5 +1,6 @@
 import type { ManagementApi } from '../api/management-api.js';
 import type { Host, Output, RunOptions } from '../ssh/host.js';
+import type { Retry } from './retry.js';
 
 export interface NodeVersion {
   /** `3.10.8`. */
@@ -42,6 +43,8 @@ export interface Cluster {
   readonly nodes: readonly Node[];
   /** The API with failover: if a node does not answer, reads go to the next one, with a note on stderr. */
   readonly api: ManagementApi;
+  /** Present with --retry. */
+  readonly retry?: Retry | undefined;
   /** Returns the command's target, with its name resolved: -n, else the first configured node, else the node at --url. */
   target(): Promise<Node>;
   /** Returns the node that last answered `api`, for cluster-wide commands. Same as `target()` with -n or before any answer. */

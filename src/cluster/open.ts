@@ -13,18 +13,21 @@ import { FailoverApi } from './failover-api.js';
 import { memberNames, sortedMembersViaTool } from './members.js';
 import { timeoutInMs } from './node-clients.js';
 import { versionViaTool } from './node-tool-queries.js';
+import type { Retry } from './retry.js';
+import { retrying } from './retry-api.js';
 
 export type { ProcessContext } from '../config/process-context.js';
 
 /** The cluster that settings describe. Connects to nothing, loads neither the HTTP nor the SSH client. */
-export function openCluster(settings: Settings, options: ProcessContext): Cluster {
-  return new ConfiguredCluster(settings, options);
+export function openCluster(settings: Settings, options: ProcessContext, retry?: Retry): Cluster {
+  return new ConfiguredCluster(settings, options, retry);
 }
 
 class ConfiguredCluster implements Cluster {
   readonly name: string;
   readonly nodes: readonly BrokerNode[];
   readonly api: ManagementApi;
+  readonly retry: Retry | undefined;
   readonly #settings: Settings;
   readonly #context: ProcessContext;
   readonly #shared: SharedNodeState;
@@ -34,7 +37,8 @@ class ConfiguredCluster implements Cluster {
   readonly #failover: FailoverApi | undefined;
   #version: Promise<NodeVersion> | undefined;
 
-  constructor(settings: Settings, options: ProcessContext) {
+  constructor(settings: Settings, options: ProcessContext, retry: Retry | undefined) {
+    this.retry = retry;
     this.name = settings.cluster.value;
     this.#settings = settings;
     this.#context = options;
@@ -43,10 +47,11 @@ class ConfiguredCluster implements Cluster {
       timeout: settings.timeout.value,
       passwords: new Passwords(options),
       tokens: new Tokens(options),
+      retry,
     };
     this.nodes = settings.nodes.map((node) => this.#open(node));
     this.#failover = settings.nodeGiven ? undefined : this.#failingOver();
-    this.api = withExportFallback(this.#failover ?? this.#target.api, {
+    this.api = withExportFallback(this.#retrying(this.#failover ?? this.#target.api), {
       nodes: settings.apiOnly.value ? undefined : () => this.#exporters(),
       warn: options.warn,
     });
@@ -87,6 +92,7 @@ class ConfiguredCluster implements Cluster {
   }
 
   async close(): Promise<void> {
+    this.retry?.stop();
     await this.api.close();
     await Promise.all([...this.nodes, ...this.#found.values()].map((node) => node.close()));
   }
@@ -135,7 +141,14 @@ class ConfiguredCluster implements Cluster {
     if (api === undefined) return this.#target.version();
     // Not `target.version()`: it would ask over HTTP once more.
     const fallback = async () => versionViaTool(await this.target());
-    return fetchVersion(() => getOverview(api, identityColumns), this.#shared.apiOnly ? undefined : fallback);
+    return fetchVersion(
+      () => getOverview(this.#retrying(api), identityColumns),
+      this.#shared.apiOnly ? undefined : fallback,
+    );
+  }
+
+  #retrying(api: ManagementApi): ManagementApi {
+    return this.retry === undefined ? api : retrying(this.retry, api);
   }
 
   #open(settings: NodeSettings): BrokerNode {

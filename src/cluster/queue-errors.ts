@@ -1,4 +1,7 @@
+import { commandToType } from '../advice.js';
 import { ApiRefused } from '../api/errors.js';
+import { isFound } from '../api/not-found.js';
+import { getQueue } from '../api/queues.js';
 import { CheckFailed, DataError, NotFound, NotOverHttp } from '../errors.js';
 import { hasFeature } from './capabilities.js';
 import type { Cluster } from './cluster.js';
@@ -8,6 +11,14 @@ export const noSuchQueue = (queue: string, vhost: string, rabbitmq: string): Dat
   new DataError(`queue '${queue}' was not found in virtual host '${vhost}'`, {
     exitCode: hasFeature(rabbitmq, 'not_found_is_data_error') ? 65 : 69,
   });
+
+/** Call this after a 404, which RabbitMQ also sends for a queue whose node is down. Throws CheckFailed for such a queue. */
+export async function requireQueueGone(api: Cluster['api'], vhost: string, queue: string): Promise<void> {
+  if (queue === '' || !(await isFound(getQueue(api, vhost, queue)))) return;
+  throw new CheckFailed(`queue "${queue}" in virtual host "${vhost}" exists, but is not available`, {
+    hint: `Its node may be down: ${commandToType('health')}`,
+  });
+}
 
 /**
  * Translates a refused quorum queue request into rabbitmqctl's error. Throws NotOverHttp if the endpoint itself is

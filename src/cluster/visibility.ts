@@ -18,3 +18,8 @@ export async function warnIfFiltered<T>(
   if (!canSeeAllObjects(user)) note(`user "${user.name}" sees only its own objects; the tag monitoring shows all`);
   return items;
 }
+
+/** Call this before trusting a 404, which RabbitMQ also sends for a wrong path prefix. Throws ApiUnavailable then. */
+export async function requireManagementApi(api: ManagementApi): Promise<void> {
+  await getCurrentUser(api);
+}

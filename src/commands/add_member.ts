@@ -2,6 +2,7 @@ import { listNodes } from '../api/nodes.js';
 import { addMember } from '../api/quorum-queues.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { checkMembership, membership } from '../cli/flags/queues.js';
+import { ifNotExists } from '../cli/flags/scripts.js';
 import { text, vhost } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { explainQuorumRefusal } from '../cluster/queue-errors.js';
@@ -13,7 +14,7 @@ export default class AddMember extends BaseCommand<typeof AddMember> {
   static override summary = 'Adds a member of a quorum queue on a node';
   static override readonly tool = 'rabbitmq-queues';
   static override args = { queue: text('name of the quorum queue'), node: text('node to add the member on') };
-  static override flags = { vhost, membership };
+  static override flags = { vhost, membership, ...ifNotExists('member') };
   static override examples = ['rabbitctl add_member -p shop orders rabbit@mq3'];
 
   override validate(): void {

@@ -1,4 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
+import { ifNotExists } from '../cli/flags/scripts.js';
 import { text, vhost } from '../cli/input.js';
 
 export default class AddReplica extends NodeToolCommand<typeof AddReplica> {
@@ -6,6 +7,6 @@ export default class AddReplica extends NodeToolCommand<typeof AddReplica> {
   static override summary = 'Adds a replica of a stream';
   static override readonly tool = 'rabbitmq-streams';
   static override args = { stream: text('stream'), node: text('node to add a replica on') };
-  static override flags = { vhost };
+  static override flags = { vhost, ...ifNotExists('member') };
   static override examples = ['rabbitctl add_replica events rabbit@mq3'];
 }

@@ -1,6 +1,7 @@
 import { mapMissingRoute } from '../api/not-found.js';
 import { addSuperStream } from '../api/streams.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { ifNotExists } from '../cli/flags/scripts.js';
 import { checkSuperStream } from '../cli/flags/streams.js';
 import { integer, option, text, vhost } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
@@ -25,6 +26,7 @@ export default class AddSuperStream extends BaseCommand<typeof AddSuperStream> {
     'stream-max-segment-size-bytes': option('maximum segment size, such as 500mb'),
     'leader-locator': option('client-local or balanced'),
     'initial-cluster-size': integer('replicas of each partition', undefined),
+    ...ifNotExists('superStream'),
   };
   static override examples = ['rabbitctl add_super_stream orders -p shop --partitions 5 --max-age P7D'];
 

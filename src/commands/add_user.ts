@@ -1,6 +1,7 @@
 import { isFound } from '../api/not-found.js';
 import { explainRejectedPassword, getUser, putUser } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { ifNotExists } from '../cli/flags/scripts.js';
 import { flag, optional, secret, text } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { DataError, UsageError } from '../errors.js';
@@ -14,7 +15,10 @@ export default class AddUser extends BaseCommand<typeof AddUser> {
     username: text('name of the user'),
     password: secret(optional(text('password; if omitted, read from stdin or a prompt'))),
   };
-  static override flags = { 'pre-hashed-password': flag('the password is a Base64 salted hash') };
+  static override flags = {
+    'pre-hashed-password': flag('the password is a Base64 salted hash'),
+    ...ifNotExists('user'),
+  };
   static override examples = ['printf \'%s\\n\' "$SECRET" | rabbitctl add_user alice'];
 
   override validate(): void {

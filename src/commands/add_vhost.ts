@@ -7,6 +7,7 @@ import { whoAmI } from '../api/who-am-i.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import type { Context } from '../cli/context.js';
 import { checkQueueType, defaultQueueType } from '../cli/flags/queues.js';
+import { ifNotExists } from '../cli/flags/scripts.js';
 import { option, text } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { withPartialProgress } from '../cluster/partial-progress.js';
@@ -22,6 +23,7 @@ export default class AddVhost extends BaseCommand<typeof AddVhost> {
     description: option('free text', 'd'),
     tags: option('tags, separated by commas'),
     'default-queue-type': defaultQueueType,
+    ...ifNotExists(),
   };
   static override examples = ['rabbitctl add_vhost shop --description "the web shop" --default-queue-type quorum'];
 

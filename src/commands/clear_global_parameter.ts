@@ -1,6 +1,7 @@
 import { deleteGlobalParameter } from '../api/parameters.js';
 import { noSuchParameter } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { ifExists } from '../cli/flags/scripts.js';
 import { text } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -9,6 +10,7 @@ export default class ClearGlobalParameter extends BaseCommand<typeof ClearGlobal
   static override summary = 'Removes a global runtime parameter';
   static override readonly tool = 'rabbitmqctl';
   static override args = { name: text('name of the parameter') };
+  static override flags = ifExists('parameter');
   static override examples = ['rabbitctl clear_global_parameter cluster_tags'];
 
   override banner(): Banner {

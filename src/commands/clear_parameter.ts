@@ -2,6 +2,7 @@ import { mapNotFound } from '../api/not-found.js';
 import { deleteParameter } from '../api/parameters.js';
 import { noSuchParameter } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { ifExists } from '../cli/flags/scripts.js';
 import { text, vhost } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -13,7 +14,7 @@ export default class ClearParameter extends BaseCommand<typeof ClearParameter> {
     component_name: text('component: shovel, federation-upstream, …'),
     name: text('name of the parameter'),
   };
-  static override flags = { vhost };
+  static override flags = { vhost, ...ifExists('parameter') };
   static override examples = ['rabbitctl clear_parameter federation-upstream west'];
 
   override banner(): Banner {

@@ -2,6 +2,7 @@ import { noSuchUser } from '../api/rabbitmqctl-errors.js';
 import type { User } from '../api/users.js';
 import { changeUser } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { ifExists } from '../cli/flags/scripts.js';
 import { text } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -11,6 +12,7 @@ export default class ClearPassword extends BaseCommand<typeof ClearPassword> {
   static override readonly tool = 'rabbitmqctl';
   static override mayEndLogin = true;
   static override args = { username: text('name of the user') };
+  static override flags = ifExists('user');
   static override examples = ['rabbitctl clear_password alice'];
 
   override banner(): Banner {

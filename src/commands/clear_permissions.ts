@@ -1,6 +1,7 @@
 import { isFound } from '../api/not-found.js';
 import { checkUserAndVhost, deletePermission } from '../api/permissions.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { ifExists } from '../cli/flags/scripts.js';
 import { text, vhost } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { nothing, type Result } from '../format/result.js';
@@ -11,7 +12,7 @@ export default class ClearPermissions extends BaseCommand<typeof ClearPermission
   static override readonly tool = 'rabbitmqctl';
   static override mayEndLogin = true;
   static override args = { username: text('name of the user') };
-  static override flags = { vhost };
+  static override flags = { vhost, ...ifExists('user') };
   static override examples = ['rabbitctl clear_permissions -p shop alice'];
 
   override banner(): Banner {

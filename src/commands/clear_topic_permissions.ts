@@ -1,6 +1,7 @@
 import { isFound } from '../api/not-found.js';
 import { checkUserAndVhost, deleteTopicPermissions } from '../api/permissions.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { ifExists } from '../cli/flags/scripts.js';
 import { optional, text, vhost } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { nothing, type Result } from '../format/result.js';
@@ -13,7 +14,7 @@ export default class ClearTopicPermissions extends BaseCommand<typeof ClearTopic
     username: text('name of the user'),
     exchange: optional(text('only for this exchange')),
   };
-  static override flags = { vhost };
+  static override flags = { vhost, ...ifExists('user') };
   static override examples = ['rabbitctl clear_topic_permissions -p shop alice'];
 
   override banner(): Banner {

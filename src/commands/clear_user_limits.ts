@@ -3,6 +3,7 @@ import { mapNotFound } from '../api/not-found.js';
 import { noSuchUser } from '../api/rabbitmqctl-errors.js';
 import { getUser } from '../api/users.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { ifExists } from '../cli/flags/scripts.js';
 import { text } from '../cli/input.js';
 import { explainUnsupportedUserLimits } from '../cluster/user-limits.js';
 import { nothing, type Result } from '../format/result.js';
@@ -15,6 +16,7 @@ export default class ClearUserLimits extends BaseCommand<typeof ClearUserLimits>
     username: text('name of the user'),
     'limit_type|all': text('max-connections, max-channels, or all'),
   };
+  static override flags = ifExists('user');
   static override examples = ['rabbitctl clear_user_limits alice all'];
 
   override banner(): Banner {

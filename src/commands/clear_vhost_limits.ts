@@ -1,6 +1,7 @@
 import { deleteVhostLimits } from '../api/limits.js';
 import { mapNotFound } from '../api/not-found.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { ifExists } from '../cli/flags/scripts.js';
 import { vhost } from '../cli/input.js';
 import { DataError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
@@ -9,7 +10,7 @@ export default class ClearVhostLimits extends BaseCommand<typeof ClearVhostLimit
   static override readonly section = 'virtual_hosts';
   static override summary = 'Removes all limits of a virtual host';
   static override readonly tool = 'rabbitmqctl';
-  static override flags = { vhost };
+  static override flags = { vhost, ...ifExists('limits') };
   static override examples = ['rabbitctl clear_vhost_limits -p shop'];
 
   override banner(): Banner {

@@ -1,5 +1,6 @@
 import { checkCloseReason, closeClientConnection } from '../api/connections.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { ifExists } from '../cli/flags/scripts.js';
 import { text } from '../cli/input.js';
 import { DataError, NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
@@ -12,6 +13,7 @@ export default class CloseConnection extends BaseCommand<typeof CloseConnection>
     connection_pid: text('pid, as list_connections prints it, or the name of the connection'),
     explanation: text('reason sent to the client'),
   };
+  static override flags = ifExists('connection');
   static override examples = ['rabbitctl close_connection "10.0.0.1:51234 -> 10.0.0.2:5672" "please reconnect"'];
 
   override banner(): Banner {

@@ -3,6 +3,7 @@ import { parseObjectArgument } from '../api/json-argument.js';
 import { mapNotFound } from '../api/not-found.js';
 import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { ifNotExists } from '../cli/flags/scripts.js';
 import { bindingFlags, requireSourceAndDestination } from '../cli/flags/topology.js';
 import { DataError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
@@ -10,7 +11,7 @@ import { nothing, type Result } from '../format/result.js';
 export default class DeclareBinding extends BaseCommand<typeof DeclareBinding> {
   static override readonly section = 'queues_and_messages';
   static override summary = 'Binds a queue or an exchange to an exchange';
-  static override flags = bindingFlags;
+  static override flags = { ...bindingFlags, ...ifNotExists() };
   static override examples = [
     "rabbitctl declare_binding --source events --destination orders --routing-key 'order.#' -p shop",
     'rabbitctl declare_binding --source a --destination b --destination-type exchange --arguments \'{"x-match":"any"}\'',

@@ -1,6 +1,7 @@
 import { parseObjectArgument } from '../api/json-argument.js';
 import { declareExchange } from '../api/topology.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { ifNotExists } from '../cli/flags/scripts.js';
 import { checkNewName, declareFlags } from '../cli/flags/topology.js';
 import { flag, option, rabbitctlOnly, text, vhost } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';
@@ -14,6 +15,7 @@ export default class DeclareExchange extends BaseCommand<typeof DeclareExchange>
     type: rabbitctlOnly({ ...option('direct, fanout, topic, headers, or a type from a plugin; direct by default') }),
     internal: rabbitctlOnly(flag('only other exchanges can publish to it')),
     ...declareFlags,
+    ...ifNotExists('declared'),
   };
   static override examples = ['rabbitctl declare_exchange events -p shop --type topic'];
 

@@ -1,6 +1,7 @@
 import { parseObjectArgument } from '../api/json-argument.js';
 import { declareQueue } from '../api/topology.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { ifNotExists } from '../cli/flags/scripts.js';
 import { checkNewName, declareFlags } from '../cli/flags/topology.js';
 import { oneOf, rabbitctlOnly, text, vhost, withDefault } from '../cli/input.js';
 import { ignoredArgumentWarnings } from '../cluster/ignored-arguments.js';
@@ -18,7 +19,12 @@ export default class DeclareQueue extends BaseCommand<typeof DeclareQueue> {
   static override readonly section = 'queues_and_messages';
   static override summary = 'Declares a queue; if it exists, its properties must match';
   static override args = { name: text('name of the queue') };
-  static override flags = { vhost, 'queue-type': rabbitctlOnly(queueType), ...declareFlags };
+  static override flags = {
+    vhost,
+    'queue-type': rabbitctlOnly(queueType),
+    ...declareFlags,
+    ...ifNotExists('declared'),
+  };
   static override examples = [
     'rabbitctl declare_queue orders -p shop --queue-type quorum',
     'rabbitctl declare_queue scratch --auto-delete --arguments \'{"x-expires":60000}\'',

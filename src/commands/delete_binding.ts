@@ -12,6 +12,7 @@ import { emptyIfNotFound, isFound, mapNotFound } from '../api/not-found.js';
 import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { type DeletionTarget, deleteMatches } from '../cli/delete-matches.js';
+import { ifExists } from '../cli/flags/scripts.js';
 import {
   bindingFlags,
   idempotently,
@@ -40,6 +41,7 @@ export default class DeleteBinding extends BaseCommand<typeof DeleteBinding> {
       description: 'regular expression for routing keys; --source and --destination narrow the match',
     }),
     idempotently,
+    ...ifExists('binding'),
   };
   static override examples = [
     "rabbitctl delete_binding --source events --destination orders --routing-key 'order.#' --idempotently",

@@ -4,6 +4,7 @@ import { deleteExchange, getExchange, listExchangeNames } from '../api/topology.
 import { whoAmI } from '../api/who-am-i.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { type DeletionTarget, deleteMatches } from '../cli/delete-matches.js';
+import { ifExists } from '../cli/flags/scripts.js';
 import { idempotently, pattern } from '../cli/flags/topology.js';
 import { optional, rabbitctlOnly, text, vhost } from '../cli/input.js';
 import type { Cluster } from '../cluster/cluster.js';
@@ -23,6 +24,7 @@ export default class DeleteExchange extends BaseCommand<typeof DeleteExchange> {
       description: 'regular expression for exchange names; built-in exchanges never match',
     }),
     idempotently,
+    ...ifExists('exchange'),
   };
   static override examples = [
     'rabbitctl delete_exchange events -p shop --idempotently',

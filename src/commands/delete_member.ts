@@ -1,5 +1,6 @@
 import { deleteMember } from '../api/quorum-queues.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { ifExists } from '../cli/flags/scripts.js';
 import { text, vhost } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { explainQuorumRefusal } from '../cluster/queue-errors.js';
@@ -11,7 +12,7 @@ export default class DeleteMember extends BaseCommand<typeof DeleteMember> {
   static override summary = 'Removes the member of a quorum queue from a node';
   static override readonly tool = 'rabbitmq-queues';
   static override args = { queue: text('name of the quorum queue'), node: text('node to remove the member from') };
-  static override flags = { vhost };
+  static override flags = { vhost, ...ifExists('queue') };
   static override examples = ['rabbitctl delete_member -p shop orders rabbit@mq3'];
 
   override banner(): Banner {

@@ -2,10 +2,12 @@ import { mapNotFound } from '../api/not-found.js';
 import { countReadyMessages, deleteQueue, getQueue } from '../api/queues.js';
 import { hasLineBreak } from '../api/topology-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { ifExists } from '../cli/flags/scripts.js';
 import { flag, text, vhost } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
-import { DataError, NotOverHttp } from '../errors.js';
+import { requireQueueGone } from '../cluster/queue-errors.js';
+import { DataError, NotFound, NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 
 export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
@@ -18,6 +20,7 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
     'if-empty': flag('only if the queue has no ready messages', 'e'),
     'if-unused': flag('only if the queue has no consumers', 'u'),
     force: flag('also delete protected and internal queues (RabbitMQ 4.1 or later)'),
+    ...ifExists('queue'),
   };
   static override examples = [
     'rabbitctl delete_queue -p shop orders',
@@ -58,6 +61,8 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
     try {
       await mapNotFound(fallBackIfForbidden(api, deleteQueue(api, vhost, name, { ifEmpty, ifUnused })), notFound);
     } catch (error) {
+      if (flags['if-exists'] && error instanceof DataError && error.cause instanceof NotFound)
+        await requireQueueGone(api, vhost, name);
       if (!(error instanceof DataError) || error.cause !== undefined) throw error;
       const isProtected = /protected queue/.test(error.message);
       const exitCode = isProtected || hasFeature(rabbitmq, 'delete_queue_refused_with_64') ? 64 : 69;

@@ -1,4 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
+import { ifExists } from '../cli/flags/scripts.js';
 import { text, vhost } from '../cli/input.js';
 
 export default class DeleteReplica extends NodeToolCommand<typeof DeleteReplica> {
@@ -6,6 +7,6 @@ export default class DeleteReplica extends NodeToolCommand<typeof DeleteReplica>
   static override summary = 'Removes a replica of a stream';
   static override readonly tool = 'rabbitmq-streams';
   static override args = { stream: text('stream'), node: text('node to remove the replica from') };
-  static override flags = { vhost };
+  static override flags = { vhost, ...ifExists('queue') };
   static override examples = ['rabbitctl delete_replica events rabbit@mq3'];
 }

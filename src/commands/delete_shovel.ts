@@ -3,6 +3,7 @@ import { isFound } from '../api/not-found.js';
 import { deleteParameter } from '../api/parameters.js';
 import { listShovels } from '../api/shovels.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { ifExists } from '../cli/flags/scripts.js';
 import { flag, text, vhost } from '../cli/input.js';
 import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
 import { CheckFailed, NotOverHttp, NotPermitted } from '../errors.js';
@@ -14,7 +15,7 @@ export default class DeleteShovel extends BaseCommand<typeof DeleteShovel> {
   static override readonly tool = 'rabbitmqctl';
   static override readonly target = 'node';
   static override args = { name: text('name of the shovel') };
-  static override flags = { vhost, force: flag('delete it even if it is protected; since 4.0') };
+  static override flags = { vhost, force: flag('delete it even if it is protected; since 4.0'), ...ifExists('shovel') };
   static override examples = ['rabbitctl -n rabbit@mq1 delete_shovel orders'];
 
   override banner(): Banner {
@@ -31,7 +32,8 @@ export default class DeleteShovel extends BaseCommand<typeof DeleteShovel> {
     );
     const wasRunning = shovels?.some((shovel) => shovel.name === name && shovel.vhost === flags.vhost);
     const wasDefined = await isFound(deleteParameter(node.api, { component: 'shovel', vhost: flags.vhost, name }));
-    if (wasRunning ?? wasDefined) return outputFormat === 'json' ? noOutput : nothing;
+    if ((wasRunning ?? wasDefined) || (wasDefined && flags['if-exists']))
+      return outputFormat === 'json' ? noOutput : nothing;
     // Like rabbitmqctl: a shovel that was not running is reported as not found, although it has been deleted.
     throw new CheckFailed(
       `Shovel with the given name was not found on the target node '${node.name}' and/or virtual host '${flags.vhost}'.`,

@@ -1,4 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
+import { ifExists } from '../cli/flags/scripts.js';
 import { text, vhost } from '../cli/input.js';
 
 export default class DeleteSuperStream extends NodeToolCommand<typeof DeleteSuperStream> {
@@ -6,6 +7,6 @@ export default class DeleteSuperStream extends NodeToolCommand<typeof DeleteSupe
   static override summary = 'Deletes a super stream and its partitions';
   static override readonly tool = 'rabbitmq-streams';
   static override args = { name: text('super stream') };
-  static override flags = { vhost };
+  static override flags = { vhost, ...ifExists('superStream') };
   static override examples = ['rabbitctl delete_super_stream orders'];
 }

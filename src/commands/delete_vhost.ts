@@ -3,6 +3,7 @@ import { mapNotFound } from '../api/not-found.js';
 import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { deleteVhost } from '../api/vhosts.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { ifExists } from '../cli/flags/scripts.js';
 import { text } from '../cli/input.js';
 import { DataError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
@@ -12,6 +13,7 @@ export default class DeleteVhost extends BaseCommand<typeof DeleteVhost> {
   static override summary = 'Deletes a virtual host with everything in it';
   static override readonly tool = 'rabbitmqctl';
   static override args = { vhost: text('name of the virtual host') };
+  static override flags = ifExists('vhost');
   static override examples = ['rabbitctl delete_vhost shop'];
 
   override banner(): Banner {

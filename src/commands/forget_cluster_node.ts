@@ -1,4 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
+import { ifExists } from '../cli/flags/scripts.js';
 import { flag, text } from '../cli/input.js';
 
 export default class ForgetClusterNode extends NodeToolCommand<typeof ForgetClusterNode> {
@@ -7,6 +8,9 @@ export default class ForgetClusterNode extends NodeToolCommand<typeof ForgetClus
   static override readonly tool = 'rabbitmqctl';
   static override readonly target = 'node';
   static override args = { member: text('node to remove') };
-  static override flags = { offline: flag('edit the database of the target node while it is also stopped') };
+  static override flags = {
+    offline: flag('edit the database of the target node while it is also stopped'),
+    ...ifExists('node'),
+  };
   static override examples = ['rabbitctl -n rabbit@mq1 forget_cluster_node rabbit@mq3'];
 }

@@ -19,6 +19,7 @@ export default class Health extends BaseCommand<typeof Health> {
   static override examples = [
     'rabbitctl -C prod health',
     'rabbitctl -C prod health --queue-length 10000,100000 --skip clock,quorum',
+    'rabbitctl -C prod health -q',
     'rabbitctl -C prod health --nagios',
   ];
 

@@ -1,6 +1,7 @@
 import { bindingItems } from '../api/bindings.js';
 import { prefetchOrEmpty } from '../api/items.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
+import { allVhosts } from '../cli/flags/scripts.js';
 import { columnsOf, vhost } from '../cli/input.js';
 import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
 import { bindingColumns } from '../cluster/columns/exchanges-and-bindings.js';
@@ -12,7 +13,7 @@ export default class ListBindings extends ListCommand<typeof ListBindings> {
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(bindingColumns), Object.keys(bindingColumns)) };
-  static override flags = { vhost };
+  static override flags = { vhost, ...allVhosts };
   static override examples = ['rabbitctl list_bindings -p shop source_name destination_name routing_key'];
 
   override validate(): void {

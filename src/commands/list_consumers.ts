@@ -1,6 +1,7 @@
 import { consumerItems } from '../api/channels.js';
 import { prefetchOrEmpty } from '../api/items.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
+import { allVhosts } from '../cli/flags/scripts.js';
 import { rejectGroupingFormatter } from '../cli/http-gaps.js';
 import { columnsOf, vhost } from '../cli/input.js';
 import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
@@ -14,7 +15,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(consumerColumns), defaultConsumerColumns) };
-  static override flags = { vhost };
+  static override flags = { vhost, ...allVhosts };
   static override examples = ['rabbitctl list_consumers -p shop queue_name consumer_tag active'];
 
   override validate(): void {

@@ -1,6 +1,7 @@
 import { prefetchOrEmpty } from '../api/items.js';
 import { exchangeItems } from '../api/topology.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
+import { allVhosts } from '../cli/flags/scripts.js';
 import { columnsOf, vhost } from '../cli/input.js';
 import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
 import { exchangeColumns } from '../cluster/columns/exchanges-and-bindings.js';
@@ -12,7 +13,7 @@ export default class ListExchanges extends ListCommand<typeof ListExchanges> {
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(exchangeColumns), ['name', 'type']) };
-  static override flags = { vhost };
+  static override flags = { vhost, ...allVhosts };
   static override examples = ['rabbitctl list_exchanges -p shop name type durable policy'];
 
   override validate(): void {

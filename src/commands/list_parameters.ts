@@ -2,6 +2,7 @@ import { printJson } from '../api/json.js';
 import { listParameters } from '../api/parameters.js';
 import { checkVhost } from '../api/vhosts.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
+import { allVhosts } from '../cli/flags/scripts.js';
 import { vhost } from '../cli/input.js';
 import type { Result } from '../format/result.js';
 
@@ -10,7 +11,7 @@ export default class ListParameters extends ListCommand<typeof ListParameters> {
   static override summary = 'Lists the runtime parameters of a virtual host';
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'table';
-  static override flags = { vhost };
+  static override flags = { vhost, ...allVhosts };
   static override examples = ['rabbitctl list_parameters'];
 
   override banner(): Banner {

@@ -2,6 +2,7 @@ import { mapNotFound } from '../api/not-found.js';
 import { listVhostPermissions } from '../api/permissions.js';
 import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
+import { allVhosts } from '../cli/flags/scripts.js';
 import { vhost } from '../cli/input.js';
 import type { Result } from '../format/result.js';
 
@@ -10,7 +11,7 @@ export default class ListPermissions extends ListCommand<typeof ListPermissions>
   static override summary = 'Lists the permissions of users in a virtual host';
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'table';
-  static override flags = { vhost };
+  static override flags = { vhost, ...allVhosts };
   static override examples = ['rabbitctl list_permissions'];
 
   override banner(): Banner {

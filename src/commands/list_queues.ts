@@ -1,6 +1,7 @@
 import { listNodes } from '../api/nodes.js';
 import type { Queue } from '../api/queues.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
+import { allVhosts } from '../cli/flags/scripts.js';
 import { handleMissingColumns } from '../cli/http-gaps.js';
 import { columnsOf, flag, vhost } from '../cli/input.js';
 import { withFailureHint } from '../cli/node-tool.js';
@@ -25,6 +26,7 @@ export default class ListQueues extends ListCommand<typeof ListQueues> {
     online: flag('only queues whose leader runs on a node that is up'),
     offline: flag('only queues whose leader runs on a node that is down'),
     local: flag('only queues whose leader runs on the target node'),
+    ...allVhosts,
   };
   static override examples = [
     'rabbitctl list_queues -p shop name messages consumers',

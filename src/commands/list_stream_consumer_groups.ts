@@ -1,4 +1,5 @@
 import { BaseCommand } from '../cli/base-command.js';
+import { allVhosts } from '../cli/flags/scripts.js';
 import { columnsOf, verbose, vhost } from '../cli/input.js';
 import { pickColumns } from '../cli/rows-over-http.js';
 import { onlyOnNodeColumns } from '../cluster/columns/http-column.js';
@@ -12,8 +13,9 @@ export default class ListStreamConsumerGroups extends BaseCommand<typeof ListStr
   static override summary = 'Lists the single active consumer groups of streams';
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
+  static override readonly formatter = 'pretty_table';
   static override args = { columns: columnsOf(Object.keys(columns), Object.keys(columns)) };
-  static override flags = { vhost, verbose };
+  static override flags = { vhost, verbose, ...allVhosts };
   static override examples = ['rabbitctl list_stream_consumer_groups'];
 
   override validate(): void {

@@ -1,4 +1,5 @@
 import { type Banner, ListCommand } from '../cli/base-command.js';
+import { allVhosts } from '../cli/flags/scripts.js';
 import { rejectGroupingFormatter } from '../cli/http-gaps.js';
 import { columnsOf, verbose, vhost } from '../cli/input.js';
 import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
@@ -14,7 +15,7 @@ export default class ListStreamConsumers extends ListCommand<typeof ListStreamCo
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'pretty_table';
   static override args = { columns: columnsOf(allColumns, allColumns.slice(2)) };
-  static override flags = { vhost, verbose };
+  static override flags = { vhost, verbose, ...allVhosts };
   static override examples = ['rabbitctl list_stream_consumers'];
 
   override validate(): void {

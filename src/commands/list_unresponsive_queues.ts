@@ -1,4 +1,5 @@
 import { BaseCommand } from '../cli/base-command.js';
+import { allVhosts } from '../cli/flags/scripts.js';
 import { columnsOf, flag, integer, vhost } from '../cli/input.js';
 import { pickColumns } from '../cli/rows-over-http.js';
 import { NotOverHttp } from '../errors.js';
@@ -14,11 +15,13 @@ export default class ListUnresponsiveQueues extends BaseCommand<typeof ListUnres
   static override summary = 'Lists queues that do not answer within a time limit';
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
+  static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(columns), ['name']) };
   static override flags = {
     vhost,
     'queue-timeout': integer('seconds to wait for each queue', undefined),
     local: flag('only queues whose leader runs on the target node'),
+    ...allVhosts,
   };
   static override examples = ['rabbitctl list_unresponsive_queues'];
 

@@ -2,6 +2,7 @@ import { printJson } from '../api/json.js';
 import { listVhostLimits } from '../api/limits.js';
 import { checkVhost } from '../api/vhosts.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
+import { allVhosts } from '../cli/flags/scripts.js';
 import { flag, vhost } from '../cli/input.js';
 import { okValue } from '../cli/ok-value.js';
 import { warnIfFiltered } from '../cluster/visibility.js';
@@ -12,7 +13,7 @@ export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits>
   static override summary = 'Lists the limits of a virtual host, or of all virtual hosts with limits';
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'table';
-  static override flags = { vhost, global: flag('all virtual hosts that have limits') };
+  static override flags = { vhost, global: flag('all virtual hosts that have limits'), ...allVhosts };
   static override examples = ['rabbitctl list_vhost_limits'];
 
   override banner(): Banner {

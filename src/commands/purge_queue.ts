@@ -2,9 +2,10 @@ import { isFound } from '../api/not-found.js';
 import { purgeQueue } from '../api/queues.js';
 import { withRefusalExitCode } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { ifExists } from '../cli/flags/scripts.js';
 import { text, vhost } from '../cli/input.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
-import { noSuchQueue } from '../cluster/queue-errors.js';
+import { noSuchQueue, requireQueueGone } from '../cluster/queue-errors.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class PurgeQueue extends BaseCommand<typeof PurgeQueue> {
@@ -12,7 +13,7 @@ export default class PurgeQueue extends BaseCommand<typeof PurgeQueue> {
   static override summary = 'Removes all ready messages from a queue';
   static override readonly tool = 'rabbitmqctl';
   static override args = { queue: text('name of the queue') };
-  static override flags = { vhost };
+  static override flags = { vhost, ...ifExists('queue') };
   static override examples = ['rabbitctl purge_queue -p shop orders'];
 
   override banner(): Banner {
@@ -24,7 +25,8 @@ export default class PurgeQueue extends BaseCommand<typeof PurgeQueue> {
     const purged =
       args.queue !== '' &&
       withRefusalExitCode(isFound(fallBackIfForbidden(cluster.api, purgeQueue(cluster.api, flags.vhost, args.queue))));
-    if (!(await purged)) throw noSuchQueue(args.queue, flags.vhost, (await this.version()).rabbitmq);
-    return nothing;
+    if (await purged) return nothing;
+    if (flags['if-exists']) await requireQueueGone(cluster.api, flags.vhost, args.queue);
+    throw noSuchQueue(args.queue, flags.vhost, (await this.version()).rabbitmq);
   }
 }

@@ -9,7 +9,26 @@ import type { HealthReport } from './report.js';
 /** Formats the text report: a summary line, the findings with advice (worst first), and the count of passed checks. */
 export function reportText(report: HealthReport, colour: boolean): string {
   const paint = painter(colour);
-  const { findings, passed, notChecked } = report;
+  const { passed, notChecked } = report;
+  const sections = [
+    [heading(report, paint), ...(report.run === undefined ? [] : [visible(runText(report.run))])],
+    ...findingSections(report, paint),
+    passed.length === 0
+      ? []
+      : [paint(paragraph(`${counted(passed.length, 'check')} passed: ${passed.join(', ')}`), 'faint')],
+    notChecked.length === 0 ? [] : ['not checked', ...notCheckedLines(notChecked)],
+  ];
+  return sections
+    .filter((section) => section.length > 0)
+    .map((section) => section.join('\n'))
+    .join('\n\n');
+}
+
+/** Formats the findings alone, for --quiet. Empty if there are none. */
+export const findingsText = (report: HealthReport, colour: boolean): string =>
+  findingSections(report, painter(colour)).flat().join('\n');
+
+function findingSections({ findings }: HealthReport, paint: Paint): readonly (readonly string[])[] {
   const groupsAt = (level: HealthFinding['level']) => {
     const found = findings.filter((finding) => finding.level === level);
     return groupByMessage(found, groupKey).map((group) => ({
@@ -19,21 +38,7 @@ export function reportText(report: HealthReport, colour: boolean): string {
         .map(({ advice }) => advice),
     }));
   };
-  const sections = [
-    [heading(report, paint), ...(report.run === undefined ? [] : [visible(runText(report.run))])],
-    groupsAt('critical').flatMap((group) => lines(group, paint)),
-    groupsAt('warning').flatMap((group) => lines(group, paint)),
-    passed.length === 0
-      ? []
-      : [paint(paragraph(`${counted(passed.length, 'check')} passed: ${passed.join(', ')}`), 'faint')],
-    notChecked.length === 0
-      ? []
-      : ['not checked', ...groupByMessage(notChecked, ({ check, reason }) => [check, reason]).map(notCheckedLine)],
-  ];
-  return sections
-    .filter((section) => section.length > 0)
-    .map((section) => section.join('\n'))
-    .join('\n\n');
+  return (['critical', 'warning'] as const).map((level) => groupsAt(level).flatMap((group) => lines(group, paint)));
 }
 
 function heading({ cluster, level, nodes, findings }: HealthReport, paint: Paint): string {
@@ -66,8 +71,15 @@ function lines({ said: { check, level, message }, nodes, advice }: FindingGroup,
   ];
 }
 
-const notCheckedLine = ({ said: { check, reason }, nodes }: Grouped<NotChecked>): string =>
-  `  · ${visible(subject(check, nodes))}: ${visible(reason)}`;
+/** One line for all checks that are missing on the same nodes for the same reason. */
+function notCheckedLines(notChecked: readonly NotChecked[]): readonly string[] {
+  const checksByRest = new Map<string, readonly string[]>();
+  for (const { said, nodes } of groupByMessage(notChecked, ({ check, reason }) => [check, reason])) {
+    const rest = `${nodes.length === 0 ? '' : ` ${nodes.join(', ')}`}: ${said.reason}`;
+    checksByRest.set(rest, [...(checksByRest.get(rest) ?? []), said.check]);
+  }
+  return [...checksByRest].map(([rest, checks]) => `  · ${checks.join(', ')}${visible(rest)}`);
+}
 
 const subject = (check: string, nodes: readonly string[]): string =>
   [check, nodes.join(', ')].filter(Boolean).join(' ');

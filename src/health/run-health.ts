@@ -15,7 +15,7 @@ import { visibleJson, visibleLines } from '../format/visible.js';
 import { nearest } from '../nearest.js';
 import { nagiosLine } from './nagios-line.js';
 import { reportJson } from './report.js';
-import { reportText } from './report-text.js';
+import { findingsText, reportText } from './report-text.js';
 import { takeHealth } from './take-health.js';
 
 /** The part of the command context that `health` uses. */
@@ -25,6 +25,8 @@ export interface HealthContext {
   readonly flags: { readonly [Name in ThresholdName]?: ThresholdValues | undefined } & {
     readonly skip: string | undefined;
     readonly nagios: boolean;
+    readonly quiet: boolean;
+    readonly silent: boolean;
   };
   readonly outputFormat: 'text' | 'json' | 'erlang';
   readonly colour: StreamColours;
@@ -42,7 +44,8 @@ export function runHealth(context: HealthContext): Result {
       const report = await takeHealth(cluster, options);
       if (flags.nagios) await print(visibleLines(nagiosLine(report, options.limits)));
       else if (outputFormat === 'json') await print(visibleJson(JSON.stringify(reportJson(report), null, 2)));
-      else await print(reportText(report, colour.stdout));
+      else if (!flags.quiet && !flags.silent) await print(reportText(report, colour.stdout));
+      else if (report.findings.length > 0) await print(findingsText(report, colour.stdout));
       return exitCodeOf[report.level];
     },
   };

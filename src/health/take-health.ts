@@ -1,3 +1,4 @@
+import type { ManagementApi } from '../api/management-api.js';
 import { checkCertificates } from '../checks/certificates.js';
 import { checkClocks } from '../checks/clock.js';
 import { checkDeprecatedFeatures } from '../checks/deprecated-features.js';
@@ -7,14 +8,17 @@ import { type CheckName, mergeOutcomes, type Outcome } from '../checks/finding.j
 import { checkListeners } from '../checks/listeners.js';
 import { checkMembership } from '../checks/membership.js';
 import { checkMetadataStore } from '../checks/metadata-store.js';
+import { askNodesVia, notAskedDirectly } from '../checks/one-url.js';
 import { checkQueues } from '../checks/queues.js';
 import { checkQuorum } from '../checks/quorum.js';
 import { checkChurn, checkResources } from '../checks/resources.js';
-import { answering, askNodes, membersOf, type NodeAnswers, rowOf, type Snapshot } from '../checks/snapshot.js';
+import { answering, askedDirectly, membersOf, type NodeAnswers, rowOf, type Snapshot } from '../checks/snapshot.js';
 import type { Thresholds } from '../checks/thresholds.js';
 import { checkVersions } from '../checks/versions.js';
-import { checkVhosts } from '../checks/vhosts.js';
+import { checkVhostsOfCluster } from '../checks/vhosts.js';
+import { isAddressOf } from '../cluster/balanced-address.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
+import { isLoopback } from '../config/node-name.js';
 import { CheckFailed, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 import { findCurrentRun, withRunAdvice } from './current-run.js';
 import { type HealthReport, healthReport, type NodeHealth } from './report.js';
@@ -23,11 +27,14 @@ import { type HealthReport, healthReport, type NodeHealth } from './report.js';
 const groups: readonly (readonly [readonly CheckName[], (snapshot: Snapshot) => Promise<Outcome>])[] = [
   [['reach', 'members', 'running', 'partitions', 'maintenance'], checkMembership],
   [['alarms', 'memory', 'disk', 'file-descriptors'], checkResources],
-  [['listeners'], checkListeners],
-  [['vhosts'], (snapshot) => eachNode(snapshot, 'vhosts', checkVhosts)],
+  [['listeners'], (snapshot) => checkListeners(askedDirectly(snapshot))],
+  [['vhosts'], checkVhostsOfCluster],
   [['leaders', 'mirrors', 'queue-length', 'unacknowledged'], checkQueues],
-  [['quorum'], (snapshot) => eachNode(snapshot, 'quorum', (node) => checkQuorum(node, membersOf(snapshot.nodes)))],
-  [['metadata-store'], (snapshot) => eachNode(snapshot, 'metadata-store', checkMetadataStore)],
+  [
+    ['quorum'],
+    (snapshot) => eachNode(askedDirectly(snapshot), 'quorum', (node) => checkQuorum(node, membersOf(snapshot.nodes))),
+  ],
+  [['metadata-store'], (snapshot) => eachNode(askedDirectly(snapshot), 'metadata-store', checkMetadataStore)],
   [['connection-churn', 'channel-churn'], checkChurn],
   [['feature-flags'], checkFeatureFlags],
   [
@@ -35,9 +42,9 @@ const groups: readonly (readonly [readonly CheckName[], (snapshot: Snapshot) => 
     (snapshot) =>
       firstNode(snapshot, 'deprecated-features', async (node) => (await checkDeprecatedFeatures(node)) ?? []),
   ],
-  [['certificates'], checkCertificates],
+  [['certificates'], (snapshot) => checkCertificates(askedDirectly(snapshot))],
   [['versions'], checkVersions],
-  [['clock'], checkClocks],
+  [['clock'], (snapshot) => checkClocks(askedDirectly(snapshot))],
 ];
 
 export interface HealthOptions {
@@ -51,15 +58,26 @@ export interface HealthOptions {
  * Throws NotPermitted if every node refuses access, and errors for invalid settings.
  */
 export async function takeHealth(cluster: Cluster, { limits, skip, apiOnly }: HealthOptions): Promise<HealthReport> {
-  const nodes = await askNodes(await everyNode(cluster));
+  const entry = addressOfCluster(cluster);
+  const nodes = await askNodesVia(await everyNode(cluster), entry);
   throwIfAllRefuseLogin(nodes);
   const snapshot: Snapshot = { cluster, limits, nodes, apiOnly };
   const wanted = groups.filter(([checks]) => checks.some((check) => !skip.includes(check)));
   const [run, ...outcomes] = await Promise.all([findCurrentRun(nodes), ...wanted.map(([, check]) => check(snapshot))]);
-  const { found, notChecked } = mergeOutcomes(outcomes);
+  const { found, notChecked } = mergeOutcomes([...outcomes, { found: [], notChecked: notAskedDirectly(nodes) }]);
   const outcome = { found: found.map((finding) => withRunAdvice(finding, run)), notChecked };
   const [first] = answering(nodes);
   return healthReport({ cluster: cluster.name, nodes: healthOfNodes(nodes), first, outcome, skipped: skip, run });
+}
+
+/** Returns the URL that stands for the whole cluster: one without a node name, or one for all nodes. Call it before names are learned. */
+function addressOfCluster({ nodes }: Cluster): ManagementApi | undefined {
+  const [first] = nodes;
+  if (first === undefined || !first.name.includes('@')) return first?.address;
+  // Nodes on this machine and tunnels share a URL without any balancer.
+  if (isLoopback(new URL(first.address.url).hostname)) return undefined;
+  const isShared = nodes.every(({ name, address }) => address.url === first.address.url && !isAddressOf(address, name));
+  return nodes.length > 1 && isShared ? first.address : undefined;
 }
 
 /** Returns the nodes of the config file plus, if any node answers, the members. */
@@ -89,7 +107,11 @@ function healthOfNodes(nodes: readonly NodeAnswers[]): readonly NodeHealth[] {
     const own = nodes.find((node) => node.name === name);
     const row = rowOf(name, nodes);
     return {
-      ...{ name, running: row !== undefined || own?.speaks === true, answers: own?.view !== undefined },
+      ...{
+        name,
+        running: row !== undefined || own?.speaks === true,
+        answers: own?.view !== undefined && own.indirect === undefined,
+      },
       ...{ version: own?.overview?.rabbitmq_version, erlang: own?.overview?.erlang_version },
       memory: { used: row?.mem_used, limit: row?.mem_limit },
       disk: { free: row?.disk_free, limit: row?.disk_free_limit },

@@ -114,6 +114,7 @@ describe('cluster_status', () => {
     expect(notes).toEqual([
       expect.stringContaining('The status is incomplete: rabbit@mq2 does not answer over HTTP'),
       'The status is incomplete: HTTP has no statistics for rabbit@mq2 yet.',
+      'The status is incomplete: the maintenance status of rabbit@mq2 was not checked.',
     ]);
     const json = await runCommand(clusterStatus, { answers, apiOnly: true, outputFormat: 'json' });
     expect(json.result).toMatchObject({

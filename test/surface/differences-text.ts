@@ -27,7 +27,7 @@ const tail = `
 ## Other differences
 
 - Prompts (\`Password: \`) go to stderr, not to stdout.
-- Rows are sorted by virtual host and name; the node tool keeps the server's order.
+- Rows from HTTP are sorted by virtual host and name. If the node tool answers, rabbitctl keeps its order, which is unsorted.
 - rabbitctl writes no escape sequences to pipes. Tools up to 3.12 write bold titles and line-drawing characters.
 - \`add_vhost --tags a,b\` on 3.10 stores a list, as later versions do. The tool of 3.10 stores one string.
 - \`add_user NAME -q\` and \`-s\` read the password from stdin on every version; the tool of 4.0.5 waits for ever.

@@ -40,6 +40,8 @@ export async function applyListOptions(result: Result, options: ListOptions): Pr
   if (result.kind !== 'rows')
     throw new UsageError(`${used.join(', ')}: this result is not a list of rows`, { hint: 'Omit the option.' });
   const rows = Symbol.asyncIterator in result.rows ? await collectItems(result.rows) : [...result.rows];
+  // The node tool names no columns for an empty list, which leaves only the column of --all-vhosts.
+  if (rows.length === 0 && result.columns.join() === 'vhost') return { ...result, rows };
   return { ...result, rows: limitRows(sortRows(filterRows(rows, result, options), result, options), options) };
 }
 

@@ -59,7 +59,7 @@ export const alarmLine = ({ node, resource }: ClusterStatus['alarms'][number]): 
 
 const alarmNames = { memory: 'Memory', disk: 'Free disk space', file_descriptors: 'File descriptor limit' } as const;
 
-/** Appears only with --api-only; otherwise the node tool fills the gaps. */
+/** Appears only if the node tool cannot fill the gaps. */
 const unknown = '(unknown)';
 
 const orNone = (lines: readonly string[]): readonly string[] => (lines.length === 0 ? ['(none)'] : lines);

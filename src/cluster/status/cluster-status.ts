@@ -3,6 +3,7 @@ import type { ManagementApi } from '../../api/management-api.js';
 import { type ClusterNode, listNodes } from '../../api/nodes.js';
 import { getFullOverview, getOverview, identityColumns, type Overview } from '../../api/overview.js';
 import { CliError, Unavailable } from '../../errors.js';
+import { isAddressOf, nodesBehind } from '../balanced-address.js';
 import { hasFeature } from '../capabilities.js';
 import type { Cluster, Node } from '../cluster.js';
 import { getAlarms } from './alarms.js';
@@ -53,11 +54,13 @@ export interface Alarm {
  */
 export async function gatherClusterStatus(node: Node, cluster: Cluster): Promise<ClusterStatus> {
   const { api, overview } = await fetchNodeOverview(node);
+  // Behind a load balancer, this may be another node than the target.
+  const answering = overview.node ?? node.name;
   // Query configured nodes early if they have listeners, and so are running. A tunnel to any other would be wasted.
   const alive = new Set(overview.listeners?.map((listener) => listener.node));
   const reportsAllVersions =
     isPlainProduct(overview) && hasFeature(overview.rabbitmq_version ?? '', 'erlang_release_of_members');
-  const early = reportsAllVersions ? [] : cluster.nodes.filter(({ name }) => alive.has(name) && name !== node.name);
+  const early = reportsAllVersions ? [] : cluster.nodes.filter(({ name }) => alive.has(name) && name !== answering);
   const pending = new Map(early.map((peer) => [peer.name, queryPeer(peer.name, async () => peer)]));
   for (const replies of pending.values()) replies.catch(() => {});
   const [nodes, featureFlags, alarms] = await Promise.all([
@@ -66,9 +69,9 @@ export async function gatherClusterStatus(node: Node, cluster: Cluster): Promise
     getAlarms(api),
   ]);
   const running = nodes.filter((member) => member.running === true);
-  const others = running.filter((member) => nameOf(member) !== node.name);
+  const others = running.filter((member) => nameOf(member) !== answering);
   const peerNamed = async (name: string) => (await cluster.named([name]))[0];
-  const replies = await Promise.all(
+  const direct = await Promise.all(
     others.map((member): ReturnType<typeof queryPeer> | PeerReply => {
       const name = nameOf(member);
       // A member on an older version must be queried directly.
@@ -76,7 +79,8 @@ export async function gatherClusterStatus(node: Node, cluster: Cluster): Promise
       return pending.get(name) ?? queryPeer(name, () => peerNamed(name));
     }),
   );
-  const overviews = new Map<string, PeerReply[1]>([[node.name, overview], ...replies]);
+  const replies = await completeThroughBalancer(direct, node);
+  const overviews = new Map<string, PeerReply[1]>([[answering, overview], ...replies]);
   const members = running.map((member) => memberStatus(member, overview, overviews.get(nameOf(member))));
   return {
     clusterName: overview.cluster_name ?? '',
@@ -98,6 +102,9 @@ export async function gatherClusterStatus(node: Node, cluster: Cluster): Promise
       ...members
         .filter(({ cpuCores }) => cpuCores === undefined)
         .map(({ name }) => `HTTP has no statistics for ${name} yet`),
+      ...running
+        .filter((member) => member.being_drained === undefined && overviews.get(nameOf(member)) instanceof CliError)
+        .map((member) => `the maintenance status of ${nameOf(member)} was not checked`),
     ],
   };
 }
@@ -119,7 +126,19 @@ type VersionField = 'product_name' | 'product_version' | 'rabbitmq_version' | 'e
 async function fetchNodeOverview(node: Node): Promise<{ readonly api: ManagementApi; readonly overview: Overview }> {
   const overview = await getFullOverview(node.address);
   if (overview.node === node.name) return { api: node.address, overview };
-  return { api: node.api, overview: await getFullOverview(node.api) };
+  try {
+    return { api: node.api, overview: await getFullOverview(node.api) };
+  } catch (error) {
+    if (!(error instanceof Unavailable) || !(await nodesBehind(node.address)).has(node.name)) throw error;
+    return { api: node.address, overview };
+  }
+}
+
+/** A peer that has no address of its own may answer at the target's address, if that is a load balancer. */
+async function completeThroughBalancer(replies: readonly PeerReply[], node: Node): Promise<readonly PeerReply[]> {
+  if (!replies.some(([, answer]) => answer instanceof CliError) || isAddressOf(node.address, node.name)) return replies;
+  const behind = await nodesBehind(node.address);
+  return replies.map(([name, answer]) => [name, behind.get(name) ?? answer]);
 }
 
 /** Queries a peer directly: before 4.3, each node reports only its own Erlang release. */
@@ -128,7 +147,9 @@ async function queryPeer(name: string, find: () => Promise<Node | undefined>): P
     const peer = await find();
     if (peer === undefined) throw new Unavailable('it is no longer a member');
     const answer = await getOverview(peer.address, [...identityColumns, 'product_name', 'product_version']);
-    return [name, answer.node === name ? answer : await getOverview(peer.api)];
+    const own = answer.node === name ? answer : await getOverview(peer.api);
+    if ((own.node ?? name) !== name) throw new Unavailable(`${peer.api.url} is answered by ${own.node}`);
+    return [name, own];
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     return [name, error];

@@ -103,5 +103,8 @@ it('reports a gap if a running node does not answer', async () => {
   const target = { name: 'rabbit@mq1', api: first, address: first } as unknown as Node;
   const cluster = { nodes: [target, { name: 'rabbit@mq2', api, address: api }], named: async () => [] };
   const { gaps } = await gatherClusterStatus(target, cluster as unknown as Cluster);
-  expect(gaps).toEqual(['rabbit@mq2 does not answer over HTTP (nothing listens)']);
+  expect(gaps).toEqual([
+    'rabbit@mq2 does not answer over HTTP (nothing listens)',
+    'the maintenance status of rabbit@mq2 was not checked',
+  ]);
 });

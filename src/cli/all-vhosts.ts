@@ -1,0 +1,128 @@
+import type { Node } from '../cluster/cluster.js';
+import { askEachVhost, sharingReads, vhostNames } from '../cluster/each-vhost.js';
+import { CheckFailed, Defect, UsageError } from '../errors.js';
+import { type List, type ListFormat, readList } from '../format/read-list.js';
+import type { Row, Rows } from '../format/result.js';
+import { tableCell } from '../format/table-cell.js';
+import { collectItems } from '../items.js';
+import type { BaseCommand } from './base-command.js';
+import type { NodeToolOptions } from './context.js';
+import { answerOverHttpAlone, instanceWith } from './http-alone.js';
+import { combineFailures, fallbackReason, type NodeToolFailure } from './node-tool.js';
+import { throwIfNodeDown } from './node-tool-failover.js';
+import { neverStarted } from './retry.js';
+import type { ScriptInvocation } from './script-options.js';
+
+/**
+ * --all-vhosts: runs a list command for each virtual host and joins the rows. If HTTP cannot answer for one of them,
+ * the node tool answers for all, so that a column has one form.
+ */
+export async function listAllVhosts(instance: BaseCommand, invocation: ScriptInvocation): Promise<Rows> {
+  const { command, input, settings, terminal } = invocation;
+  if (input.forward.includes('--vhost'))
+    throw new UsageError('--all-vhosts and --vhost cannot be used together', { hint: 'Omit one of them.' });
+  try {
+    return await overHttp(instance, invocation);
+  } catch (httpError) {
+    const reason = fallbackReason(httpError, command, settings.apiOnly.value);
+    if (reason === undefined) throw httpError;
+    terminal.note(`Asking the node's own ${command.tool}: ${reason}`);
+    return byAnyTool(instance, invocation, httpError).catch((failure: unknown) =>
+      answerOverHttpAlone(instance, invocation, { httpError, failure }, (alone) => overHttp(alone, invocation)),
+    );
+  }
+}
+
+/** `list_vhost_limits` covers all virtual hosts in one call, with --global. */
+const hasGlobal = ({ command }: ScriptInvocation): boolean => 'global' in command.flags;
+
+async function overHttp({ context }: BaseCommand, invocation: ScriptInvocation): Promise<Rows> {
+  const cluster = sharingReads(context.cluster);
+  const notes = new Set<string>();
+  const note = (line: string) => void notes.add(line);
+  const list = async (changed: object): Promise<List> => {
+    const flags = { ...context.flags, ...changed };
+    const result = await instanceWith(invocation, context, { cluster, flags, note }).run();
+    if (result.kind !== 'rows') throw new Defect(`${invocation.name} has --all-vhosts but returned no rows`);
+    const { columns, rows } = result;
+    return { columns, rows: Symbol.asyncIterator in rows ? await collectItems(rows) : [...rows] };
+  };
+  const lists = hasGlobal(invocation)
+    ? [['', await list({ global: true })] as const]
+    : await askEachVhost(await vhostNames(cluster.api, note), { parallel: 8, note }, (vhost) => list({ vhost }));
+  for (const line of notes) context.note(line);
+  return joined(lists);
+}
+
+async function byAnyTool(instance: BaseCommand, invocation: ScriptInvocation, httpError: unknown): Promise<Rows> {
+  const { cluster, settings } = invocation;
+  const failures: NodeToolFailure[] = [];
+  for (const node of new Set([await cluster.answering(), ...(settings.nodeGiven ? [] : cluster.nodes)])) {
+    try {
+      return await byTool(instance, invocation, node);
+    } catch (error) {
+      if (!neverStarted(error)) throw error;
+      failures.push([node.name, error]);
+    }
+  }
+  throw combineFailures(httpError, failures);
+}
+
+async function byTool(instance: BaseCommand, invocation: ScriptInvocation, node: Node): Promise<Rows> {
+  const { outputFormat, note } = instance.context;
+  // CSV has the cells of a table, and unlike the table it can be read back.
+  const format = outputFormat === 'text' ? 'csv' : outputFormat;
+  const words = withoutOutputOptions(invocation.input.forward);
+  const list = (option: string) => askTool(instance, format, { node, forward: [option, ...words] });
+  if (hasGlobal(invocation)) return joined([['', await list('--global')]]);
+  const { rows } = await askTool(instance, 'erlang', { node, command: 'list_vhosts', forward: ['name'] });
+  const vhosts = rows.map(([name = '']) => tableCell(name));
+  // Each call starts an Erlang VM on the broker's machine.
+  return joined(await askEachVhost(vhosts, { parallel: 2, note }, (vhost) => list(`--vhost=${vhost}`)));
+}
+
+const withoutOutputOptions = (words: readonly string[]): readonly string[] =>
+  words.filter(
+    (word, at) =>
+      !/^--(no-)?(formatter|quiet|silent|table-headers|pad-to-header)$/.test(word) && words[at - 1] !== '--formatter',
+  );
+
+/** Throws CheckFailed with the tool's own message and exit code, and the errors of `throwIfNodeDown`. */
+async function askTool(
+  instance: BaseCommand,
+  format: ListFormat,
+  options: NodeToolOptions & Required<Pick<NodeToolOptions, 'node' | 'forward'>>,
+): Promise<List> {
+  const node = options.node.name;
+  const tool = instance.nodeTool({ ...options, forward: ['--quiet', '--formatter', format, ...options.forward] });
+  const output = { stdout: [] as Uint8Array[], stderr: [] as Uint8Array[] };
+  const exitCode = await throwIfNodeDown(tool, node, true).start((stream, chunk) => void output[stream].push(chunk));
+  const stdout = Buffer.concat(output.stdout).toString();
+  const stderr = Buffer.concat(output.stderr).toString().trim();
+  if (exitCode !== 0)
+    throw new CheckFailed(stderr.replace(/^Error:\s*/, '') || `the node tool failed on ${node}`, { node, exitCode });
+  if (stderr !== '') instance.context.note(stderr);
+  try {
+    return readList(stdout, format);
+  } catch (cause) {
+    throw new CheckFailed(`the node tool on ${node} printed a list that rabbitctl cannot read`, {
+      ...{ node, cause },
+      hint: 'Replace --all-vhosts with -p VHOST to see its output.',
+    });
+  }
+}
+
+/** Joins the lists under a first column `vhost`, sorted by virtual host and name. Policies have that column already. */
+function joined(lists: readonly (readonly [vhost: string, list: List])[]): Rows {
+  const columns = [...new Set(['vhost', ...lists.flatMap(([, list]) => list.columns)])];
+  const rows = lists.flatMap(([vhost, list]) => {
+    const places = columns.map((column) => list.columns.indexOf(column));
+    return list.rows.map(
+      (row): Row => places.map((at, index) => (at === -1 ? (index === 0 ? vhost : '') : (row[at] ?? null))),
+    );
+  });
+  const nameAt = Math.max(1, columns.indexOf('name'));
+  const keyed = rows.map((row) => ({ row, key: `${tableCell(row[0] ?? '')}\0${tableCell(row[nameAt] ?? '')}` }));
+  keyed.sort((one, other) => Number(one.key > other.key) - Number(one.key < other.key));
+  return { kind: 'rows', columns, rows: keyed.map(({ row }) => row), streamed: true };
+}

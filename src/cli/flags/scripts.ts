@@ -1,0 +1,50 @@
+import { type Flag, flag, rabbitctlOnly } from '../input.js';
+
+// Each pattern matches the start of a refusal: rabbitctl's own over HTTP, and that of the node tools in every version.
+
+const absent = {
+  vhost: /^Virtual host '.*' does not exist|^\W*(error\W+)?no_such_vhost\b/s,
+  user: /^User .* does not exist|^\W*(error\W+)?no_such_user\b/s,
+  queue:
+    /^(Queue not found|No such queue was found|queue '.*' was not found|Object \(.*\) was not found)|^\W*(error\W+)?not_found\b/s,
+  exchange: /^There is no exchange /,
+  binding: /^There is no such binding /,
+  parameter: /^Parameter does not exist/,
+  limits: /^Parameter does not exist|^virtual host ".*" has no limits$/s,
+  shovel: /^Shovel with the given name was not found/,
+  superStream: /^\W*(error\W+)?stream_not_found\b/,
+  connection: /^there is no connection "/,
+  node: /^\W*((error|failed_to_remove_node\W+[^\s,]+)\W+)*(not_a_cluster_node\b|The node selected is not in the cluster)/,
+} as const;
+
+const present = {
+  user: /^User .* already exists|^\W*(error\W+)?user_already_exists\b/s,
+  declared:
+    /^(inequivalent arg |cannot obtain exclusive access |(queue|exchange) ".*" already exists with different properties)/s,
+  member: /^\W*(error\W+)?already_(a_)?member\b/,
+  superStream: /^(\W*reference_already_exists\W+(c")?)?there is already an exchange named /,
+} as const;
+
+/** A switch that turns some refusals into success. */
+export type ExistenceFlag = Flag & { readonly accepts?: readonly RegExp[] };
+
+/** --if-exists for a command that deletes. An object is also absent if its virtual host is. */
+export const ifExists = (object: keyof typeof absent) => ({
+  'if-exists': {
+    ...rabbitctlOnly(flag('succeed if there is nothing to remove')),
+    accepts: [absent[object], absent.vhost],
+  },
+});
+
+/** --if-not-exists for a command that creates. Without `object`, the server accepts an existing one anyway. */
+export const ifNotExists = (object?: keyof typeof present) => ({
+  'if-not-exists': {
+    ...rabbitctlOnly(flag('succeed and change nothing if it already exists')),
+    accepts: object === undefined ? [] : [present[object]],
+  },
+});
+
+/** For lists of one virtual host. */
+export const allVhosts = {
+  'all-vhosts': rabbitctlOnly(flag('list every virtual host, with a column vhost')),
+} as const;

@@ -1,0 +1,55 @@
+import type { Settings } from '../config/settings.js';
+import { NotOverHttp, Unavailable } from '../errors.js';
+import type { BaseCommand } from './base-command.js';
+import { neverStarted } from './retry.js';
+import type { ScriptInvocation } from './script-options.js';
+
+/** Why HTTP did not answer, and the error of `combineFailures`. */
+interface FailedFallback {
+  readonly httpError: unknown;
+  readonly failure: unknown;
+}
+
+/**
+ * The last resort if HTTP has only a part of the answer and no node tool can be started, as behind a load balancer.
+ * Calls `answer` with an instance that works as with --api-only, and so names its gaps. Throws `failure` for other
+ * commands and other failures, and if HTTP has no answer at all.
+ */
+export async function answerOverHttpAlone<T>(
+  { context }: BaseCommand,
+  invocation: ScriptInvocation,
+  { httpError, failure }: FailedFallback,
+  answer: (instance: BaseCommand) => Promise<T>,
+): Promise<T> {
+  const { name, command, terminal } = invocation;
+  const isList = command.repeatable && /^list_|^(shovel|federation)_status$/.test(name);
+  const applies = name === 'cluster_status' || (isList && hasOnlyOneUrl(context.settings));
+  const toolError = failure instanceof Unavailable ? failure.cause : undefined;
+  if (!applies || !(httpError instanceof NotOverHttp) || !neverStarted(toolError)) throw failure;
+  terminal.note(`The node tool is not available (${toolError.message}): using HTTP alone`);
+  const settings = { ...context.settings, apiOnly: { value: true, origin: 'the node tool is not available' } };
+  try {
+    return await answer(instanceWith(invocation, context, { settings }));
+  } catch (error) {
+    throw error instanceof NotOverHttp ? failure : error;
+  }
+}
+
+/** A user who names nodes expects their tools to work, and gets an error instead of empty columns. */
+const hasOnlyOneUrl = ({ nodes }: Settings): boolean =>
+  nodes[0].name.value === undefined ||
+  (nodes.length > 1 && nodes.every(({ api }) => api.url.value === nodes[0].api.url.value && !api.tunnel.value));
+
+type CommandContext = BaseCommand['context'];
+
+/** Makes another instance of the command, with a part of its context replaced. */
+export function instanceWith(
+  invocation: ScriptInvocation,
+  context: CommandContext,
+  changes: Partial<Pick<CommandContext, 'settings' | 'flags' | 'cluster' | 'note'>>,
+): BaseCommand {
+  // A spread would call the context's getters, and `node` throws for cluster-wide commands.
+  const changed: CommandContext = Object.assign(Object.create(context), changes);
+  const { settings, flags, cluster } = changed;
+  return Object.assign(invocation.instance(changed), { settings, flags, cluster });
+}

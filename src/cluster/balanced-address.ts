@@ -1,0 +1,28 @@
+import type { ManagementApi } from '../api/management-api.js';
+import { getOverview, identityColumns, type Overview } from '../api/overview.js';
+import { hostOf, shortHost } from '../config/node-name.js';
+import { TimedOut, Unavailable } from '../errors.js';
+
+/** As many as the client has connections, because a TCP balancer chooses a node for each connection. */
+const probes = 8;
+
+/**
+ * Returns the nodes that answer at one address, each with its versions. More than one means a load balancer. A probe
+ * without an answer names no node; other errors are thrown.
+ */
+export async function nodesBehind(address: ManagementApi): Promise<ReadonlyMap<string, Overview>> {
+  const probe = async () => {
+    try {
+      const overview = await getOverview(address, [...identityColumns, 'product_name', 'product_version']);
+      return overview.node === undefined ? [] : [[overview.node, overview] as const];
+    } catch (error) {
+      if (error instanceof Unavailable || error instanceof TimedOut) return [];
+      throw error;
+    }
+  };
+  return new Map((await Promise.all(Array.from({ length: probes }, probe))).flat());
+}
+
+/** True if the URL names the machine of this node. */
+export const isAddressOf = ({ url }: ManagementApi, node: string): boolean =>
+  shortHost(new URL(url).hostname) === shortHost(hostOf(node));

@@ -1,0 +1,73 @@
+import { AccessRefused, TagNeeded } from '../api/errors.js';
+import type { ManagementApi } from '../api/management-api.js';
+import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
+import { listVhosts } from '../api/vhosts.js';
+import { CliError } from '../errors.js';
+import type { Cluster } from './cluster.js';
+import { warnIfFiltered } from './visibility.js';
+
+type Note = (line: string) => void;
+
+/** Returns the names of the virtual hosts, with a note if the user cannot see them all. */
+export async function vhostNames(api: ManagementApi, note: Note): Promise<readonly string[]> {
+  return (await warnIfFiltered(api, note, listVhosts(api, ['name']))).flatMap(({ name }) => name ?? []);
+}
+
+/**
+ * Asks about each virtual host, `parallel` at a time, and returns the answers sorted by its name. Skips with a note
+ * those that have been deleted meanwhile or are closed to the user. Throws other errors, and a refusal by all.
+ */
+export async function askEachVhost<T>(
+  vhosts: readonly string[],
+  { parallel, note }: { readonly parallel: number; readonly note: Note },
+  ask: (vhost: string) => Promise<T>,
+): Promise<readonly (readonly [vhost: string, answer: T])[]> {
+  const waiting = [...vhosts];
+  const answers: (readonly [string, T])[] = [];
+  const skipped: (readonly [string, CliError])[] = [];
+  const failures: unknown[] = [];
+  const work = async () => {
+    for (let vhost = waiting.shift(); vhost !== undefined && failures.length === 0; vhost = waiting.shift()) {
+      try {
+        answers.push([vhost, await ask(vhost)]);
+      } catch (error) {
+        if (concernsOnly(vhost, error)) skipped.push([vhost, error]);
+        else failures.push(error);
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: parallel }, work));
+  if (failures.length > 0) throw failures[0];
+  if (answers.length === 0 && skipped[0] !== undefined) throw skipped[0][1];
+  for (const [vhost, { message }] of skipped) note(`Virtual host "${vhost}" is not listed: ${message}`);
+  return answers.toSorted(([one], [other]) => (one < other ? -1 : 1));
+}
+
+const concernsOnly = (vhost: string, error: unknown): error is CliError =>
+  error instanceof AccessRefused ||
+  error instanceof TagNeeded ||
+  (error instanceof CliError && error.message === noSuchVhost(vhost)().message);
+
+/** Returns a view of the cluster that sends equal reads only once: the user, the nodes, the list of all parameters. */
+export function sharingReads(cluster: Cluster): Cluster {
+  const { api, name, nodes } = cluster;
+  const reads = new Map<string, Promise<unknown>>();
+  const request: ManagementApi['request'] = (method, path, options) => {
+    if (method !== 'GET') return api.request(method, path, options);
+    const key = JSON.stringify([path, options?.query]);
+    const answer = reads.get(key) ?? api.request(method, path, options);
+    reads.set(key, answer);
+    return answer;
+  };
+  return {
+    name,
+    nodes,
+    api: { url: api.url, request, stream: api.stream.bind(api), items: api.items.bind(api), close: () => api.close() },
+    target: () => cluster.target(),
+    answering: () => cluster.answering(),
+    version: () => cluster.version(),
+    members: () => cluster.members(),
+    named: (names) => cluster.named(names),
+    close: () => cluster.close(),
+  };
+}

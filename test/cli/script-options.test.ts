@@ -1,0 +1,148 @@
+import type { ServerResponse } from 'node:http';
+import { describe, expect, it, vi } from 'vitest';
+import { ApiUnavailable } from '../../src/api/errors.js';
+import { path } from '../../src/api/management-api.js';
+import { Retry } from '../../src/cluster/retry.js';
+import { reportingTo, retrying } from '../../src/cluster/retry-api.js';
+import { json } from '../api/servers.js';
+import { administrator, fakeApi, requests, type Seen } from '../commands/fakes.js';
+import { type Answer, broker, refuse } from './broker.js';
+import { nodeTool } from './own-tool.js';
+import { run, World } from './world.js';
+
+async function overHttp(answers: Readonly<Record<string, Answer>>, line: string) {
+  const node = await broker({ ...(administrator as Record<string, Answer>), ...answers });
+  return { ...(await run(['--url', node.url, '--api-only', ...line.split(' ')])), requests: node.requests() };
+}
+
+async function byTool(says: Parameters<typeof nodeTool>[1], line: string) {
+  const node = await broker();
+  await node.stop();
+  const tool = nodeTool(node.url, says);
+  return { ...(await run(['--config', tool.config, ...line.split(' ')])), calls: tool.calls() };
+}
+
+const cut = (response: ServerResponse) => response.destroy();
+
+describe('--retry', () => {
+  it('repeats a read until it succeeds, and prints it once', async () => {
+    const faults = [cut, (response: ServerResponse) => refuse(response, 503)];
+    const users = (response: ServerResponse) =>
+      (faults.shift() ?? ((ok) => json(ok, [{ name: 'ann', tags: [] }])))(response);
+    expect(await overHttp({ 'GET users': users }, 'list_users --retry 1h')).toMatchObject({
+      ...{ code: 0, stdout: 'Listing users ...\nuser\ttags\nann\t[]\n' },
+      stderr: expect.stringContaining('retrying for up to'),
+    });
+  });
+
+  it.each([cut, 503, 500])('never repeats a write that was sent: %s', async (fault) => {
+    const ran = await overHttp(
+      { 'DELETE policies/%2F/p': fault, 'PUT queues/%2F/q': fault },
+      'clear_policy p --retry 1h',
+    );
+    expect(ran).toMatchObject({ code: 69, requests: ['DELETE policies/%2F/p'] });
+    const declared = await overHttp({ 'PUT queues/%2F/q': fault }, 'declare_queue q --retry 1h');
+    expect(declared).toMatchObject({ code: 69, requests: ['PUT queues/%2F/q'] });
+  });
+
+  it('repeats only the unsent write of a command that has written', async () => {
+    const retry = new Retry({ duration: 3_600_000, signal: new AbortController().signal, warn: () => {} });
+    const seen: Seen[] = [];
+    const second = () => {
+      if (seen.length === 2) throw new ApiUnavailable('refused', 'nothing listens', { reached: false });
+    };
+    const api = retrying(retry, reportingTo(retry, fakeApi({ 'PUT a': {}, 'PUT b': second }, seen)));
+    await retry.command(() => api.request('PUT', path`a`).then(() => api.request('PUT', path`b`)));
+    expect(requests(seen)).toEqual(['PUT a', 'PUT b', 'PUT b']);
+  });
+
+  it('does not repeat a refused login, and ends with the last error', async () => {
+    expect(await overHttp({ 'GET users': 401 }, 'list_users --retry 1h')).toMatchObject({
+      code: 77,
+      requests: ['GET users'],
+    });
+    expect((await overHttp({ 'GET users': 503 }, 'list_users --retry 300ms')).code).toBe(69);
+  });
+
+  it('does not wait for HTTP if the node tool answers', async () => {
+    expect(await byTool({ stdout: 'ann\n' }, 'list_users --retry 1h')).toMatchObject({ code: 0, stdout: 'ann\n' });
+  });
+
+  it('does not repeat a write of the node tool that may have taken effect', async () => {
+    const says = { code: 69, stderr: "Error: unable to perform an operation on node 'rabbit@mq1'.\n" };
+    const { code, calls } = await byTool(says, '-n rabbit@mq1 reset --retry 1h');
+    expect([code, calls.length]).toEqual([69, 1]);
+  });
+
+  it('stops at Ctrl-C', async () => {
+    const [node, world] = [await broker({ 'GET users': 503 }), new World()];
+    const running = world.run(['--url', node.url, '--api-only', 'list_users', '--retry', '1h']);
+    await vi.waitUntil(() => world.stderr.includes('retrying'), { timeout: 60_000 });
+    world.interrupt();
+    expect((await running).code).toBe(130);
+  });
+
+  it('is refused by an operation', async () => {
+    expect(await overHttp({}, 'rolling-restart --retry 1m')).toMatchObject({ code: 64, requests: [] });
+  });
+});
+
+describe('--if-exists', () => {
+  it.each([
+    [401, 77],
+    [500, 69],
+  ])('does not hide HTTP %i', async (status, code) => {
+    expect((await overHttp({ 'DELETE vhosts/v': status }, 'delete_vhost v --if-exists')).code).toBe(code);
+  });
+
+  it('does not take a wrong path prefix for an absent object', async () => {
+    expect((await overHttp({ 'GET whoami': 404 }, 'delete_vhost v --if-exists')).code).toBe(69);
+  });
+
+  it.each([
+    ['delete_queue q', 'Error:\nQueue not found\n'],
+    ['delete_queue q', 'Error:\nNo such queue was found\n'],
+    ['clear_user_limits u all', 'Error:\n{:no_such_user, "u"}\n'],
+    ['clear_permissions u', '{"message":"User u does not exist","node":"rabbit@mq1","result":"error"}\n'],
+    ['delete_super_stream s', 'Error:\nstream_not_found\n'],
+  ])('accepts the refusal of %s by the node tool: %j', async (line, stderr) => {
+    const ran = await byTool({ code: 69, stderr }, `${line} --if-exists --json`);
+    expect(ran).toMatchObject({ code: 0, stdout: '{"node":"rabbit@mq1","result":"ok"}\n' });
+  });
+
+  it('passes on any other refusal, whatever the object is called', async () => {
+    const stderr = "Error:\nqueue 'not_found' is in use\n";
+    const ran = await byTool({ code: 69, stderr }, 'delete_queue not_found --if-exists');
+    expect(ran).toMatchObject({ code: 69, stderr: expect.stringContaining(stderr) });
+  });
+});
+
+describe('--all-vhosts', () => {
+  const answers = { 'GET vhosts': [{ name: 'b' }, { name: 'a' }], 'GET vhosts/a/permissions': [{ user: 'ann' }] };
+
+  it('skips a virtual host that was deleted meanwhile, and says so', async () => {
+    expect(await overHttp(answers, 'list_permissions --all-vhosts -s')).toMatchObject({
+      ...{ code: 0, stdout: 'a\tann\t\t\t\n' },
+      stderr: expect.stringContaining('"b" is not listed'),
+    });
+  });
+
+  it('prints no part of a list that fails', async () => {
+    const ran = await overHttp({ ...answers, 'GET vhosts/b/permissions': 500 }, 'list_permissions --all-vhosts');
+    expect(ran).toMatchObject({ code: 69, stdout: '' });
+  });
+
+  it('refuses -p', async () => {
+    expect(await overHttp({}, 'list_queues --all-vhosts -p /')).toMatchObject({ code: 64, requests: [] });
+  });
+});
+
+it('delete_user asks on a terminal before it deletes its own user', async () => {
+  const node = await broker({ 'DELETE users/me': 204 });
+  const world = new World({ terminal: true, env: { RABBITCTL_USERNAME: 'me', RABBITCTL_PASSWORD: 'secret' } });
+  const running = world.run(['--url', node.url, '--api-only', 'delete_user', 'me']);
+  await vi.waitUntil(() => world.stderr.includes('Delete this user?'), { timeout: 60_000 });
+  world.stdin.write('n\n');
+  expect((await running).code).toBe(130);
+  expect(node.requests()).not.toContain('DELETE users/me');
+});
