@@ -13,6 +13,7 @@ import type { GlobalFlags } from './flags/global.js';
 import { namedNodes, onManyNodes } from './many-nodes.js';
 import type { ParsedInput } from './parse.js';
 import type { CliProcess } from './process.js';
+import { createRetry } from './retry.js';
 import type { Terminal } from './terminal.js';
 
 /** Resolves the settings and creates their cluster without connecting. Throws ConfigError, UsageError or DataError. */
@@ -36,18 +37,19 @@ export async function connect(
     ...(command.timeout === undefined ? {} : { commandTimeout: command.timeout }),
   });
   requireNode(command, name, input, settings);
+  const retry = createRetry({ command, name, input, proc, terminal });
   for (const warning of settings.warnings) terminal.note(warning);
   // Read the password first: the command may need the next line of stdin.
   const firstLine = flags['password-stdin'] ? terminal.nextLine() : undefined;
-  const cluster = openCluster(settings, {
+  const context = {
     env: proc.env,
     signal: command.stopsGracefully === true ? delayAbort(proc.signal, 30_000) : proc.signal,
-    warn: (line) => terminal.note(line),
+    warn: (line: string) => terminal.note(line),
     readFirstLine: async () => (await firstLine) ?? '',
     ...(terminal.interactive ? { askSecret: (prompt: string) => terminal.readSecret(prompt) } : {}),
     ...(input.flags.debug ? { debug: (line: string) => terminal.note(line) } : {}),
-  });
-  return { settings, cluster };
+  };
+  return { settings, cluster: openCluster(settings, context, retry) };
 }
 
 /** Like `connect`, for another configured cluster or a node's cluster. Ignores the address and login from the command line. */

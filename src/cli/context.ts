@@ -11,6 +11,7 @@ import { explainMissingCommand, forwardToNodeTool } from './node-tool.js';
 import type { OutputPlan } from './output-plan.js';
 import type { ParsedInput } from './parse.js';
 import type { CliProcess } from './process.js';
+import { aroundTool } from './script-options.js';
 import { screenOf, type Terminal } from './terminal.js';
 
 /** A command's `this.context`: its only access to the outside world. */
@@ -146,7 +147,7 @@ export function createContext(
           quiet: shared.bannerSeen,
           ...options,
         });
-        const code = await tool.start(sink);
+        const code = await aroundTool(tool, target, invocation).start(sink);
         const versionHint = code === 64 ? await explainMissingCommand(name, target) : undefined;
         if (versionHint !== undefined) terminal.note(versionHint);
         return code;
@@ -157,7 +158,10 @@ export function createContext(
     },
     note: (line) => terminal.note(line),
     confirm: async (question) => input.flags.yes || terminal.confirm(question),
-    stdin: () => terminal.data(input.flags['password-stdin'] === true, onManyNodes(command, input.flags)),
+    stdin: () => {
+      cluster.retry?.commit();
+      return terminal.data(input.flags['password-stdin'] === true, onManyNodes(command, input.flags));
+    },
     readSecret: async (prompt, exitCodeIfEmpty) => {
       shared.secretRead ??= terminal.readSecret(prompt, exitCodeIfEmpty).then((typed) => typed.trim());
       shared.secret = await shared.secretRead;

@@ -7,9 +7,11 @@ import { takesSecret } from './command-syntax.js';
 import { createContext, type Invocation, type SharedState } from './context.js';
 import { isErrorAfterBanner } from './failure.js';
 import { applyListOptions, type ListOptions, rejectListOptions } from './flags/list.js';
+import { answerOverHttpAlone } from './http-alone.js';
 import { onManyNodes, selectNodes } from './many-nodes.js';
 import { addApiOnlyHint, combineFailures, fallbackReason, type NodeToolFailure } from './node-tool.js';
 import { throwIfNodeDown } from './node-tool-failover.js';
+import { aroundCommand, bannerOf, resultOf } from './script-options.js';
 
 interface RunnableInvocation extends Invocation {
   /** Makes an instance of the command that works in this context. */
@@ -37,7 +39,9 @@ export class Run {
     try {
       if (input.flags['dry-run'] && !command.showsDryRun) return await this.#dryRun();
       if (onManyNodes(command, input.flags)) return await this.#onManyNodes();
-      return await (command.mayEndLogin ? this.#watchingLogin() : this.#onTarget());
+      return await aroundCommand(this.#invocation, () =>
+        command.mayEndLogin ? this.#watchingLogin() : this.#onTarget(),
+      );
     } finally {
       await cluster.close();
     }
@@ -62,7 +66,12 @@ export class Run {
       return await this.#print(await this.#result(instance), instance);
     } catch (error) {
       const reason = this.#fallbackReason(error);
-      if (reason !== undefined) return this.#fallBackToNodeTool(node, reason, error);
+      if (reason !== undefined)
+        return this.#fallBackToNodeTool(node, reason, error).catch((failure: unknown) =>
+          answerOverHttpAlone(instance, this.#invocation, { httpError: error, failure }, async (alone) =>
+            this.#print(await this.#result(alone), alone),
+          ),
+        );
       if (isErrorAfterBanner(error)) await this.#banner(instance);
       throw command.tool === undefined ? error : addApiOnlyHint(error);
     }
@@ -94,7 +103,7 @@ export class Run {
     const { command, terminal } = this.#invocation;
     const instance = this.#instance(node);
     try {
-      return await applyListOptions(await instance.run(), this.#listOptions);
+      return await applyListOptions(await resultOf(instance, this.#invocation), this.#listOptions);
     } catch (error) {
       const reason = this.#fallbackReason(error);
       if (reason === undefined) throw error;
@@ -113,7 +122,7 @@ export class Run {
     const mayComeEarly = proc.stdout.isTTY === true && !takesSecret(command);
     const bannerTimer = mayComeEarly ? setTimeout(show, 400) : undefined;
     try {
-      return await applyListOptions(await instance.run(), this.#listOptions);
+      return await applyListOptions(await resultOf(instance, this.#invocation), this.#listOptions);
     } finally {
       clearTimeout(bannerTimer);
     }
@@ -142,14 +151,15 @@ export class Run {
     if (this.#bannerHandled) return;
     this.#bannerHandled = true;
     if (!plan.showsBanner) return;
-    const lines = await instance.banner?.();
+    const lines = await bannerOf(instance, this.#invocation);
     if (lines === undefined) return;
     this.#shared.bannerSeen = true;
     await plan.printBanner(typeof lines === 'string' ? [lines] : lines);
   }
 
   #fallbackReason(error: unknown): string | undefined {
-    if (this.#rowsPrinted) return undefined;
+    // --all-vhosts has a fallback of its own: the same arguments would list only one virtual host.
+    if (this.#rowsPrinted || this.#invocation.input.flags['all-vhosts'] === true) return undefined;
     return fallbackReason(error, this.#invocation.command, this.#invocation.settings.apiOnly.value);
   }
 

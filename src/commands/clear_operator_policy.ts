@@ -2,6 +2,7 @@ import { mapNotFound } from '../api/not-found.js';
 import { deletePolicy } from '../api/policies.js';
 import { noSuchParameter } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { ifExists } from '../cli/flags/scripts.js';
 import { text, vhost } from '../cli/input.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -10,7 +11,7 @@ export default class ClearOperatorPolicy extends BaseCommand<typeof ClearOperato
   static override summary = 'Removes an operator policy';
   static override readonly tool = 'rabbitmqctl';
   static override args = { name: text('name of the policy') };
-  static override flags = { vhost };
+  static override flags = { vhost, ...ifExists('parameter') };
   static override examples = ['rabbitctl clear_operator_policy ceiling'];
 
   override banner(): Banner {

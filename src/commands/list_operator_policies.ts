@@ -2,6 +2,7 @@ import { mapNotFound } from '../api/not-found.js';
 import { listPolicies } from '../api/policies.js';
 import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
+import { allVhosts } from '../cli/flags/scripts.js';
 import { vhost } from '../cli/input.js';
 import { policyRows } from '../cluster/policy-rows.js';
 import type { Result } from '../format/result.js';
@@ -11,7 +12,7 @@ export default class ListOperatorPolicies extends ListCommand<typeof ListOperato
   static override summary = 'Lists the operator policies of a virtual host';
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'table';
-  static override flags = { vhost };
+  static override flags = { vhost, ...allVhosts };
   static override examples = ['rabbitctl list_operator_policies'];
 
   override banner(): Banner {

@@ -1,4 +1,4 @@
-import { flag, integer, option, optionalFlag, rabbitctlOnly, type Values } from '../input.js';
+import { duration, flag, integer, option, optionalFlag, rabbitctlOnly, type Values } from '../input.js';
 
 const ignored = () => rabbitctlOnly({ ...option('accepted for compatibility; has no effect'), hidden: true });
 
@@ -36,6 +36,7 @@ export const globalFlags = {
   key: rabbitctlOnly(option('PEM file with the client key')),
   'server-name': rabbitctlOnly(option('host name expected in the API certificate')),
   'accept-new-host-keys': rabbitctlOnly(optionalFlag('add unknown SSH host keys to known_hosts')),
+  retry: duration('during an outage, repeat reads and unsent writes for this long: 30s, 5m', undefined),
   'api-only': rabbitctlOnly(optionalFlag('use only HTTP: run nothing on the machines')),
   json: rabbitctlOnly(flag('short for --formatter json')),
   color: rabbitctlOnly({ ...flag('no colours'), default: true }),
