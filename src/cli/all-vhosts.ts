@@ -70,8 +70,9 @@ async function byAnyTool(instance: BaseCommand, invocation: ScriptInvocation, ht
 
 async function byTool(instance: BaseCommand, invocation: ScriptInvocation, node: Node): Promise<Rows> {
   const { outputFormat, note } = instance.context;
-  // CSV has the cells of a table, and unlike the table it can be read back.
-  const format = outputFormat === 'text' ? 'csv' : outputFormat;
+  // --output converts terms, which keep their types. Only the table names the node in a pid; CSV fails on pids in 4.3.
+  const format =
+    invocation.input.flags.output !== undefined ? 'erlang' : outputFormat === 'text' ? 'table' : outputFormat;
   const words = withoutOutputOptions(invocation.input.forward);
   const list = (option: string) => askTool(instance, format, { node, forward: [option, ...words] });
   if (hasGlobal(invocation)) return joined([['', await list('--global')]]);
@@ -105,6 +106,7 @@ async function askTool(
   try {
     return readList(stdout, format);
   } catch (cause) {
+    if (format === 'table') return askTool(instance, 'erlang', options);
     throw new CheckFailed(`the node tool on ${node} printed a list that rabbitctl cannot read`, {
       ...{ node, cause },
       hint: 'Replace --all-vhosts with -p VHOST to see its output.',

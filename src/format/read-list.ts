@@ -2,7 +2,7 @@ import { parseErlang } from './erlang/parse.js';
 import type { Row } from './result.js';
 import { Atom, Dictionary, Float, isProperties, type Term, Tuple } from './term.js';
 
-export type ListFormat = 'csv' | 'json' | 'erlang';
+export type ListFormat = 'table' | 'json' | 'erlang';
 
 export interface List {
   /** Empty if there are no rows: the node tools then print no header. */
@@ -13,11 +13,11 @@ export interface List {
 /** Reads a list that a node tool has printed with this formatter. Throws if the text is not such a list. */
 export function readList(text: string, format: ListFormat): List {
   // 3.x may print log lines first.
-  const start = text.search(format === 'csv' ? /^"/m : /^\[(?![a-z])/m);
+  const start = text.search(format === 'table' ? /^[a-z][\w\t-]*$/m : /^\[(?![a-z])/m);
   if (text.trim() === '') return { columns: [], rows: [] };
   if (start === -1) throw new SyntaxError('no list found');
   const list = text.slice(start);
-  if (format === 'csv') return readCsv(list);
+  if (format === 'table') return readTable(list);
   const records = recordsIn(format === 'json' ? (JSON.parse(list) as Term) : parseErlang(list));
   const columns = [...new Set(records.flatMap((record) => [...record.keys()]))];
   return { columns, rows: records.map((record) => columns.map((column) => record.get(column) ?? '')) };
@@ -34,21 +34,13 @@ function recordsIn(term: Term): readonly ReadonlyMap<string, Term>[] {
 
 const field = ([key, value = '']: readonly Term[]) => [key instanceof Atom ? key.name : String(key), value] as const;
 
-/** The node tools quote every field. */
-function readCsv(text: string): List {
-  const records: string[][] = [];
-  let record: string[] = [];
-  let length = 0;
-  for (const [whole, cell = '', separator] of text.matchAll(/"([^"]*(?:""[^"]*)*)"(,|[\r\n]+|$)/gy)) {
-    length += whole.length;
-    record.push(cell.replaceAll('""', '"'));
-    if (separator === ',') continue;
-    records.push(record);
-    record = [];
-  }
-  const [columns = [], ...rows] = records;
-  if (length < text.length || record.length > 0 || rows.some((row) => row.length !== columns.length))
-    throw new SyntaxError('a CSV record is incomplete');
+/** A table escapes nothing, so a cell with a tab or a line break makes it unreadable. */
+function readTable(text: string): List {
+  const [columns = [], ...rows] = text
+    .replace(/\n$/, '')
+    .split('\n')
+    .map((line) => line.split('\t'));
+  if (rows.some((row) => row.length !== columns.length)) throw new SyntaxError('a row does not match the header');
   const isText = columns.map((column) => textColumns.test(column));
   return { columns, rows: rows.map((row) => row.map((cell, at) => (isText[at] ? cell : numberOrText(cell)))) };
 }
@@ -57,7 +49,7 @@ function readCsv(text: string): List {
 const textColumns =
   /(^|_)(name|vhost|user|policy|key|tag|pattern|exchange|stream|reference|configure|write|read|value)$/;
 
-/** CSV has no types, but --sort and --filter need numbers. */
+/** A table has no types, but --sort and --filter need numbers. */
 function numberOrText(cell: string): Term {
   if (/^(0|-?[1-9]\d{0,14})$/.test(cell)) return Number(cell);
   return /^-?\d+\.\d+(e-?\d+)?$/.test(cell) ? new Float(Number(cell)) : cell;

@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest';
-import * as csv from '../../src/format/csv.js';
 import { printErlang } from '../../src/format/erlang/print.js';
 import * as json from '../../src/format/json.js';
 import { readList } from '../../src/format/read-list.js';
@@ -14,7 +13,7 @@ it('reads back what each formatter prints', () => {
     const draw = random(seed);
     const name = () => Array.from({ length: seed % 6 }, () => draw.pick(pieces)).join('');
     const rows = Array.from({ length: 1 + (seed % 4) }, () => [name(), draw.pick([0, 7, 2 ** 40])]);
-    const printed = ({ formatRows }: Pick<typeof csv, 'formatRows'>) => {
+    const printed = ({ formatRows }: Pick<typeof json, 'formatRows'>) => {
       const format = formatRows({ columns, streamed: true });
       return rows.map((row) => format.row(row)).join('') + format.end();
     };
@@ -22,17 +21,20 @@ it('reads back what each formatter prints', () => {
       rows.map((row) => proplist(columns, row)),
       { otp: 27 },
     );
-    for (const list of [readList(printed(csv), 'csv'), readList(printed(json), 'json'), readList(terms, 'erlang')])
+    for (const list of [readList(printed(json), 'json'), readList(terms, 'erlang')])
       expect(list, `seed ${seed}`).toEqual({ columns, rows });
+    const table = [columns, ...rows].map((row) => `${row.join('\t')}\n`).join('');
+    if (!rows.some(([cell]) => /[\t\n]/.test(String(cell))))
+      expect(readList(table, 'table'), `seed ${seed}`).toEqual({ columns, rows });
   }
 });
 
 it('reads empty lists, groups, and lists after a log line', () => {
-  expect(readList('\r\n\r\n\n', 'csv').rows).toEqual([]);
+  expect(readList('\n', 'table').rows).toEqual([]);
   expect(readList('[warning] slow\n[\n]\n', 'json').rows).toEqual([]);
   expect(readList('[[[{a,1}],[{a,2}]],[]]', 'erlang').rows).toEqual([[1], [2]]);
 });
 
-it.each(['"a","b"\n"1"\n', '"a"\n"1', '"a"\n"1",', '"a"\n"1"\n{:badrpc, :timeout}', 'Error'])('refuses %j', (text) => {
-  expect(() => readList(text, 'csv')).toThrow(SyntaxError);
+it.each(['a\tb\n1\n', 'a\n1\t2\n', 'a\tb\n1\t2\n{:badrpc, :timeout}', 'Error'])('refuses %j', (text) => {
+  expect(() => readList(text, 'table')).toThrow(SyntaxError);
 });
