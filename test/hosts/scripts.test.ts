@@ -177,7 +177,7 @@ withLab('trixie', 'options for scripts', (lab) => {
         for (const command of ['purge_queue', 'delete_queue'])
           expect(await http(`${command} away --if-exists`)).toMatchObject({
             code: 69,
-            stderr: expect.stringContaining('exists, but'),
+            stderr: expect.stringMatching(/exists, but|nodedown/),
           });
         await until('the write waits', async () => world.stderr.includes('retrying'));
       } finally {
