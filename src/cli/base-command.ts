@@ -149,7 +149,9 @@ export abstract class BaseCommand<T extends CommandDeclaration = CommandDeclarat
     Object.assign(this, { args: input.args, flags: input.flags });
     if (input.flags.help) return;
     const terminal = new Terminal(proc);
-    const plan = await outputPlan(command, input, proc);
+    let plan = await outputPlan(command, input, proc);
+    if (input.flags.output !== undefined)
+      plan = (await import('./output-option.js')).withOutput(plan, input.flags.output, command, name, input);
     checkManyNodes(command, input.flags);
     this.validate();
     const { cluster, settings } = await connect(command, name, input, proc, terminal, this.withoutSettings());

@@ -16,6 +16,9 @@ export interface CommandLine {
 
 /** Takes the command's name out of the line. Options may precede it, and may separate the two words of `plugins list`. */
 export function splitCommandLine(argv: readonly string[], table: CommandTable): CommandLine {
+  // This command has a switch -o, which may precede its name.
+  const optIn = argv.includes('enable_feature_flag') ? firstWord(argv, table, '-o') : undefined;
+  if (optIn?.name === 'enable_feature_flag') return optIn;
   const first = firstWord(argv, table);
   if (!isTopic(first.name, table)) return first;
   const second = firstWord(first.argv, table);
@@ -27,7 +30,7 @@ export function splitCommandLine(argv: readonly string[], table: CommandTable): 
 export const isTopic = (name: string | undefined, { names }: CommandTable): boolean =>
   names.some((known) => known.startsWith(`${name} `));
 
-function firstWord(argv: readonly string[], table: CommandTable): CommandLine {
+function firstWord(argv: readonly string[], table: CommandTable, ownSwitch?: string): CommandLine {
   let valueOptions = globalValueOptions;
   let at = 0;
   while (/^-./s.test(argv[at] ?? '')) {
@@ -39,7 +42,7 @@ function firstWord(argv: readonly string[], table: CommandTable): CommandLine {
         ...valueOptions,
         ...table.names.flatMap((name) => table.describe(name)?.valueOptions ?? []),
       ]);
-    if (takesNextWord(word, valueOptions)) at++;
+    if (takesNextWord(word, new Set([...valueOptions].filter((option) => option !== ownSwitch)))) at++;
   }
   return { name: argv[at], argv: argv.toSpliced(at, 1), before: Math.min(at, argv.length) };
 }
@@ -84,7 +87,9 @@ export function forOclif(argv: readonly string[], flags: Flags, verbatim = false
         else options.set(name, spelled);
       } else {
         const value = inline ?? rest.shift();
-        const isOption = inline === undefined && !flags[name]?.dashed && findFlagName(value ?? '', flags) !== undefined;
+        // The node tools have no --output, so it may be the value of their options.
+        const isFlag = ![undefined, 'output'].includes(findFlagName(value ?? '', flags));
+        const isOption = inline === undefined && !flags[name]?.dashed && isFlag;
         if (value === undefined || isOption) lacksValue ??= `--${name}`;
         else options.set(name, `--${name}=${value.replace(/^-/, '\0-')}`);
       }

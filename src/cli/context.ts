@@ -112,6 +112,24 @@ export function createContext(
   asked = node,
 ): Context<object, object> {
   const { cluster, settings, terminal, proc, input, command, name, plan } = invocation;
+  const nodeTool = (options: NodeToolOptions = {}, format = plan.toolOptions ?? []): PassThroughResult => ({
+    kind: 'passed',
+    asTable: () => nodeTool(options, ['--formatter', 'table']),
+    start: async (sink) => {
+      const target = options.node ?? asked ?? (await cluster.target());
+      const tool = forwardToNodeTool(command, name, input, settings, target, {
+        signal: proc.signal,
+        secret: shared.secret,
+        quiet: shared.bannerSeen,
+        forward: [...format, ...input.forward],
+        ...options,
+      });
+      const code = await tool.start(sink);
+      const versionHint = code === 64 ? await explainMissingCommand(name, target) : undefined;
+      if (versionHint !== undefined) terminal.note(versionHint);
+      return code;
+    },
+  });
   return {
     args: input.args,
     flags: input.flags,
@@ -136,22 +154,7 @@ export function createContext(
     },
     version: () => (node ?? cluster).version(),
     otherCluster: (asked) => connectOtherCluster(command, name, input, proc, terminal, asked),
-    nodeTool: (options = {}): PassThroughResult => ({
-      kind: 'passed',
-      start: async (sink) => {
-        const target = options.node ?? asked ?? (await cluster.target());
-        const tool = forwardToNodeTool(command, name, input, settings, target, {
-          signal: proc.signal,
-          secret: shared.secret,
-          quiet: shared.bannerSeen,
-          ...options,
-        });
-        const code = await tool.start(sink);
-        const versionHint = code === 64 ? await explainMissingCommand(name, target) : undefined;
-        if (versionHint !== undefined) terminal.note(versionHint);
-        return code;
-      },
-    }),
+    nodeTool,
     get bannerPrinted(): boolean {
       return shared.bannerSeen;
     },

@@ -14,6 +14,8 @@ export interface OutputPlan {
   readonly needsOtp: boolean;
   readonly isCsv: boolean;
   readonly outputFormat: 'text' | 'json' | 'erlang';
+  /** Options that make a node tool print what --output can convert. */
+  readonly toolOptions?: readonly string[];
   print(result: Result, facts: { readonly node?: string; readonly otp?: number }): Promise<number>;
   printBanner(lines: readonly string[]): Promise<void>;
 }

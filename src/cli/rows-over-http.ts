@@ -1,5 +1,5 @@
 import { hasFeature } from '../cluster/capabilities.js';
-import type { HttpColumns } from '../cluster/columns/http-column.js';
+import type { HttpColumn, HttpColumns } from '../cluster/columns/http-column.js';
 import { NotOverHttp, UsageError } from '../errors.js';
 import { type Result, type Rows, value } from '../format/result.js';
 import { Atom, type Properties } from '../format/term.js';
@@ -23,7 +23,7 @@ export async function rowsOverHttp<Item>(
   defaultFormatter = 'table',
 ): Promise<Rows> {
   const names = [...new Set(requested)];
-  const columns = pickColumns(all, names);
+  const columns = pickColumns(all, names).map((column) => (flags.output === undefined ? column : asData(column)));
   const needsTypes = outputFormat !== 'text' || !['table', 'csv'].includes(flags.formatter ?? defaultFormatter);
   handleMissingColumns(
     names.filter(
@@ -45,6 +45,12 @@ export async function rowsOverHttp<Item>(
     { settings, note },
   );
   return { kind: 'rows', columns: names, rows: items.map(row), streamed: true };
+}
+
+/** --output does not copy the notation of the node tool, so HTTP suffices for a column that differs only in that. */
+function asData<Item>(column: HttpColumn<Item>): HttpColumn<Item> {
+  const { textOnly, sameData, isExact: _, ...data } = column;
+  return textOnly || sameData ? data : column;
 }
 
 /** Returns the requested columns in order. Throws UsageError for an unknown one. */

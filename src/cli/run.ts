@@ -71,7 +71,7 @@ export class Run {
   /** --dry-run: prints only the banner. If the command defines none, the node tool prints its own. */
   async #dryRun(): Promise<number> {
     const { command, input, cluster, plan, terminal } = this.#invocation;
-    if (onManyNodes(command, input.flags) || command.tool === undefined) {
+    if (onManyNodes(command, input.flags) || command.tool === undefined || input.flags.output !== undefined) {
       terminal.note('--dry-run: nothing was run.');
       return 0;
     }

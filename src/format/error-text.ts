@@ -34,7 +34,7 @@ interface ErrorFields {
   readonly stack?: string;
 }
 
-function errorFields(error: unknown, options: ErrorTextOptions): ErrorFields & Record<string, string> {
+export function errorFields(error: unknown, options: ErrorTextOptions): ErrorFields & Record<string, string> {
   const isCliError = error instanceof CliError;
   const node = (isCliError ? error.node : undefined) ?? options.node;
   const hint = isCliError ? error.hint : bugHint(options);

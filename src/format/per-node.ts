@@ -49,9 +49,9 @@ async function printLines(
 }
 
 /** Runs `work` for at most `parallel` nodes at a time. Returns the results in the order of `nodes`. */
-async function mapConcurrently<T>(
+export async function mapConcurrently<T>(
   nodes: NodeTask[],
-  { parallel = nodes.length }: PerNodePrintOptions,
+  { parallel = nodes.length }: Pick<PerNode, 'parallel'>,
   work: (entry: NodeTask) => Promise<T>,
 ): Promise<T[]> {
   const done: T[] = [];

@@ -34,6 +34,8 @@ export interface PassThroughResult {
   readonly verbatim?: boolean;
   /** The command also writes files, so wait for it even after the reader has closed stdout. */
   readonly writesFiles?: boolean;
+  /** Only a node tool has this: it repeats the call with `--formatter table`. */
+  readonly asTable?: () => PassThroughResult;
 }
 
 export interface Rows {

@@ -1,6 +1,9 @@
-import { flag, integer, option, optionalFlag, rabbitctlOnly, type Values } from '../input.js';
+import { flag, integer, type OptionFlag, oneOf, option, optionalFlag, rabbitctlOnly, type Values } from '../input.js';
 
 const ignored = () => rabbitctlOnly({ ...option('accepted for compatibility; has no effect'), hidden: true });
+
+const outputFormats = ['json', 'ndjson', 'yaml', 'markdown', 'wide'] as const;
+const { default: _, ...outputFormat } = oneOf('output with stable keys and types', outputFormats, 'json');
 
 /**
  * The options of every command: the node tools' (rabbitmq_cli `core/parser.ex`) and rabbitctl's own. Options marked
@@ -13,6 +16,7 @@ export const globalFlags = {
   quiet: flag('no banner', 'q'),
   silent: flag('no banner and no table header', 's'),
   longnames: optionalFlag('long node names', 'l'),
+  output: rabbitctlOnly({ ...outputFormat, char: 'o' } as OptionFlag<(typeof outputFormats)[number] | undefined>),
   formatter: option(
     'table, pretty_table, csv, json, json_stream, erlang, string, string_per_line, inspect, report, encrypted_conf_value',
   ),

@@ -9,6 +9,8 @@ export interface HttpColumn<Item> {
   readonly textOnly?: true;
   /** Whether HTTP can reproduce rabbitmqctl's output for this item; default true. */
   readonly isExact?: (item: Item) => boolean;
+  /** HTTP has the whole value even if `isExact` is false. `textOnly` implies this. */
+  readonly sameData?: true;
   /** Versions without that feature refuse the column. */
   readonly since?: Feature;
   readonly term: (item: Item) => Term;

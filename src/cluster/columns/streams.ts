@@ -67,6 +67,7 @@ export const streamConsumerColumns: HttpColumns<Fields> = {
   // Only empty properties print the same in every format.
   properties: {
     fields: ['properties'],
+    sameData: true,
     isExact: ({ properties }) => Object.keys(asRecord(properties)).length === 0,
     term: ({ properties }) => new Dictionary(Object.entries(asRecord(properties) as Readonly<Record<string, string>>)),
   },

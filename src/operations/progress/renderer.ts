@@ -21,6 +21,8 @@ export interface Renderer {
 /** The output target. Its size is read for each frame, because windows can be resized. */
 export interface Screen {
   write(text: string): void;
+  /** Receives progress lines for people while `write` receives JSON. */
+  readonly progress?: (text: string) => void;
   readonly columns: () => number;
   readonly rows: () => number;
 }
@@ -51,8 +53,12 @@ export type RendererKind = 'live' | 'lines' | 'ndjson';
 export function openRenderer(kind: RendererKind, screen: Screen, clock: Clock, look: DisplayStyle): Renderer {
   if (kind === 'live') return liveRenderer(screen, clock, look);
   if (kind === 'lines') return linesRenderer(screen, look);
+  const progress = screen.progress && linesRenderer({ ...screen, write: screen.progress }, { ...look, colour: false });
   return {
-    event: (event) => screen.write(`${JSON.stringify(event)}\n`),
+    event(event) {
+      screen.write(`${JSON.stringify(event)}\n`);
+      progress?.event(event);
+    },
     suspend: () => {},
     resume: () => {},
     close: () => {},

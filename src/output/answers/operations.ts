@@ -1,0 +1,193 @@
+import type { Term } from '../../format/term.js';
+import { type Answers, type CommandInput, rows, single, type Variants } from '../answer.js';
+import {
+  boolean,
+  each,
+  type Fields,
+  integer,
+  listOf,
+  mapOf,
+  number,
+  object,
+  objects,
+  optionalText,
+  orElse,
+  type Shape,
+  text,
+  texts,
+} from '../shape.js';
+import { fieldsOf } from '../terms.js';
+import { lockOwner } from './reports.js';
+
+const packages = objects(each(text, 'name version'));
+const changes = objects(each(text, 'name from to'));
+const verdict = each(text, 'check level node message lasting override');
+const afterwards = object({
+  ...each(texts, 'members_before members_after'),
+  ...{ needs_majority: boolean, may_fail: integer, no_majority_to_spare: object({ count: integer, names: texts }) },
+});
+const already = orElse(boolean, false);
+const stamp = { version: integer, ...each(text, 'time run event') };
+const ended = {
+  ...each(text, 'outcome reason node message hint'),
+  nodes: mapOf(text),
+  ...each(number, 'seconds waited asleep'),
+  afterwards,
+};
+
+const eventFields: Readonly<Record<string, Fields>> = {
+  started: { ...each(text, 'kind cluster target'), nodes: texts, resumed: boolean },
+  verdict,
+  state: each(text, 'node state'),
+  'state-done': { ...each(text, 'node state'), ...each(number, 'seconds waited'), already },
+  waiting: each(text, 'node state reason'),
+  warning: each(text, 'node message'),
+  note: { ...each(text, 'node message'), timeouts: mapOf(number) },
+  packages: { ...each(text, 'node when'), packages, changes },
+  'node-done': { node: text, seconds: number, already },
+  override: { ...each(text, 'override message'), queues: objects(each(text, 'vhost name')) },
+  ended,
+};
+
+const events = new Map(
+  Object.entries(eventFields).map(([name, fields]) => [
+    name,
+    object({ ...stamp, event: { ...text, schema: { const: name } }, ...fields }),
+  ]),
+);
+
+const event: Shape = {
+  schema: { anyOf: [...events.values()].map(({ schema }) => schema) },
+  read: (term, reading, path) => events.get(String(fieldsOf(term).event))?.read(term, reading, path),
+};
+
+/** The final report of a run; `summariseRun` collects it from the events. */
+export const runReport = object({
+  ...{ version: integer, ...each(text, 'run kind cluster target started ended'), resumed: boolean },
+  ...ended,
+  verdicts: objects(verdict),
+  steps: objects({ ...eventFields['state-done'] }),
+  packages: objects({ ...eventFields.packages }),
+  warnings: objects({ ...eventFields.warning }),
+  notes: objects({ ...eventFields.note }),
+  overrides: objects({ ...eventFields.override }),
+});
+
+const options = object({
+  ...each(text, 'kind target packages backup_dir feature_flags cluster_name definitions'),
+  ...each(text, 'admin admin_password_file guest guest_password_file'),
+  ...each(texts, 'nodes restores overrides'),
+  ...each(number, 'canary soak parallel_stage'),
+  ...each(boolean, 'hold cold_backup with_secrets sync_mirrors sync_cookie with_replicas khepri'),
+  ...each(object({ argv: texts, where: text }), 'hook_before hook_after'),
+  timeouts: mapOf(number),
+  commands: object({ ...each(texts, 'install stop start version stage'), where: text }),
+});
+
+const plan = single('json', {
+  ...{ version: integer, blocked: boolean, cluster: text, options },
+  nodes: objects({
+    ...each(optionalText, 'name standing from installed candidate instance'),
+    ...each(integer, 'leaders disk_free_limit'),
+    ...each(boolean, 'held data_elsewhere was_up'),
+    ...{ changes, packages },
+  }),
+  ...each(integer, 'already_done replicas_missing'),
+  ...each(orElse(texts, []), 'members to_do details'),
+  ...{ together: orElse(boolean, false), afterwards, verdicts: objects(verdict) },
+});
+
+const status = single('json', {
+  version: integer,
+  ...each(text, 'run kind cluster target started standing claim node state message hint'),
+  ...{ owner: lockOwner, heartbeat_age: number },
+  nodes: objects({
+    ...each(text, 'name standing running installed service problem'),
+    drained: boolean,
+    way_back: listOf(texts),
+  }),
+});
+
+const states = objects({ ...each(text, 'state began'), ...each(number, 'seconds waited') });
+
+const variants: Variants['variants'] = {
+  run: { kind: 'run', source: 'json', shape: event },
+  plan,
+  status,
+  history: rows('json', {
+    ...each(optionalText, 'run started kind cluster target outcome reason'),
+    ...each(integer, 'done nodes seconds'),
+  }),
+  'history RUN': single('json', {
+    ...{ version: integer, run: text, title: text, cluster: states, warnings: texts },
+    sittings: objects({ started: text, ended: object({ ...stamp, ...ended }), seconds: number }),
+    nodes: objects({ name: text, done: boolean, states, before: packages, after: packages }),
+  }),
+};
+
+/** The arguments of every operation begin with the action, if they name one. */
+const wordsOf = ({ args }: CommandInput): readonly unknown[] =>
+  [args.node ?? args.directory ?? [args.action, args.run]].flat();
+
+function select(input: CommandInput): string {
+  const [action, run] = wordsOf(input);
+  if (action === 'history') return run === undefined ? action : 'history RUN';
+  return action === 'plan' || action === 'status' ? action : 'run';
+}
+
+const file = object({ path: text, bytes: integer, sha256: text });
+const savedNode = { name: text, files: objects(each(text, 'path sha256')), left_out: texts };
+const manifest = object({
+  ...{ ...each(text, 'format cluster created'), version: integer, with_secrets: boolean, definitions: file },
+  nodes: objects({ ...savedNode, ...each(text, 'rabbitmq erlang'), configuration: file, data: file }),
+});
+
+const leaders = mapOf(integer);
+const moves = objects(each(text, 'vhost name type from to'));
+const queues = objects(each(text, 'vhost name type leader'));
+
+/** The whole-cluster operations. */
+export const operationAnswers: Answers = {
+  ...each(
+    { variants, select },
+    `rolling-upgrade rolling-restart restart-node drain-node add-node remove-node replace-node create-cluster
+    stop-cluster start-cluster restore`,
+  ),
+  backup: {
+    variants: {
+      ...variants,
+      'run without --cold': single('json', { version: integer, directory: text, manifest }),
+      'plan without --cold': single('json', { version: integer, directory: text, nodes: objects(savedNode) }),
+    },
+    select(input) {
+      const usesEngine = input.flags.cold === true || /^(status|resume|abort|history)$/.test(String(wordsOf(input)[0]));
+      return usesEngine ? select(input) : `${select(input)} without --cold`;
+    },
+  },
+  'rebalance-leaders': {
+    variants: {
+      run: single(
+        'json',
+        { version: integer, before: leaders, after: leaders, moved: moves, leaderless: queues },
+        rebalanceOutcome,
+      ),
+      plan: single('json', {
+        version: integer,
+        cluster: text,
+        most: integer,
+        decided_by: text,
+        nodes: leaders,
+        moves,
+        stuck: queues,
+      }),
+    },
+    select,
+  },
+  ...each(single('json', { version: integer, ...each(text, 'node state runner unit') }), 'start-node stop-node'),
+};
+
+/** If there is nothing to move, the command ends with its preview. */
+function rebalanceOutcome(term: Term): Term {
+  const { version = null, nodes } = fieldsOf(term);
+  return nodes === undefined ? term : { version, before: nodes, after: nodes, moved: [] };
+}

@@ -1,0 +1,125 @@
+import { type Term, Tuple } from '../../format/term.js';
+import {
+  type Answer,
+  type Answers,
+  doneFields,
+  inside,
+  messageOf,
+  rows,
+  single,
+  values,
+  withOption,
+} from '../answer.js';
+import {
+  boolean,
+  each,
+  type Fields,
+  integer,
+  number,
+  object,
+  objects,
+  optionalText,
+  prepared,
+  printed,
+  table,
+  text,
+  texts,
+  unpacked,
+} from '../shape.js';
+import { entriesOf, fieldsOf, isList, toData } from '../terms.js';
+
+const raftMember = object({
+  ...{ node_name: text, raft_state: printed, membership: optionalText },
+  ...each(integer, 'last_log_index last_written last_applied commit_index snapshot_index term machine_version'),
+});
+
+/** Before 3.13 the last log index has another name. */
+const raftStatus = values(
+  prepared(raftMember, (term) => {
+    const { 'Log Index': index = null, ...others } = fieldsOf(term);
+    return { last_log_index: index, ...others };
+  }),
+);
+
+const queueResult = {
+  ...each(text, 'vhost name'),
+  result: prepared(printed, (term) =>
+    term instanceof Tuple && term.items.length === 1 ? (term.items[0] ?? null) : term,
+  ),
+};
+const resized = rows('erlang', { ...queueResult, size: integer });
+
+/** The commands about queues, their replicas and their messages. */
+export const queueAnswers: Answers = {
+  ...each(raftStatus, 'quorum_status metadata_store_status coordinator_status'),
+  ...each(resized, 'grow grow_to_count shrink streams:grow streams:shrink'),
+  ...each(
+    rows('erlang', {
+      node_name: text,
+      ...each(integer, 'number_of_quorum_queues number_of_classic_queues number_of_streams'),
+    }),
+    'rebalance post_upgrade',
+  ),
+  force_checkpoint: rows('erlang', queueResult),
+  stream_status: withOption(
+    'tracking',
+    rows('erlang', { type: text, reference: text, value: integer }),
+    rows('erlang', {
+      ...each(text, 'role node'),
+      ...each(integer, 'epoch offset committed_offset committed_chunk_id first_offset readers segments'),
+    }),
+  ),
+  get_messages: rows('json', {
+    ...each(text, 'routing_key exchange payload payload_encoding'),
+    ...each(integer, 'message_count payload_bytes'),
+    ...{ redelivered: boolean, properties: table },
+  }),
+  peek: single(
+    'erlang',
+    { ...each(text, 'exchange payload payload_encoding'), routing_keys: texts, headers: table, properties: table },
+    peekedMessage,
+  ),
+  message_size_stats: rows('erlang', { message_size: text, count: integer, percentage: number }),
+  consistent_hash_exchange_ring_state: rows(
+    'json',
+    { index: integer, queue: text },
+    (term) => entriesOf(inside('buckets')(term))?.map(([index, queue]) => ({ index, queue })) ?? term,
+  ),
+  delete_queue: single('text', { ...doneFields, messages: integer }, (term) => {
+    const message = messageOf(term);
+    return { result: 'ok', message, messages: /deleted with (\d+) (ready )?messages$/.exec(message)?.[1] ?? null };
+  }),
+  delete_exchange: deletion({ name: text }),
+  delete_binding: deletion({
+    ...each(text, 'source destination destination_type routing_key'),
+    arguments: unpacked(table),
+  }),
+};
+
+/** `matches` lists the objects that a pattern selected. */
+function deletion(fields: Fields): Answer {
+  return single('text', { ...doneFields, matches: objects(fields) }, (term) => ({
+    result: 'ok',
+    message: messageOf(term),
+    matches: isList(term) ? term : null,
+  }));
+}
+
+function peekedMessage(term: Term): Term {
+  if (!isList(term)) return term;
+  const pairs = term
+    .map(fieldsOf)
+    .map((row) => [String(row.keys).replace(/^payload .*/, 'payload'), row.values ?? null] as const);
+  const isHeader = ([key]: (typeof pairs)[number]) => key.startsWith('header.');
+  const {
+    exchange = null,
+    routing_keys = null,
+    payload = null,
+    ...properties
+  } = Object.fromEntries(pairs.filter((pair) => !isHeader(pair)));
+  return {
+    ...{ exchange, routing_keys, properties, payload: toData(payload) },
+    payload_encoding: payload instanceof Uint8Array ? 'base64' : 'string',
+    headers: Object.fromEntries(pairs.filter(isHeader).map(([key, value]) => [key.slice('header.'.length), value])),
+  };
+}

@@ -1,0 +1,112 @@
+import type { Term } from '../../format/term.js';
+import { type Answer, type Answers, done, inside, named, rows, single, stream, values, withOption } from '../answer.js';
+import {
+  anyValue,
+  boolean,
+  each,
+  erlangValue,
+  integer,
+  listOf,
+  mapOf,
+  number,
+  object,
+  objects,
+  optionalText,
+  orElse,
+  prepared,
+  table,
+  text,
+  texts,
+} from '../shape.js';
+import { isList } from '../terms.js';
+
+export const lockOwner = object({ user: text, host: text, pid: integer });
+const used = object(each(integer, 'used limit'));
+const resources = { memory: used, disk: object(each(integer, 'free limit')), file_descriptors: used };
+
+const health = single('json', {
+  ...{ version: integer, cluster: text, level: text },
+  run: object({ ...each(text, 'run command standing started node state'), owner: lockOwner }),
+  nodes: objects({ ...each(text, 'name version erlang'), ...each(boolean, 'running answers'), ...resources }),
+  totals: object(each(integer, 'messages unacknowledged queues connections channels')),
+  findings: objects({ ...each(text, 'check level node message advice'), value: number, names: texts }),
+  passed: texts,
+  not_checked: objects(each(text, 'check node reason')),
+});
+
+const diagnosis = object(each(text, 'name state says advice'));
+
+const watch = stream('json', {
+  ...{ version: integer, interval: number },
+  ...each(text, 'time cluster answered_by statistics_time problem'),
+  nodes: objects({
+    ...each(text, 'name version'),
+    ...each(boolean, 'running drained'),
+    ...each(number, 'uptime run_queue connections_opened channels_opened'),
+    http: object({ answers: boolean, milliseconds: number, problem: text }),
+    ...{ ...resources, erlang_processes: used, partitions: texts },
+  }),
+  totals: object(each(integer, 'messages ready unacknowledged queues connections channels consumers')),
+  rates: object({
+    ...each(number, 'publish confirm deliver acknowledge redeliver unroutable'),
+    ...each(number, 'connections_opened connections_closed channels_opened queues_declared'),
+  }),
+  queues: object({
+    ...{ time: text, count: integer, sorted_by: text },
+    longest: objects({
+      ...each(text, 'vhost name type state'),
+      ...each(integer, 'messages ready unacknowledged consumers'),
+      ...each(number, 'publish deliver'),
+    }),
+  }),
+  alarms: objects(each(text, 'node resource')),
+  events: objects(each(text, 'time kind node message')),
+});
+
+const differences = objects({
+  ...each(text, 'kind vhost name change'),
+  fields: orElse(mapOf(object({ from: anyValue, to: anyValue, secret: orElse(boolean, false) })), {}),
+});
+
+const importPreview = single('json', { ...each(differences, 'added changed kept'), ...each(integer, 'same left') });
+
+/** A document in a format that another program defines. */
+const document: Answer = { kind: 'object', source: 'json', shape: table };
+const plainText = named('text', text, 'text');
+
+/** rabbitctl's own reports, and the commands that compute a value or write a text. */
+export const reportAnswers: Answers = {
+  health,
+  watch,
+  doctor: single('json', {
+    version: integer,
+    nodes: objects({ node: text, first: diagnosis, branches: objects({ title: text, items: listOf(diagnosis) }) }),
+  }),
+  'diff-definitions': single('json', { version: integer, equal: boolean, ...each(text, 'first second'), differences }),
+  import_definitions: withOption('dry-run', importPreview, done),
+  export_definitions: {
+    variants: { file: done, stdout: document },
+    select: ({ args }) => (args.file === '-' ? 'stdout' : 'file'),
+  },
+  'output-schema': document,
+  settings: withOption(
+    'import',
+    plainText,
+    rows('json', {
+      node: optionalText,
+      setting: text,
+      value: prepared(anyValue, (term) => (term === '' ? null : term)),
+      origin: text,
+    }),
+  ),
+  autocomplete: values(prepared(text, inside('message'))),
+  hash_password: named('hash', text),
+  ...each(named('encrypted', prepared(text, ciphertext), 'json'), 'encode encrypt_conf_value'),
+  ...each(named('value', erlangValue), 'decode decrypt_conf_value eval eval_file exec'),
+  ...each(plainText, 'report maybe_stuck completion'),
+  ...each(plainText, 'generate:haproxy generate:nginx generate:prometheus generate:systemd-override'),
+};
+
+function ciphertext(term: Term): Term {
+  return isList(term) ? (term[1] ?? null) : term;
+}

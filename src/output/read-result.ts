@@ -1,0 +1,133 @@
+import { text as readText } from 'node:stream/consumers';
+import { Defect } from '../errors.js';
+import type { PassThroughResult, Result, Row, Rows } from '../format/result.js';
+import type { Properties, Term } from '../format/term.js';
+import type { Answer } from './answer.js';
+import { runReport } from './answers/operations.js';
+import { earlyEnding, eventsOf, summariseRun } from './run-report.js';
+import { convert, type Reading } from './shape.js';
+import { type Data, entriesOf, isList } from './terms.js';
+import { parseOutput, pidNamer, runTool, toolFailure, tryParse, unreadable } from './tool-output.js';
+
+export interface Reader {
+  readonly answer: Answer;
+  readonly reading: Reading;
+  /** A run gives its events instead of a final report. */
+  readonly wantsEvents: boolean;
+  /** Receives the next rows or events, or the one object. */
+  emit(items: readonly Data[]): void | Promise<void>;
+  /** Writes lines to stderr. */
+  note(text: string): void;
+}
+
+/** Converts a command's Result into regular data. Resolves to the exit code. Throws ToolFailed and the command's errors. */
+export async function readResult(result: Result, reader: Reader): Promise<number> {
+  const { answer, emit, note } = reader;
+  if (result.kind === 'perNode') throw new Defect('the result of one node contains results of several nodes');
+  if (result.kind === 'rows') await readRows(result, reader);
+  else if (result.kind === 'bytes')
+    await emit(itemsOf(parseOutput(await readText(result.chunks), answer.source, note), reader));
+  else if (result.kind !== 'passed') await emit(itemsOf(result.kind === 'value' ? result.value : null, reader));
+  else if (answer.kind === 'run') return readRun(result, reader);
+  else if (answer.kind === 'stream') return readLines(result, reader, (line) => emit(itemsOf(line, reader)));
+  else if (result.asTable === undefined) return readReport(result, reader);
+  else await readTool(result, result.asTable, reader);
+  return 0;
+}
+
+function itemsOf(term: Term, { answer, reading }: Reader): readonly Data[] {
+  const found = answer.prepare === undefined ? term : answer.prepare(term);
+  const items = (answer.kind === 'rows' ? rowsIn(found ?? [], answer) : [found]).map((item) =>
+    convert(answer.shape, item, reading),
+  );
+  if (items.includes(null)) throw unreadable();
+  return items;
+}
+
+/** The tools print some lists in groups, one for each queue or connection. */
+function rowsIn(list: Term, answer: Answer): readonly Term[] {
+  if (!isList(list)) throw unreadable();
+  if (answer.shape.schema.type !== 'object') return list;
+  return list.flatMap((item) => (isList(item) && !entriesOf(item)?.length ? rowsIn(item, answer) : [item]));
+}
+
+async function readRows({ columns, rows }: Rows, reader: Reader): Promise<void> {
+  const named = (row: Row): Term => Object.fromEntries(columns.map((column, index) => [column, row[index] ?? null]));
+  for await (const batch of Symbol.asyncIterator in rows ? rows : [[...rows]])
+    await reader.emit(itemsOf(batch.map(named), reader));
+}
+
+async function readTool(tool: PassThroughResult, asTable: () => PassThroughResult, reader: Reader): Promise<void> {
+  const { stdout, stderr } = await runTool(tool);
+  reader.note(stderr);
+  const term = parseOutput(stdout, reader.answer.source, reader.note);
+  const read = (namePid: (pid: string) => string | undefined) =>
+    itemsOf(term, { ...reader, reading: { ...reader.reading, namePid } });
+  const pids: string[] = [];
+  const items = read((pid) => {
+    pids.push(pid);
+    return pid;
+  });
+  // Only lists have pids, so the second call changes nothing on the node.
+  await reader.emit(pids.length === 0 ? items : read(pidNamer(pids, (await runTool(asTable())).stdout)));
+}
+
+/** Reads a report that rabbitctl itself prints as JSON. The report is valid even if the command then fails. */
+async function readReport({ start }: PassThroughResult, reader: Reader): Promise<number> {
+  const { answer, emit, note } = reader;
+  const chunks: Buffer[] = [];
+  let code: number | undefined;
+  try {
+    code = await start((stream, chunk) =>
+      stream === 'stdout' ? void chunks.push(Buffer.from(chunk)) : note(Buffer.from(chunk).toString()),
+    );
+    return code;
+  } finally {
+    if (chunks.length > 0 || (code === 0 && answer.source === 'text'))
+      await emit(itemsOf(parseOutput(Buffer.concat(chunks).toString(), answer.source, note), reader));
+  }
+}
+
+async function readRun(run: PassThroughResult, reader: Reader): Promise<number> {
+  const { answer, emit, reading, wantsEvents } = reader;
+  const events: Properties[] = [];
+  const add = (more: readonly Properties[]) => {
+    events.push(...more);
+    return wantsEvents ? emit(more.map((event) => convert(answer.shape, event, reading))) : undefined;
+  };
+  try {
+    const code = await readLines(run, reader, (line) => add(eventsOf(line)));
+    if (events.length === 0) await add([earlyEnding(code)]);
+    return code;
+  } finally {
+    if (!wantsEvents && events.length > 0) await emit([convert(runReport, summariseRun(events), reading)]);
+  }
+}
+
+/** Calls `take` for each line as soon as it is complete. Operations do not await their sink, so no line waits for another. */
+async function readLines(
+  { start, asTable }: PassThroughResult,
+  { answer, note }: Reader,
+  take: (line: Term) => void | Promise<void>,
+): Promise<number> {
+  const isTool = asTable !== undefined;
+  const decoder = new TextDecoder();
+  let [partial, stderr] = ['', ''];
+  const takeLine = (line: string) => {
+    const term = line === '' ? undefined : tryParse(line, answer.source);
+    return term === undefined ? note(line) : take(term);
+  };
+  const code = await start(async (stream, chunk) => {
+    if (stream === 'stderr') {
+      const said = Buffer.from(chunk).toString();
+      stderr = (stderr + said).slice(-10_000);
+      return note(said);
+    }
+    const lines = (partial + decoder.decode(chunk, { stream: true })).split('\n');
+    partial = lines.pop() ?? '';
+    await Promise.all(lines.map(takeLine));
+  });
+  await takeLine(partial);
+  if (isTool && code !== 0) throw toolFailure({ stdout: '', stderr }, code);
+  return code;
+}

@@ -1,0 +1,152 @@
+import { parseJson } from '../api/json.js';
+import { tableCell } from '../format/table-cell.js';
+import { Atom, type Term, Tuple } from '../format/term.js';
+import { type Data, type DataObject, entriesOf, isList, snakeCase, textOf, toData } from './terms.js';
+
+/** The type of a value. One declaration gives both the JSON Schema and the conversion, so that they cannot disagree. */
+export interface Shape {
+  /** Describes the value if it is known. Objects add `null` for their members. */
+  readonly schema: DataObject;
+  /** Returns null for an unknown value, and undefined for a term of another type. */
+  read(term: Term, reading: Reading, path: string): Data | undefined;
+}
+
+export interface Reading {
+  /** The columns that the user selected. */
+  readonly columns: readonly string[];
+  /** Reports a key or value that the schema has no place for. */
+  omit(path: string): void;
+  /** Returns a pid with the name of its node. */
+  namePid?(pid: string): string | undefined;
+}
+
+export type Fields = Readonly<Record<string, Shape>>;
+
+/** Converts a term. A term of another type is reported and becomes null. */
+export function convert(shape: Shape, term: Term | undefined, reading: Reading, path = ''): Data {
+  const data = shape.read(term ?? null, reading, path);
+  if (data === undefined && !isUnknown(term ?? null) && !noValue.includes(textOf(term ?? null) ?? '?'))
+    reading.omit(path || '.');
+  return data ?? null;
+}
+
+/** RabbitMQ puts these words in the place of a number, list or object. */
+const noValue = ['', 'undefined', 'unknown', 'unlimited', 'infinity', 'none', 'NaN'];
+
+const isUnknown = (term: Term): boolean =>
+  term === null || (term instanceof Atom && ['', 'undefined', 'nil'].includes(term.name));
+
+const typed = (type: string, read: Shape['read'], more: DataObject = {}): Shape => ({
+  schema: { type, ...more },
+  read: (term, reading, path) => (isUnknown(term) ? null : read(term, reading, path)),
+});
+
+/** Rearranges a term before `shape` reads it. */
+export const prepared = (shape: Shape, prepare: (term: Term) => Term): Shape => ({
+  schema: shape.schema,
+  read: (term, reading, path) => shape.read(prepare(term), reading, path),
+});
+
+/** For a value that RabbitMQ omits if it does not apply. */
+export const orElse = (shape: Shape, value: Term): Shape => prepared(shape, (term) => (isUnknown(term) ? value : term));
+
+export const text = typed('string', textOf);
+/** Text that is empty if there is no value. */
+export const optionalText = prepared(text, (term) => (textOf(term) === '' ? null : term));
+/** A name that users choose and RabbitMQ stores as an atom. It may be the word `undefined`. */
+export const atomName = prepared(text, (term) => (term instanceof Atom ? term.name : term));
+/** Any term as text, such as the reason for a failure. */
+export const printed = typed('string', (term) => (textOf(term) ?? tableCell(term)) || null);
+export const pid = typed('string', (term, { namePid }) => {
+  const found = textOf(term);
+  if (found === undefined || !found.startsWith('<')) return undefined;
+  return namePid === undefined ? found : namePid(found);
+});
+
+export const boolean = typed('boolean', (term) => (typeof term === 'boolean' ? term : undefined));
+export const number = typed('number', numberOf);
+export const integer = typed('integer', (term) => {
+  const value = numberOf(term);
+  return typeof value === 'bigint' || Number.isInteger(value) ? value : undefined;
+});
+
+function numberOf(term: Term): number | bigint | undefined {
+  const data = toData(term);
+  if (typeof data === 'string') return /^-?\d+(\.\d+)?$/.test(data) ? Number(data) : undefined;
+  return typeof data === 'number' || typeof data === 'bigint' ? data : undefined;
+}
+
+/** A host name or an IP address, without brackets. An IPv4 address on an IPv6 socket is plain IPv4. */
+export const address = typed('string', (term) => {
+  const found = term instanceof Tuple ? tableCell(term) : textOf(term);
+  return found === 'unknown'
+    ? null
+    : found
+        ?.replace(/^\[(.*)\]$/, '$1')
+        .replace(/^::ffff:(?=\d+\.)/i, '')
+        .replace(/.*:.*/, (ip) => ip.toLowerCase());
+});
+
+/** A value that users define. */
+export const anyValue: Shape = { schema: {}, read: (term) => (isUnknown(term) ? null : toData(term)) };
+export const erlangValue: Shape = { schema: {}, read: (term) => (isUnknown(term) ? null : toData(term, true)) };
+
+/** JSON inside text. */
+export const unpacked = (shape: Shape): Shape =>
+  prepared(shape, (term) => (typeof term === 'string' ? (parseJson(term) as Term) : term));
+
+export const nullable = ({ schema }: Pick<Shape, 'schema'>): DataObject =>
+  typeof schema.type === 'string' ? { ...schema, type: [schema.type, 'null'] } : schema;
+
+export const listOf = (item: Shape): Shape =>
+  typed(
+    'array',
+    (term, reading, path) => (isList(term) ? term.map((one) => convert(item, one, reading, `${path}[]`)) : undefined),
+    { items: nullable(item) },
+  );
+
+/** An object whose keys are data, such as node names or queue arguments. They keep their spelling. */
+export const mapOf = (value: Shape): Shape =>
+  typed(
+    'object',
+    (term, reading, path) => {
+      const entries = entriesOf(term)?.map(([key, one]) => [key, convert(value, one, reading, `${path}[]`)]);
+      return entries && Object.fromEntries(entries);
+    },
+    { additionalProperties: nullable(value) },
+  );
+
+export const texts = listOf(text);
+export const table = mapOf(anyValue);
+
+/** An object that always has the keys of `fields`. A key of `optional` appears if the user selected it or the answer has it. */
+export function object(fields: Fields, optional: Fields = {}): Shape {
+  const shapes = new Map(Object.entries({ ...optional, ...fields }));
+  const required = Object.keys(fields);
+  const read: Shape['read'] = (term, reading, path) => {
+    const entries = entriesOf(term);
+    if (entries === undefined) return undefined;
+    const found = new Map(entries.map(([key, value]) => [shapes.has(key) ? key : snakeCase(key), value]));
+    const selected = reading.columns.filter((key) => shapes.has(key));
+    const data: Record<string, Data> = {};
+    for (const key of new Set([...required, ...selected, ...found.keys()])) {
+      const shape = shapes.get(key);
+      if (shape === undefined) reading.omit(`${path}.${key}`);
+      else data[key] = convert(shape, found.get(key), reading, `${path}.${key}`);
+    }
+    return data;
+  };
+  const properties = Object.fromEntries([...shapes].map(([key, shape]) => [key, nullable(shape)]));
+  return typed('object', read, { properties, required, additionalProperties: false });
+}
+
+export const objects = (fields: Fields): Shape => listOf(object(fields));
+
+/** Gives the same value to several keys, which are separated by white space. */
+export const each = <T>(value: T, keys: string): Record<string, T> =>
+  Object.fromEntries(
+    keys
+      .trim()
+      .split(/\s+/)
+      .map((key) => [key, value]),
+  );
