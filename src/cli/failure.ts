@@ -18,6 +18,13 @@ export async function reportFailure(
   node?: string,
 ): Promise<number> {
   const error = unhandledFileError(thrown) ?? thrown;
+  const output =
+    input === undefined ? /(?:^| )(?:--output[ =]|-o[ =]?)(\w+)/.exec(argv.join(' '))?.[1] : input.flags.output;
+  if (output === 'json' || output === 'ndjson' || output === 'yaml') {
+    const { errorLine } = await import('../output/print-output.js');
+    proc.stderr.write(errorLine(error, { stack: input?.flags['print-stacktrace'] ?? false, ...(node && { node }) }));
+    return exitCode(error, false);
+  }
   const { errorText } = await import('../format/error-text.js');
   const json = input === undefined ? argvRequestsJson(argv) : wantsJson(input);
   const colour = wantsColour(proc.stderr, proc.env, input?.flags.color ?? !argv.includes('--no-color'));

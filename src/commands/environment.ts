@@ -30,6 +30,7 @@ export default class Environment extends BaseCommand<typeof Environment> {
         : cause;
     });
     const term = parseErlang(text);
+    if (this.flags.output !== undefined) return value(term);
     const asText = outputFormat === 'json' && hasFeature((await this.version()).rabbitmq, 'charlists_are_text_in_json');
     return value(asText ? charlistsAsText(term) : term);
   }

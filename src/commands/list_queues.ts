@@ -56,7 +56,7 @@ export default class ListQueues extends ListCommand<typeof ListQueues> {
     // HTTP drops the AMQP types of arguments, which every format except table and CSV prints.
     const needsTypes = outputFormat !== 'text' || !['table', 'csv'].includes(flags.formatter ?? 'table');
     const isMissingOverHttp = (name: string) =>
-      queueColumns[name]?.fields === undefined || (name === 'arguments' && needsTypes);
+      queueColumns[name]?.fields === undefined || (name === 'arguments' && needsTypes && flags.output === undefined);
     handleMissingColumns(names.filter(isMissingOverHttp), { settings, note });
     const fields = httpFields(names, flags.online || flags.offline || flags.local);
     const [queues, matchesLeader, release] = await Promise.all([
@@ -72,7 +72,7 @@ export default class ListQueues extends ListCommand<typeof ListQueues> {
     );
     const rows = (batch: readonly Queue[]) =>
       batch.filter(matchesLeader).map((queue) => columns.map((column) => column.term(queue, rabbitmq)));
-    if (!names.includes('arguments'))
+    if (!names.includes('arguments') || flags.output !== undefined)
       return { kind: 'rows', columns: names, rows: mapBatches(queues, rows), streamed: true };
     const all = await collectItems(queues);
     if (!all.every((queue) => hasExactArguments(queue, rabbitmq)))

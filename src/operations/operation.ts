@@ -23,6 +23,7 @@ export interface OperationInput {
   readonly args: { readonly action: Action | undefined; readonly run: string | undefined };
   readonly flags: {
     readonly yes: boolean;
+    readonly output?: string | undefined;
     readonly cluster: string | undefined;
     readonly config: string | undefined;
     readonly node: string | undefined;
@@ -106,6 +107,8 @@ export function consoleOf(kind: RunKind, input: OperationInput, sink: Sink): Run
   };
   const json = outputFormat === 'json';
   const { node } = flags;
+  // With --output, stdout gets only the final report, so the plan and the progress go to stderr.
+  const progress = flags.output === undefined || flags.output === 'ndjson' ? undefined : write('stderr');
   return {
     cluster,
     clock: systemClock,
@@ -117,6 +120,7 @@ export function consoleOf(kind: RunKind, input: OperationInput, sink: Sink): Run
     renderer: json ? 'ndjson' : screen === undefined ? 'lines' : 'live',
     screen: {
       write: write(json ? 'stdout' : 'stderr'),
+      ...(progress && { progress }),
       columns: () => screen?.columns() ?? 80,
       rows: () => screen?.rows() ?? 24,
     },
@@ -130,7 +134,7 @@ export function consoleOf(kind: RunKind, input: OperationInput, sink: Sink): Run
         status: commandToType(commandOf[kind], ['status'], { node }),
       },
     },
-    print: json ? () => {} : (text) => write('stdout')(visibleLines(text)),
+    print: json ? (text) => progress?.(text) : (text) => write('stdout')(visibleLines(text)),
     printJson: (value) => write('stdout')(`${JSON.stringify(value)}\n`),
     detailedExitCodes: flags['detailed-exit-codes'],
   };

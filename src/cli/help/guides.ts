@@ -91,6 +91,7 @@ const rabbitctlPages: Readonly<Record<string, string>> = {
   'on-node': 'docs/ssh.md',
   completion: 'docs/completion.md',
   'install-links': 'docs/completion.md',
+  'output-schema': 'docs/json.md',
   settings: 'docs/configuration.md',
 };
 

@@ -26,7 +26,8 @@ const overHttp = (tag: string): string => `HTTP: rabbitmq_management, and a user
 const words = (all: string): readonly string[] => all.trim().split(/\s+/);
 
 const localCommands = words(`
-  autocomplete completion decode decrypt_conf_value encode encrypt_conf_value hash_password install-links settings`);
+  autocomplete completion decode decrypt_conf_value encode encrypt_conf_value hash_password install-links settings
+  output-schema`);
 
 /**
  * Returns the lowest tag that the command's routes accept (rabbit_mgmt_wm_*: is_authorized_admin,
