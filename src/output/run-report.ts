@@ -36,6 +36,11 @@ export function eventsOf(line: Term): readonly Properties[] {
 /** The last event of a run that ended before its first event, with this exit code. */
 export const earlyEnding = (code: number): Properties => ending(earlyOutcomes[code] ?? 'failed');
 
-const earlyOutcomes: Readonly<Record<number, string>> = { 0: 'nothing-to-do', 2: 'nothing-to-do', 76: 'aborted' };
+const earlyOutcomes: Readonly<Record<number, string>> = {
+  0: 'nothing-to-do',
+  2: 'nothing-to-do',
+  75: 'paused',
+  76: 'aborted',
+};
 
 const ending = (outcome: string): Properties => ({ version: 1, event: 'ended', outcome });

@@ -60,7 +60,7 @@ export const printed = typed('string', (term) => (textOf(term) ?? tableCell(term
 export const pid = typed('string', (term, { namePid }) => {
   const found = textOf(term);
   if (found === undefined || !found.startsWith('<')) return undefined;
-  return namePid === undefined ? found : namePid(found);
+  return found.includes('@') ? found : namePid?.(found);
 });
 
 export const boolean = typed('boolean', (term) => (typeof term === 'boolean' ? term : undefined));

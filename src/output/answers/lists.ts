@@ -1,7 +1,7 @@
 import { DataError } from '../../errors.js';
 import { tableCell } from '../../format/table-cell.js';
 import { type Term, Tuple } from '../../format/term.js';
-import { type Answers, columns, inside, messageOf, rows, withOption } from '../answer.js';
+import { type Answers, columns, inside, messageOf, rows, type Variants } from '../answer.js';
 import {
   address,
   anyValue,
@@ -67,13 +67,18 @@ const vhost = { vhost: text };
 const declared = { ...vhost, name: text, ...each(boolean, 'durable auto_delete'), arguments: table };
 const policy = { ...each(text, 'vhost name pattern apply_to'), definition: unpacked(table), priority: integer };
 const limits = unpacked(mapOf(integer));
-const limitsOf = (owner: string) =>
-  withOption('global', rows('erlang', { [owner]: text, limits }), {
-    kind: 'object',
-    source: 'erlang',
-    shape: orElse(limits, {}),
-    prepare: inside('value'),
-  });
+const limitsOf = (owner: string): Variants => ({
+  select: ({ flags }) => (flags.global || flags['all-vhosts'] ? '--global' : 'default'),
+  variants: {
+    '--global': rows('erlang', { [owner]: text, limits }),
+    default: {
+      kind: 'object',
+      source: 'erlang',
+      shape: orElse(limits, {}),
+      prepare: inside('value'),
+    },
+  },
+});
 const streamClient = { ...vhost, connection_pid: pid, ...each(text, 'node stream') };
 
 /** The lists of a broker's objects and clients. */

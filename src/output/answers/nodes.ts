@@ -109,7 +109,12 @@ export const nodeAnswers: Answers = {
     ...each(boolean, 'cookie_file_exists switch_cookie_set os_env_cookie_set'),
     ...each(integer, 'cookie_file_size switch_cookie_value_length os_env_cookie_value_length'),
   }),
-  ...each(named('version', text, 'json'), 'erlang_version server_version'),
+  server_version: named('version', text, 'json'),
+  erlang_version: named(
+    'version',
+    prepared(text, (term) => (typeof term === 'string' ? term.replace(/^Erlang\/OTP /, '') : term)),
+    'json',
+  ),
   version: withOption(
     'client',
     single('json', each(text, 'version commit build')),

@@ -78,7 +78,7 @@ const options = object({
   ...each(text, 'admin admin_password_file guest guest_password_file'),
   ...each(texts, 'nodes restores overrides'),
   ...each(number, 'canary soak parallel_stage'),
-  ...each(boolean, 'hold cold_backup with_secrets sync_mirrors sync_cookie with_replicas khepri'),
+  ...each(boolean, 'hold cold_backup with_secrets sync_mirrors sync_cookie with_replicas khepri trial'),
   ...each(object({ argv: texts, where: text }), 'hook_before hook_after'),
   timeouts: mapOf(number),
   commands: object({ ...each(texts, 'install stop start version stage'), where: text }),

@@ -68,7 +68,13 @@ const differences = objects({
   fields: orElse(mapOf(object({ from: anyValue, to: anyValue, secret: orElse(boolean, false) })), {}),
 });
 
-const importPreview = single('json', { ...each(differences, 'added changed kept'), ...each(integer, 'same left') });
+const obstacles = objects({ ...each(text, 'kind vhost name'), reasons: objects(each(text, 'rule problem remedy')) });
+
+const importPreview = single('json', {
+  ...each(differences, 'added changed kept'),
+  ...each(integer, 'same left'),
+  ...each(obstacles, 'refused skipped uncertain'),
+});
 
 /** A document in a format that another program defines. */
 const document: Answer = { kind: 'object', source: 'json', shape: table };
@@ -77,6 +83,7 @@ const plainText = named('text', text, 'text');
 /** rabbitctl's own reports, and the commands that compute a value or write a text. */
 export const reportAnswers: Answers = {
   health,
+  'check-config': single('json', { node: text, boots: boolean, message: text, warnings: texts }),
   watch,
   doctor: single('json', {
     version: integer,

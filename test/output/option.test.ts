@@ -1,0 +1,124 @@
+import { expect, it } from 'vitest';
+import { splitCommandLine } from '../../src/cli/bridge.js';
+import { parseInput } from '../../src/cli/parse.js';
+import { Interrupted, Unavailable } from '../../src/errors.js';
+import { type Result, value } from '../../src/format/result.js';
+import { answerOf } from '../../src/output/catalogue.js';
+import { formatOutput } from '../../src/output/print-output.js';
+import type { OutputFormat } from '../../src/output/writers.js';
+import { nodeTool } from '../cli/own-tool.js';
+import { run, table } from '../cli/world.js';
+import { pausedRun, wholeRun } from '../operations/progress/recorded-run.js';
+import { parseValid } from './schemas.js';
+
+async function printed(command: string, format: OutputFormat, result: Result) {
+  const output = { stdout: '', stderr: '' };
+  const request = { format, answer: answerOf(command, { args: {}, flags: {} }), columns: [], tableHeaders: true };
+  const ended = await formatOutput(result, request)
+    .start((stream, chunk) => {
+      output[stream] += Buffer.from(chunk).toString();
+    })
+    .catch((error: unknown) => error);
+  return { ...output, ended };
+}
+
+/** Prints JSON lines without waiting for the sink, as an operation does. */
+const printing = (lines: readonly object[], end: number | Error): Result => ({
+  kind: 'passed',
+  start: async (sink) => {
+    for (const line of lines) void sink('stdout', Buffer.from(`${JSON.stringify(line)}\n`));
+    if (end instanceof Error) throw end;
+    return end;
+  },
+});
+
+it.each([
+  ['done', wholeRun(), 0],
+  ['paused', pausedRun(), 75],
+])('a run that is %s gives one report, or its events', async (outcome, events, code) => {
+  const report = await printed('rolling-upgrade', 'json', printing(events, code));
+  expect(report).toMatchObject({ stderr: '', ended: code });
+  expect(parseValid(report.stdout, 'rolling-upgrade')).toMatchObject({ outcome, kind: 'upgrade' });
+  const { stdout, stderr } = await printed('rolling-upgrade', 'ndjson', printing(events, code));
+  const lines = stdout
+    .trim()
+    .split('\n')
+    .map((line) => parseValid(line, 'rolling-upgrade', 'line').event);
+  expect([lines, stderr]).toEqual([events.map(({ event }) => event), '']);
+});
+
+it('a run that throws still reports how far it came', async () => {
+  const error = new Unavailable('gone');
+  const { stdout, ended } = await printed('rolling-upgrade', 'json', printing(wholeRun().slice(0, -1), error));
+  expect(ended).toBe(error);
+  expect(parseValid(stdout, 'rolling-upgrade')).toMatchObject({ outcome: 'failed', nodes: { 'rabbit@mq1': 'done' } });
+});
+
+it('Ctrl-C closes the list of a stream, but a failure does not', async () => {
+  const ending = async (error: Error) => (await printed('watch', 'json', printing([{ version: 1 }], error))).stdout;
+  expect(parseValid(await ending(new Interrupted('interrupted')), 'watch')).toHaveLength(1);
+  expect(await ending(new Unavailable('gone'))).toMatch(/\}$/);
+});
+
+it('a node that fails does not hide the others', async () => {
+  const results = new Map<string, () => Result | Promise<Result>>([
+    ['rabbit@a', () => Promise.reject(new Unavailable('gone'))],
+    ['rabbit@b', () => value({ paths: ['one', 'two'] })],
+  ]);
+  const whole = await printed('log_location', 'json', { kind: 'perNode', results });
+  expect(whole).toMatchObject({ ended: 69, stderr: 'Failed on 1 of 2 nodes: rabbit@a\n' });
+  expect(parseValid(whole.stdout, 'log_location', 'nodes')).toMatchObject([
+    { error: { code: 69 } },
+    { data: ['one', 'two'] },
+  ]);
+  const { stdout } = await printed('log_location', 'ndjson', { kind: 'perNode', results });
+  expect(
+    stdout
+      .trim()
+      .split('\n')
+      .map((line) => parseValid(line, 'log_location', 'node-line').data),
+  ).toEqual([null, 'one', 'two']);
+});
+
+it('reports keys and values that the schema has no place for', async () => {
+  const { stdout, stderr } = await printed('list_queues', 'json', value([{ messages: 'many', novelty: 1 }]));
+  expect(parseValid(stdout, 'list_queues')).toEqual([{ messages: null }]);
+  expect(stderr).toMatch(/omits \.messages: .*\n.*omits \.novelty: /);
+});
+
+it('a cut answer of a node tool is an error, not an empty list', async () => {
+  const { config } = nodeTool('http://127.0.0.1:1', { stdout: '[tlsv1,\n tls' });
+  const { code, stdout, stderr } = await run(['--config', config, 'tls_versions', '-o', 'json']);
+  expect([code, stdout, parseValid(stderr, 'tls_versions', 'error').code]).toEqual([70, '', 70]);
+});
+
+it('a plugin command keeps its own --output', async () => {
+  const { config, calls } = nodeTool('http://127.0.0.1:1');
+  await run(['--config', config, '-n', 'rabbit@mq1', 'dump_widgets', '--output', 'file', '-o']);
+  expect(calls()[0]?.words.slice(-4)).toEqual(['dump_widgets', '--output', 'file', '-o']);
+});
+
+it.each(['enable_feature_flag -o x', '-o enable_feature_flag x', '-qo -n a enable_feature_flag x'])(
+  '-o means --opt-in in %s',
+  async (line) => {
+    const { name = '', argv } = splitCommandLine(['--output', 'json', ...line.split(' ')], table);
+    expect((await parseInput(await table.load(name), name, argv)).flags).toMatchObject({
+      'opt-in': true,
+      output: 'json',
+    });
+  },
+);
+
+it.each([
+  ['list_queues -o xml', 'takes one of json, ndjson'],
+  ['-o json list_queues --nosuch', '{"result":"error","code":64'],
+  ['list_queues -o json --json', 'combined with --json'],
+  ['list_queues -o wide --formatter csv', 'combined with --formatter'],
+  ['health -o json --nagios', 'combined with --nagios'],
+  ['watch -o markdown', 'prints a stream'],
+  ['observer -o json', 'has no --output'],
+])('refuses %s', async (line, message) => {
+  const { code, stdout, stderr } = await run(line.split(' '));
+  expect(stdout + stderr).toContain(message);
+  expect(code).toBe(line.includes('nagios') ? 3 : 64);
+});
