@@ -4,6 +4,7 @@ import { CheckFailed, Defect, UsageError } from '../errors.js';
 import { type List, type ListFormat, readList } from '../format/read-list.js';
 import type { Row, Rows } from '../format/result.js';
 import { tableCell } from '../format/table-cell.js';
+import { Opaque, type Term } from '../format/term.js';
 import { collectItems } from '../items.js';
 import type { BaseCommand } from './base-command.js';
 import type { NodeToolOptions } from './context.js';
@@ -74,12 +75,31 @@ async function byTool(instance: BaseCommand, invocation: ScriptInvocation, node:
   const format =
     invocation.input.flags.output !== undefined ? 'erlang' : outputFormat === 'text' ? 'table' : outputFormat;
   const words = withoutOutputOptions(invocation.input.forward);
-  const list = (option: string) => askTool(instance, format, { node, forward: [option, ...words] });
+  const list = async (option: string) => {
+    const ask = (as: ListFormat) => askTool(instance, as, { node, forward: [option, ...words] });
+    return invocation.input.flags.output === undefined
+      ? ask(format)
+      : withNamedPids(await ask(format), () => ask('table'));
+  };
   if (hasGlobal(invocation)) return joined([['', await list('--global')]]);
   const { rows } = await askTool(instance, 'erlang', { node, command: 'list_vhosts', forward: ['name'] });
   const vhosts = rows.map(([name = '']) => tableCell(name));
   // Each call starts an Erlang VM on the broker's machine.
   return joined(await askEachVhost(vhosts, { parallel: 2, note }, (vhost) => list(`--vhost=${vhost}`)));
+}
+
+/** Gives pids the form of --output, which names their node. */
+async function withNamedPids(list: List, asTable: () => Promise<List>): Promise<List> {
+  const pids = list.rows
+    .flat()
+    .flatMap((cell) => (Array.isArray(cell) ? cell : [cell]))
+    .filter((term) => term instanceof Opaque);
+  if (pids.length === 0) return list;
+  const { pidNamer } = await import('../output/tool-output.js');
+  const nameOf = pidNamer(pids.map(tableCell), (await asTable()).rows.flat().map(tableCell).join('\n'));
+  const named = (term: Term): Term =>
+    term instanceof Opaque ? (nameOf(term.text) ?? null) : Array.isArray(term) ? term.map(named) : term;
+  return { ...list, rows: list.rows.map((row) => row.map(named)) };
 }
 
 const withoutOutputOptions = (words: readonly string[]): readonly string[] =>
