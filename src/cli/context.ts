@@ -11,6 +11,7 @@ import { explainMissingCommand, forwardToNodeTool } from './node-tool.js';
 import type { OutputPlan } from './output-plan.js';
 import type { ParsedInput } from './parse.js';
 import type { CliProcess } from './process.js';
+import { aroundTool } from './script-options.js';
 import { screenOf, type Terminal } from './terminal.js';
 
 /** A command's `this.context`: its only access to the outside world. */
@@ -112,6 +113,24 @@ export function createContext(
   asked = node,
 ): Context<object, object> {
   const { cluster, settings, terminal, proc, input, command, name, plan } = invocation;
+  const nodeTool = (options: NodeToolOptions = {}, format = plan.toolOptions ?? []): PassThroughResult => ({
+    kind: 'passed',
+    asTable: () => nodeTool(options, ['--formatter', 'table']),
+    start: async (sink) => {
+      const target = options.node ?? asked ?? (await cluster.target());
+      const tool = forwardToNodeTool(command, name, input, settings, target, {
+        signal: proc.signal,
+        secret: shared.secret,
+        quiet: shared.bannerSeen,
+        forward: [...format, ...input.forward],
+        ...options,
+      });
+      const code = await aroundTool(tool, target, invocation).start(sink);
+      const versionHint = code === 64 ? await explainMissingCommand(name, target) : undefined;
+      if (versionHint !== undefined) terminal.note(versionHint);
+      return code;
+    },
+  });
   return {
     args: input.args,
     flags: input.flags,
@@ -136,28 +155,16 @@ export function createContext(
     },
     version: () => (node ?? cluster).version(),
     otherCluster: (asked) => connectOtherCluster(command, name, input, proc, terminal, asked),
-    nodeTool: (options = {}): PassThroughResult => ({
-      kind: 'passed',
-      start: async (sink) => {
-        const target = options.node ?? asked ?? (await cluster.target());
-        const tool = forwardToNodeTool(command, name, input, settings, target, {
-          signal: proc.signal,
-          secret: shared.secret,
-          quiet: shared.bannerSeen,
-          ...options,
-        });
-        const code = await tool.start(sink);
-        const versionHint = code === 64 ? await explainMissingCommand(name, target) : undefined;
-        if (versionHint !== undefined) terminal.note(versionHint);
-        return code;
-      },
-    }),
+    nodeTool,
     get bannerPrinted(): boolean {
       return shared.bannerSeen;
     },
     note: (line) => terminal.note(line),
     confirm: async (question) => input.flags.yes || terminal.confirm(question),
-    stdin: () => terminal.data(input.flags['password-stdin'] === true, onManyNodes(command, input.flags)),
+    stdin: () => {
+      cluster.retry?.commit();
+      return terminal.data(input.flags['password-stdin'] === true, onManyNodes(command, input.flags));
+    },
     readSecret: async (prompt, exitCodeIfEmpty) => {
       shared.secretRead ??= terminal.readSecret(prompt, exitCodeIfEmpty).then((typed) => typed.trim());
       shared.secret = await shared.secretRead;

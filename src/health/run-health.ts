@@ -17,7 +17,7 @@ import { visibleJson, visibleLines } from '../format/visible.js';
 import { nearest } from '../nearest.js';
 import { nagiosLine } from './nagios-line.js';
 import { reportJson } from './report.js';
-import { reportText } from './report-text.js';
+import { findingsText, reportText } from './report-text.js';
 import { takeHealth } from './take-health.js';
 
 /** The part of the command context that `health` uses. */
@@ -28,6 +28,8 @@ export interface HealthContext {
     readonly skip: string | undefined;
     readonly nagios: boolean;
     readonly node?: string | undefined;
+    readonly quiet: boolean;
+    readonly silent: boolean;
   };
   readonly outputFormat: 'text' | 'json' | 'erlang';
   readonly colour: StreamColours;
@@ -45,7 +47,8 @@ export function runHealth(context: HealthContext): Result {
       const report = await takeHealth(cluster, options);
       if (flags.nagios) await print(visibleLines(nagiosLine(report, options.limits)));
       else if (outputFormat === 'json') await print(visibleJson(JSON.stringify(reportJson(report), null, 2)));
-      else await print(folded(reportText(report, colour.stdout)));
+      else if (!flags.quiet && !flags.silent) await print(folded(reportText(report, colour.stdout)));
+      else if (report.findings.length > 0) await print(folded(findingsText(report, colour.stdout)));
       const hint = report.nodes.some(({ running }) => running) ? undefined : targetHint(settings, flags.node);
       if (hint && outputFormat === 'text' && !flags.nagios) await print(folded(`\n${hint}`));
       return exitCodeOf[report.level];

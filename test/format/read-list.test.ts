@@ -1,0 +1,40 @@
+import { expect, it } from 'vitest';
+import { printErlang } from '../../src/format/erlang/print.js';
+import * as json from '../../src/format/json.js';
+import { readList } from '../../src/format/read-list.js';
+import { proplist } from '../../src/format/table-cell.js';
+import { random } from '../operations/simulation/random.js';
+
+const columns = ['name', 'messages'];
+const pieces = ['', 'a', '"', ',', '","', '\n', '\r\n', '\t', '\\', '[', 'ü', '語', '0', '12'];
+
+it('reads back what each formatter prints', () => {
+  for (let seed = 1; seed <= 200; seed++) {
+    const draw = random(seed);
+    const name = () => Array.from({ length: seed % 6 }, () => draw.pick(pieces)).join('');
+    const rows = Array.from({ length: 1 + (seed % 4) }, () => [name(), draw.pick([0, 7, 2 ** 40])]);
+    const printed = ({ formatRows }: Pick<typeof json, 'formatRows'>) => {
+      const format = formatRows({ columns, streamed: true });
+      return rows.map((row) => format.row(row)).join('') + format.end();
+    };
+    const terms = printErlang(
+      rows.map((row) => proplist(columns, row)),
+      { otp: 27 },
+    );
+    for (const list of [readList(printed(json), 'json'), readList(terms, 'erlang')])
+      expect(list, `seed ${seed}`).toEqual({ columns, rows });
+    const table = [columns, ...rows].map((row) => `${row.join('\t')}\n`).join('');
+    if (!rows.some(([cell]) => /[\t\n]/.test(String(cell))))
+      expect(readList(table, 'table'), `seed ${seed}`).toEqual({ columns, rows });
+  }
+});
+
+it('reads empty lists, groups, and lists after a log line', () => {
+  expect(readList('\n', 'table').rows).toEqual([]);
+  expect(readList('[warning] slow\n[\n]\n', 'json').rows).toEqual([]);
+  expect(readList('[[[{a,1}],[{a,2}]],[]]', 'erlang').rows).toEqual([[1], [2]]);
+});
+
+it.each(['a\tb\n1\n', 'a\n1\t2\n', 'a\tb\n1\t2\n{:badrpc, :timeout}', 'Error'])('refuses %j', (text) => {
+  expect(() => readList(text, 'table')).toThrow(SyntaxError);
+});
