@@ -9,7 +9,7 @@ import type { FullScreen, FullScreenEvents } from './full-screen.js';
 import { onManyNodes } from './many-nodes.js';
 import { explainMissingCommand, forwardToNodeTool } from './node-tool.js';
 import type { OutputPlan } from './output-plan.js';
-import type { ParsedInput } from './parse.js';
+import { type ParsedInput, withColumns } from './parse.js';
 import type { CliProcess } from './process.js';
 import { screenOf, type Terminal } from './terminal.js';
 
@@ -112,16 +112,17 @@ export function createContext(
   asked = node,
 ): Context<object, object> {
   const { cluster, settings, terminal, proc, input, command, name, plan } = invocation;
-  const nodeTool = (options: NodeToolOptions = {}, format = plan.toolOptions ?? []): PassThroughResult => ({
+  const nodeTool = (options: NodeToolOptions = {}): PassThroughResult => ({
     kind: 'passed',
-    asTable: () => nodeTool(options, ['--formatter', 'table']),
+    asTable: (columns) =>
+      nodeTool({ ...options, forward: ['--formatter', 'table', ...withColumns(command, input.forward, columns)] }),
     start: async (sink) => {
       const target = options.node ?? asked ?? (await cluster.target());
       const tool = forwardToNodeTool(command, name, input, settings, target, {
         signal: proc.signal,
         secret: shared.secret,
         quiet: shared.bannerSeen,
-        forward: [...format, ...input.forward],
+        forward: [...(plan.toolOptions ?? []), ...input.forward],
         ...options,
       });
       const code = await tool.start(sink);

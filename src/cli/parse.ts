@@ -1,7 +1,7 @@
 import { Errors, type Interfaces, Parser } from '@oclif/core';
 import { CliError, UsageError } from '../errors.js';
 import type { CommandClass } from './base-command.js';
-import { type BridgedLine, forOclif, unescapeValue } from './bridge.js';
+import { type BridgedLine, forOclif, unescapeValue, valueOptionsOf } from './bridge.js';
 import { type Arguments, allFlags, type Flags, takesSecret, usageLine } from './command-syntax.js';
 import type { GlobalFlags } from './flags/global.js';
 import { type Flag, flag, type OptionFlag, rabbitctlOnly } from './input.js';
@@ -122,4 +122,16 @@ function buildForwardedArgs(
     forward: [...options, ...(formatter === undefined ? [] : ['--formatter', formatter]), ...dashes, ...publicArgs],
     secret: words.find((_, index) => args[index]?.secret),
   };
+}
+
+/** Replaces the columns in the forwarded arguments of a list. */
+export function withColumns(
+  command: CommandClass,
+  forward: readonly string[],
+  columns: readonly string[],
+): readonly string[] {
+  const valueOptions = valueOptionsOf(allFlags(command));
+  const isKept = (word: string, at: number) =>
+    valueOptions.has(forward[at - 1] ?? '') || (word.startsWith('--') && word !== '--verbose');
+  return [...forward.filter(isKept), ...columns];
 }

@@ -34,8 +34,8 @@ export interface PassThroughResult {
   readonly verbatim?: boolean;
   /** The command also writes files, so wait for it even after the reader has closed stdout. */
   readonly writesFiles?: boolean;
-  /** Only a node tool has this: it repeats the call with `--formatter table`. */
-  readonly asTable?: () => PassThroughResult;
+  /** Only a node tool has this: it repeats a list as a table of these columns. */
+  readonly asTable?: (columns: readonly string[]) => PassThroughResult;
 }
 
 export interface Rows {

@@ -57,19 +57,26 @@ async function readRows({ columns, rows }: Rows, reader: Reader): Promise<void> 
     await reader.emit(itemsOf(batch.map(named), reader));
 }
 
-async function readTool(tool: PassThroughResult, asTable: () => PassThroughResult, reader: Reader): Promise<void> {
+async function readTool(
+  tool: PassThroughResult,
+  asTable: NonNullable<PassThroughResult['asTable']>,
+  reader: Reader,
+): Promise<void> {
   const { stdout, stderr } = await runTool(tool);
   reader.note(stderr);
   const term = parseOutput(stdout, reader.answer.source, reader.note);
-  const read = (namePid: (pid: string) => string | undefined) =>
+  const read = (namePid: NonNullable<Reading['namePid']>) =>
     itemsOf(term, { ...reader, reading: { ...reader.reading, namePid } });
   const pids: string[] = [];
-  const items = read((pid) => {
+  // The table gets only the columns with pids: the tools crash on some others, such as a consumer's properties.
+  const columns = new Set<string>();
+  const items = read((pid, path) => {
+    columns.add(path.replace(/\W/g, ''));
     pids.push(pid);
     return pid;
   });
   // Only lists have pids, so the second call changes nothing on the node.
-  await reader.emit(pids.length === 0 ? items : read(pidNamer(pids, (await runTool(asTable())).stdout)));
+  await reader.emit(pids.length === 0 ? items : read(pidNamer(pids, (await runTool(asTable([...columns]))).stdout)));
 }
 
 /** Reads a report that rabbitctl itself prints as JSON. The report is valid even if the command then fails. */

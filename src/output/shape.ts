@@ -17,7 +17,7 @@ export interface Reading {
   /** Reports a key or value that the schema has no place for. */
   omit(path: string): void;
   /** Returns a pid with the name of its node. */
-  namePid?(pid: string): string | undefined;
+  namePid?(pid: string, path: string): string | undefined;
 }
 
 export type Fields = Readonly<Record<string, Shape>>;
@@ -57,10 +57,10 @@ export const optionalText = prepared(text, (term) => (textOf(term) === '' ? null
 export const atomName = prepared(text, (term) => (term instanceof Atom ? term.name : term));
 /** Any term as text, such as the reason for a failure. */
 export const printed = typed('string', (term) => (textOf(term) ?? tableCell(term)) || null);
-export const pid = typed('string', (term, { namePid }) => {
+export const pid = typed('string', (term, { namePid }, path) => {
   const found = textOf(term);
   if (found === undefined || !found.startsWith('<')) return undefined;
-  return found.includes('@') ? found : namePid?.(found);
+  return found.includes('@') ? found : namePid?.(found, path);
 });
 
 export const boolean = typed('boolean', (term) => (typeof term === 'boolean' ? term : undefined));
@@ -129,7 +129,7 @@ export function object(fields: Fields, optional: Fields = {}): Shape {
     const found = new Map(entries.map(([key, value]) => [shapes.has(key) ? key : snakeCase(key), value]));
     const selected = reading.columns.filter((key) => shapes.has(key));
     const data: Record<string, Data> = {};
-    for (const key of new Set([...required, ...selected, ...found.keys()])) {
+    for (const key of new Set([...selected, ...required, ...found.keys()])) {
       const shape = shapes.get(key);
       if (shape === undefined) reading.omit(`${path}.${key}`);
       else data[key] = convert(shape, found.get(key), reading, `${path}.${key}`);

@@ -105,9 +105,11 @@ function drawTable(items: readonly Data[], markdown: boolean, tableHeaders: bool
     const cells = (hasHeader ? [name, ...values] : values).map((value) =>
       markdown ? escapeMarkdown(cellText(value)) : cellText(value),
     );
-    const width = cells.reduce((widest, cell) => Math.max(widest, displayWidth(cell)), markdown ? 3 : 0);
+    const widest = cells.reduce((most, cell) => Math.max(most, displayWidth(cell)), 0);
+    // Markdown needs no padding, so one long cell does not widen every line.
+    const width = markdown ? Math.min(Math.max(widest, 3), 40) : widest;
     if (markdown) cells.splice(1, 0, (isNumeric ? ':' : '').padStart(width, '-'));
-    const padding = (cell: string) => ' '.repeat(width - displayWidth(cell));
+    const padding = (cell: string) => ' '.repeat(Math.max(0, width - displayWidth(cell)));
     return cells.map((cell) => (isNumeric ? padding(cell) + cell : cell + padding(cell)));
   });
   const lines = (columns[0] ?? []).map((_, index) => columns.map((cells) => cells[index]));

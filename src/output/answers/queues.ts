@@ -19,6 +19,7 @@ import {
   object,
   objects,
   optionalText,
+  orElse,
   prepared,
   printed,
   table,
@@ -28,18 +29,27 @@ import {
 } from '../shape.js';
 import { entriesOf, fieldsOf, isList, toData } from '../terms.js';
 
-const raftMember = object({
+const raftMember = {
   ...{ node_name: text, raft_state: printed, membership: optionalText },
   ...each(integer, 'last_log_index last_written last_applied commit_index snapshot_index term machine_version'),
+};
+
+/** Gives a column of older versions its present name. */
+const renaming = (old: string, name: string, fields: Fields): Answer =>
+  values(
+    prepared(
+      object(fields),
+      (term) => entriesOf(term)?.map(([key, value]) => new Tuple(key === old ? name : key, value)) ?? term,
+    ),
+  );
+
+const leaderCounts = renaming('Number of replicated classic queues', 'number_of_classic_queues', {
+  node_name: text,
+  ...each(integer, 'number_of_quorum_queues number_of_classic_queues number_of_streams'),
 });
 
-/** Before 3.13 the last log index has another name. */
-const raftStatus = values(
-  prepared(raftMember, (term) => {
-    const { 'Log Index': index = null, ...others } = fieldsOf(term);
-    return { last_log_index: index, ...others };
-  }),
-);
+/** Only Khepri has members. With Mnesia, the tool prints one row with the name of the store. */
+const storeMember = { metadata_store: orElse(text, 'khepri'), ...raftMember };
 
 const queueResult = {
   ...each(text, 'vhost name'),
@@ -51,15 +61,10 @@ const resized = rows('erlang', { ...queueResult, size: integer });
 
 /** The commands about queues, their replicas and their messages. */
 export const queueAnswers: Answers = {
-  ...each(raftStatus, 'quorum_status metadata_store_status coordinator_status'),
+  ...each(renaming('Log Index', 'last_log_index', raftMember), 'quorum_status coordinator_status'),
+  metadata_store_status: rows('erlang', storeMember),
   ...each(resized, 'grow grow_to_count shrink streams:grow streams:shrink'),
-  ...each(
-    rows('erlang', {
-      node_name: text,
-      ...each(integer, 'number_of_quorum_queues number_of_classic_queues number_of_streams'),
-    }),
-    'rebalance post_upgrade',
-  ),
+  ...each(leaderCounts, 'rebalance post_upgrade'),
   force_checkpoint: rows('erlang', queueResult),
   stream_status: withOption(
     'tracking',
