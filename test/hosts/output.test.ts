@@ -128,6 +128,8 @@ function describeOutput(lab: () => Lab, version: string): void {
     );
     expect(await answer(`diff-definitions ${file}`, [], [1])).toMatchObject({ equal: false });
     expect(await answer(`import_definitions ${file} --dry-run`)).toMatchObject({ added: [{ name: 'new' }] });
+    // 3.8.9 fails to import an operator policy if the virtual host has a quorum queue.
+    await answer('clear_operator_policy cap');
     await answer(`backup plan ${backup}`);
     expect(await answer(`backup ${backup}`)).toMatchObject({ manifest: { with_secrets: false } });
     await answer('clear_policy short');
