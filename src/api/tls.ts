@@ -10,6 +10,7 @@ import {
   type SecureContext,
 } from 'node:tls';
 import { ConfigError } from '../errors.js';
+import { decodeAsciiFormat } from '../text-lines.js';
 import type { HttpConnectionSettings } from './api-settings.js';
 import { waitUntilConnected } from './connector.js';
 import type { Endpoint } from './endpoint.js';
@@ -76,7 +77,7 @@ async function readPem(kind: string, file: string | undefined): Promise<string |
   if (file === undefined) return undefined;
   let text: string;
   try {
-    text = await readFile(file, 'utf8');
+    text = decodeAsciiFormat(await readFile(file));
   } catch (error) {
     throw new ConfigError(`the ${kind} ${file} cannot be read`, {
       hint: error instanceof Error ? error.message : String(error),

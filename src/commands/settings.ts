@@ -15,7 +15,7 @@ export default class Settings extends BaseCommand<typeof Settings> {
 
   async run(): Promise<Result> {
     if (this.flags.import !== undefined) {
-      const { importRabbitmqadminConf } = await import('../config/rabbitmqadmin-conf.js');
+      const { importRabbitmqadminConf } = await import('../config/rabbitmqadmin/convert.js');
       return value((await importRabbitmqadminConf(this.flags.import)).trimEnd());
     }
     return {

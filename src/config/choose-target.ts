@@ -1,7 +1,7 @@
 import { ConfigError, DataError } from '../errors.js';
 import { nearest, sortBySimilarity } from '../nearest.js';
 import type { ClusterEntry, Config } from './config-file.js';
-import type { Environment, SettingsFlags } from './flags-and-env.js';
+import { type Environment, readVariable, type SettingsFlags } from './flags-and-env.js';
 import type { Layer, Setting } from './layer.js';
 import { completeNodeName, hostOf, isThisMachine, type Machine, matchingNode } from './node-name.js';
 
@@ -50,7 +50,7 @@ export function chooseTarget(
 
 function namedCluster(flags: SettingsFlags, env: Environment, config: Config) {
   if (flags.cluster !== undefined) return requireEntry(flags.cluster, 'flag --cluster', config);
-  const name = env.RABBITCTL_CLUSTER;
+  const name = readVariable(env, 'RABBITCTL_CLUSTER');
   return name ? requireEntry(name, 'environment RABBITCTL_CLUSTER', config) : undefined;
 }
 
@@ -90,10 +90,10 @@ function findEntryForNodes(names: readonly string[] = [], config: Config, fallba
 
 function givenNode(flags: SettingsFlags, env: Environment, hasOtherTarget: boolean): Setting<string> | undefined {
   if (flags.node !== undefined) return { value: flags.node, origin: 'flag --node' };
-  if (env.RABBITCTL_NODE) return { value: env.RABBITCTL_NODE, origin: 'environment RABBITCTL_NODE' };
+  const [node, brokerNode] = [readVariable(env, 'RABBITCTL_NODE'), readVariable(env, 'RABBITMQ_NODENAME')];
+  if (node) return { value: node, origin: 'environment RABBITCTL_NODE' };
   // RABBITMQ_NODENAME names the local node, so it is ignored once a cluster or an address is chosen.
-  if (env.RABBITMQ_NODENAME && !hasOtherTarget)
-    return { value: env.RABBITMQ_NODENAME, origin: 'environment RABBITMQ_NODENAME' };
+  if (brokerNode && !hasOtherTarget) return { value: brokerNode, origin: 'environment RABBITMQ_NODENAME' };
   return undefined;
 }
 

@@ -1,18 +1,22 @@
 import { statSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { isAbsolute, join, resolve } from 'node:path';
+import { homeDirectory } from '../account.js';
 import { ConfigError } from '../errors.js';
-import type { Environment, SettingsFlags } from './flags-and-env.js';
+import { decodeConfig } from '../text-lines.js';
+import { type Environment, readVariable, type SettingsFlags } from './flags-and-env.js';
 import { emptyLayer, type Layer } from './layer.js';
-import { expandHome, readFileOrPipe } from './user-files.js';
+import { expandHome, readFileOrPipe, unreadable } from './user-files.js';
 
 /**
  * Reads the config file: --config, RABBITCTL_CONFIG, $XDG_CONFIG_HOME/rabbitctl/config.toml or ~/.config/…. A missing
  * default file gives an empty config; an explicitly named file must exist. Throws ConfigError with file and line.
  */
-export async function readConfig(flags: Pick<SettingsFlags, 'config'>, env: Environment): Promise<Config> {
-  const explicitPath = flags.config ?? (env.RABBITCTL_CONFIG || undefined);
+export async function readConfig(flags: Pick<SettingsFlags, 'config' | 'url'>, env: Environment): Promise<Config> {
+  const explicitPath = flags.config ?? readVariable(env, 'RABBITCTL_CONFIG');
   const file = explicitPath === undefined ? defaultConfigFile(env) : resolve(expandHome(explicitPath));
+  // A container may run as one user with the HOME of another. Without a URL, the file might select another cluster.
+  if (explicitPath === undefined && (flags.url ?? readVariable(env, 'RABBITCTL_URL')) && isInClosedDirectory(file))
+    return { ...emptyConfig, warnings: [`${file} is ignored: this user cannot open its directory`] };
   const text = await readText(file, explicitPath !== undefined);
   if (text === undefined) return emptyConfig;
   const { parseConfig } = await import('./config-parser.js');
@@ -27,17 +31,30 @@ export async function readConfig(flags: Pick<SettingsFlags, 'config'>, env: Envi
 export function defaultConfigFile(env: Environment): string {
   const base = env.XDG_CONFIG_HOME;
   // The XDG specification: a relative path is to be ignored.
-  return join(base && isAbsolute(base) ? base : join(env.HOME || homedir(), '.config'), 'rabbitctl', 'config.toml');
+  return join(base && isAbsolute(base) ? base : join(homeDirectory(env), '.config'), 'rabbitctl', 'config.toml');
 }
 
 async function readText(file: string, mustExist: boolean): Promise<string | undefined> {
+  const source = { name: `the config file ${file}` };
   try {
-    return await readFileOrPipe(file);
+    return decodeConfig(await readFileOrPipe(file, source), source, endsInComment);
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException;
     if (!mustExist && (code === 'ENOENT' || code === 'ENOTDIR')) return undefined;
-    const reason = code === 'ENOENT' ? 'there is no such file' : code === 'EACCES' ? 'permission denied' : code;
-    throw new ConfigError(`the config file ${file} cannot be read: ${reason}`, { cause });
+    if (code === 'ENOENT') throw new ConfigError(`${source.name} cannot be read: there is no such file`, { cause });
+    throw unreadable(source, cause, mustExist ? undefined : 'To run without a config file, pass --config /dev/null.');
+  }
+}
+
+/** True if the start of a TOML line has a # outside of strings. */
+const endsInComment = (start: string): boolean => /^([^#"']|"([^"\\]|\\.)*"|'[^']*')*#/.test(start.slice(0, 10_000));
+
+function isInClosedDirectory(file: string): boolean {
+  try {
+    statSync(file);
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EACCES';
   }
 }
 

@@ -163,7 +163,7 @@ function readProxy(section: ConfigSection): string | undefined {
 function readSshValues(section: ConfigSection | undefined, owner: string): PartialSettings<SshValues> {
   if (section === undefined) return {};
   section.allow('host', 'port', 'user', 'jump', 'sudo', 'identity', 'known_hosts', 'config_file', 'exec');
-  const origins: Readonly<Record<string, string>> = { knownHosts: 'known_hosts', configFile: 'config' };
+  const origins: Readonly<Record<string, string>> = { knownHosts: 'known_hosts', configFile: 'config_file' };
   return withOrigins((key) => section.origin(origins[key] ?? key, owner), {
     host: readSshArgument(section, 'host'),
     port: section.integer('port', 1, 65_535),

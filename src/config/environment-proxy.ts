@@ -1,4 +1,4 @@
-import type { Environment } from './flags-and-env.js';
+import { type Environment, readVariable } from './flags-and-env.js';
 import type { Setting } from './layer.js';
 
 /**
@@ -12,11 +12,11 @@ export function environmentProxy(url: string, env: Environment): Setting<string>
   const variables = protocol === 'https:' ? ['https_proxy', 'all_proxy'] : ['http_proxy', 'all_proxy'];
   const name = variables
     .flatMap((lowerCase) => [lowerCase, lowerCase.toUpperCase()])
-    .find((candidate) => env[candidate]);
+    .find((candidate) => readVariable(env, candidate));
   if (name === undefined) return undefined;
   const usedPort = port || (protocol === 'https:' ? '443' : '80');
   if (matchesNoProxy(host, usedPort, env.no_proxy || env.NO_PROXY || '')) return undefined;
-  const value = env[name] ?? '';
+  const value = readVariable(env, name) ?? '';
   return { value: value.includes('://') ? value : `http://${value}`, origin: `environment ${name}` };
 }
 

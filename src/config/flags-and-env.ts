@@ -1,5 +1,6 @@
 import { type TlsVersion, tlsVersions } from '../api/api-settings.js';
 import { ConfigError, UsageError } from '../errors.js';
+import { variableText } from '../text-lines.js';
 import { parseSshTarget, passwordIn, splitUrl } from './addresses.js';
 import { type Layer, maxTimeoutSeconds, type PasswordSource, type TokenSource, withOrigins } from './layer.js';
 
@@ -30,6 +31,10 @@ export interface SettingsFlags {
 }
 
 export type Environment = Readonly<Record<string, string | undefined>>;
+
+/** Returns a variable without the line end that a Kubernetes secret or an env file leaves. Empty counts as not set. */
+export const readVariable = (env: Environment, name: string): string | undefined =>
+  variableText(env[name] ?? '') || undefined;
 
 /** Reads settings from the command line. Throws UsageError for invalid values. */
 export function flagLayer(flags: SettingsFlags): Layer {
@@ -83,7 +88,7 @@ export function flagLayer(flags: SettingsFlags): Layer {
 
 /** Reads settings from RABBITCTL_* and RabbitMQ's own variables. Throws ConfigError for invalid values. */
 export function environmentLayer(env: Environment): Layer {
-  const text = (name: string): string | undefined => env[name] || undefined;
+  const text = (name: string): string | undefined => readVariable(env, name);
   const rawUrl = text('RABBITCTL_URL');
   const rawSsh = text('RABBITCTL_SSH');
   const url = rawUrl === undefined ? undefined : splitUrl(rawUrl, errorFactory(ConfigError, 'RABBITCTL_URL'));
@@ -142,16 +147,16 @@ function parseTlsVersion(text: string | undefined): TlsVersion | undefined {
 }
 
 function readBoolean(env: Environment, name: string): boolean | undefined {
-  const text = env[name]?.toLowerCase();
-  if (text === undefined || text === '') return undefined;
+  const text = readVariable(env, name)?.toLowerCase();
+  if (text === undefined) return undefined;
   if (['1', 'true', 'yes', 'on'].includes(text)) return true;
   if (['0', 'false', 'no', 'off'].includes(text)) return false;
   throw new ConfigError(`${name} must be true or false, not '${env[name]}'`);
 }
 
 function readSeconds(env: Environment, name: string): number | undefined {
-  const text = env[name];
-  if (text === undefined || text === '') return undefined;
+  const text = readVariable(env, name);
+  if (text === undefined) return undefined;
   // 0 would mean no timeout over HTTP, but an immediate timeout for the node tool.
   if (!/^0*[1-9]\d*$/.test(text))
     throw new ConfigError(`${name} must be a number of seconds, 1 or more, not '${text}'`);

@@ -1,4 +1,5 @@
-import { hostname, userInfo } from 'node:os';
+import { hostname } from 'node:os';
+import { accountName } from '../account.js';
 import { DataError } from '../errors.js';
 
 /** The machine that this process runs on. */
@@ -74,7 +75,7 @@ const isAddress = (host: string): boolean => /^[\d.]+$/.test(host) || host.inclu
 
 /** Describes this machine as rabbitmqctl sees it. Looking up the FQDN spawns a process, so it is done only for --longnames. */
 export async function thisMachine(longnames: boolean): Promise<Machine> {
-  return { hostname: hostname(), user: userName(), ...(longnames && { fqdn: await lookUpFqdn() }) };
+  return { hostname: hostname(), user: accountName(), ...(longnames && { fqdn: await lookUpFqdn() }) };
 }
 
 async function lookUpFqdn(): Promise<string | undefined> {
@@ -84,13 +85,4 @@ async function lookUpFqdn(): Promise<string | undefined> {
       resolve(error === null ? stdout.trim() || undefined : undefined);
     });
   });
-}
-
-function userName(): string {
-  try {
-    return userInfo().username;
-  } catch {
-    // An id without an entry in /etc/passwd: common in containers.
-    return process.env.USER ?? String(process.getuid?.() ?? '');
-  }
 }

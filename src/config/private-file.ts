@@ -1,14 +1,14 @@
 import { randomBytes } from 'node:crypto';
 import { constants } from 'node:fs';
 import { chmod, open, rename, rm } from 'node:fs/promises';
-import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { homeDirectory } from '../account.js';
 import { makePrivateDirectory } from '../make-folder.js';
 import type { Environment } from './flags-and-env.js';
 
 /** Returns `$XDG_CACHE_HOME/rabbitctl`. Ignores a relative path, as the XDG specification requires. */
 export function cacheDirectory(env: Environment): string {
-  const base = env.XDG_CACHE_HOME?.startsWith('/') ? env.XDG_CACHE_HOME : join(env.HOME ?? homedir(), '.cache');
+  const base = env.XDG_CACHE_HOME?.startsWith('/') ? env.XDG_CACHE_HOME : join(homeDirectory(env), '.cache');
   return join(base, 'rabbitctl');
 }
 

@@ -1,8 +1,9 @@
 import { ConfigError, UsageError } from '../errors.js';
-import type { Environment } from './flags-and-env.js';
+import { decodeFirstLine } from '../text-lines.js';
+import { type Environment, readVariable } from './flags-and-env.js';
 import type { PasswordSource, SecretSource, Setting, TokenSource } from './layer.js';
 import type { ProcessContext } from './process-context.js';
-import { readFileOrPipe } from './user-files.js';
+import { describeErrno, readFileOrPipe, unreadable } from './user-files.js';
 
 /** The available ways to fetch a password. */
 export interface PasswordInputs {
@@ -53,8 +54,12 @@ async function fetchPassword(
   switch (value.from) {
     case 'text':
       return value.text;
-    case 'stdin':
-      return (await inputs.readFirstLine?.()) || throwSecretError('no password on stdin', origin);
+    case 'stdin': {
+      const line = await inputs.readFirstLine?.().catch((cause: unknown) => {
+        throw unreadable({ name: 'stdin' }, cause, configuredBy(origin));
+      });
+      return line || throwSecretError('no password on stdin', origin);
+    }
     case 'prompt':
       if (inputs.askSecret) return inputs.askSecret(`Password for ${username}: `);
       throw new UsageError(`the password of ${username} is missing, and there is no terminal to ask for it`, {
@@ -97,7 +102,7 @@ export class Tokens {
       const token = (await readSecretFromSource({ value, origin }, 'token', this.#context.env)).trim();
       if (isToken(token)) return token;
       throw new ConfigError('the token contains invalid characters', {
-        hint: `Configured by ${origin}.`,
+        hint: configuredBy(origin),
       });
     }
     const { oauthToken } = await import('./oauth/oauth-token.js');
@@ -115,35 +120,57 @@ export async function readSecretFromSource(
   env: Environment,
 ): Promise<string> {
   switch (value.from) {
-    case 'environment':
-      return env[value.variable] || throwSecretError(`the environment variable ${value.variable} is not set`, origin);
+    case 'environment': {
+      const text = readSecretVariable(env, value.variable, origin);
+      // A token that was wrapped into lines is refused later, which says more than a failed login.
+      return kind === 'token'
+        ? text
+        : secretIn(Buffer.from(text), `the environment variable ${value.variable}`, origin);
+    }
     case 'file':
-      return (
-        firstLine(await readSecretFile(value.file, kind, origin)) ||
-        throwSecretError(`the ${kind} file ${value.file} is empty`, origin)
-      );
-    case 'command':
-      return (
-        firstLine(await commandOutput(value.argv, kind, origin)) ||
-        throwSecretError(`the ${kind} command ${value.argv[0]} printed nothing`, origin)
-      );
+      return readSecretFile(value.file, kind, origin);
+    case 'command': {
+      const command = `the ${kind} command ${value.argv[0]}`;
+      const output = await commandOutput(value.argv, kind, origin);
+      if (output.length === 0) throwSecretError(`${command} printed nothing`, origin);
+      return secretIn(output, `the output of ${command}`, origin);
+    }
   }
 }
 
-async function readSecretFile(file: string, kind: string, origin: string): Promise<string> {
-  try {
-    return await readFileOrPipe(file);
-  } catch (cause) {
-    return throwSecretError(`the ${kind} file ${file} cannot be read: ${describeErrno(cause)}`, origin, cause);
-  }
+function readSecretVariable(env: Environment, variable: string, origin: string): string {
+  const name = `the environment variable ${variable}`;
+  const text = readVariable(env, variable);
+  if (text === undefined) throwSecretError(`${name} is ${env[variable] === undefined ? 'not set' : 'empty'}`, origin);
+  // The runtime has already replaced invalid bytes.
+  if (text.includes('\ufffd')) throwSecretError(`${name} is not valid UTF-8: it may be UTF-16 or Windows-1252`, origin);
+  return text;
 }
 
-async function commandOutput([command, ...args]: readonly string[], kind: string, origin: string): Promise<string> {
+/** Returns the first line of a file; `kind` names the secret in messages. Throws ConfigError. */
+export async function readSecretFile(file: string, kind: string, origin: string): Promise<string> {
+  const name = `the ${kind} file ${file}`;
+  const bytes = await readFileOrPipe(file, { name }).catch((cause: unknown) => {
+    throw unreadable({ name }, cause, configuredBy(origin));
+  });
+  return secretIn(bytes, name, origin);
+}
+
+/** The secret is the first line, with its spaces. */
+async function secretIn(bytes: Uint8Array, name: string, origin: string): Promise<string> {
+  const line = await decodeFirstLine(bytes, { name }).catch((cause: unknown) => {
+    throw unreadable({ name }, cause, configuredBy(origin));
+  });
+  return line || throwSecretError(`${bytes.length === 0 ? name : `the first line of ${name}`} is empty`, origin);
+}
+
+async function commandOutput([command, ...args]: readonly string[], kind: string, origin: string): Promise<Buffer> {
   const { execFile } = await import('node:child_process');
   const { localStream } = await import('../ssh/terminal.js');
+  const options = { timeout: 60_000, maxBuffer: 1 << 20, encoding: 'buffer' } as const;
   return new Promise((resolve, reject) => {
     // Runs without a shell. Prompts on stderr (touch a key, enter a passphrase) reach the user.
-    const child = execFile(command ?? '', args, { timeout: 60_000, maxBuffer: 1 << 20 }, (error, stdout) => {
+    const child = execFile(command ?? '', args, options, (error, stdout) => {
       if (error === null) resolve(stdout);
       else reject(secretError(`the ${kind} command ${command} failed: ${commandFailure(error)}`, origin, error));
     });
@@ -153,25 +180,15 @@ async function commandOutput([command, ...args]: readonly string[], kind: string
 }
 
 function commandFailure(error: Error & { code?: unknown; killed?: boolean; signal?: unknown }): string {
+  if (error.code === 'ERR_CHILD_PROCESS_STDIO_MAXBUFFER') return 'it printed more than 1 MiB';
   if (error.killed) return 'it took longer than 60 s';
   return typeof error.code === 'number' ? `exit code ${error.code}` : describeErrno(error);
 }
 
-// Avoid error.message: for a child process it contains the whole command line.
-const describeErrno = (cause: unknown): string => {
-  const code = (cause as NodeJS.ErrnoException).code;
-  const words: Readonly<Record<string, string>> = {
-    ENOENT: 'no such file',
-    EACCES: 'permission denied',
-    EISDIR: 'it is a directory',
-  };
-  return words[String(code)] ?? String(code);
-};
-
-const firstLine = (text: string): string => text.split(/\r?\n/, 1)[0] ?? '';
+const configuredBy = (origin: string): string => `Configured by ${origin}.`;
 
 const secretError = (message: string, origin: string, cause?: unknown): ConfigError =>
-  new ConfigError(message, { hint: `Configured by ${origin}.`, cause });
+  new ConfigError(message, { hint: configuredBy(origin), cause });
 
 /** Throws ConfigError with a hint that says where the source is configured. */
 function throwSecretError(message: string, origin: string, cause?: unknown): never {

@@ -1,6 +1,6 @@
 import { chooseTarget } from './choose-target.js';
 import type { ClusterEntry, Config } from './config-file.js';
-import { type Environment, environmentLayer, flagLayer, type SettingsFlags } from './flags-and-env.js';
+import { type Environment, environmentLayer, flagLayer, readVariable, type SettingsFlags } from './flags-and-env.js';
 import type { HealthValues, Layer, PartialSettings, Setting } from './layer.js';
 import { completeNodeName, isThisMachine, type Machine } from './node-name.js';
 import { builtIn, firstSetting, type NodeSettings, nodeSettings } from './node-settings.js';
@@ -137,5 +137,5 @@ const hasFixedAddress = ({ api }: Layer): boolean =>
 
 function configOrigin(flags: SettingsFlags, env: Environment): string {
   if (flags.config !== undefined) return 'flag --config';
-  return env.RABBITCTL_CONFIG ? 'environment RABBITCTL_CONFIG' : 'built in';
+  return readVariable(env, 'RABBITCTL_CONFIG') ? 'environment RABBITCTL_CONFIG' : 'built in';
 }

@@ -1,4 +1,4 @@
-import { ConfigError } from '../errors.js';
+import { syntaxError } from './syntax-error.js';
 
 export type Table = Readonly<Record<string, unknown>>;
 
@@ -10,7 +10,8 @@ export async function parseToml(text: string, file: string): Promise<Table> {
   } catch (cause) {
     if (!(cause instanceof TomlError)) throw cause;
     const reason = (cause.message.split('\n', 1)[0] ?? '').replace(/^Invalid TOML document: /, '');
-    throw new ConfigError(`${file}:${cause.line}:${cause.column}: ${reason}`, { cause });
+    // The parser's error is not kept as the cause: it quotes lines, which may hold a password.
+    throw syntaxError(text, { file, line: cause.line, column: cause.column }, reason);
   }
 }
 

@@ -1,7 +1,8 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, test } from 'vitest';
 import { path } from '../../src/api/management-api.js';
 import { ConfigError } from '../../src/errors.js';
+import { savedForms } from '../saved-text.js';
 import { Authority } from './certificates.js';
 import { api, failure, json, serve, serveRaw, serveSecurely } from './servers.js';
 import { Tunnel } from './tunnel.js';
@@ -26,6 +27,13 @@ describe('TLS', () => {
     const management = api({ url: `https://localhost:${port}`, ca: authority.ca });
     for (let count = 0; count < 3; count++) await management.request('GET', path`overview`);
     expect(connections()).toBe(3);
+  });
+
+  test.each(savedForms)('a bundle of authorities joined from files in %s', async (_, save) => {
+    const { port } = await serveSecurely(good, (_request, response) => json(response, { node: 'a' }));
+    const ca = `${authority.ca}.bundle`;
+    writeFileSync(ca, Buffer.concat([stranger.ca, authority.ca].map((file) => save(readFileSync(file, 'utf8')))));
+    expect(await ask({ url: `https://localhost:${port}`, ca })).toEqual({ node: 'a' });
   });
 
   test('an authority that is not known, or another one', async () => {

@@ -51,15 +51,24 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'nearest.ts',
   ],
   api: ['errors.ts', 'items.ts', 'nearest.ts', 'stopwatch.ts'],
-  ssh: ['format/result.ts', 'format/visible.ts', 'errors.ts', 'items.ts', 'make-folder.ts', 'nearest.ts'],
+  ssh: [
+    'format/result.ts',
+    'format/visible.ts',
+    'errors.ts',
+    'file-error.ts',
+    'items.ts',
+    'make-folder.ts',
+    'nearest.ts',
+  ],
   format: ['errors.ts', 'file-error.ts', 'items.ts', 'nearest.ts'],
   'file-error.ts': ['errors.ts'],
   'text-input.ts': ['errors.ts'],
+  'text-lines.ts': ['errors.ts'],
   'advice.ts': ['ssh/quote.ts'],
 };
 
 /** What every folder may import. The builder of advised lines quotes as for SSH. */
-const forAll = ['advice.ts', 'on-abort.ts', 'text-input.ts'];
+const forAll = ['account.ts', 'advice.ts', 'on-abort.ts', 'text-input.ts', 'text-lines.ts'];
 
 /** Each library has its place; one that is not here is a new dependency, which needs a reason in ARCHITECTURE.md. */
 const homes: Readonly<Record<string, readonly string[]>> = {

@@ -151,7 +151,9 @@ class TokenCache {
     try {
       await writePrivate(this.#file, JSON.stringify(grant));
     } catch (error) {
-      this.#warn(`the token could not be cached for the next run: ${describeCacheError(error)}`);
+      this.#warn(
+        `the token could not be cached for the next run: ${describeCacheError(error)}. Set XDG_CACHE_HOME to a writable directory.`,
+      );
     }
   }
 }

@@ -6,6 +6,7 @@ import { commandToType } from '../../advice.js';
 import { asRecord } from '../../api/shapes.js';
 import { DataError, FileError } from '../../errors.js';
 import { readingFile, writingFile } from '../../file-error.js';
+import { decodeText } from '../../text-input.js';
 
 /** The contents of a backup directory: a stable interface, versioned by `version` (docs/backup.md). Holds no secrets. */
 export interface Manifest {
@@ -82,7 +83,7 @@ export async function readManifest(directory: string, name = manifestFile): Prom
         : 'Specify the directory that was passed to rabbitctl backup.',
     });
   }
-  const manifest = parseManifest(await readingFile(file, () => readFile(file, 'utf8')), file);
+  const manifest = parseManifest(decodeText(await readingFile(file, () => readFile(file)), { name: file }), file);
   if (manifest.format !== 'rabbitctl-backup' || !Array.isArray(manifest.nodes))
     throw new DataError(`${file} is not a backup manifest`);
   if (manifest.version !== 1)

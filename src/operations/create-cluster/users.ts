@@ -1,10 +1,10 @@
-import { readFile } from 'node:fs/promises';
 import { LoginRefused } from '../../api/errors.js';
 import { type ManagementApi, path } from '../../api/management-api.js';
 import { isFound } from '../../api/not-found.js';
 import { listUserPermissions, putPermission } from '../../api/permissions.js';
 import { existingPasswordFields, getUser, putUser, tagsOf } from '../../api/users.js';
-import { CheckFailed, ConfigError, NotFound, UsageError } from '../../errors.js';
+import { readSecretFile } from '../../config/secrets.js';
+import { CheckFailed, NotFound, UsageError } from '../../errors.js';
 import type { Engine } from '../engine/engine.js';
 import type { RunOptions } from '../engine/run-options.js';
 import type { QueryableMember } from '../member.js';
@@ -129,26 +129,19 @@ export interface NewPasswords {
  */
 export function newPasswords({ plan, readSecret }: Engine): NewPasswords {
   const { admin = '', adminPasswordFile, guestPasswordFile } = plan.options;
+  const read = (file: string | undefined, option: string, prompt: string) =>
+    file === undefined ? askPassword(prompt, readSecret) : readSecretFile(file, 'password', `flag ${option}`);
   return {
-    admin: once(() => readPassword(adminPasswordFile, `Password for ${admin}: `, readSecret)),
-    guest: once(() => readPassword(guestPasswordFile, 'New password for guest: ', readSecret)),
+    admin: once(() => read(adminPasswordFile, '--admin-password-file', `Password for ${admin}: `)),
+    guest: once(() => read(guestPasswordFile, '--guest-password-file', 'New password for guest: ')),
   };
 }
 
-async function readPassword(file: string | undefined, prompt: string, ask: Engine['readSecret']): Promise<string> {
-  const text =
-    file === undefined
-      ? await ask(prompt)
-      : await readFile(file, 'utf8').catch((cause) => throwUnreadable(file, cause));
-  const password = text.split(/\r?\n/, 1)[0] ?? '';
-  if (password !== '') return password;
+async function askPassword(prompt: string, ask: Engine['readSecret']): Promise<string> {
+  const password = await ask(prompt);
   // RabbitMQ accepts an empty password but then refuses logins with it.
-  if (file === undefined) throw new UsageError('the password must not be empty');
-  throw new ConfigError(`the password file ${file} is empty`);
-}
-
-function throwUnreadable(file: string, cause: NodeJS.ErrnoException): never {
-  throw new ConfigError(`the password file ${file} cannot be read: ${cause.code}`, { cause });
+  if (password === '') throw new UsageError('the password must not be empty');
+  return password;
 }
 
 function once<T>(get: () => Promise<T>): () => Promise<T> {

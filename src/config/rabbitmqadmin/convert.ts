@@ -1,0 +1,121 @@
+import { ConfigError, DataError } from '../../errors.js';
+import { decodeConfig } from '../../text-lines.js';
+import { describeErrno, expandHome, readFileOrPipe } from '../user-files.js';
+import { connectionOf } from './connection.js';
+import { type Generation, parseSections, type Section } from './sections.js';
+
+/** Reads and converts a rabbitmqadmin config file. Throws DataError if it is unreadable or invalid. */
+export async function importRabbitmqadminConf(file: string): Promise<string> {
+  const source = { name: file };
+  const bytes = await readFileOrPipe(expandHome(file), source).catch((cause: NodeJS.ErrnoException) => {
+    if (cause instanceof DataError) throw cause;
+    const reason = cause.code === 'ENOENT' ? 'there is no such file' : describeErrno(cause);
+    throw new DataError(`${file} cannot be read: ${reason}`, { cause });
+  });
+  // Like a comment, the password is not imported.
+  const text = decodeConfig(bytes, source, (start) => /^\s*([#;]|password\s*[=:])/.test(start));
+  return convertRabbitmqadminConf(text, file);
+}
+
+/**
+ * Converts the config file of rabbitmqadmin v1 or v2 to rabbitctl's format, one cluster per section. Every key has the
+ * same effect as before, or a comment names it. Does not copy passwords. Throws DataError with the line of an error.
+ */
+export async function convertRabbitmqadminConf(text: string, file: string): Promise<string> {
+  try {
+    const { sections, generation } = await parseSections(text, file);
+    if (sections.length === 0)
+      throw new DataError(`${file} has no section`, { hint: 'Sections look like [production].' });
+    const variables = new Set<string>();
+    const parts = [
+      // Both generations use [default] if no --node is given.
+      ...(sections.some(({ name }) => name === 'default') ? ['default = "default"'] : []),
+      `# Imported from ${file.replace(/\p{Cc}/gu, '?')} (rabbitmqadmin ${generation}).`,
+      ...sections.map((section) => clusterText(section, generation, claimVariable(section.name, variables))),
+    ];
+    return `${parts.join('\n\n')}\n`;
+  } catch (cause) {
+    if (!(cause instanceof ConfigError)) throw cause;
+    // The file is the command's input, not rabbitctl's own config.
+    throw new DataError(cause.message, { ...(cause.hint !== undefined && { hint: cause.hint }), cause });
+  }
+}
+
+/** Returns a name that a shell accepts. It is unique, or one cluster would receive the password of another. */
+function claimVariable(section: string, taken: Set<string>): string {
+  const base = `${section.toUpperCase().replace(/\W+/g, '_').replace(/^\d/, '_$&')}_RABBITMQ_PASSWORD`;
+  let variable = base;
+  for (let count = 2; taken.has(variable); count++) variable = `${base}_${count}`;
+  taken.add(variable);
+  return variable;
+}
+
+function clusterText(section: Section, generation: Generation, variable: string): string {
+  const { url, username, password, notes } = connectionOf(section, generation);
+  const isGuest = username === 'guest' && password === 'guest';
+  const files = Object.entries(tlsFileKeys).flatMap(([key, names]) => {
+    const path = section.values[names[generation]] || section.values[names.v1];
+    return path ? [[key, path] as const] : [];
+  });
+  const api = [...Object.entries({ url, username, ...(!isGuest && { password_env: variable }) }), ...files];
+  const comments = [
+    ...(isGuest
+      ? []
+      : [`The password is not copied: set ${variable}, or use password_file or password_command instead.`]),
+    ...notes,
+    ...files
+      .filter(([, path]) => !/^~?\//.test(path))
+      .map(([key]) => `Check ${key}: rabbitctl resolves a relative path from the directory of its config file.`),
+    ...describeSkippedKeys(section, generation),
+  ];
+  return [
+    ...comments.map((comment) => `# ${comment}`),
+    `[clusters.${/^[\w-]+$/.test(section.name) ? section.name : quoted(section.name)}]`,
+    `api = { ${api.map(([key, value]) => `${key} = ${quoted(value)}`).join(', ')} }`,
+  ].join('\n');
+}
+
+/** A TOML string. JSON leaves DEL and the C1 controls unescaped. */
+const quoted = (text: string): string =>
+  JSON.stringify(text).replace(/\p{Cc}/gu, (control) => `\\u00${control.charCodeAt(0).toString(16)}`);
+
+const tlsFileKeys = {
+  ca: { v1: 'ssl_ca_cert_file', v2: 'ca_certificate_bundle_path' },
+  cert: { v1: 'ssl_cert_file', v2: 'client_certificate_file_path' },
+  key: { v1: 'ssl_key_file', v2: 'client_private_key_file_path' },
+} as const;
+
+const sharedKeys = ['hostname', 'port', 'path_prefix', 'base_uri', 'username', 'password'];
+const importedKeys: Readonly<Record<Generation, readonly string[]>> = {
+  v1: [...sharedKeys, 'ssl', ...Object.values(tlsFileKeys).map(({ v1 }) => v1)],
+  v2: [...sharedKeys, 'tls', 'scheme', ...Object.values(tlsFileKeys).flatMap(({ v1, v2 }) => [v1, v2])],
+};
+
+const skipReasons: Readonly<Record<string, string>> = {
+  vhost: 'use --vhost',
+  virtual_host: 'use --vhost',
+  declare_vhost: 'use --vhost',
+  ssl: 'rabbitmqadmin v2 ignores it; for TLS, use an https URL',
+  ssl_insecure: 'certificates are always verified; set ca',
+  ssl_disable_hostname_verification: 'certificates are always verified; set server_name',
+  request_timeout: 'use timeout',
+  format: 'use --formatter',
+  table_style: 'use --formatter',
+  sort: 'use --sort',
+  sort_reverse: 'use --sort',
+  depth: 'name the columns',
+  quiet: 'use --quiet',
+  verbose: 'use --quiet or --debug',
+  non_interactive: 'rabbitctl prompts only on a terminal',
+};
+
+function describeSkippedKeys({ values }: Section, generation: Generation): string[] {
+  const skipped = Object.keys(values).filter((key) => !importedKeys[generation].includes(key));
+  const known = Object.entries(skipReasons)
+    // A section that keeps verification on means the same in rabbitctl.
+    .filter(([key]) => skipped.includes(key) && !(key.startsWith('ssl_') && values[key] === 'False'))
+    .map(([key, reason]) => `Not imported: ${key} = ${quoted(values[key] ?? '')} (${reason}).`);
+  // Omit the values of unknown keys: they may be secrets.
+  const unknown = skipped.filter((key) => !Object.hasOwn(skipReasons, key));
+  return [...known, ...unknown.map((key) => `Not imported: ${key.replaceAll(/[^\w-]/g, '?')} (unknown key).`)];
+}
