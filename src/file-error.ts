@@ -17,16 +17,17 @@ export async function writingFile<T>(file: string, work: () => Promise<T>): Prom
   });
 }
 
-/** Converts a file system error to a FileError; returns other errors unchanged. */
-export function fileError(cause: unknown, file: string, use: FileUse): unknown {
+/** Converts a file system error to a FileError; returns other errors unchanged. `wayOut` replaces the usual hint. */
+export function fileError(cause: unknown, file: string, use: FileUse, wayOut?: string): unknown {
   const { code } = (cause ?? {}) as NodeJS.ErrnoException;
   if (cause instanceof CliError || !(cause instanceof Error) || code === undefined || !/^E[A-Z0-9]+$/.test(code))
     return cause;
-  const [reason, hint] = reasons[code] ?? [cause.message, undefined];
+  const [reason, hints] = reasons[code] ?? [cause.message, undefined];
+  const hint = wayOut ?? hints?.[use];
   const verb = use === 'read' ? 'read' : 'written';
   return new FileError(`${file} cannot be ${verb}: ${reason}${reasons[code] === undefined ? '' : ` (${code})`}`, {
     exitCode: exitCodeOf(code, use),
-    ...(hint !== undefined && { hint: hint[use] }),
+    ...(hint !== undefined && { hint }),
     cause,
   });
 }

@@ -1,9 +1,10 @@
 import { randomBytes } from 'node:crypto';
-import { createWriteStream } from 'node:fs';
+import { createWriteStream, existsSync } from 'node:fs';
 import { realpath, rename, rm, stat } from 'node:fs/promises';
 import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { CheckFailed, CliError, DataError } from '../errors.js';
+import { fileError } from '../file-error.js';
 import type { PassThroughResult } from '../format/result.js';
 
 /**
@@ -18,6 +19,9 @@ export async function writeFileAtomically(file: string, chunks: AsyncIterable<Ui
     else await pipeline(Readable.from(chunks), createWriteStream(file));
   } catch (error) {
     if (error instanceof CliError) throw error;
+    const described = fileError(error, file, 'write');
+    if (described instanceof CliError)
+      throw new DataError(described.message, { ...(described.hint && { hint: described.hint }), cause: error });
     const reason = error instanceof Error ? error.message : String(error);
     throw new DataError(`${file} cannot be written: ${reason}`, { cause: error });
   }
@@ -32,7 +36,8 @@ async function replace(file: string, chunks: AsyncIterable<Uint8Array>): Promise
   } catch (error) {
     // If `chunks` fails immediately, the file may be created only afterwards.
     if (!output.closed) await new Promise<void>((resolve) => output.once('close', () => resolve()));
-    await rm(temporary, { force: true });
+    // On a read-only disk, removing fails even if there is no file.
+    if (existsSync(temporary)) await rm(temporary, { force: true });
     throw error;
   }
 }

@@ -106,7 +106,7 @@ async function addKnownHost(host: ResolvedHost, name: string, key: string): Prom
     await appendFile(file, `${start}${storedName} ${keyType(key)} ${key}\n`);
   } catch (error) {
     throw new ConfigError(`the new host key of ${name} cannot be added to ${file}`, {
-      hint: (error as Error).message,
+      hint: `${(error as Error).message}\nIn the config file, set known_hosts under ssh to a file that has the key or is writable.`,
       cause: error,
     });
   }

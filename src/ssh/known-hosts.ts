@@ -1,6 +1,7 @@
 import { createHmac } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { ConfigError } from '../errors.js';
+import { decodeAsciiFormat } from '../text-lines.js';
 
 /** One usable line of a known_hosts file. */
 export interface KnownHost {
@@ -117,7 +118,7 @@ function wildcardToRegExp(pattern: string): RegExp {
 
 async function readIfExists(file: string): Promise<string> {
   try {
-    return await readFile(file, 'utf8');
+    return decodeAsciiFormat(await readFile(file));
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code;
     if (code === 'ENOENT' || code === 'ENOTDIR') return '';

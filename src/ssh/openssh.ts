@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { Unavailable } from '../errors.js';
+import { fileError } from '../file-error.js';
 import { onAbort } from '../on-abort.js';
 import { CommandOutputFilter } from './command-output.js';
 import { loginAborted } from './connect-failures.js';
@@ -135,7 +136,9 @@ export class OpenSshHost implements Host {
   /** Starts the master; `-f` makes ssh return once it is logged in. */
   async #connect(signal: AbortSignal): Promise<ControlMaster> {
     const baseOptions = await sshOptions(this.#settings, this.#resolved, signal);
-    const directory = await mkdtemp(join(tmpdir(), 'rabbitctl-ssh-'));
+    const directory = await mkdtemp(join(tmpdir(), 'rabbitctl-ssh-')).catch((cause: unknown) => {
+      throw fileError(cause, tmpdir(), 'write', 'ssh needs a control socket. Set TMPDIR to a writable directory.');
+    });
     const options = [...baseOptions, '-o', `ControlPath=${directory}/s`];
     const argv = [
       ...options,

@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
-import { homedir, userInfo } from 'node:os';
+import { existsSync } from 'node:fs';
 import { promisify } from 'node:util';
+import { accountHome, accountId, accountName } from '../account.js';
 import { ConfigError, Interrupted } from '../errors.js';
 import type { SshSettings } from './host.js';
 import { expandPath } from './ssh-paths.js';
@@ -57,7 +58,7 @@ export async function resolveHost(settings: SshSettings, signal?: AbortSignal): 
       .filter((path) => path !== 'none') ?? fallback;
   const hostname = checkName(option('hostname') ?? settings.host, 'host name');
   const port = settings.port ?? Number(option('port') ?? 22);
-  const user = settings.user ?? checkUser(option('user') ?? currentUser());
+  const user = settings.user ?? checkUser(option('user') ?? accountName());
   const home = homeOf(options);
   const tokens = { alias: settings.host, hostname, port, user, hostKeyAlias: option('hostkeyalias'), home };
   const expand = (path: string) => expandPath(path, tokens);
@@ -122,12 +123,22 @@ async function readSshConfig(settings: SshSettings, signal?: AbortSignal): Promi
   } catch (error) {
     const { code, stderr } = error as { code?: unknown; stderr?: string };
     if (code === 'ENOENT') return new Map();
+    if (stderr?.includes('No user exists for uid')) return optionsWithoutAccount(settings);
     if (signal?.aborted) throw new Interrupted(`the login to ${settings.host} was aborted`, { cause: error });
     throw new ConfigError(`ssh cannot read its configuration for ${settings.host}`, {
       hint: stderr?.trim() || `Try: ssh -G ${settings.host}`,
       cause: error,
     });
   }
+}
+
+/** ssh does not start without a passwd entry. The built-in client does, but must not ignore the user's HostName or ProxyJump. */
+function optionsWithoutAccount({ configFile }: SshSettings): Map<string, string[]> {
+  const file = configFile ?? `${accountHome()}/.ssh/config`;
+  if (file === '/dev/null' || (configFile === undefined && !existsSync(file))) return new Map();
+  throw new ConfigError(`ssh cannot read ${file}: user ID ${accountId()} has no entry in /etc/passwd`, {
+    hint: `Add an entry. Or set user, identity, known_hosts and config_file = "/dev/null" under ssh in rabbitctl's config file.`,
+  });
 }
 
 /** `ssh -G` prints file lists without quotes, so a part that does not start like a path continues the previous one. */
@@ -158,25 +169,9 @@ function agentSocket(configured: string | undefined, expand: (path: string) => s
 
 const unlessNone = (value: string | undefined) => (value === 'none' || value === '' ? undefined : value);
 
-/**
- * Prefers ssh's own expansion of `~` (see readSshConfig), because userInfo() returns $HOME in Bun. Falls back if ssh leaves
- * `~` unexpanded.
- */
+/** Prefers ssh's own expansion of `~` (see readSshConfig), which also knows accounts from a directory service. */
 function homeOf(options: ReadonlyMap<string, readonly string[]>): string {
   const expanded = options.get('controlpath')?.[0];
   if (expanded?.startsWith('/')) return expanded.replace(/\/$/, '');
-  try {
-    return userInfo().homedir;
-  } catch {
-    return homedir(); // the account has no passwd entry
-  }
-}
-
-/** $USER may be missing or stale; the account is not. */
-function currentUser(): string {
-  try {
-    return userInfo().username;
-  } catch {
-    return process.env.USER ?? homedir().split('/').at(-1) ?? 'root';
-  }
+  return accountHome();
 }

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { access, readFile } from 'node:fs/promises';
 import type { Duplex } from 'node:stream';
 import { promisify } from 'node:util';
+import { decodeAsciiFormat } from '../text-lines.js';
 import { listAgentKeys } from './agent-keys.js';
 import { loginAborted, NoCommonAlgorithm, OneTryTooMany } from './connect-failures.js';
 import type { Host, Output, RunOptions, SshSettings } from './host.js';
@@ -163,7 +164,7 @@ async function findUnsupportedKey(
   const files = await readKeyFiles(host.identityFiles, () => {});
   for (const { path, blob, content } of files) {
     if (await exists(`${path}-cert.pub`)) return `there is a certificate for ${path}`;
-    const publicLine = await readFile(`${path}.pub`, 'utf8').catch(() => content);
+    const publicLine = await readFile(`${path}.pub`).then(decodeAsciiFormat, () => content);
     const type =
       describeUnsupportedType(publicLine.split(' ')[0] ?? '') ??
       describeUnsupportedType(blob?.toString('latin1', 4, 60) ?? '');
@@ -205,7 +206,7 @@ async function hasKerberosTicket(): Promise<boolean> {
 
 /** Used without klist: looks for a ticket cache at KRB5CCNAME or the default path. */
 async function hasTicketCache(): Promise<boolean> {
-  const name = process.env.KRB5CCNAME ?? `FILE:/tmp/krb5cc_${process.getuid?.() ?? 0}`;
+  const name = process.env.KRB5CCNAME || `FILE:/tmp/krb5cc_${process.getuid?.() ?? 0}`;
   return name.startsWith('FILE:') || name.startsWith('/') ? exists(name.replace(/^FILE:/, '')) : true;
 }
 

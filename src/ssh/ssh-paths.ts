@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
-import { hostname as localHostname, userInfo } from 'node:os';
+import { hostname as localHostname } from 'node:os';
+import { accountId, accountName } from '../account.js';
 
 /** Values for the tokens of ssh_config. */
 export interface SshConfigTokens {
@@ -44,9 +45,9 @@ function tokenValue(
     case 'd':
       return home;
     case 'u':
-      return userInfo().username;
+      return accountName();
     case 'i':
-      return String(userInfo().uid);
+      return accountId();
     case 'l':
       return localHostname();
     case 'L':

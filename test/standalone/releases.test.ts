@@ -8,6 +8,7 @@ import type { Lab } from '../lab/lab.js';
 import { hostPlaces } from '../lab/places.js';
 import { withLab } from '../lab/with-lab.js';
 import { buildReleases, committedSources, type Releases } from './built-releases.js';
+import { testInContainer } from './in-container.js';
 
 // What people are given, built as docs/releases.md says: it works where nothing of this tree is, and a second build has the same bytes.
 
@@ -72,6 +73,8 @@ withLab('trixie', 'releases', (lab: () => Lab) => {
     expect(onNode).toMatchObject({ code: 0, stdout: `${lab().version}\n` });
     expect((await runAs(program, 'version', '--client')).stdout).toMatch(client);
   });
+
+  testInContainer(lab, () => built);
 
   test('the Debian package installs on a host, and leaves nothing', async () => {
     const [host] = lab().hosts;

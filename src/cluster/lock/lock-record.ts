@@ -1,4 +1,5 @@
-import { hostname, userInfo } from 'node:os';
+import { hostname } from 'node:os';
+import { accountName } from '../../account.js';
 import { asRecord } from '../../api/shapes.js';
 import { changesMembers, mayBeStopped, type RunKind } from './run-kind.js';
 import type { StateName } from './state-name.js';
@@ -31,7 +32,7 @@ export const planParameter = 'rabbitctl_plan';
 
 /** Returns the user, host and id of this process. */
 export function thisOwner(): LockRecord['owner'] {
-  return { user: userInfo().username, host: hostname(), pid: process.pid };
+  return { user: accountName(), host: hostname(), pid: process.pid };
 }
 
 /** Parses a lock parameter. Returns undefined unless it belongs to this cluster. */
