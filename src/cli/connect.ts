@@ -3,7 +3,7 @@ import type { Cluster } from '../cluster/cluster.js';
 import { openCluster } from '../cluster/open.js';
 import { splitUrl } from '../config/addresses.js';
 import { emptyConfig, readConfig } from '../config/config-file.js';
-import type { SettingsFlags } from '../config/flags-and-env.js';
+import { readVariable, type SettingsFlags } from '../config/flags-and-env.js';
 import { isLoopback, thisMachine } from '../config/node-name.js';
 import { resolveSettings, type Settings } from '../config/settings.js';
 import { UsageError } from '../errors.js';
@@ -27,7 +27,8 @@ export async function connect(
   const flags: Omit<SettingsFlags, 'nodes'> = withoutSettings ? {} : input.flags;
   const env = withoutSettings ? {} : proc.env;
   const config = withoutSettings ? emptyConfig : await readConfig(flags, env);
-  const machine = proc.machine ?? (await thisMachine(flags.longnames ?? env.RABBITMQ_USE_LONGNAME === 'true'));
+  const machine =
+    proc.machine ?? (await thisMachine(flags.longnames ?? readVariable(env, 'RABBITMQ_USE_LONGNAME') === 'true'));
   const settings = resolveSettings({
     flags: { ...flags, nodes: namedNodes(command, input.flags) },
     env,

@@ -1,8 +1,8 @@
-import { text as textOf } from 'node:stream/consumers';
 import { commandToType } from '../advice.js';
 import type { Node } from '../cluster/cluster.js';
 import { CheckFailed, DataError, UsageError } from '../errors.js';
 import { noOutput, type Result } from '../format/result.js';
+import { readText } from '../text-lines.js';
 import type { Context } from './context.js';
 import { option, text, type Values } from './input.js';
 
@@ -54,7 +54,7 @@ export async function addSigningKey({
   const type = flags.json === undefined ? 'pem' : 'json';
   const argument = flags[type];
   if (argument === undefined) return nodeTool();
-  const key = argument === '-' ? await textOf(stdin()) : argument;
+  const key = argument === '-' ? await readText(stdin(), { name: 'stdin' }) : argument;
   if (type === 'json') checkJson(key);
   const { code, stdout, stderr } = await evaluate(node, addKeyExpression(args.name, type, key), signal);
   const output = stdout.trim();

@@ -4,6 +4,7 @@ import type { OutStream } from '../format/outlet.js';
 import type { Screen } from './context.js';
 import type { FullScreen, FullScreenEvents } from './full-screen.js';
 import type { CliProcess } from './process.js';
+import { type NextLine, stdinLines } from './stdin-lines.js';
 
 /** Handles all user input, from prompts or a pipe. */
 export class Terminal {
@@ -11,7 +12,7 @@ export class Terminal {
   #asking = false;
   /** Serialises prompts: several hosts may prompt at once and would share the keystrokes. */
   #questions: Promise<unknown> = Promise.resolve();
-  #lines: AsyncIterator<string> | undefined;
+  #lines: NextLine | undefined;
   /** stderr lines buffered in full-screen mode. */
   #bufferedNotes: string[] | undefined;
   #data: Promise<Uint8Array> | undefined;
@@ -89,11 +90,9 @@ export class Terminal {
   }
 
   /** Lines of stdin, one at a time; undefined at its end. */
-  async nextLine(): Promise<string | undefined> {
-    const { createInterface } = await import('node:readline');
-    this.#lines ??= createInterface({ input: this.#proc.stdin, signal: this.#proc.signal })[Symbol.asyncIterator]();
-    const next = await this.#lines.next();
-    return next.done === true ? undefined : next.value;
+  nextLine(): Promise<string | undefined> {
+    this.#lines ??= stdinLines(this.#proc);
+    return this.#lines();
   }
 
   /**

@@ -1,10 +1,10 @@
-import { text as textOf } from 'node:stream/consumers';
 import { NodeToolCommand } from '../cli/base-command.js';
 import { optional, text, words } from '../cli/input.js';
 import { requestedFormatter } from '../cli/output-plan.js';
 import { hasFeature } from '../cluster/capabilities.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
+import { readText } from '../text-lines.js';
 
 export default class Eval extends NodeToolCommand<typeof Eval> {
   static override readonly section = 'operations';
@@ -30,7 +30,7 @@ export default class Eval extends NodeToolCommand<typeof Eval> {
   override async run(): Promise<Result> {
     const { args, flags, stdin } = this.context;
     if (args.expression !== undefined) return this.nodeTool();
-    const input = await textOf(stdin());
+    const input = await readText(stdin(), { name: 'stdin' });
     // The other options need not be forwarded: rabbitctl applies them too.
     if (requestedFormatter(flags) === undefined) return this.nodeTool({ input, forward: [] });
     if (hasFeature((await this.version()).rabbitmq, 'stdin_beside_options')) return this.nodeTool({ input });

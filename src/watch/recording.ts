@@ -1,9 +1,9 @@
 import { createReadStream } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
-import { createInterface } from 'node:readline';
 import type { Clock } from '../clock.js';
 import { DataError } from '../errors.js';
 import { fileError } from '../file-error.js';
+import { decodeLogLines } from '../text-lines.js';
 import { recordLine, type WatchRecord } from './record.js';
 import { findInvalidField } from './record-check.js';
 
@@ -49,7 +49,7 @@ export async function* readRecording(path: string): AsyncGenerator<WatchRecord, 
   let pending: { readonly text: string; readonly number: number } | undefined;
   let number = 0;
   try {
-    for await (const text of createInterface({ input: createReadStream(path), crlfDelay: Number.POSITIVE_INFINITY })) {
+    for await (const text of decodeLogLines(createReadStream(path), { name: path })) {
       number++;
       if (text.trim() === '') continue;
       if (pending !== undefined) yield parseRecord(path, pending);
