@@ -10,8 +10,8 @@ import {
   writeFileSync,
   writeSync,
 } from 'node:fs';
-import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { homeDirectory } from '../../account.js';
 import { commandOf, mayBeStopped, type RunKind } from '../../cluster/lock/run-kind.js';
 import { CheckFailed, FileError } from '../../errors.js';
 import { fileError } from '../../file-error.js';
@@ -157,7 +157,7 @@ function isFinished({ events }: RecordedRun): boolean {
 
 /** Where runs are kept on this machine: `$XDG_STATE_HOME/rabbitctl`, a directory for each run under `runs`. */
 export function stateDirectory(env: Readonly<Record<string, string | undefined>>): string {
-  return join(env.XDG_STATE_HOME || join(env.HOME || homedir(), '.local/state'), 'rabbitctl');
+  return join(env.XDG_STATE_HOME || join(homeDirectory(env), '.local/state'), 'rabbitctl');
 }
 
 const runDirectory = (state: string, run: string): string => join(state, 'runs', run);

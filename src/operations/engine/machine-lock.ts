@@ -15,7 +15,11 @@ export class MachineLock {
   /** Locks each member, or the cluster name if the members are unknown. Throws Locked if a live process holds any of them. */
   constructor(state: string, cluster: string, members: readonly string[]) {
     const directory = join(state, 'locks');
-    makePrivateDirectory(directory);
+    try {
+      makePrivateDirectory(directory);
+    } catch (error) {
+      throw fileError(error, directory, 'write', stateHint);
+    }
     // Lock in sorted order, so that one of two concurrent processes gets all files.
     for (const name of members.length === 0 ? [cluster] : members.toSorted().map((member) => `${cluster} ${member}`)) {
       const file = join(directory, `${fileName(name)}.lock`);
@@ -33,6 +37,8 @@ export class MachineLock {
     for (const file of this.#files) rmSync(file, { force: true });
   }
 }
+
+const stateHint = 'A run needs a place for its lock and journal. Set XDG_STATE_HOME to a writable directory.';
 
 /** File names are limited to 255 bytes. */
 function fileName(name: string): string {
@@ -59,7 +65,7 @@ function tryWrite(file: string): boolean {
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
-    throw fileError(error, file, 'write');
+    throw fileError(error, file, 'write', stateHint);
   }
 }
 
