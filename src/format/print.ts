@@ -4,6 +4,7 @@ import { type Outlet, type Outlets, type OutStream, outlet } from './outlet.js';
 import { pipeFilter, terminalFilter } from './output-filters.js';
 import type { PassThroughResult, Result, Rows, Sink } from './result.js';
 import type { Term } from './term.js';
+import { visibleLines } from './visible.js';
 
 export interface PrintOptions {
   readonly formatter: string;
@@ -36,7 +37,9 @@ export function print(result: Result, options: PrintOptions, streams: Streams): 
 /** Prints the banner. The node tools print it on stdout before the command runs. */
 export async function printBanner(options: PrintOptions, streams: Streams): Promise<void> {
   if (options.quiet || options.silent || isMachineReadable(options.formatter)) return;
-  await outlet(streams.stdout).write((options.banner ?? []).map((line) => `${line}\n`).join(''));
+  const stdout = outlet(streams.stdout);
+  const text = (options.banner ?? []).map((line) => `${line}\n`).join('');
+  await stdout.write(stdout.terminal ? visibleLines(text) : text);
 }
 
 async function printTo(result: Result, options: PrintOptions, outlets: Outlets): Promise<number> {
