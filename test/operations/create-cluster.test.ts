@@ -166,7 +166,7 @@ describe('the cluster setup', () => {
   it('changes only the lock if the password file is missing', async () => {
     const of = open({ ...gifts(), adminPasswordFile: join(directory, 'nowhere') });
     expect(await of.use('run')).toMatchObject({ code: 75 });
-    expect(endedOf(of)).toContain('cannot be read: ENOENT');
+    expect(endedOf(of)).toContain('cannot be read: no such file');
     expect(of.world.strangers.size).toBe(2);
   });
 

@@ -23,9 +23,7 @@ function v1Connection(section: Section, base: BaseUri | undefined): Connection {
     username: base?.username || username || 'guest',
     password: base?.password || password,
     notes: [
-      usesTls &&
-        !/^(true|yes|on|1)$/i.test(ssl) &&
-        'TLS is on: rabbitmqadmin v1 uses it for every value of ssl except False.',
+      usesTls && !affirmative.test(ssl) && 'TLS is on: rabbitmqadmin v1 uses it for every value of ssl except False.',
       !usesTls && base?.isHttps && 'TLS is on, as base_uri says; rabbitmqadmin v1 uses it only with ssl = True.',
       base?.hasPath && ignoredPath,
     ].filter((note) => typeof note === 'string'),
@@ -36,6 +34,8 @@ function v2Connection(section: Section, base: BaseUri | undefined): Connection {
   const { tls = 'false', scheme = 'http', username, password = 'guest', path_prefix: prefixText } = section.values;
   if (tls !== 'true' && tls !== 'false') throw section.error('tls', 'must be true or false');
   if (scheme !== 'http' && scheme !== 'https') throw section.error('scheme', 'must be "http" or "https"');
+  // The file may be one of v1 with a stray pair of quotes, and v1 would use TLS.
+  const hasV1Tls = section.values.tls === undefined && affirmative.test(section.values.ssl ?? '');
   // `scheme` turns TLS on, but does not change the default port.
   const hasTlsPort = tls === 'true' || base?.isHttps === true;
   const writtenPort = base ? base.port : readPort(section);
@@ -44,7 +44,7 @@ function v2Connection(section: Section, base: BaseUri | undefined): Connection {
   const prefix = readPrefix(section);
   return {
     url: buildUrl(
-      hasTlsPort || scheme === 'https',
+      hasTlsPort || scheme === 'https' || hasV1Tls,
       base?.host ?? readHost(section),
       port,
       prefix.replace(/\/api$/, ''),
@@ -52,6 +52,7 @@ function v2Connection(section: Section, base: BaseUri | undefined): Connection {
     username: username || 'guest',
     password,
     notes: [
+      hasV1Tls && 'TLS is on, as ssl says; rabbitmqadmin v2 ignores that key.',
       isPortUnexpected && `Check the port: rabbitmqadmin v2 uses ${port} for this section.`,
       prefixText !== undefined &&
         !prefix.endsWith('/api') &&
@@ -62,6 +63,7 @@ function v2Connection(section: Section, base: BaseUri | undefined): Connection {
   };
 }
 
+const affirmative = /^(true|yes|on|1)$/i;
 const ignoredPath = 'Not imported: the path of base_uri (rabbitmqadmin ignores it).';
 
 /** rabbitctl takes a final /api in a URL for the API's own, so a prefix that ends in /api needs a second one. */

@@ -85,9 +85,9 @@ const tlsFileKeys = {
   key: { v1: 'ssl_key_file', v2: 'client_private_key_file_path' },
 } as const;
 
-const sharedKeys = ['hostname', 'port', 'path_prefix', 'base_uri', 'username', 'password'];
+const sharedKeys = ['hostname', 'port', 'path_prefix', 'base_uri', 'ssl', 'username', 'password'];
 const importedKeys: Readonly<Record<Generation, readonly string[]>> = {
-  v1: [...sharedKeys, 'ssl', ...Object.values(tlsFileKeys).map(({ v1 }) => v1)],
+  v1: [...sharedKeys, ...Object.values(tlsFileKeys).map(({ v1 }) => v1)],
   v2: [...sharedKeys, 'tls', 'scheme', ...Object.values(tlsFileKeys).flatMap(({ v1, v2 }) => [v1, v2])],
 };
 
@@ -95,7 +95,6 @@ const skipReasons: Readonly<Record<string, string>> = {
   vhost: 'use --vhost',
   virtual_host: 'use --vhost',
   declare_vhost: 'use --vhost',
-  ssl: 'rabbitmqadmin v2 ignores it; for TLS, use an https URL',
   ssl_insecure: 'certificates are always verified; set ca',
   ssl_disable_hostname_verification: 'certificates are always verified; set server_name',
   request_timeout: 'use timeout',
