@@ -54,11 +54,12 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   ssh: ['format/result.ts', 'format/visible.ts', 'errors.ts', 'items.ts', 'make-folder.ts', 'nearest.ts'],
   format: ['errors.ts', 'file-error.ts', 'items.ts', 'nearest.ts'],
   'file-error.ts': ['errors.ts'],
+  'text-input.ts': ['errors.ts'],
   'advice.ts': ['ssh/quote.ts'],
 };
 
 /** What every folder may import. The builder of advised lines quotes as for SSH. */
-const forAll = ['advice.ts', 'on-abort.ts'];
+const forAll = ['advice.ts', 'on-abort.ts', 'text-input.ts'];
 
 /** Each library has its place; one that is not here is a new dependency, which needs a reason in ARCHITECTURE.md. */
 const homes: Readonly<Record<string, readonly string[]>> = {
