@@ -1,6 +1,6 @@
 import { asRecord } from '../../api/shapes.js';
 
-type Fields = Readonly<Record<string, unknown>>;
+export type Fields = Readonly<Record<string, unknown>>;
 
 /** The kinds of object in definitions, in the server's import order. */
 export const objectKinds = [

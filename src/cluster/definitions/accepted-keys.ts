@@ -1,0 +1,151 @@
+// The keys and values that the rules of refusals.ts accept. The versions come from the release tags of
+// rabbitmq-server: the policy validators, `declare_args` of rabbit_amqqueue, and the capabilities of each queue type.
+
+export interface ValueRule {
+  readonly accepts: (value: unknown) => boolean;
+  /** Completes "must be …". */
+  readonly expected: string;
+}
+
+/** From `since` on, and before `until`. */
+export interface VersionRange {
+  readonly since?: string;
+  readonly until?: string;
+}
+
+const isInteger = (value: unknown): boolean => Number.isInteger(value) || typeof value === 'bigint';
+const integer: ValueRule = { accepts: isInteger, expected: 'a whole number' };
+const from = (least: number, most?: number): ValueRule => ({
+  accepts: (value) => isInteger(value) && Number(value) >= least && (most === undefined || Number(value) <= most),
+  expected: `a whole number ${most === undefined ? `of at least ${least}` : `from ${least} to ${most}`}`,
+});
+const oneOf = (...values: readonly unknown[]): ValueRule => ({
+  accepts: (value) => values.includes(value),
+  expected: `one of ${values.join(', ')}`,
+});
+const text: ValueRule = { accepts: (value) => typeof value === 'string', expected: 'a string' };
+const boolean: ValueRule = { accepts: (value) => typeof value === 'boolean', expected: 'true or false' };
+const age: ValueRule = {
+  accepts: (value) => typeof value === 'string' && /^\d+[YMDhms]$/.test(value),
+  expected: 'a number with the unit Y, M, D, h, m or s, such as "7D"',
+};
+const overflow = oneOf('drop-head', 'reject-publish', 'reject-publish-dlx');
+const strategy = oneOf('at-most-once', 'at-least-once');
+const locator = oneOf('client-local', 'balanced', 'random', 'least-leaders');
+const always = '3.8.0';
+
+const table = <Row>(rows: Readonly<Record<string, Row>>): ReadonlyMap<string, Row> => new Map(Object.entries(rows));
+
+export interface PolicyKey {
+  readonly value?: ValueRule;
+  readonly since?: string;
+  /** The first version that accepts the key in an operator policy. */
+  readonly operator?: string;
+  /** The plugin that provides the key, without `rabbitmq_`. */
+  readonly plugin?: string;
+}
+
+export const policyKeys = table<PolicyKey>({
+  'alternate-exchange': { value: text },
+  'consumer-disconnected-timeout': { value: from(0), since: '4.3.0' },
+  'consumer-timeout': { value: from(0), since: '3.12.0' },
+  'dead-letter-exchange': { value: text },
+  'dead-letter-routing-key': { value: text },
+  'dead-letter-strategy': { value: strategy, since: '3.10.0' },
+  'delayed-retry-max': { value: from(1), since: '4.3.1', operator: '4.3.1' },
+  'delayed-retry-min': { value: from(1), since: '4.3.1', operator: '4.3.1' },
+  'delayed-retry-type': { value: oneOf('all', 'failed', 'returned', 'disabled'), since: '4.3.1', operator: '4.3.1' },
+  'delivery-limit': { value: integer, operator: always },
+  expires: { value: from(1), operator: always },
+  'federation-upstream': { value: text, plugin: 'federation' },
+  'federation-upstream-pattern': { value: text, plugin: 'federation' },
+  'federation-upstream-set': { value: text, plugin: 'federation' },
+  'ha-mode': { value: oneOf('all', 'exactly', 'nodes'), operator: '3.11.10' },
+  'ha-params': { operator: '3.11.10' },
+  'ha-promote-on-failure': { value: oneOf('always', 'when-synced') },
+  'ha-promote-on-shutdown': { value: oneOf('always', 'when-synced') },
+  'ha-sync-batch-size': { value: from(1) },
+  'ha-sync-mode': { value: oneOf('automatic', 'manual'), operator: '3.11.15' },
+  'initial-cluster-size': { value: from(0), since: '3.9.0' },
+  'max-age': { value: age, since: '3.9.0' },
+  'max-in-memory-bytes': { value: from(0), operator: always },
+  'max-in-memory-length': { value: from(0), operator: always },
+  'max-length': { value: from(0), operator: always },
+  'max-length-bytes': { value: from(0), operator: always },
+  'message-ttl': { value: from(0), operator: always },
+  overflow: { value: overflow, operator: '3.12.7' },
+  'queue-leader-locator': { value: locator, since: '3.9.0' },
+  'queue-master-locator': { operator: '4.0.0' },
+  'queue-mode': { value: oneOf('default', 'lazy') },
+  'queue-version': { value: oneOf(1, 2), since: '3.10.0', operator: '3.11.24' },
+  'routing-key': { value: text, plugin: 'sharding' },
+  'shards-per-node': { plugin: 'sharding' },
+  'stream-filter-size-bytes': { value: from(16, 255), since: '3.13.0' },
+  'stream-max-segment-size-bytes': { value: from(0), since: '3.9.0' },
+  'target-group-size': { value: from(1), since: '3.13.0', operator: '3.13.0' },
+});
+
+/** Versions outside the range do not check the value. Versions before it do not check the queue type either. */
+export interface QueueArgument extends VersionRange {
+  readonly value?: ValueRule;
+  /** The queue types that take the argument; all by default. */
+  readonly types?: readonly string[];
+}
+
+const [classic, quorum, stream, notStream] = [['classic'], ['quorum'], ['stream'], ['classic', 'quorum']];
+
+export const queueArguments = table<QueueArgument>({
+  'x-dead-letter-exchange': { value: text, types: notStream },
+  'x-dead-letter-routing-key': { value: text, types: notStream },
+  'x-dead-letter-strategy': { value: strategy, types: quorum, since: '3.10.0' },
+  'x-consumer-disconnected-timeout': { types: quorum, since: '4.3.0' },
+  'x-consumer-timeout': { value: from(0), types: quorum, since: '4.3.2' },
+  'x-delivery-limit': { types: quorum },
+  'x-expires': { value: from(1), types: notStream },
+  'x-initial-cluster-size': { value: from(1), types: stream, since: '3.9.0' },
+  'x-max-age': { value: age, types: stream, since: '3.9.0' },
+  'x-max-in-memory-bytes': { value: from(0), types: quorum },
+  'x-max-in-memory-length': { value: from(0), types: quorum },
+  'x-max-length': { value: from(0), types: notStream },
+  'x-max-length-bytes': { value: from(0) },
+  'x-max-priority': { value: from(0, 255), types: classic },
+  'x-message-ttl': { value: from(0), types: notStream },
+  'x-overflow': { value: overflow, types: notStream },
+  'x-queue-leader-locator': { value: locator, since: '3.9.0' },
+  'x-queue-master-locator': { types: classic },
+  'x-queue-mode': { value: oneOf('default', 'lazy'), types: classic, until: '4.3.0' },
+  'x-queue-version': { value: oneOf(1, 2), types: classic, since: '3.10.0' },
+  'x-quorum-initial-group-size': { value: from(0), types: quorum },
+  'x-single-active-consumer': { types: notStream },
+  'x-stream-max-segment-size-bytes': { value: from(0), types: stream, since: '3.9.0' },
+});
+
+export interface RequiredField {
+  readonly value?: ValueRule;
+  /** The first version that has a default for the field. */
+  readonly optionalSince?: string;
+}
+
+const texts = (...names: readonly string[]) => Object.fromEntries(names.map((name) => [name, { value: text }]));
+
+/** The fields without which an import fails, by kind of object. */
+export const requiredFields = table<Readonly<Record<string, RequiredField>>>({
+  users: texts('name'),
+  vhosts: texts('name'),
+  permissions: texts('vhost', 'user', 'configure', 'write', 'read'),
+  topic_permissions: texts('vhost', 'user', 'write', 'read'),
+  parameters: texts('vhost', 'component'),
+  policies: texts('vhost', 'name'),
+  exchanges: { ...texts('vhost', 'name', 'type'), durable: { value: boolean, optionalSince: '4.2.2' } },
+  queues: {
+    ...texts('vhost', 'name'),
+    durable: { value: boolean, optionalSince: '3.11.0' },
+    auto_delete: { value: boolean, optionalSince: '3.11.0' },
+    arguments: { optionalSince: '3.8.10' },
+  },
+  bindings: {
+    ...texts('vhost', 'source', 'destination'),
+    destination_type: { value: oneOf('queue', 'exchange') },
+    arguments: { optionalSince: '3.8.10' },
+  },
+});
