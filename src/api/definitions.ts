@@ -18,14 +18,15 @@ export function exportDefinitions(
 /**
  * Creates the defined objects and overwrites those with the same name; others are untouched. The server stops at the
  * first object it rejects. Each call of `chunks` returns a fresh JSON stream. Needs the tag administrator. Throws
- * DataError with the server's reason.
+ * DataError with the server's reason. With `vhost`, all objects go into that virtual host; NotFound if it is missing.
  */
 export async function importDefinitions(
   api: ManagementApi,
   chunks: () => AsyncIterable<Uint8Array>,
   options: WaitOptions = {},
+  vhost?: string,
 ): Promise<void> {
-  await api.request('POST', definitionsPath(undefined), { chunks, ...options });
+  await api.request('POST', definitionsPath(vhost), { chunks, ...options });
 }
 
 function definitionsPath(vhost: string | undefined): Path {

@@ -2,13 +2,23 @@ import { existsSync } from 'node:fs';
 import { commandToType } from '../advice.js';
 import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { deserialiseError, openDefinitions, openTermDefinitions } from '../cli/definitions-file.js';
-import { flag, oneOf, optional, rabbitctlOnly, text } from '../cli/input.js';
+import { deserialiseError, openDefinitions } from '../cli/definitions-file.js';
+import { flag, oneOf, option, optional, rabbitctlOnly, text } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { createImportVerifier, importWithoutGrants } from '../cluster/definitions/import.js';
+import { importWithoutGrants } from '../cluster/definitions/import.js';
+import { explainFailedImport, verifyImport } from '../cluster/definitions/import-outcome.js';
+import { JsonSyntaxError } from '../cluster/definitions/json-scanner.js';
+import { missingTargetVhost, type PlacedDefinitions, placeDefinitions } from '../cluster/definitions/placement.js';
+import {
+  type DefinitionsFile,
+  describeOtherContent,
+  requireDefinitions,
+} from '../cluster/definitions/read-definitions.js';
 import { withQuorumQueueHint } from '../cluster/mirroring.js';
-import { DataError, Unavailable, UsageError } from '../errors.js';
+import { DataError, NotFound, Unavailable, UsageError } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
+import { visible } from '../format/visible.js';
+import { EncodingError } from '../text-input.js';
 
 export default class ImportDefinitions extends BaseCommand<typeof ImportDefinitions> {
   static override readonly section = 'definitions';
@@ -17,6 +27,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
   static override mayEndLogin = true;
   static override args = { file: optional(text('local file, optionally gzipped; stdin if - or omitted')) };
   static override flags = {
+    vhost: option('target for the export of one virtual host; defaults to the one that the file names', 'p'),
     format: oneOf('format of the file', ['json', 'erlang'], 'json', parseFormat),
     'skip-if-unchanged': flag('accepted and ignored, as in the node tool'),
     verify: rabbitctlOnly(flag('exit with 69 if the imported definitions differ from the file')),
@@ -51,24 +62,62 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
         throw new UsageError(`RabbitMQ ${rabbitmq} has no --skip-if-unchanged`);
     }
     const file = isStdin(args.file) ? undefined : args.file;
-    const chunks = await (flags.format === 'json' ? openDefinitions : openTermDefinitions)(file, stdin);
-    if (flags['dry-run']) {
-      const { dryRunImport } = await import('../cluster/definitions/dry-import.js');
-      return dryRunImport(cluster.api, chunks, { signal, json: outputFormat !== 'text', verify: flags.verify });
-    }
-    const { compare, ...upload } = createImportVerifier(chunks, flags.verify, note);
-    const silent = outputFormat === 'json' || flags.quiet || flags.silent;
-    // Fetch the version first, so that a failed lookup cannot make a completed import look failed. This also renews an
-    // expired token before the input is consumed.
+    const { source, parsed } = await openDefinitions(file, stdin, flags.format);
+    const placed = this.place(parsed);
+    // Fetch the version first, so that a failed lookup cannot make a completed import look failed.
     const { rabbitmq } = await version();
-    await withQuorumQueueHint(
-      mapImportError(importWithoutGrants(cluster.api, { ...upload, warn: note, signal })),
-      version,
-    );
-    await compare(cluster.api, signal);
-    if (silent) return nothing;
+    const { api } = cluster;
+    if (flags['dry-run'] && placed !== undefined) {
+      const { dryRunImport } = await import('../cluster/definitions/dry-import.js');
+      return dryRunImport(api, placed, {
+        signal,
+        version: rabbitmq,
+        json: outputFormat !== 'text',
+        verify: flags.verify,
+      });
+    }
+    const { objects, vhost } = placed ?? {};
+    const typed = {
+      file: file ?? 'FILE',
+      vhost: flags.vhost,
+      format: flags.format === 'json' ? undefined : flags.format,
+    };
+    const finished = objects && { api, objects, version: rabbitmq, signal, ...typed };
+    const syntaxFault = parsed instanceof JsonSyntaxError ? parsed.hint : undefined;
+    try {
+      await withQuorumQueueHint(importWithoutGrants(api, { source, objects, vhost, warn: note, signal }), version);
+    } catch (error) {
+      if (error instanceof NotFound && vhost !== undefined) throw missingTargetVhost(vhost);
+      throwIfUnread(error, syntaxFault);
+      throw finished ? await explainFailedImport(reworded(error), finished) : reworded(error);
+    }
+    if (finished) await verifyImport(finished, flags.verify, note);
+    else note(`imported, but the result could not be verified: ${syntaxFault?.split('\n')[0]}`);
+    if (outputFormat === 'json' || flags.quiet || flags.silent) return nothing;
     const line = hasFeature(rabbitmq, 'import_names_node_log') ? `${started} ${watchLog}` : started;
     return value(outputFormat === 'erlang' ? `${line}\n` : line);
+  }
+
+  /** Like rabbitmqctl, a plain import leaves the judgement of the text to the server. Undefined for invalid JSON. */
+  private place(parsed: DefinitionsFile | JsonSyntaxError): PlacedDefinitions | undefined {
+    const { flags, note } = this.context;
+    const isPlain = !flags['dry-run'] && !flags.verify && flags.vhost === undefined;
+    if (parsed instanceof JsonSyntaxError) {
+      if (isPlain) return undefined;
+      throw deserialiseError(parsed.hint);
+    }
+    if (!isPlain) requireDefinitions(parsed);
+    else if (parsed.content === 'other') note(`Warning: ${describeOtherContent(parsed)}`);
+    const placed = placeDefinitions(parsed, flags.vhost);
+    if (
+      placed.vhost !== undefined &&
+      flags.vhost === undefined &&
+      !flags.quiet &&
+      !flags.silent &&
+      this.context.outputFormat === 'text'
+    )
+      note(visible(`${parsed.name} is the export of virtual host ${placed.vhost}.`));
+    return placed;
   }
 }
 
@@ -89,24 +138,37 @@ function parseFormat(word: string): 'json' | 'erlang' {
   throw new DataError('Bad argument: Format should be either json or erlang');
 }
 
-/** Definitions that the server refuses exit with 69; unparsable ones are a data error. */
-async function mapImportError(request: Promise<void>): Promise<void> {
-  try {
-    await request;
-  } catch (cause) {
-    if (!(cause instanceof DataError) || cause.cause !== undefined) throw cause;
-    if (/^(failed_to_parse_json|not_json)/.test(cause.message)) throw deserialiseError();
-    // 3.x reports this as an Erlang tuple.
-    const [, vhost] = /^no_such_vhost, (.*)$/s.exec(cause.message) ?? [];
-    if (vhost !== undefined) throw noSuchVhost(vhost)();
-    const isTooLarge = /size limit/i.test(cause.message);
-    throw new DataError(isTooLarge ? 'the definitions are too large for the server' : cause.message, {
-      exitCode: 69,
-      ...(isTooLarge ? { hint: sizeLimitHint() } : {}),
-      cause,
-    });
-  }
+/** Throws if the server refused the text as a whole, and so imported nothing. */
+function throwIfUnread(cause: unknown, syntaxFault: string | undefined): void {
+  if (!(cause instanceof DataError)) return;
+  if (/^(failed_to_parse_json|not_json)/.test(cause.message)) throw deserialiseError(syntaxFault);
+  if (/size limit/i.test(cause.message))
+    throw new DataError('the definitions are too large for the server', { exitCode: 69, hint: sizeLimitHint(), cause });
 }
+
+/** Turns the Erlang terms of a refusal into a sentence, with rabbitmqctl's exit code. */
+function reworded(error: unknown): unknown {
+  if (!(error instanceof DataError) || error instanceof EncodingError) return error;
+  // A cause from outside the API means that reading the file failed.
+  if (error.cause !== undefined && !(error.cause instanceof DataError)) return error;
+  const { message, hint } = error;
+  const [, vhost] = /^no_such_vhost, (.*)$/s.exec(message) ?? [];
+  if (vhost !== undefined) return noSuchVhost(vhost)();
+  const [term, sentence = ''] = sentences.find(([pattern]) => pattern.test(message)) ?? [];
+  return new DataError(term ? message.replace(term, sentence) : message, {
+    exitCode: 69,
+    ...(hint !== undefined && { hint }),
+  });
+}
+
+const sentences: readonly (readonly [RegExp, string])[] = [
+  [/^(?:\{no_such_user,\s*<<"(.*)"(?:\/utf8)?>>\}|no_such_user, (.*))$/s, 'user "$1$2" does not exist'],
+  [/^\{no_such_user.*/s, 'a permission names a user that does not exist'],
+  [/^\{resources_missing.*/s, 'a binding names an exchange or queue that does not exist'],
+  [/^\{?not_base64.*/s, 'the password_hash of a user is not Base64'],
+  [/^\{?invalid_regexp.*/s, 'a permission has an invalid regular expression'],
+  [/^\{?(function_clause|badarg|tags_not_present).*/s, 'an object has a missing or invalid field ($1)'],
+];
 
 const sizeLimitHint = (): string =>
   [

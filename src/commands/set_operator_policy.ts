@@ -12,6 +12,7 @@ export default class SetOperatorPolicy extends BaseCommand<typeof SetOperatorPol
   static override readonly tool = 'rabbitmqctl';
   static override args = policyArguments;
   static override flags = policyOptions;
+  static override showsDryRun = true;
   static override examples = [
     "rabbitctl set_operator_policy ceiling '^tmp' '{\"max-length\":10000}' --apply-to queues",
   ];
@@ -23,6 +24,10 @@ export default class SetOperatorPolicy extends BaseCommand<typeof SetOperatorPol
   async run(): Promise<Result> {
     const { cluster, args, flags, version } = this;
     const policy = parsePolicy({ args, flags });
+    if (flags['dry-run']) {
+      const { dryRunPolicy } = await import('../cluster/definitions/dry-policy.js');
+      return dryRunPolicy(this.context, 'operator_policies', policy);
+    }
     const put = putPolicy(cluster.api, flags.vhost, args.name, policy, 'operator-policies');
     await withQuorumQueueHint(withRefusalExitCode(mapNotFound(put, noSuchVhost(flags.vhost))), version);
     return nothing;

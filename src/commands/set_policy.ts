@@ -12,6 +12,7 @@ export default class SetPolicy extends BaseCommand<typeof SetPolicy> {
   static override readonly tool = 'rabbitmqctl';
   static override args = policyArguments;
   static override flags = policyOptions;
+  static override showsDryRun = true;
   static override examples = ["rabbitctl set_policy limit '^events' '{\"max-length\":10000}' --apply-to queues"];
 
   override banner(): Banner {
@@ -21,6 +22,10 @@ export default class SetPolicy extends BaseCommand<typeof SetPolicy> {
   async run(): Promise<Result> {
     const { cluster, args, flags, version } = this;
     const policy = parsePolicy({ args, flags });
+    if (flags['dry-run']) {
+      const { dryRunPolicy } = await import('../cluster/definitions/dry-policy.js');
+      return dryRunPolicy(this.context, 'policies', policy);
+    }
     const put = putPolicy(cluster.api, flags.vhost, args.name, policy);
     await withQuorumQueueHint(withRefusalExitCode(mapNotFound(put, noSuchVhost(flags.vhost))), version);
     return nothing;

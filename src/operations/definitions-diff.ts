@@ -2,14 +2,16 @@ import type { Cluster } from '../cluster/cluster.js';
 import { compareDefinitions } from '../cluster/definitions/compare-definitions.js';
 import { type DiffClusters, loadDiffSource } from '../cluster/definitions/diff-source.js';
 import { differencesJson, differencesText } from '../cluster/definitions/difference-report.js';
+import { writePieces } from '../cluster/definitions/lazy-list.js';
 import type { ObjectKind } from '../cluster/definitions/object-kinds.js';
+import { placeForComparison } from '../cluster/definitions/placement.js';
 import { lockParameter, planParameter } from '../cluster/lock/lock-record.js';
 import type { Result } from '../format/result.js';
 
 /** The input of the `diff-definitions` command. */
 export interface DiffInput {
   readonly args: { readonly first: string; readonly second: string | undefined };
-  readonly flags: { readonly 'ignore-passwords': boolean };
+  readonly flags: { readonly 'ignore-passwords': boolean; readonly vhost: string | undefined };
   readonly cluster: Cluster;
   readonly otherCluster: DiffClusters['other'];
   readonly signal: AbortSignal;
@@ -29,11 +31,12 @@ export function runDiff(input: DiffInput, ignore: ReadonlySet<ObjectKind>): Resu
         loadDiffSource(args.first, clusters, readOptions),
         loadDiffSource(args.second, clusters, readOptions),
       ]);
-      const compareOptions = { ignorePasswords: flags['ignore-passwords'], ignore };
-      const differences = compareDefinitions(first.objects, second.objects, compareOptions);
+      const [one, other, vhost] = placeForComparison(first, second, flags.vhost);
+      const compareOptions = { ignorePasswords: flags['ignore-passwords'], ignore, vhost };
+      const differences = compareDefinitions(one, other, compareOptions);
       const names = [first.name, second.name] as const;
       const text = outputFormat === 'json' ? differencesJson(names, differences) : differencesText(names, differences);
-      if (text !== '') await sink('stdout', Buffer.from(text));
+      await writePieces(sink, text);
       return differences.length === 0 ? 0 : 1;
     },
   };

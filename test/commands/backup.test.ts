@@ -64,7 +64,7 @@ describe('diff-definitions of files', () => {
   });
 
   it('names an invalid file and the reason', async () => {
-    const good = file('1.json', {});
+    const good = file('1.json', { queues: [] });
     writeFileSync(join(place, 'text.json'), 'no JSON');
     mkdirSync(join(place, 'empty'));
     for (const [name, expected, said] of [

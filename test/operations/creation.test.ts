@@ -94,7 +94,9 @@ describe('a file of definitions', () => {
   });
 
   it.each(['', '[]', '"text"', '{'])('is refused when it is %j', async (text) => {
-    await expect(readDefinitions(file('broken.json', text))).rejects.toThrow(/definitions/);
+    await expect(readDefinitions(file('broken.json', text))).rejects.toThrow(
+      /broken.json (is not valid JSON|has no valid definitions)/,
+    );
   });
 });
 

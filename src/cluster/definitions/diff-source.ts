@@ -1,23 +1,16 @@
 import { existsSync } from 'node:fs';
-import { readFile, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { gunzip } from 'node:zlib';
-import { DataError } from '../../errors.js';
 import { readingFile } from '../../file-error.js';
 import type { Cluster } from '../cluster.js';
 import {
-  type DefinedObjects,
+  type DefinitionsFile,
   fetchDefinitions,
+  loadDefinitions,
   type ReadDefinitionsOptions,
-  readDefinitions,
+  requireDefinitions,
 } from './read-definitions.js';
-
-/** One side of a comparison, named as on the command line. */
-export interface DiffSource {
-  readonly name: string;
-  readonly objects: DefinedObjects;
-}
+import { type DefinitionsSource, fileSource } from './source.js';
 
 export interface DiffClusters {
   /** The cluster selected with -C or -n. */
@@ -38,16 +31,25 @@ export async function loadDiffSource(
   source: string | undefined,
   clusters: DiffClusters,
   options: ReadDefinitionsOptions,
-): Promise<DiffSource> {
+): Promise<DefinitionsFile> {
   const { own, signal } = clusters;
   if (source === undefined)
-    return { name: own.name, objects: await fetchDefinitions(own.api, own.name, { signal }, options) };
-  if (isFile(source)) return { name: source, objects: readDefinitions(await readSourceFile(source), source, options) };
+    return {
+      name: own.name,
+      content: 'cluster',
+      objects: await fetchDefinitions(own.api, own.name, { signal }, options),
+    };
+  if (isFile(source))
+    return { ...requireDefinitions(await loadDefinitions(await openFile(source), options)), name: source };
   const cluster = await clusters.other(
     source.includes('@') ? { cluster: undefined, node: source } : { cluster: source, node: undefined },
   );
   try {
-    return { name: source, objects: await fetchDefinitions(cluster.api, source, { signal }, options) };
+    return {
+      name: source,
+      content: 'cluster',
+      objects: await fetchDefinitions(cluster.api, source, { signal }, options),
+    };
   } finally {
     await cluster.close();
   }
@@ -55,14 +57,7 @@ export async function loadDiffSource(
 
 const isFile = (source: string): boolean => existsSync(source) || /[/\\]|\.json(\.gz)?$/.test(source);
 
-async function readSourceFile(source: string): Promise<string> {
+async function openFile(source: string): Promise<DefinitionsSource> {
   const isDirectory = await readingFile(source, async () => (await stat(source)).isDirectory());
-  const file = isDirectory ? join(source, 'definitions.json') : source;
-  const bytes = await readingFile(file, () => readFile(file));
-  if (bytes[0] !== 0x1f || bytes[1] !== 0x8b) return bytes.toString();
-  try {
-    return (await promisify(gunzip)(bytes)).toString();
-  } catch (cause) {
-    throw new DataError(`${file} is not a valid gzip file: ${(cause as Error).message}`, { cause });
-  }
+  return fileSource(isDirectory ? join(source, 'definitions.json') : source);
 }

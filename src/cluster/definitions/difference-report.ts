@@ -1,15 +1,18 @@
 import { parseJson, printJson } from '../../api/json.js';
-import { visibleJson, visibleLines } from '../../format/visible.js';
+import { visible } from '../../format/visible.js';
 import { redactText } from '../../ssh/redact.js';
 import { type Difference, type FieldDifference, isPassword } from './compare-definitions.js';
+import { canonicalJson, type DefinedObject } from './defined-objects.js';
+import { jsonPieces, type LazyList } from './lazy-list.js';
 import { kindSpecs } from './object-kinds.js';
-import { canonicalJson, type DefinedObject } from './read-definitions.js';
 
 /** Formats differences like `diff`: - only in the first, + only in the second, ~ changed. Empty if there are none. */
-export function differencesText(names: readonly [string, string], differences: readonly Difference[]): string {
-  if (differences.length === 0) return '';
-  const lines = differences.map((difference) => `${marks[difference.change]} ${differenceLine(difference)}\n`);
-  return visibleLines(`--- ${names[0]}\n+++ ${names[1]}\n${lines.join('')}`);
+export function* differencesText(
+  names: readonly [string, string],
+  differences: LazyList<Difference>,
+): Iterable<string> {
+  if (differences.length > 0) yield `--- ${visible(names[0])}\n+++ ${visible(names[1])}\n`;
+  for (const difference of differences) yield `${marks[difference.change]} ${visible(differenceLine(difference))}\n`;
 }
 
 const marks: Readonly<Record<Difference['change'], string>> = { removed: '-', added: '+', changed: '~' };
@@ -20,11 +23,10 @@ const differenceLine = ({ object, fields }: Difference): string =>
 /** Formats differences as JSON: `{"version":1,"equal":false,"first":…,"second":…,"differences":[…]}`. */
 export function differencesJson(
   [first, second]: readonly [string, string],
-  differences: readonly Difference[],
-): string {
+  differences: LazyList<Difference>,
+): Iterable<string> {
   const equal = differences.length === 0;
-  const report = { version: 1, equal, first, second, differences: differences.map(differenceJson) };
-  return `${visibleJson(printJson(report))}\n`;
+  return jsonPieces({ version: 1, equal, first, second, differences: differences.map(differenceJson) });
 }
 
 /** `queue orders in shop`, `user bob`. */

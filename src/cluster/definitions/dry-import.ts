@@ -1,35 +1,90 @@
-import { printJson } from '../../api/json.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import type { Result } from '../../format/result.js';
 import type { Term } from '../../format/term.js';
-import { visibleJson, visibleLines } from '../../format/visible.js';
-import { importPreviewJson, importPreviewText, previewImport } from './import-preview.js';
-import { collectText, fetchDefinitions, readDefinitions } from './read-definitions.js';
+import { visible } from '../../format/visible.js';
+import { differenceJson, fieldsText, objectText } from './difference-report.js';
+import { findObstacles, type Obstacle, type Obstacles, obstacleText } from './import-obstacles.js';
+import { type ImportPreview, previewImport } from './import-preview.js';
+import { fetchBroker, fetchImportTarget } from './import-target.js';
+import { jsonPieces, LazyList, writePieces } from './lazy-list.js';
+import { missingTargetVhost, type PlacedDefinitions } from './placement.js';
 
 interface DryRunImportOptions {
   readonly signal: AbortSignal;
+  readonly version: string;
   readonly json: boolean;
-  /** Exit with 69 if an object would still differ from the file after the import. */
+  /** Also exit with 69 if an object would be missing or differ from the file after the import. */
   readonly verify: boolean;
 }
 
-/** Previews an import against the cluster's current definitions, changing nothing. Throws DataError for invalid definitions. */
+/** A report with more lines is streamed instead of being built in memory for a formatter. */
+const maxFormattedLines = 50_000;
+
+/** Previews an import, changing nothing. Exits with 69 if it would fail. Throws DataError for a missing virtual host. */
 export async function dryRunImport(
   api: ManagementApi,
-  chunks: () => AsyncIterable<Uint8Array>,
-  { signal, json, verify }: DryRunImportOptions,
+  { objects, vhost }: PlacedDefinitions,
+  { signal, version, json, verify }: DryRunImportOptions,
 ): Promise<Result> {
-  const file = readDefinitions(await collectText(chunks()), 'the file');
-  const preview = previewImport(await fetchDefinitions(api, 'the export', { signal }), file);
-  const output = json ? importPreviewJson(preview) : visibleLines(importPreviewText(preview));
-  if (!verify || preview.kept.length === 0) return { kind: 'value', value: output as Term };
-  const text = typeof output === 'string' ? output : visibleJson(printJson(output));
+  const [current, broker] = await Promise.all([fetchImportTarget(api, objects, { signal }), fetchBroker(api, version)]);
+  if (vhost !== undefined && !current.has('vhosts', { name: vhost })) throw missingTargetVhost(vhost);
+  const obstacles = findObstacles(current, objects, broker);
+  const report = { ...previewImport(current, objects, obstacles.excludes), ...obstacles };
+  const fails = report.refused.length > 0 || (verify && report.kept.length + report.skipped.length > 0);
+  if (!fails && objects.size - report.same <= maxFormattedLines) {
+    if (!json) return { kind: 'value', value: [...dryRunLines(report)].join('').trimEnd() };
+    const members = Object.entries(dryRunJson(report)).map(([key, member]) => [
+      key,
+      member instanceof LazyList ? [...member] : member,
+    ]);
+    return { kind: 'value', value: Object.fromEntries(members) as Term };
+  }
   return {
     kind: 'passed',
     verbatim: true,
     start: async (sink) => {
-      await sink('stdout', Buffer.from(`${text}\n`));
-      return 69;
+      await writePieces(sink, json ? jsonPieces(dryRunJson(report)) : dryRunLines(report));
+      return fails ? 69 : 0;
     },
   };
 }
+
+/** Yields one line per object, then the totals. The obstacles come last, where the reader sees them. */
+export function* dryRunLines(report: ImportPreview & Obstacles): Generator<string, void> {
+  const { added, changed, kept, same, left, refused, skipped, uncertain } = report;
+  const line = (text: string) => `${visible(text)}\n`;
+  for (const object of added) yield line(`+ ${objectText(object)}`);
+  for (const { object, fields } of changed) yield line(`~ ${objectText(object)}: ${fieldsText(fields)}`);
+  for (const { object, fields } of kept)
+    yield line(`! ${objectText(object)} would not be changed: ${fieldsText(fields)}`);
+  for (const obstacle of skipped) yield `! ${obstacleText(obstacle, 'would be skipped')}\n`;
+  for (const obstacle of uncertain) yield `? ${obstacleText(obstacle, 'may not be imported')}\n`;
+  for (const obstacle of refused) yield `x ${obstacleText(obstacle, 'would be refused')}\n`;
+  const totals = [
+    `${added.length} to add, ${changed.length} to change, ${same} unchanged`,
+    ...(kept.length > 0 ? [`${kept.length} would still differ from the file`] : []),
+    ...(skipped.length > 0 ? [`${skipped.length} would be skipped`] : []),
+    ...(refused.length > 0 ? [`${refused.length} would be refused`] : []),
+  ];
+  yield `${totals.join('; ')}. ${left} found only in the cluster would be kept.\n`;
+  if (refused.length > 0) yield 'The import would fail at the first refused object and keep the objects before it.\n';
+}
+
+/** Returns the report for JSON output. Its lists are lazy. */
+export function dryRunJson(report: ImportPreview & Obstacles): object {
+  const { added, changed, kept, same, left, refused, skipped, uncertain } = report;
+  return {
+    added: added.map((object) => differenceJson({ object, change: 'added', fields: [] })),
+    ...{ changed: changed.map(differenceJson), kept: kept.map(differenceJson), same, left },
+    ...{
+      refused: refused.map(obstacleJson),
+      skipped: skipped.map(obstacleJson),
+      uncertain: uncertain.map(obstacleJson),
+    },
+  };
+}
+
+const obstacleJson = ({ object: { kind, vhost, name }, refusals }: Obstacle): object => ({
+  ...{ kind, ...(vhost !== undefined && { vhost }), name },
+  reasons: refusals.map(({ rule, problem, remedy }) => ({ rule, problem, remedy })),
+});

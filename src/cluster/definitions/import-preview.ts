@@ -1,52 +1,66 @@
 import { type Difference, differingFields, type FieldDifference, isPassword } from './compare-definitions.js';
-import { differenceJson, fieldsText, objectText } from './difference-report.js';
+import type { DefinedObject, DefinedObjects } from './defined-objects.js';
+import { fieldsText, objectText } from './difference-report.js';
+import { LazyList } from './lazy-list.js';
 import { kindSpecs } from './object-kinds.js';
-import type { DefinedObject, DefinedObjects } from './read-definitions.js';
 
 /** The predicted effect of an import. */
 export interface ImportPreview {
-  readonly added: readonly DefinedObject[];
+  readonly added: LazyList<DefinedObject>;
   /** Changes from the cluster's values to the file's. */
-  readonly changed: readonly Difference[];
+  readonly changed: LazyList<Difference>;
   /** Existing queues and exchanges that differ from the file. The server silently leaves them unchanged. */
-  readonly kept: readonly Difference[];
+  readonly kept: LazyList<Difference>;
   readonly same: number;
   /** Number of objects that are only in the cluster; the import does not affect them. */
   readonly left: number;
-  readonly stays: readonly DefinedObject[];
+  readonly stays: LazyList<DefinedObject>;
 }
 
-/** Predicts the effect of importing `file` into a cluster with the definitions `current`. */
-export function previewImport(current: DefinedObjects, file: DefinedObjects): ImportPreview {
-  const added: DefinedObject[] = [];
-  const changed: Difference[] = [];
-  const kept: Difference[] = [];
-  for (const [id, object] of file) {
-    const existing = current.get(id);
-    if (existing === undefined) {
-      added.push(object);
-      continue;
-    }
-    const fields = importedFields(existing, object);
-    if (fields.length > 0) (kindSpecs[object.kind].kept ? kept : changed).push({ object, change: 'changed', fields });
+/** Predicts the effect of importing `file` into a cluster with the definitions `current`, without the excluded objects. */
+export function previewImport(
+  current: DefinedObjects,
+  file: DefinedObjects,
+  excludes = (_index: number) => false,
+): ImportPreview {
+  const [added, changed, kept, stays]: [number[], number[], number[], number[]] = [[], [], [], []];
+  let same = 0;
+  const differenceAt = (index: number): Difference => {
+    const object = file.at(index);
+    return { object, change: 'changed', fields: importedFields(current.at(file.indexIn(current, index)), object) };
+  };
+  for (const index of file.indexes()) {
+    if (excludes(index)) continue;
+    const difference = file.indexIn(current, index) === -1 ? undefined : differenceAt(index);
+    if (difference === undefined) added.push(index);
+    else if (difference.fields.length === 0) same++;
+    else (kindSpecs[difference.object.kind].kept ? kept : changed).push(index);
   }
-  const same = file.size - added.length - changed.length - kept.length;
-  const stays = [...current.values()].filter(({ id }) => !file.has(id));
-  return { added, changed, kept, same, left: stays.length, stays };
+  for (const index of current.indexes()) if (current.indexIn(file, index) === -1) stays.push(index);
+  return {
+    added: file.list(added),
+    changed: new LazyList(changed, differenceAt),
+    kept: new LazyList(kept, differenceAt),
+    same,
+    left: stays.length,
+    stays: current.list(stays),
+  };
 }
 
-/** Describes the objects that are missing or differ from the file after an import that the server accepted. */
-export function findImportMismatches(current: DefinedObjects, file: DefinedObjects): readonly string[] {
-  return [...file].flatMap(([id, object]) => {
-    const existing = current.get(id);
-    if (existing === undefined) return [`${objectText(object)} is missing after the import`];
-    const fields = importedFields(existing, object).filter(
-      ({ field }) => !isPassword(field) || hasHashedPassword(object),
-    );
-    if (fields.length === 0) return [];
-    const why = kindSpecs[object.kind].kept ? 'already existed and was not changed' : 'differs from the file';
-    return [`${objectText(object)} ${why} (cluster → file): ${fieldsText(fields)}`];
-  });
+/** Describes the objects that are missing or differ from the file after an import. */
+export const findImportMismatches = (current: DefinedObjects, file: DefinedObjects): LazyList<string> =>
+  new LazyList([...file.indexes()], (index) => mismatchAt(current, file, index)).filter((text) => text !== '');
+
+/** Describes how the cluster differs from one object of an imported file. Empty if it does not. */
+export function mismatchAt(current: DefinedObjects, file: DefinedObjects, index: number): string {
+  const [object, match] = [file.at(index), file.indexIn(current, index)];
+  if (match === -1) return `${objectText(object)} is missing after the import`;
+  const fields = importedFields(current.at(match), object).filter(
+    ({ field }) => !isPassword(field) || hasHashedPassword(object),
+  );
+  if (fields.length === 0) return '';
+  const why = kindSpecs[object.kind].kept ? 'already existed and was not changed' : 'differs from the file';
+  return `${objectText(object)} ${why} (cluster → file): ${fieldsText(fields)}`;
 }
 
 /**
@@ -65,23 +79,3 @@ function importedFields(existing: DefinedObject, object: DefinedObject): readonl
 
 const hasHashedPassword = ({ fields }: DefinedObject): boolean => fields.password === undefined;
 const hasPlainPassword = ({ written }: DefinedObject): boolean => written.has('password');
-
-/** Formats the preview as text: one line per object, then the totals. */
-export function importPreviewText({ added, changed, kept, same, left }: ImportPreview): string {
-  const lines = [
-    ...added.map((object) => `+ ${objectText(object)}`),
-    ...changed.map(({ object, fields }) => `~ ${objectText(object)}: ${fieldsText(fields)}`),
-    ...kept.map(({ object, fields }) => `! ${objectText(object)} would not be changed: ${fieldsText(fields)}`),
-  ];
-  const counts = `${added.length} to add, ${changed.length} to change, ${same} unchanged`;
-  const conflicts = kept.length === 0 ? '' : `; ${kept.length} would still differ from the file`;
-  return [...lines, `${counts}${conflicts}. ${left} found only in the cluster would be kept.`].join('\n');
-}
-
-/** Formats the preview as JSON. */
-export function importPreviewJson({ added, changed, kept, same, left }: ImportPreview): object {
-  return {
-    added: added.map((object) => differenceJson({ object, change: 'added', fields: [] })),
-    ...{ changed: changed.map(differenceJson), kept: kept.map(differenceJson), same, left },
-  };
-}

@@ -18,6 +18,9 @@ export const objectKinds = [
 
 export type ObjectKind = (typeof objectKinds)[number];
 
+/** The kinds that the export of one virtual host has. */
+export const vhostKinds: readonly ObjectKind[] = ['parameters', 'policies', 'exchanges', 'queues', 'bindings'];
+
 /** How objects of one kind are identified and compared. */
 export interface ObjectKindSpec {
   /** Singular name for messages. */

@@ -1,25 +1,25 @@
 import { exportDefinitions } from '../../api/definitions.js';
-import { parseJson, printJson } from '../../api/json.js';
+import { parseJson } from '../../api/json.js';
 import type { ManagementApi, RequestOptions } from '../../api/management-api.js';
 import { asRecord } from '../../api/shapes.js';
 import { DataError } from '../../errors.js';
-import { kindSpecs, type ObjectKind, objectKinds } from './object-kinds.js';
+import { visible } from '../../format/visible.js';
+import { decodeChunks } from '../../text-input.js';
+import { DefinedObjects } from './defined-objects.js';
+import { JsonScanner, JsonSyntaxError } from './json-scanner.js';
+import { kindSpecs, type ObjectKind, objectKinds, vhostKinds } from './object-kinds.js';
+import type { DefinitionsSource } from './source.js';
 
-/** An object in definitions, uniquely identified by `id`. */
-export interface DefinedObject {
-  readonly kind: ObjectKind;
-  readonly id: string;
-  /** Undefined if the object is global or names no virtual host. */
-  readonly vhost?: string;
-  /** `orders`, `shop.orders → queue orders (key new)`. */
+export interface DefinitionsFile {
   readonly name: string;
-  /** The fields to compare, with defaults for those that a version omits. */
-  readonly fields: Readonly<Record<string, unknown>>;
-  /** The names of all fields explicitly present in the input. */
-  readonly written: ReadonlySet<string>;
+  readonly objects: DefinedObjects;
+  /** Definitions of a cluster or of one virtual host, another JSON object, or JSON that is no object. */
+  readonly content: 'cluster' | 'vhost' | 'other' | 'no-object';
+  /** The virtual host of all objects, if the file names exactly one and has nothing outside it. */
+  readonly vhost?: string | undefined;
+  /** The reason, if the file is an error response of the HTTP API. */
+  readonly savedError?: string | undefined;
 }
-
-export type DefinedObjects = ReadonlyMap<string, DefinedObject>;
 
 export interface ReadDefinitionsOptions {
   /** Global parameters to exclude from the definitions. */
@@ -27,87 +27,23 @@ export interface ReadDefinitionsOptions {
 }
 
 /**
- * Parses exported definitions of any version. Omits cluster-specific data: the version, internal parameters and those
- * in `without`. Throws DataError for invalid definitions.
+ * Reads definitions of any version and recognises their content. Omits cluster-specific data: the version, internal
+ * parameters and those in `without`. Throws JsonSyntaxError, DataError and the errors of the source.
  */
-export function readDefinitions(
-  text: string,
-  name: string,
-  { without = new Set() }: ReadDefinitionsOptions = {},
-): DefinedObjects {
-  const root = parseRoot(text, name);
-  const objects = new Map<string, DefinedObject>();
-  const types = new Map<string, string>();
-  for (const kind of objectKinds) {
-    for (const item of listForKind(root, kind, name)) {
-      const object = toDefinedObject(kind, item, types);
-      if (kind === 'vhosts') types.set(object.name, String(object.fields.default_queue_type));
-      if (kind === 'global_parameters' && (without.has(object.name) || /^(imported_|internal_)/.test(object.name)))
-        continue;
-      objects.set(object.id, object);
-    }
-  }
-  return objects;
+export async function loadDefinitions(
+  { name, chunks }: DefinitionsSource,
+  options: ReadDefinitionsOptions = {},
+): Promise<DefinitionsFile> {
+  const reader = new DefinitionsReader(name, options);
+  for await (const text of decodeChunks(chunks(), { name })) reader.scanner.write(text);
+  return reader.finish();
 }
 
-function parseRoot(text: string, name: string): Readonly<Record<string, unknown>> {
-  try {
-    const root = parseJson(text);
-    if (typeof root === 'object' && root !== null && !Array.isArray(root)) return asRecord(root);
-  } catch (cause) {
-    throw new DataError(`${name} is not valid JSON: ${(cause as Error).message}`, { cause });
-  }
-  throw new DataError(`${name} has no valid definitions: expected a JSON object`);
-}
-
-function listForKind(root: Readonly<Record<string, unknown>>, kind: ObjectKind, name: string): readonly object[] {
-  const list = root[kind] ?? [];
-  if (Array.isArray(list)) return list.filter((item) => typeof item === 'object' && item !== null);
-  throw new DataError(`${name} has no valid definitions: "${kind}" must be a list`);
-}
-
-function toDefinedObject(kind: ObjectKind, item: object, types: ReadonlyMap<string, string>): DefinedObject {
-  const record = asRecord(item);
-  const { key, fields } = kindSpecs[kind];
-  const { vhost } = record;
-  const compared = fields(record);
-  return {
-    kind,
-    id: `${kind} ${canonicalJson(key.map((field) => record[field] ?? (field === 'arguments' ? {} : '')))}`,
-    ...(typeof vhost === 'string' && { vhost }),
-    name: displayName(kind, record),
-    written: new Set([...Object.keys(record), ...Object.keys(asRecord(record.metadata)), ...writtenType(record)]),
-    // A queue without a type has its virtual host's default type.
-    fields:
-      kind === 'queues' ? { ...compared, type: compared.type ?? types.get(String(vhost)) ?? 'classic' } : compared,
-  };
-}
-
-/** A queue's type may be given in its arguments. */
-const writtenType = (record: Readonly<Record<string, unknown>>): readonly string[] =>
-  asRecord(record.arguments)['x-queue-type'] === undefined ? [] : ['type'];
-
-function displayName(kind: ObjectKind, record: Readonly<Record<string, unknown>>): string {
-  const text = (field: string) => String(record[field] ?? '');
-  if (kind === 'permissions') return text('user');
-  if (kind === 'topic_permissions') return `${text('user')} on ${text('exchange')}`;
-  if (kind === 'parameters') return `${text('component')} ${text('name')}`;
-  if (kind !== 'bindings') return text('name');
-  const args = asRecord(record.arguments);
-  const suffix = Object.keys(args).length === 0 ? '' : `, ${canonicalJson(args)}`;
-  return `${text('source')} → ${text('destination_type')} ${text('destination')} (key ${text('routing_key')}${suffix})`;
-}
-
-/** Returns canonical JSON for comparison: keys are sorted, list order is kept. */
-export function canonicalJson(value: unknown): string {
-  return printJson(sortKeys(value));
-}
-
-function sortKeys(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(sortKeys);
-  if (typeof value !== 'object' || value === null || Object.getPrototypeOf(value) !== Object.prototype) return value;
-  const entries = Object.entries(value).toSorted(([one], [other]) => (one < other ? -1 : 1));
-  return Object.fromEntries(entries.map(([key, member]) => [key, sortKeys(member)]));
+/** Like `loadDefinitions`, for a text. */
+export function parseDefinitions(text: string, name: string, options: ReadDefinitionsOptions = {}): DefinitionsFile {
+  const reader = new DefinitionsReader(name, options);
+  reader.scanner.write(text);
+  return reader.finish();
 }
 
 /** Fetches a cluster's current definitions. Propagates export errors. */
@@ -117,12 +53,100 @@ export async function fetchDefinitions(
   options: Pick<RequestOptions, 'signal' | 'deadline'> = {},
   readOptions: ReadDefinitionsOptions = {},
 ): Promise<DefinedObjects> {
-  return readDefinitions(await collectText(exportDefinitions(api, undefined, options)), name, readOptions);
+  const reader = new DefinitionsReader(name, readOptions);
+  // Clients can create names that are not UTF-8. They must not make the whole cluster unreadable.
+  const decoder = new TextDecoder();
+  for await (const chunk of exportDefinitions(api, undefined, options))
+    reader.scanner.write(decoder.decode(chunk, { stream: true }));
+  return reader.finish().objects;
 }
 
-/** Concatenates all chunks into a string. */
-export async function collectText(chunks: AsyncIterable<Uint8Array>): Promise<string> {
-  const received: Uint8Array[] = [];
-  for await (const chunk of chunks) received.push(chunk);
-  return Buffer.concat(received).toString();
+/** Returns the file if it holds definitions. Throws DataError otherwise. */
+export function requireDefinitions(file: DefinitionsFile): DefinitionsFile {
+  if (file.content === 'cluster' || file.content === 'vhost') return file;
+  throw new DataError(describeOtherContent(file), { hint: 'Check the path, or export the definitions again.' });
+}
+
+export function describeOtherContent({ name, content, savedError }: DefinitionsFile): string {
+  const start = `${name} has no valid definitions`;
+  if (content === 'no-object') return `${start}: expected a JSON object`;
+  if (savedError !== undefined) return `${start}: it is an error response of the HTTP API (${savedError})`;
+  return `${start}: it has no list of users, vhosts, queues or other objects`;
+}
+
+const headerKeys = [
+  'rabbitmq_definition_format',
+  'original_vhost_name',
+  'default_queue_type',
+  'metadata',
+  'error',
+  'reason',
+];
+const isKind = (key: string): key is ObjectKind => (objectKinds as readonly string[]).includes(key);
+
+class DefinitionsReader {
+  readonly scanner: JsonScanner;
+  readonly #objects = new DefinedObjects();
+  readonly #header: Record<string, unknown> = {};
+  readonly #lists = new Set<string>();
+  /** The virtual hosts that objects name. Two are enough to know that there are several. */
+  readonly #vhosts = new Set<string>();
+  #hasGlobalObject = false;
+  #hasPlacedTopology = false;
+  #hasUnplacedObject = false;
+
+  constructor(
+    private readonly name: string,
+    private readonly options: ReadDefinitionsOptions,
+  ) {
+    this.scanner = new JsonScanner(name, this);
+  }
+
+  member(key: string, isList: boolean): boolean {
+    if (!isKind(key)) return !isList && headerKeys.includes(key);
+    if (this.#lists.has(key)) {
+      throw new JsonSyntaxError(`${this.name} is ambiguous`, {
+        hint: `${this.name} has the list "${key}" twice, and the server reads only one. Merge the two lists.`,
+      });
+    }
+    if (isList) this.#lists.add(key);
+    return true;
+  }
+
+  value(key: string, json: string): void {
+    if (!isKind(key)) this.#header[key] = parseJson(json);
+    else if (!this.#lists.has(key) && json !== 'null')
+      throw new DataError(`${this.name} has no valid definitions: "${key}" must be a list`);
+    else if (json.startsWith('{')) this.#add(key, json);
+  }
+
+  #add(kind: ObjectKind, json: string): void {
+    const record = asRecord(parseJson(json));
+    if (!vhostKinds.includes(kind)) this.#hasGlobalObject = true;
+    else if (typeof record.vhost !== 'string') this.#hasUnplacedObject = true;
+    else {
+      if (this.#vhosts.size < 2) this.#vhosts.add(record.vhost);
+      // In the export of one virtual host, 3.x names it in policies and parameters only.
+      if (kind !== 'policies' && kind !== 'parameters') this.#hasPlacedTopology = true;
+    }
+    const name = kind === 'global_parameters' ? String(record.name) : '';
+    if (!this.options.without?.has(name) && !/^(imported_|internal_)/.test(name)) this.#objects.add(kind, record);
+  }
+
+  finish(): DefinitionsFile {
+    this.scanner.write('', true);
+    const common = { name: this.name, objects: this.#objects };
+    const { original_vhost_name: original, rabbitmq_definition_format: format, error, reason } = this.#header;
+    if (!this.scanner.isObject) return { ...common, content: 'no-object' };
+    if (this.#lists.size === 0) {
+      const savedError = typeof error === 'string' ? visible(String(reason ?? error).slice(0, 100)) : undefined;
+      return { ...common, content: 'other', savedError };
+    }
+    if (this.#hasGlobalObject || this.#vhosts.size > 1) return { ...common, content: 'cluster' };
+    const [named] = this.#vhosts;
+    const isOfOneVhost = this.#hasUnplacedObject || (format === 'single_virtual_host' && named === undefined);
+    if (this.#hasPlacedTopology || !isOfOneVhost) return { ...common, content: 'cluster', vhost: named };
+    this.#objects.queueTypes.set(undefined, String(kindSpecs.vhosts.fields(this.#header).default_queue_type));
+    return { ...common, content: 'vhost', vhost: typeof original === 'string' ? original : named };
+  }
 }

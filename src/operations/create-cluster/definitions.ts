@@ -1,25 +1,24 @@
-import { readFile } from 'node:fs/promises';
-import { gunzipSync } from 'node:zlib';
 import { JsonFloat, parseJson, printJson } from '../../api/json.js';
 import { asRecord } from '../../api/shapes.js';
-import { DataError } from '../../errors.js';
-import { readingFile } from '../../file-error.js';
+import { vhostKinds } from '../../cluster/definitions/object-kinds.js';
+import { placeDefinitions } from '../../cluster/definitions/placement.js';
+import { parseDefinitions, requireDefinitions } from '../../cluster/definitions/read-definitions.js';
+import { collectBytes, fileSource } from '../../cluster/definitions/source.js';
+import { decodeText } from '../../text-input.js';
 import { withoutLock } from '../steps/before-nodes.js';
 
 type Definitions = Readonly<Record<string, unknown>>;
 
 /** Reads a local definitions file, optionally gzipped, and drops any run lock in it. Throws DataError, FileError. */
 export async function readDefinitions(file: string): Promise<Definitions> {
-  const bytes = await readingFile(file, () => readFile(file));
-  try {
-    const text = (bytes[0] === 0x1f && bytes[1] === 0x8b ? gunzipSync(bytes) : bytes).toString();
-    const definitions = parseJson(withoutLock(text), true);
-    if (typeof definitions === 'object' && definitions !== null && !Array.isArray(definitions))
-      return definitions as Definitions;
-  } catch (cause) {
-    throw new DataError(`${file} cannot be read as definitions: ${(cause as Error).message}`, { cause });
-  }
-  throw new DataError(`${file} is not a definitions file: expected a JSON object`);
+  const source = await fileSource(file);
+  const text = decodeText(await collectBytes(source), source);
+  const { vhost } = placeDefinitions(requireDefinitions(parseDefinitions(text, file)));
+  const definitions = asRecord(parseJson(withoutLock(text), true));
+  if (vhost === undefined) return definitions;
+  // A new cluster does not have the virtual host of such an export yet.
+  const lists = vhostKinds.map((kind) => [kind, rowsOf(definitions, kind).map((object) => ({ ...object, vhost }))]);
+  return { vhosts: [{ name: vhost, metadata: definitions.metadata }], ...Object.fromEntries(lists) };
 }
 
 /** The fields that identify an object of each kind. */

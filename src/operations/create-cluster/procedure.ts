@@ -7,6 +7,8 @@ import { getCurrentUser } from '../../api/who-am-i.js';
 import { joinNames } from '../../checks/message-parts.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { importWithoutGrants } from '../../cluster/definitions/import.js';
+import { parseDefinitions } from '../../cluster/definitions/read-definitions.js';
+import { textSource } from '../../cluster/definitions/source.js';
 import type { ClusterState } from '../../cluster/lock/state-name.js';
 import { CheckFailed, CliError, NotFound, Unavailable } from '../../errors.js';
 import { addNode } from '../add-node/procedure.js';
@@ -103,11 +105,9 @@ async function importAndVerify({ cluster, emit }: Engine, file: string): Promise
   const wanted = await readDefinitions(file);
   if (findMissingDefinitions(wanted, await fetchCurrentDefinitions(cluster)).length === 0) return;
   const text = printJson(wanted);
-  const chunks = async function* () {
-    yield Buffer.from(text);
-  };
+  const { objects } = parseDefinitions(text, file);
   const warn = (message: string) => emit({ event: 'warning', message });
-  await importWithoutGrants(cluster.api, { chunks, text: () => text, warn });
+  await importWithoutGrants(cluster.api, { source: textSource(file, text), objects, warn });
   const missing = findMissingDefinitions(wanted, await fetchCurrentDefinitions(cluster));
   if (missing.length === 0) return;
   throw new CheckFailed(`definitions from ${file} are missing or different in the cluster: ${joinNames(missing)}`, {

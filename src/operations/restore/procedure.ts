@@ -23,6 +23,7 @@ import {
   isImported,
   keptObjectLines,
   lockoutVerdicts,
+  planRestoreImport,
   previewRestoreImport,
   readBackupDefinitions,
 } from './survey.js';
@@ -41,9 +42,9 @@ export const restore: Procedure = {
     const todo = new Set<string>();
     // A damaged backup already has a blocker, and may be unreadable.
     if (restores.includes('definitions') && !isDamaged) {
-      const preview = await previewRestoreImport(cluster, await readBackupDefinitions(backupDir, manifest));
+      const { preview, warnings } = await planRestoreImport(cluster, await readBackupDefinitions(backupDir, manifest));
       details.push(...importPreviewLines(preview));
-      verdicts.push(...definitionVerdicts(preview), ...(await lockoutVerdicts(cluster, preview)));
+      verdicts.push(...warnings, ...definitionVerdicts(preview), ...(await lockoutVerdicts(cluster, preview)));
       const [first] = members;
       if (first !== undefined && !isImported(preview)) todo.add(first.name);
     }

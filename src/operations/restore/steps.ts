@@ -66,15 +66,10 @@ function importStep(): Step<RestoreFacts> {
     isDone: ({ imported }) => imported,
     perform: async ({ engine, timeout }) => {
       const { backupDir = '' } = engine.plan.options;
-      const file = join(backupDir, (await readManifest(backupDir)).definitions.path);
-      const bytes = await readingFile(file, () => readFile(file));
-      const chunks = async function* () {
-        yield bytes;
-      };
+      const definitions = await readBackupDefinitions(backupDir, await readManifest(backupDir));
       const warn = (message: string) => engine.emit({ event: 'warning', message });
       const importOptions = {
-        chunks,
-        text: () => bytes.toString(),
+        ...definitions,
         warn,
         deadline: timeout * 1000,
         signal: engine.signal,

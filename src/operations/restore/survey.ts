@@ -1,4 +1,3 @@
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { getOverview, identityColumns } from '../../api/overview.js';
 import { getCurrentUser } from '../../api/who-am-i.js';
@@ -7,11 +6,15 @@ import { compareVersions } from '../../cluster/capabilities.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { isPassword } from '../../cluster/definitions/compare-definitions.js';
 import { fieldsText, objectText } from '../../cluster/definitions/difference-report.js';
+import { findObstacles, obstacleText } from '../../cluster/definitions/import-obstacles.js';
 import { type ImportPreview, previewImport } from '../../cluster/definitions/import-preview.js';
-import { type DefinedObjects, fetchDefinitions, readDefinitions } from '../../cluster/definitions/read-definitions.js';
+import { fetchBroker, fetchImportTarget } from '../../cluster/definitions/import-target.js';
+import { firstLines } from '../../cluster/definitions/lazy-list.js';
+import { type PlacedDefinitions, placeDefinitions } from '../../cluster/definitions/placement.js';
+import { loadDefinitions, requireDefinitions } from '../../cluster/definitions/read-definitions.js';
+import { type DefinitionsSource, fileSource } from '../../cluster/definitions/source.js';
 import { lockParameter, planParameter } from '../../cluster/lock/lock-record.js';
 import { CliError } from '../../errors.js';
-import { readingFile } from '../../file-error.js';
 import { listConfigurationFiles } from '../backup/configuration.js';
 import type { BackedUpNode, Manifest } from '../backup/manifest.js';
 import { verifyBackupParts } from '../backup/verify.js';
@@ -85,14 +88,35 @@ async function versionVerdicts(
 const readOptions = { without: new Set([lockParameter, planParameter]) };
 
 /** The definitions of a backup. Throws DataError, FileError. */
-export async function readBackupDefinitions(directory: string, { definitions }: Manifest): Promise<DefinedObjects> {
-  const file = join(directory, definitions.path);
-  return readDefinitions(await readingFile(file, () => readFile(file, 'utf8')), file, readOptions);
+export async function readBackupDefinitions(
+  directory: string,
+  { definitions }: Manifest,
+): Promise<PlacedDefinitions & { readonly source: DefinitionsSource }> {
+  const source = await fileSource(join(directory, definitions.path));
+  return { source, ...placeDefinitions(requireDefinitions(await loadDefinitions(source, readOptions))) };
 }
 
-/** Predicts the effect of importing `wanted`. Throws if the export fails. */
-export async function previewRestoreImport(cluster: Cluster, wanted: DefinedObjects): Promise<ImportPreview> {
-  return previewImport(await fetchDefinitions(cluster.api, cluster.name, {}, readOptions), wanted);
+/** Predicts the effect of an import. Throws if the export fails. */
+export async function previewRestoreImport({ api }: Cluster, { objects }: PlacedDefinitions): Promise<ImportPreview> {
+  return previewImport(await fetchImportTarget(api, objects, {}, readOptions), objects);
+}
+
+/** Like `previewRestoreImport`, with warnings about objects that the server would refuse or skip. */
+export async function planRestoreImport(
+  cluster: Cluster,
+  { objects }: PlacedDefinitions,
+): Promise<{ readonly preview: ImportPreview; readonly warnings: readonly Verdict[] }> {
+  const current = await fetchImportTarget(cluster.api, objects, {}, readOptions);
+  const obstacles = findObstacles(current, objects, await fetchBroker(cluster.api, (await cluster.version()).rabbitmq));
+  const warnings = (['refused', 'skipped'] as const)
+    .flatMap((effect) =>
+      firstLines(
+        obstacles[effect].map((obstacle) => obstacleText(obstacle, `would be ${effect}`)),
+        20,
+      ),
+    )
+    .map((message): Verdict => ({ check: 'definitions', level: 'warning', message }));
+  return { preview: previewImport(current, objects), warnings };
 }
 
 /** True if nothing is left to import. */
@@ -125,7 +149,7 @@ export async function lockoutVerdicts({ api }: Cluster, { changed }: ImportPrevi
   const users = changed.filter(({ object }) => object.kind === 'users');
   if (users.length === 0) return [];
   const { name } = await getCurrentUser(api);
-  const currentUser = users.find(({ object }) => object.name === name);
+  const currentUser = [...users].find(({ object }) => object.name === name);
   if (currentUser === undefined) return [];
   const tags = currentUser.object.fields.tags;
   const losesTag = currentUser.object.written.has('tags') && !(Array.isArray(tags) && tags.includes('administrator'));
@@ -154,7 +178,7 @@ export function definitionVerdicts({ changed, kept }: ImportPreview): readonly V
       : [
           {
             ...{ check, level: 'warning' as const },
-            message: `these users get their password from the backup: ${users.map(({ object }) => object.name).join(', ')}`,
+            message: `these users get their password from the backup: ${[...users].map(({ object }) => object.name).join(', ')}`,
           },
         ]),
   ];
@@ -164,10 +188,11 @@ export function definitionVerdicts({ changed, kept }: ImportPreview): readonly V
 export function importPreviewLines(outlook: ImportPreview): readonly string[] {
   const { added, changed, kept, same } = outlook;
   const all = [
-    ...added.map((object) => `  + ${objectText(object)}`),
-    ...changed.map(({ object, fields }) => `  ~ ${objectText(object)}: ${fieldsText(fields)}`),
+    ...added.first(30).map((object) => `  + ${objectText(object)}`),
+    ...changed.first(30).map(({ object, fields }) => `  ~ ${objectText(object)}: ${fieldsText(fields)}`),
   ];
-  const more = all.length > 30 ? [`  and ${all.length - 30} more`] : [];
+  const total = added.length + changed.length;
+  const more = total > 30 ? [`  and ${total - 30} more`] : [];
   const counts = `${added.length} to add, ${changed.length} to change, ${same + kept.length} already present`;
   return [`Definitions: ${counts}.`, ...all.slice(0, 30), ...more, ...keptObjectLines(outlook)];
 }
@@ -176,5 +201,5 @@ export function importPreviewLines(outlook: ImportPreview): readonly string[] {
 export function keptObjectLines({ stays }: Pick<ImportPreview, 'stays'>): readonly string[] {
   if (stays.length === 0) return [];
   const more = stays.length > 20 ? ` and ${stays.length - 20} more (diff-definitions lists all)` : '';
-  return [`Not in the backup, but kept in the cluster: ${stays.slice(0, 20).map(objectText).join(', ')}${more}.`];
+  return [`Not in the backup, but kept in the cluster: ${stays.first(20).map(objectText).join(', ')}${more}.`];
 }

@@ -1,12 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { compareDefinitions } from '../../../src/cluster/definitions/compare-definitions.js';
 import { differencesJson, differencesText } from '../../../src/cluster/definitions/difference-report.js';
-import { readDefinitions } from '../../../src/cluster/definitions/read-definitions.js';
+import { parseDefinitions, requireDefinitions } from '../../../src/cluster/definitions/read-definitions.js';
 
+const readDefinitions = (...input: Parameters<typeof parseDefinitions>) =>
+  requireDefinitions(parseDefinitions(...input)).objects;
 const read = (definitions: object, without: readonly string[] = []) =>
   readDefinitions(JSON.stringify(definitions), 'file', { without: new Set(without) });
 const compare = (first: object, second: object, options = {}) =>
-  compareDefinitions(read(first), read(second), options).map(({ change, object, fields }) =>
+  [...compareDefinitions(read(first), read(second), options)].map(({ change, object, fields }) =>
     [change, object.kind, object.name, ...fields.map(({ field }) => field)].join(' '),
   );
 const queue = (name: string, given: object = {}, more: object = {}) => ({
@@ -47,7 +49,7 @@ describe('equal definitions', () => {
       name,
       value: 1,
     }));
-    expect([...read({ global_parameters: parameters }, ['rabbitctl_lock']).keys()]).toEqual([]);
+    expect([...read({ global_parameters: parameters }, ['rabbitctl_lock']).indexes()]).toEqual([]);
   });
 });
 
@@ -89,17 +91,14 @@ describe('a difference', () => {
         },
       ],
     });
-    const differences = [
-      ...compareDefinitions(read(first), read(second)),
-      ...compareDefinitions(read(shovel('1')), read(shovel('2'))),
-    ];
+    const differences = compareDefinitions(read({ ...first, ...shovel('1') }), read({ ...second, ...shovel('2') }));
     const names = ['a', 'b'] as const;
-    const text = differencesText(names, differences);
+    const text = [...differencesText(names, differences)].join('');
     expect(text).toContain('~ user u: different password or salt');
     expect(text).toContain('arguments.x-max-length 1 → 2');
     expect(text).toContain('amqp://u:***@mq1');
-    expect(`${text}${differencesJson(names, differences)}`).not.toMatch(/u:[12]@|"(one|two)"/);
-    expect(JSON.parse(differencesJson(names, differences))).toMatchObject({
+    expect(`${text}${[...differencesJson(names, differences)].join('')}`).not.toMatch(/u:[12]@|"(one|two)"/);
+    expect(JSON.parse([...differencesJson(names, differences)].join(''))).toMatchObject({
       version: 1,
       equal: false,
       first: 'a',

@@ -1,13 +1,11 @@
 import { expect, it } from 'vitest';
-import {
-  findImportMismatches,
-  importPreviewJson,
-  importPreviewText,
-  previewImport,
-} from '../../../src/cluster/definitions/import-preview.js';
-import { readDefinitions } from '../../../src/cluster/definitions/read-definitions.js';
+import { dryRunJson, dryRunLines } from '../../../src/cluster/definitions/dry-import.js';
+import { findObstacles } from '../../../src/cluster/definitions/import-obstacles.js';
+import { findImportMismatches, previewImport } from '../../../src/cluster/definitions/import-preview.js';
+import { jsonPieces } from '../../../src/cluster/definitions/lazy-list.js';
+import { parseDefinitions } from '../../../src/cluster/definitions/read-definitions.js';
 
-const read = (definitions: object) => readDefinitions(JSON.stringify(definitions), 'file');
+const read = (definitions: object) => parseDefinitions(JSON.stringify(definitions), 'file').objects;
 const policy = (priority: number) => ({ vhost: '/', name: 'p', pattern: '.*', definition: { expires: 1 }, priority });
 const queue = (name: string, given: object = {}) => ({ name, vhost: '/', durable: true, arguments: given });
 
@@ -25,9 +23,9 @@ const file = read({
 });
 
 it('tells what would be added, changed, kept by the server, and left alone', () => {
-  const outlook = previewImport(now, file);
+  const outlook = { ...previewImport(now, file), ...findObstacles(now, file, { version: '4.0.5' }) };
   // What the file does not write of a virtual host or a user is not touched.
-  expect(importPreviewJson(outlook)).toMatchObject({
+  expect(JSON.parse([...jsonPieces(dryRunJson(outlook))].join(''))).toMatchObject({
     added: [{ kind: 'queues', name: 'new' }],
     changed: [
       { kind: 'users', name: 'u' },
@@ -36,7 +34,7 @@ it('tells what would be added, changed, kept by the server, and left alone', () 
     kept: [{ kind: 'queues', name: 'there' }],
     ...{ same: 1, left: 1 },
   });
-  const text = importPreviewText(outlook);
+  const text = [...dryRunLines(outlook)].join('');
   expect(text).toContain('! queue there in / would not be changed: arguments.x-max-length 1 → 2');
   expect(text).toContain('1 to add, 2 to change, 1 unchanged; 1 would still differ from the file');
   expect(text).not.toContain('secret');
@@ -49,10 +47,10 @@ it('reports only the conflict after an import, because a password cannot be comp
     policies: [policy(5)],
     queues: [queue('there', { 'x-max-length': 1 }), queue('ours'), queue('new')],
   });
-  expect(findImportMismatches(after, file)).toEqual([
+  expect([...findImportMismatches(after, file)]).toEqual([
     'queue there in / already existed and was not changed (cluster → file): arguments.x-max-length 1 → 2',
   ]);
-  expect(findImportMismatches(read({}), read({ policies: [policy(1)] }))).toEqual([
+  expect([...findImportMismatches(read({}), read({ policies: [policy(1)] }))]).toEqual([
     'policy p in / is missing after the import',
   ]);
 });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Cluster } from '../../../src/cluster/cluster.js';
 import { previewImport } from '../../../src/cluster/definitions/import-preview.js';
-import { readDefinitions } from '../../../src/cluster/definitions/read-definitions.js';
+import { parseDefinitions } from '../../../src/cluster/definitions/read-definitions.js';
 import { importPreviewLines, lockoutVerdicts } from '../../../src/operations/restore/survey.js';
 
 const boss = { name: 'boss', password_hash: 'one', tags: ['administrator'] };
@@ -10,7 +10,7 @@ const other = { name: 'other', password_hash: 'one', tags: ['administrator'] };
 /** Logged in as boss, into a cluster that has both. */
 async function saidOf(users: readonly object[]): Promise<readonly string[]> {
   const api = { request: async () => ({ name: 'boss', tags: ['administrator'] }) };
-  const objects = (of: readonly object[]) => readDefinitions(JSON.stringify({ users: of }), 'definitions');
+  const objects = (of: readonly object[]) => parseDefinitions(JSON.stringify({ users: of }), 'definitions').objects;
   const outlook = previewImport(objects([boss, other]), objects(users));
   const verdicts = await lockoutVerdicts({ api } as unknown as Cluster, outlook);
   return verdicts.map(({ level, message }) => `${level}: ${message}`);
@@ -35,7 +35,7 @@ it('accepts a backup that leaves the logged-in user unchanged', async () => {
 });
 
 it('names what a restore leaves in the cluster', () => {
-  const objects = (users: readonly object[]) => readDefinitions(JSON.stringify({ users }), 'definitions');
+  const objects = (users: readonly object[]) => parseDefinitions(JSON.stringify({ users }), 'definitions').objects;
   expect(importPreviewLines(previewImport(objects([boss, other]), objects([boss])))).toEqual([
     'Definitions: 0 to add, 0 to change, 1 already present.',
     'Not in the backup, but kept in the cluster: user other.',
