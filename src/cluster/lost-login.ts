@@ -32,7 +32,8 @@ export async function watchLogin(cluster: Cluster, settings: Settings, change: U
     const { name } = await cluster.answering().catch(() => ({ name: '' }));
     const node = settings.nodes.find((candidate) => candidate.name.value === name) ?? settings.nodes[0];
     if (!isAffected(node)) return [];
-    if (typeof change.vhost === 'string') return lostPermissionsAdvice(node.api.username.value, change.vhost);
+    if (change.username !== undefined && typeof change.vhost === 'string')
+      return lostPermissionsAdvice(node.api.username.value, change.vhost);
     const remaining = await currentRights(cluster);
     return remaining === previous
       ? []
