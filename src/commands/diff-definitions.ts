@@ -17,7 +17,7 @@ export default class DiffDefinitions extends BaseCommand<typeof DiffDefinitions>
     second: optional(text('like FIRST; defaults to the cluster selected by -C or -n')),
   };
   static override flags = {
-    vhost: option('compare only the objects in this virtual host', 'p'),
+    vhost: rabbitctlOnly(option('compare only the objects in this virtual host', 'p')),
     'ignore-passwords': rabbitctlOnly(flag('ignore password hashes, which change each time a password is set')),
     ignore: rabbitctlOnly(option(`kinds to ignore, separated by commas: ${Object.keys(kinds).join(', ')}`)),
   };

@@ -27,7 +27,9 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
   static override mayEndLogin = true;
   static override args = { file: optional(text('local file, optionally gzipped; stdin if - or omitted')) };
   static override flags = {
-    vhost: option('target for the export of one virtual host; defaults to the one that the file names', 'p'),
+    vhost: rabbitctlOnly(
+      option('target for the export of one virtual host; defaults to the one that the file names', 'p'),
+    ),
     format: oneOf('format of the file', ['json', 'erlang'], 'json', parseFormat),
     'skip-if-unchanged': flag('accepted and ignored, as in the node tool'),
     verify: rabbitctlOnly(flag('exit with 69 if the imported definitions differ from the file')),
@@ -80,7 +82,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     const typed = {
       file: file ?? 'FILE',
       vhost: flags.vhost,
-      format: flags.format === 'json' ? undefined : flags.format,
+      format: flags.format,
     };
     const finished = objects && { api, objects, version: rabbitmq, signal, ...typed };
     const syntaxFault = parsed instanceof JsonSyntaxError ? parsed.hint : undefined;

@@ -199,7 +199,7 @@ describe('the importing user', () => {
   };
   const run = (more: Readonly<Record<string, unknown>> = {}, text = JSON.stringify(definitions)) =>
     runCommand(importDefinitions, {
-      flags: { format: 'json', verify: false, 'dry-run': false },
+      flags: { format: 'json', vhost: undefined, verify: false, 'dry-run': false },
       stdin: Buffer.from(text),
       answers: { ...answers, ...more },
     });

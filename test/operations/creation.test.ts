@@ -89,7 +89,7 @@ describe('a file of definitions', () => {
   });
 
   it('keeps numbers that JSON.parse would change', async () => {
-    const text = '{"parameters":[{"value":{"large":9007199254740993,"whole":1.0}}]}';
+    const text = '{"parameters":[{"vhost":"/","value":{"large":9007199254740993,"whole":1.0}}]}';
     expect(printJson(await readDefinitions(file('numbers.json', text)))).toBe(text);
   });
 

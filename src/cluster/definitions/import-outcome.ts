@@ -20,7 +20,7 @@ export interface FinishedImport {
   /** The file, -p and --format, as on the command line. */
   readonly file: string;
   readonly vhost: string | undefined;
-  readonly format: string | undefined;
+  readonly format: 'json' | 'erlang';
 }
 
 /** Compares the cluster with the file after a success. Differences are warnings, or CheckFailed if `required`. */
@@ -105,7 +105,11 @@ const fetchAfterImport = ({ api, objects, signal }: FinishedImport): Promise<Def
   });
 
 function dryRunCommand({ file, vhost, format }: FinishedImport): string {
-  const command = commandToType('import_definitions', [file], { vhost, format, 'dry-run': true });
+  const command = commandToType('import_definitions', [file], {
+    vhost,
+    ...(format === 'erlang' && { format }),
+    'dry-run': true,
+  });
   // Advice omits the usual default virtual host, but this command has no default.
   return vhost === '/' ? command.replace(' --dry-run', ' -p / --dry-run') : command;
 }

@@ -67,6 +67,7 @@ export function requireDefinitions(file: DefinitionsFile): DefinitionsFile {
   throw new DataError(describeOtherContent(file), { hint: 'Check the path, or export the definitions again.' });
 }
 
+/** Says what a file holds instead of definitions. */
 export function describeOtherContent({ name, content, savedError }: DefinitionsFile): string {
   const start = `${name} has no valid definitions`;
   if (content === 'no-object') return `${start}: expected a JSON object`;

@@ -24,6 +24,7 @@ export const isInRange = (version: string, { since, until }: VersionRange): bool
 const wrongValue = (key: string, value: unknown, rule: ValueRule | undefined): string | false =>
   rule !== undefined && !rule.accepts(value) && `${key} must be ${rule.expected}`;
 
+/** Finds required fields that are missing or have the wrong type. */
 export function checkFields(object: Fields, { version }: Broker, kind: string): Problems {
   return Object.entries(requiredFields.get(kind) ?? {}).map(([field, { value, optionalSince }]) => {
     if (object[field] !== undefined) return wrongValue(field, object[field], value);
@@ -32,6 +33,7 @@ export function checkFields(object: Fields, { version }: Broker, kind: string): 
   });
 }
 
+/** Checks the tags and the password fields. The old field `administrator` can replace the tags. */
 export function checkUser({ tags, administrator, password, password_hash: hash }: Fields): Problems {
   return [
     tags === undefined && administrator === undefined && 'the field tags is missing',
@@ -40,6 +42,7 @@ export function checkUser({ tags, administrator, password, password_hash: hash }
   ];
 }
 
+/** Checks the fields of a policy and the values of its known keys. */
 export function checkPolicy(policy: Fields, { version }: Broker, kind: string): Problems {
   const { pattern, definition, priority = 0, 'apply-to': target = 'all' } = policy;
   const byType = isInRange(version, { since: '3.12.0' }) ? ['classic_queues', 'quorum_queues', 'streams'] : [];
@@ -55,6 +58,7 @@ export function checkPolicy(policy: Fields, { version }: Broker, kind: string): 
   ];
 }
 
+/** Finds keys that this version does not take in this kind of policy. */
 export function checkPolicyKeys({ definition }: Fields, broker: Broker, kind: string): Problems {
   return Object.keys(Array.isArray(definition) ? {} : asRecord(definition)).map((key) => {
     const known = policyKeys.get(key);
@@ -71,6 +75,7 @@ export function checkPolicyKeys({ definition }: Fields, broker: Broker, kind: st
 export const mirroringKeysOf = ({ definition }: Fields): readonly string[] =>
   Object.keys(asRecord(definition)).filter((key) => key.startsWith('ha-') && policyKeys.has(key));
 
+/** Checks that the ha-* keys fit together. */
 export function checkMirroring(policy: Fields): Problems {
   const { 'ha-mode': mode, 'ha-params': parameters } = asRecord(policy.definition);
   const isCount = Number.isInteger(parameters) && Number(parameters) > 0;
@@ -82,6 +87,7 @@ export function checkMirroring(policy: Fields): Problems {
   ];
 }
 
+/** Finds policy keys and parameter components whose plugin is not enabled. */
 export function checkPlugins({ definition, component }: Fields, broker: Broker): Problems {
   const needs = (subject: string, plugin: string | undefined) => {
     if (plugin === undefined || broker.plugins?.some((name) => name.includes(plugin))) return false;
@@ -129,6 +135,7 @@ export const argumentOf = (queue: Fields, key: string): unknown => asRecord(queu
 export const queueTypeOf = (queue: Fields): string => String(argumentOf(queue, 'x-queue-type') ?? queue.type);
 const queueTypes = ['classic', 'quorum', 'stream'];
 
+/** Checks the type of a queue, or the default queue type of a virtual host. */
 export function checkQueueType(object: Fields, broker: Broker, kind: string): Problems {
   const { version } = broker;
   const type = kind === 'queues' ? argumentOf(object, 'x-queue-type') : asRecord(object.metadata).default_queue_type;
@@ -140,6 +147,7 @@ export function checkQueueType(object: Fields, broker: Broker, kind: string): Pr
   return [unlessExtended(broker, `${String(type)} is not a known queue type`)];
 }
 
+/** Checks the values of known arguments, and that the queue type takes them. Brokers ignore other arguments. */
 export function checkQueueArguments(queue: Fields, { version }: Broker): Problems {
   const type = queueTypeOf(queue);
   return Object.entries(asRecord(queue.arguments)).map(([key, value]) => {
@@ -157,6 +165,7 @@ export function checkQueueArguments(queue: Fields, { version }: Broker): Problem
   });
 }
 
+/** Quorum queues and streams must outlive their clients and a restart. */
 export function checkReplicatedQueue(queue: Fields): Problems {
   const type = argumentOf(queue, 'x-queue-type');
   const isTemporary = queue.durable === false || queue.auto_delete === true;

@@ -48,6 +48,7 @@ export function streamSource(name: string, stream: Chunks): DefinitionsSource {
 export const textSource = (name: string, text: string): DefinitionsSource =>
   streamSource(name, Readable.from([Buffer.from(text)]));
 
+/** Reads the whole source into memory. */
 export async function collectBytes({ chunks }: DefinitionsSource): Promise<Buffer> {
   const all: Uint8Array[] = [];
   for await (const chunk of chunks()) all.push(chunk);

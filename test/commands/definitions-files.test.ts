@@ -1,0 +1,151 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { afterAll, describe, expect, it } from 'vitest';
+import { jsonText } from '../../src/cli/json-text.js';
+import importDefinitions from '../../src/commands/import_definitions.js';
+import setPolicy from '../../src/commands/set_policy.js';
+import { DataError, Unavailable } from '../../src/errors.js';
+import type { Manifest } from '../../src/operations/backup/manifest.js';
+import { readDefinitions } from '../../src/operations/create-cluster/definitions.js';
+import { readBackupDefinitions } from '../../src/operations/restore/survey.js';
+import { api, bodyOf, json, serve } from '../api/servers.js';
+import { run } from '../cli/world.js';
+import { programArgv } from '../program.js';
+import { type Given, runCommand } from './fakes.js';
+
+const place = mkdtempSync(join(tmpdir(), 'rabbitctl-definitions-'));
+afterAll(() => rmSync(place, { recursive: true, force: true }));
+
+function saved(name: string, content: string | object): string {
+  const isRaw = typeof content === 'string' || content instanceof Uint8Array;
+  writeFileSync(join(place, name), isRaw ? content : JSON.stringify(content));
+  return join(place, name);
+}
+
+const importing = (file: string | undefined, flags: object, given: Given = {}) =>
+  runCommand(importDefinitions, { args: { file }, flags: { format: 'json', vhost: undefined, ...flags }, ...given });
+const posting = (answer: unknown): Given => ({
+  answers: { 'GET vhosts': [], 'GET whoami': { name: 'ops' }, 'POST definitions': answer, 'GET definitions': ['{}'] },
+});
+const queues = [{ name: 'größe' }];
+const whole = {
+  vhosts: [{ name: 'shop' }],
+  queues: [
+    { name: 'größe', vhost: 'shop' },
+    { name: 'other', vhost: '/' },
+  ],
+};
+
+it.each([
+  ['an error response of the HTTP API (Login failed)', { error: 'not_authorised', reason: 'Login failed' }],
+  ['it has no list', {}],
+  ['bad.json:2:1: a comma before ]', '{"vhosts":[{},\n]}'],
+  ['the list "queues" twice', '{"queues":[],"queues":[]}'],
+  ['is not valid UTF-8', Buffer.from(JSON.stringify(whole), 'latin1')],
+  ['export of one virtual host, and does not name it', { queues }],
+])('every reader refuses with: %s', async (reason, content) => {
+  const file = saved('bad.json', content);
+  const errors = [
+    (await importing(file, { 'dry-run': true })).error,
+    (await importing(file, { verify: true })).error,
+    await readDefinitions(file).catch((error) => error),
+    await readBackupDefinitions(place, { definitions: { path: 'bad.json' } } as Manifest).catch((error) => error),
+  ];
+  const said = expect.stringContaining(reason);
+  for (const { exitCode, message, hint } of errors) expect([exitCode, `${message} ${hint}`]).toEqual([65, said]);
+  expect(await run(['diff-definitions', file, saved('whole.json', whole)])).toMatchObject({ code: 65, stderr: said });
+});
+
+describe('a plain import', () => {
+  it('warns about JSON that is no definitions', async () => {
+    const { error, notes } = await importing(saved('other.json', {}), {}, posting(undefined));
+    expect([error, notes]).toEqual([undefined, [expect.stringContaining('has no valid definitions')]]);
+  });
+
+  it('shows the place of a syntax error that the server refuses', async () => {
+    const { error } = await importing(saved('comma.json', '{"a":1,}'), {}, posting(new DataError('not_json')));
+    expect(error).toMatchObject({ exitCode: 65, hint: expect.stringContaining('comma.json:1:8: a comma before }') });
+  });
+
+  it('says that the outcome is unknown if the connection breaks', async () => {
+    const { error } = await importing(
+      saved('whole.json', whole),
+      {},
+      posting(new Unavailable('cut', { reached: true })),
+    );
+    expect(error).toMatchObject({ exitCode: 69, hint: expect.stringMatching(/may have imported.*--dry-run/s) });
+  });
+});
+
+describe('the export of one virtual host', () => {
+  const named = { queues, original_vhost_name: 'shop' };
+
+  it.each([
+    [named, whole, [], 0],
+    [{ queues }, whole, ['-p', 'shop'], 0],
+    [named, whole, ['-p', '/'], 1],
+    [named, { queues, original_vhost_name: 'staging' }, [], 0],
+    [{ queues }, { queues }, [], 0],
+    [{ ...named, metadata: { default_queue_type: 'quorum' } }, whole, [], 1],
+  ])('is compared with that virtual host only (%#)', async (first, second, words, code) => {
+    expect(await run(['diff-definitions', saved('1.json', first), saved('2.json', second), ...words])).toMatchObject({
+      code,
+    });
+  });
+
+  it('gives a new cluster its virtual host', async () => {
+    expect(await readDefinitions(saved('1.json', named))).toMatchObject({ ...whole, queues: whole.queues.slice(0, 1) });
+  });
+
+  it.each([
+    [whole, 'shop'],
+    [named, ''],
+  ])('is needed for -p, with a name (%#)', async (content, vhost) => {
+    expect(await importing(saved('1.json', content), { vhost })).toMatchObject({ error: { exitCode: 64 }, seen: [] });
+  });
+});
+
+const text = JSON.stringify(whole);
+
+it.each([
+  ['a file with a byte-order mark', Buffer.from(`\ufeff${text}`), true],
+  ['gzipped UTF-16 on stdin', gzipSync(Buffer.from(`\ufeff${text}`, 'utf16le')), false],
+])('sends %s as UTF-8, again after a token renewal, and verifies it', async (_title, bytes, isFile) => {
+  const bodies: string[] = [];
+  const { port } = await serve(async (request, response) => {
+    if (request.url?.startsWith('/api/vhosts')) return json(response, whole.vhosts);
+    if (request.method === 'GET') return json(response, request.url === '/api/whoami' ? { name: 'ops' } : whole);
+    bodies.push(await bodyOf(request));
+    response.writeHead(request.headers.authorization === 'Bearer new' ? 204 : 401).end();
+  });
+  const client = api({ url: `http://127.0.0.1:${port}`, token: async () => (bodies.length > 0 ? 'new' : 'old') });
+  const { error, notes } = await importing(
+    isFile ? saved('1.json', bytes) : undefined,
+    { verify: true },
+    { api: client, stdin: bytes },
+  );
+  expect([error, notes, bodies]).toEqual([undefined, [], [text, text]]);
+});
+
+it('set_policy --dry-run without HTTP says that it checked nothing', async () => {
+  const { error, notes } = await runCommand(setPolicy, {
+    args: { name: 'p', pattern: '.', definition: jsonText('{}', 'definition') },
+    flags: { vhost: '/', 'dry-run': true },
+    answers: { 'GET overview': new Unavailable('no answer') },
+  });
+  expect([error, notes]).toEqual([undefined, ['Warning: policy p was not checked: no answer']]);
+});
+
+it('lists 120,000 differences with a heap of 40 MB', { timeout: 120_000 }, () => {
+  const files = ['a', 'b'].map((vhost) =>
+    saved(`${vhost}.json`, { queues: Array.from({ length: 60_000 }, (_, name) => ({ vhost, name: `queue.${name}` })) }),
+  );
+  const [program = '', ...words] = programArgv(['diff-definitions', ...files, '--json']);
+  const env = { PATH: process.env.PATH, HOME: place, NODE_OPTIONS: '--max-old-space-size=40' };
+  const { status, stdout, stderr } = spawnSync(program, words, { env, encoding: 'utf8', maxBuffer: 2 ** 26 });
+  expect({ status, stderr }).toEqual({ status: 1, stderr: '' });
+  expect(JSON.parse(stdout).differences).toHaveLength(120_000);
+});

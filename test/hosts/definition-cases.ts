@@ -1,0 +1,87 @@
+import { policyKeys, queueArguments } from '../../src/cluster/definitions/accepted-keys.js';
+import type { Fields, ObjectKind } from '../../src/cluster/definitions/object-kinds.js';
+
+/** A kind of object, and the fields in which it differs from a valid one. */
+export type Case = readonly [ObjectKind, Fields];
+
+const lasting = { durable: true, auto_delete: false, arguments: {} };
+const anyPolicy = { pattern: '^none$', priority: 0, 'apply-to': 'queues', definition: { expires: 1000 } };
+
+/** Returns the object of a case, under a name that no other case uses. */
+export function objectOf([kind, fields]: Case, vhost: string, name: string): Fields {
+  const valid: Partial<Record<ObjectKind, Fields>> = {
+    users: { name, password_hash: '', tags: '' },
+    vhosts: { name },
+    permissions: { vhost, user: 'ops', configure: '.*', write: '.*', read: '.*' },
+    parameters: { vhost, name, value: {} },
+    policies: { vhost, name, ...anyPolicy },
+    exchanges: { vhost, name, type: 'direct', ...lasting },
+    queues: { vhost, name, ...lasting },
+    bindings: {
+      vhost,
+      source: 'amq.direct',
+      destination: 'amq.topic',
+      destination_type: 'exchange',
+      routing_key: name,
+      arguments: {},
+    },
+  };
+  return { ...valid[kind], ...fields };
+}
+
+const policy = (definition: Fields): Case => ['policies', { definition }];
+const operatorPolicy = (definition: Fields): Case => [
+  'parameters',
+  { component: 'operator_policy', value: { ...anyPolicy, definition } },
+];
+const queue = (args: Fields, fields: Fields = {}): Case => ['queues', { arguments: args, ...fields }];
+
+/** At least one case for each rule of the table, and for each kind of reference. */
+export const ruleCases: readonly Case[] = [
+  ['users', { tags: ['monitoring'] }],
+  ['users', { tags: undefined }],
+  ['vhosts', { metadata: { default_queue_type: 'none' } }],
+  ['permissions', { user: 'absent' }],
+  ['permissions', { read: '*' }],
+  ['parameters', { component: 'shovel' }],
+  ['policies', { 'apply-to': 'streams' }],
+  policy({ 'ha-mode': 'all' }),
+  policy({ 'ha-mode': 'exactly' }),
+  policy({ 'max-lenght': 1 }),
+  policy({ 'delivery-limit': -1 }),
+  policy({ 'delayed-retry-type': 'all' }),
+  policy({ 'queue-master-locator': 'min-masters' }),
+  operatorPolicy({ overflow: 'drop-head' }),
+  ['exchanges', { type: 'x-absent' }],
+  ['exchanges', { name: 'inner', internal: true }],
+  ['bindings', { source: 'inner' }],
+  ['bindings', { source: 'absent' }],
+  ['queues', { name: 'amq.mine' }],
+  ['queues', { vhost: 'absent' }],
+  ['queues', { durable: undefined }],
+  ['queues', { durable: false }],
+  queue({ 'x-queue-type': 'none' }),
+  queue({ 'x-queue-type': 'quorum' }, { auto_delete: true }),
+  queue({ 'x-message-ttl': '5' }),
+  queue({ 'x-delivery-limit': 5 }),
+  queue({ 'x-queue-version': 1 }),
+  queue({ 'x-queue-master-locator': 'min-masters' }),
+];
+
+const samples = [600_000, 20, 2, 'client-local', '7D', 'all', 'always', 'manual', 'drop-head', 'lazy', 'at-most-once'];
+const unchecked: Fields = { 'queue-master-locator': 'client-local', 'single-active-consumer': true };
+const validValue = (key: string, rule?: { accepts(value: unknown): boolean }) =>
+  rule === undefined ? (unchecked[key.replace(/^x-/, '')] ?? 2) : samples.find(rule.accepts);
+
+/** Every policy key and queue argument, in every place, with a valid and an invalid value. */
+export const keyCases: readonly Case[] = [
+  ...[...policyKeys].flatMap(([key, { value }]) => {
+    const mode = key.startsWith('ha-') && { 'ha-mode': 'all' };
+    const valid = { ...mode, [key]: validValue(key, value) };
+    return [policy(valid), operatorPolicy(valid), ...(value ? [policy({ ...mode, [key]: -1.5 })] : [])];
+  }),
+  ...[...queueArguments].flatMap(([key, { value, types }]) => [
+    ...['classic', 'quorum', 'stream'].map((type) => queue({ 'x-queue-type': type, [key]: validValue(key, value) })),
+    ...(value ? [queue({ 'x-queue-type': types?.[0] ?? 'quorum', [key]: -1.5 })] : []),
+  ]),
+];

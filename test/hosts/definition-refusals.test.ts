@@ -1,0 +1,135 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { getOverview } from '../../src/api/overview.js';
+import { findObstacles } from '../../src/cluster/definitions/import-obstacles.js';
+import { fetchBroker, fetchImportTarget } from '../../src/cluster/definitions/import-target.js';
+import { parseDefinitions } from '../../src/cluster/definitions/read-definitions.js';
+import { api } from '../api/servers.js';
+import type { Lab } from '../lab/lab.js';
+import type { LabHost } from '../lab/lab-host.js';
+import { withLab } from '../lab/with-lab.js';
+import { runsTier } from '../tiers.js';
+import { type AsAdministrator, asAdministrator } from './as-administrator.js';
+import { type Case, keyCases, objectOf, ruleCases } from './definition-cases.js';
+import { Operator } from './operator.js';
+import { ensureAlone } from './states.js';
+
+const vhost = 'refusals';
+
+for (const suite of ['bullseye', 'bookworm', 'trixie', 'forky'])
+  withLab(suite, 'a dry run and its import', (lab) => dryRunAndImport(lab, suite === 'trixie' || runsTier('all')));
+
+function dryRunAndImport(lab: () => Lab, withCommands: boolean): void {
+  let host: LabHost;
+  let http: AsAdministrator;
+  let operator: Operator;
+
+  beforeAll(async () => {
+    host = lab().hosts.at(-1) as LabHost;
+    await ensureAlone(host);
+    http = asAdministrator(lab(), host);
+    operator = new Operator(lab(), { hosts: [host] });
+    await http('PUT', `vhosts/${vhost}`, {});
+  });
+  afterAll(async () => {
+    operator?.leave();
+    for (const kind of ['vhosts', 'users']) {
+      for (const { name } of (await http('GET', kind)) as { name: string }[])
+        if (name.startsWith(vhost)) await http('DELETE', `${kind}/${name}`);
+    }
+  });
+
+  async function wrongPredictions(cases: readonly Case[], prefix: string): Promise<readonly string[]> {
+    const client = api({ url: `http://${host.address}:15672`, password: async () => lab().password });
+    const { rabbitmq_version: version = '' } = await getOverview(client);
+    await expect.poll(async () => (await fetchBroker(client, version)).plugins, { timeout: 60_000 }).toBeDefined();
+    const broker = await fetchBroker(client, version);
+    const wrong: string[] = [];
+    for (const [number, row] of cases.entries()) {
+      const body = { [row[0]]: [objectOf(row, vhost, `${vhost}-${prefix}${number}`)] };
+      const { objects } = parseDefinitions(JSON.stringify(body), 'case');
+      const { refused, skipped } = findObstacles(await fetchImportTarget(client, objects), objects, broker);
+      const predicted = refused.length > 0 ? 'refused' : skipped.length > 0 ? 'skipped' : 'imported';
+      const actual = await http('POST', 'definitions', body).then(
+        async () => (objects.indexIn(await fetchImportTarget(client, objects), 0) === -1 ? 'skipped' : 'imported'),
+        (error: Error) => `refused: ${error.message}`,
+      );
+      if (!actual.startsWith(predicted)) wrong.push(`${JSON.stringify(row)}: not ${predicted}, but ${actual}`);
+    }
+    return wrong;
+  }
+
+  test('every rule predicts what the broker does', async () => {
+    expect(await wrongPredictions(ruleCases, 'rule')).toEqual([]);
+  });
+
+  test.runIf(runsTier('all'))('every policy key and queue argument is predicted', { timeout: 900_000 }, async () => {
+    expect(await wrongPredictions(keyCases, 'key')).toEqual([]);
+  });
+
+  if (!withCommands) return;
+
+  const saved = (definitions: unknown): string => {
+    const file = join(operator.home, 'definitions.json');
+    writeFileSync(file, JSON.stringify(definitions));
+    return file;
+  };
+  const importing = (...words: readonly string[]) => operator.run('import_definitions', ...words);
+  const queue = (place: string, name = 'orders') => objectOf(['queues', {}], place, name);
+
+  test('both name a missing user, and the import lists what it left', async () => {
+    const name = `${vhost}-half`;
+    const permission = objectOf(['permissions', { user: 'ghost' }], name, '');
+    const file = saved({ vhosts: [{ name }], permissions: [permission], queues: [queue(name)] });
+    const reason = 'user "ghost" does not exist';
+    expect(await importing(file, '--dry-run')).toMatchObject({ code: 69, stdout: expect.stringContaining(reason) });
+    const { code, stderr } = await importing(file, '--json');
+    expect({ code, ...JSON.parse(stderr) }).toMatchObject({
+      code: 69,
+      message: reason,
+      present: [`virtual host ${name}`],
+      missing: [`permission ghost in ${name}`, `queue orders in ${name}`],
+    });
+  });
+
+  test('the export of one virtual host goes into that of -p, or the one that it names', async () => {
+    const [from, to] = [`${vhost}-from`, `${vhost}-to`];
+    const policies = [objectOf(['policies', {}], from, 'short')];
+    await http('POST', 'definitions', { vhosts: [{ name: from }], queues: [queue(from)], policies });
+    const file = saved(await http('GET', `definitions/${from}`));
+    const missing = { code: 65, stderr: expect.stringContaining(`add_vhost ${to}`) };
+    for (const mode of ['--dry-run', '--verify']) expect(await importing(file, '-p', to, mode)).toMatchObject(missing);
+    await http('PUT', `vhosts/${to}`, {});
+    expect(await importing(file, '-p', to, '--verify')).toMatchObject({ code: 0 });
+    expect(await http('GET', `policies/${to}`)).toMatchObject([{ name: 'short' }]);
+    await http('DELETE', `queues/${from}/orders`);
+    expect((await importing(file, '--dry-run')).stdout).toContain(`+ queue orders in ${from}\n1 to add`);
+    expect(await importing(file)).toMatchObject({ code: 0 });
+    expect(await operator.run('diff-definitions', file)).toMatchObject({ code: 0, stdout: '' });
+  });
+
+  test('an internal exchange is verified without permissions, and both respect a queue limit', async () => {
+    const name = `${vhost}-full`;
+    const exchanges = [objectOf(['exchanges', { internal: true }], name, 'inner')];
+    expect(await importing(saved({ vhosts: [{ name }], exchanges }), '--verify')).toMatchObject({
+      code: 0,
+      stderr: '',
+    });
+    await http('PUT', `vhost-limits/${name}/max-queues`, { value: 1 });
+    const file = saved({ queues: [queue(name, 'one'), queue(name, 'two')] });
+    expect([(await importing(file, '--dry-run')).code, (await importing(file)).code]).toEqual([69, 69]);
+  });
+
+  test.each([
+    ['set_policy', vhost, '{"ha-mode":"all"}'],
+    ['set_policy', 'absent', '{"expires":1}'],
+    ['set_operator_policy', vhost, '{"queue-mode":"lazy"}'],
+  ])('%s -p %s %s has the exit code of its dry run', async (command, place, definition) => {
+    const words = [command, '-p', place, 'tried', '^none$', definition];
+    const before = await http('GET', 'policies');
+    const { code } = await operator.run(...words, '--dry-run');
+    expect(await http('GET', 'policies')).toEqual(before);
+    expect(await operator.run(...words)).toMatchObject({ code });
+  });
+}
