@@ -147,6 +147,12 @@ export function checkQueueType(object: Fields, broker: Broker, kind: string): Pr
   return [unlessExtended(broker, `${String(type)} is not a known queue type`)];
 }
 
+/** Before 3.10, only quorum queues refuse arguments. */
+const oldQuorumLacks = (version: string): readonly string[] => [
+  ...['x-message-ttl', 'x-max-priority', 'x-queue-mode'],
+  ...(isInRange(version, { until: '3.8.10' }) ? ['x-expires', 'x-overflow'] : []),
+];
+
 /** Checks the values of known arguments, and that the queue type takes them. Brokers ignore other arguments. */
 export function checkQueueArguments(queue: Fields, { version }: Broker): Problems {
   const type = queueTypeOf(queue);
@@ -155,7 +161,7 @@ export function checkQueueArguments(queue: Fields, { version }: Broker): Problem
     if (known === undefined || !isInRange(version, { since: known.since ?? '0.0.0' })) return false;
     const isForeign = isInRange(version, { since: '3.10.0' })
       ? queueTypes.includes(type) && known.types?.includes(type) === false
-      : type === 'quorum' && ['x-message-ttl', 'x-max-priority', 'x-queue-mode'].includes(key);
+      : type === 'quorum' && oldQuorumLacks(version).includes(key);
     const isTooEarly =
       key === 'x-queue-leader-locator' && type === 'classic' && isInRange(version, { since: '3.10.0', until: '4.0.0' });
     if (isForeign || isTooEarly) return `a ${type} queue does not take ${key}`;
