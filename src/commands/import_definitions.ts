@@ -169,7 +169,7 @@ const sentences: readonly (readonly [RegExp, string])[] = [
   [/^\{resources_missing.*/s, 'a binding names an exchange or queue that does not exist'],
   [/^\{?not_base64.*/s, 'the password_hash of a user is not Base64'],
   [/^\{?invalid_regexp.*/s, 'a permission has an invalid regular expression'],
-  [/^\{?(function_clause|badarg|tags_not_present).*/s, 'an object has a missing or invalid field ($1)'],
+  [/^\{?(function_clause|badarg|tags_not_present).*/s, 'the server could not process an object ($1)'],
 ];
 
 const sizeLimitHint = (): string =>

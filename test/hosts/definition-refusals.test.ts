@@ -122,10 +122,12 @@ function dryRunAndImport(lab: () => Lab, withCommands: boolean): void {
   });
 
   test.each([
-    ['set_policy', vhost, '{"ha-mode":"all"}'],
+    ['set_policy', `${vhost}-policies`, '{"ha-mode":"all"}'],
     ['set_policy', 'absent', '{"expires":1}'],
-    ['set_operator_policy', vhost, '{"queue-mode":"lazy"}'],
+    ['set_operator_policy', `${vhost}-policies`, '{"queue-mode":"lazy"}'],
   ])('%s -p %s %s has the exit code of its dry run', async (command, place, definition) => {
+    // On 3.8.9, the imported operator policies above make every policy change in their virtual host fail.
+    await http('PUT', `vhosts/${vhost}-policies`, {});
     const words = [command, '-p', place, 'tried', '^none$', definition];
     const before = await http('GET', 'policies');
     const { code } = await operator.run(...words, '--dry-run');

@@ -176,6 +176,18 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
     find: ({ durable, exclusive }) => [durable === false && exclusive !== true && 'transient queues are not permitted'],
     remedy: 'Make it durable, or set deprecated_features.permit.transient_nonexcl_queues = true.',
   },
+  // 3.8.9 stores the definition in a form on which its policy matching crashes. 3.10.8 does not crash.
+  'imported-operator-policy': {
+    kinds: ['parameters'],
+    until: '3.9.0',
+    find: ({ component }) => [
+      component === 'operator_policy' && {
+        uncertain:
+          'in 3.8, it can make this import and later policy changes fail if the virtual host has quorum queues',
+      },
+    ],
+    remedy: 'Remove it from the file and use set_operator_policy.',
+  },
   'default-exchange': {
     kinds: ['bindings'],
     find: ({ source }) => [source === '' && { uncertain: 'the default exchange does not use bindings' }],
