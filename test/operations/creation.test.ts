@@ -89,12 +89,14 @@ describe('a file of definitions', () => {
   });
 
   it('keeps numbers that JSON.parse would change', async () => {
-    const text = '{"parameters":[{"value":{"large":9007199254740993,"whole":1.0}}]}';
+    const text = '{"parameters":[{"vhost":"/","value":{"large":9007199254740993,"whole":1.0}}]}';
     expect(printJson(await readDefinitions(file('numbers.json', text)))).toBe(text);
   });
 
   it.each(['', '[]', '"text"', '{'])('is refused when it is %j', async (text) => {
-    await expect(readDefinitions(file('broken.json', text))).rejects.toThrow(/definitions/);
+    await expect(readDefinitions(file('broken.json', text))).rejects.toThrow(
+      /broken.json (is not valid JSON|has no valid definitions)/,
+    );
   });
 });
 

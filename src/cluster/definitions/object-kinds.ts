@@ -1,6 +1,6 @@
 import { asRecord } from '../../api/shapes.js';
 
-type Fields = Readonly<Record<string, unknown>>;
+export type Fields = Readonly<Record<string, unknown>>;
 
 /** The kinds of object in definitions, in the server's import order. */
 export const objectKinds = [
@@ -17,6 +17,9 @@ export const objectKinds = [
 ] as const;
 
 export type ObjectKind = (typeof objectKinds)[number];
+
+/** The kinds that the export of one virtual host has. */
+export const vhostKinds: readonly ObjectKind[] = ['parameters', 'policies', 'exchanges', 'queues', 'bindings'];
 
 /** How objects of one kind are identified and compared. */
 export interface ObjectKindSpec {
