@@ -1,3 +1,4 @@
+import { stripVTControlCharacters } from 'node:util';
 import type { Node } from '../cluster/cluster.js';
 import { CliError, Interrupted } from '../errors.js';
 import { findBroker } from '../ssh/broker-scripts.js';
@@ -115,17 +116,25 @@ function parsePackage({
   return { version, halfInstalled: /^(half-|unpacked)/.test(state) ? state : undefined };
 }
 
-/** Returns the tail of a broker's output: the systemd journal, then its newest log files. Throws the errors of `runAsRoot`. */
+/** Returns the tail of a broker's output: the systemd journal, its newest log files, its stdout. Throws the errors of `runAsRoot`. */
 export async function readLogTail({ host, name }: Pick<Node, 'host' | 'name'>): Promise<string> {
-  return (await runAsRoot(host, ['sh', '-c', logScript, 'rabbitctl', name], { deadline: 30_000 })).stdout;
+  const { stdout } = await runAsRoot(host, ['sh', '-c', logScript, 'rabbitctl', name], { deadline: 30_000 });
+  return stripVTControlCharacters(stdout);
 }
 
 // $1 is the node name: other brokers on the machine have their own logs and services.
+// Errors in the configuration go only to stdout, which Debian's unit appends to a file. Its text counts from the last
+// successful boot on, without the banner.
 const logScript = `
 node=$1
 ${findBroker}
 find_broker
 logs=$(ls -t "/var/log/rabbitmq/$node.log" "/var/log/rabbitmq/$node"_upgrade.log 2>/dev/null | head -2)
 [ -z "$service" ] || journalctl -u "$service" -o cat -n 60 --no-pager 2>/dev/null
-for log in \${logs:-$(ls -t /var/log/rabbitmq/*.log 2>/dev/null | grep -v @ | head -2)}; do tail -n 60 "$log"; done
+output=$([ -z "$service" ] || systemctl cat "$service" 2>/dev/null | sed -n 's/^StandardOutput=//p' | tail -1 | cut -s -d: -f2-)
+for log in \${logs:-$(ls -t /var/log/rabbitmq/*.log 2>/dev/null | grep -v @ | head -2)}; do
+  [ "$log" = "$output" ] || tail -n 60 "$log"
+done
+[ ! -f "$output" ] || tail -n 120 "$output" | awk '
+  /^[^ ]|Starting broker/ { text = text substr($0, 1, 1000) "\\n" } /completed with [0-9]+ plugins/ { text = "" } END { printf "%s", text }'
 `;

@@ -112,7 +112,9 @@ function registration(node: string, { probe, facts }: Machine): readonly Diagnos
 
 function log(node: string, { log: text, probe }: Machine): readonly Diagnosis[] {
   if (text === undefined) return [];
-  const lines = text.split('\n').filter((line) => /\[(error|critical)\]|BOOT FAILED|CRASH REPORT/i.test(line));
+  const lines = text
+    .split('\n')
+    .filter((line) => /\[(error|critical)\]|BOOT FAILED|CRASH REPORT|\.\.\.\{exit,/i.test(line));
   const last = [...new Set(lines.map((line) => line.trim().slice(0, 200)))].slice(-3);
   if (last.length === 0) return [ok('log', 'no recent errors')];
   const message = `recent errors:\n${last.join('\n')}`;

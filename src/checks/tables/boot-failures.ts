@@ -1,8 +1,92 @@
+import { stripVTControlCharacters } from 'node:util';
+
 /**
- * Log patterns that explain a boot failure, most informative first. Sources: facts/rolling-upgrade-procedure.md §2.2,
- * §2.5; RabbitMQ's docs on upgrades.
+ * Returns the cause of the latest boot failure, if the log shows it. The log may join several files with several
+ * attempts. The cause may name a setting, but never its value.
  */
+export function reasonInLog(log: string): string | undefined {
+  const lines = timedLines(log);
+  const timesOf = (text: string) =>
+    [...new Set(lines.filter((line) => line.hasTime && line.text.includes(text)).map(({ time }) => time))].sort(
+      (a, b) => b - a,
+    );
+  const textSince = (start: number) =>
+    lines
+      .filter(({ time }) => time >= start)
+      .map(({ text }) => text)
+      .join('\n');
+  const [last = 0, previous] = timesOf('BOOT FAILED');
+  // The lines of a failure surround its BOOT FAILED, so two failures are split in the middle.
+  const start = Math.max(previous === undefined ? 0 : (previous + last) / 2, ...timesOf('Server startup complete'));
+  // The broker switches its logging after it has accepted the configuration.
+  const configured = Math.max(start, ...timesOf('Logging: switching to configured'));
+  // systemd may have begun another attempt, which has not failed yet.
+  return firstReason(textSince(configured)) ?? (configured > last ? firstReason(textSince(start)) : undefined);
+}
+
+/** A line without a time belongs to the line before it. Lines before the first time always count. */
+function timedLines(log: string): readonly { text: string; time: number; hasTime: boolean }[] {
+  let time = Number.POSITIVE_INFINITY;
+  return stripVTControlCharacters(log)
+    .split('\n')
+    .map((line) => {
+      const [, day, clock] = /^(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d\.\d{3})/.exec(line) ?? [];
+      const own = Date.parse(`${day}T${clock}Z`);
+      const hasTime = !Number.isNaN(own);
+      if (hasTime) time = own;
+      return { text: line.slice(0, 10_000), time, hasTime };
+    });
+}
+
+function firstReason(text: string): string | undefined {
+  for (const [pattern, reason] of bootFailures) {
+    const match = pattern.exec(text);
+    if (match !== null) return reason.replaceAll(/\$(\d)/g, (_, group: string) => match[Number(group)] ?? '');
+  }
+  return undefined;
+}
+
+/** Log patterns that explain a boot failure, most informative first. `$1` stands for a group of the pattern. */
 const bootFailures: readonly (readonly [RegExp, string])[] = [
+  [
+    /cannot run on Erlang ([\d.]+).*minimum required version is ([\d.]+)/,
+    'its Erlang is too old: it has $1 and needs $2 or later',
+  ],
+  [
+    /(erlang|otp)_version_too_old|(cannot run on|requires) Erlang|compiled for a later version of the run/i,
+    'its Erlang is too old',
+  ],
+  [/(?:You've tried to set|set unknown variable:) ([^\s,]+)/, 'this version does not know the setting $1'],
+  [/ (\S+) invalid, PEM file/, 'the file that $1 names is missing, unreadable or not in PEM format'],
+  [/ (\S+) invalid, file (?:does not|doesn't) exist/, 'the file that $1 names is missing or unreadable'],
+  [
+    /Error transforming datatype for: (\S+)\n.*acceptable values are: ([\w, .-]+)/,
+    'this version accepts only these values of $1: $2',
+  ],
+  [/Error transforming datatype for: (\S+)\n.*maximum allowed value of (\d+)/, '$1 is above its maximum of $2'],
+  [/Error transforming datatype for: (\S+)/, 'this version refuses the value of $1'],
+  [/ - (\S+) invalid, (.{1,200})/, 'this version refuses the value of $1 ($2)'],
+  [/Classic queues v1 are no longer supported/, 'this version refuses classic_queue.default_version = 1'],
+  [
+    /mqtt\.subscription_ttl \(in milliseconds\) is unsupported/,
+    'this version refuses the setting mqtt.subscription_ttl',
+  ],
+  [/Translation for '([^'\n]+)' found invalid configuration/, 'this version refuses the settings for $1'],
+  [/Syntax error in (\S+) after line (\d+)/, '$1 has a syntax error near line $2'],
+  [/Failed to load advanced configuration file "([^"\n]+)"/, '$1 has a syntax error or cannot be read'],
+  [/failed_to_read_advanced_configuration_file/, 'advanced.config has a syntax error or cannot be read'],
+  [
+    /bad_config_entry_decoder|config_decryption_error|Error while decrypting key/,
+    'it cannot decrypt a setting; since 4.0, a password with a colon in rabbitmq.conf counts as encrypted',
+  ],
+  [
+    /failed_to_(prepare|parse)_configuration|conf_is_invalid|bad_config|unknown_(config|setting)/i,
+    'this version refuses its configuration',
+  ],
+  [
+    /MaxSizeAuth =< MaxMsgSize/,
+    'mqtt.max_packet_size_authenticated (16 MiB by default) is greater than max_message_size',
+  ],
   [
     /incompatible_feature_flags|Feature flags: .*unsupported/i,
     'its feature flags are incompatible with the other nodes',
@@ -11,14 +95,7 @@ const bootFailures: readonly (readonly [RegExp, string])[] = [
     /required feature flag not enabled|disabled_required_feature_flag|failed_to_initialize_feature_flags_registry/i,
     'feature flags that this version requires are disabled',
   ],
-  [
-    /plugins?[^\n]*(not found|could not be found|missing)|failed_to_(load|enable)_plugin/i,
-    'an enabled plugin is missing',
-  ],
-  [
-    /failed_to_prepare_configuration|conf_is_invalid|bad_config|unknown_(config|setting)|You've tried to set/i,
-    'the configuration has settings that this version does not know',
-  ],
+  [/missing_dependencies/, 'a plugin needs another plugin or an Erlang application that is missing'],
   [/eaddrinuse/i, 'a port is already in use'],
   [
     /Connection attempt from node .* rejected|Invalid challenge|bad cookie/i,
@@ -26,11 +103,10 @@ const bootFailures: readonly (readonly [RegExp, string])[] = [
   ],
   [/enospc|no space left/i, 'the disk is full'],
   [/eacces|permission denied/i, 'files do not belong to the user rabbitmq'],
+  [
+    /plugins?[^\n]*(not found|could not be found|missing)|failed_to_(load|enable)_plugin/i,
+    'an enabled plugin is missing',
+  ],
   [/timeout_waiting_for_tables|waiting for (Mnesia|Khepri)/i, 'it is waiting for other members that it cannot reach'],
   [/inconsistent_cluster|inconsistent_database/i, 'the other nodes do not list it as a member'],
-  [/otp_version_too_old|requires Erlang/i, 'its Erlang is too old'],
 ];
-
-/** Returns the cause of a boot failure, if the log shows it. */
-export const reasonInLog = (log: string): string | undefined =>
-  bootFailures.find(([pattern]) => pattern.test(log))?.[1];
