@@ -1,16 +1,92 @@
 import { commandToType } from '../advice.js';
 import { listUsedDeprecatedFeatures } from '../api/feature-flags.js';
+import { findRefusals } from '../cluster/definitions/refusals.js';
+import { CheckFailed } from '../errors.js';
+import { runAsRoot } from '../ssh/sudo.js';
 import type { HealthFinding } from './finding.js';
 import type { NamedNode } from './node-queries.js';
+import { refusedDefinitions } from './refused-definitions.js';
+import { unreportedFeatures } from './tables/features.js';
 
-/** Returns one finding for each deprecated feature in use; undefined before 3.13, which cannot list them. */
-export async function checkDeprecatedFeatures({ node }: NamedNode): Promise<readonly HealthFinding[] | undefined> {
+/** Returns one finding for each deprecated feature that the broker or its definitions show to be in use. */
+export async function checkDeprecatedFeatures(member: NamedNode, version: string): Promise<readonly HealthFinding[]> {
+  const reported = await reportedFeatures(member);
+  if (reported === undefined) return [];
+  const others = unreportedFeatures(version).filter((name) => !reported.some(({ names }) => names?.includes(name)));
+  const defined = await featuresInDefinitions(member, version, others);
+  return [...reported, ...[...defined].map(([name, users]) => inUse(name, users))];
+}
+
+/** Returns the features that the broker itself reports as used; undefined before 3.13, which cannot list them. */
+export async function reportedFeatures({ node }: NamedNode): Promise<readonly HealthFinding[] | undefined> {
   const used = await listUsedDeprecatedFeatures(node.api);
-  return used?.flatMap(({ name, desc, doc_url: page }): readonly HealthFinding[] => {
-    if (name === undefined) return [];
-    const message = `${name} is in use but deprecated: a later version will remove it`;
+  return used?.flatMap(({ name, desc, doc_url: page }) => {
     const advice =
       [desc, page].filter(Boolean).join('\n') || commandToType('list_deprecated_features', [], { used: true });
-    return [{ check: 'deprecated-features', level: 'warning', names: [name], message, advice }];
+    return name === undefined ? [] : [inUse(name, advice)];
   });
 }
+
+const inUse = (name: string, advice: string): HealthFinding => ({
+  ...{ check: 'deprecated-features', level: 'warning', names: [name], advice },
+  message: `${name} is in use but deprecated: a later version will remove it`,
+});
+
+/** Maps each of `features` that queues or policies use to a text that names them, with the next step. */
+export async function featuresInDefinitions(
+  { node }: NamedNode,
+  version: string,
+  features: readonly string[],
+): Promise<ReadonlyMap<string, string>> {
+  const permitted = new Map(features.map((name) => [name, false]));
+  const refused = await refusedDefinitions(node.api, (kind, object) =>
+    findRefusals(kind, object, { version, permitted }).filter(({ feature = '' }) => permitted.has(feature)),
+  );
+  const texts = new Map<string, string>();
+  for (const { feature = '', objects, remedy } of refused) {
+    texts.set(feature, `${texts.get(feature) ?? ''}\nUsed by ${objects}. ${remedy}`.trim());
+  }
+  return texts;
+}
+
+export interface LoggedFeature {
+  readonly name: string;
+  /** The day of the latest warning, such as `2026-03-01`; undefined if the log has another time format. */
+  readonly day: string | undefined;
+  /** Logged in the last two days. A node repeats the warning at most once a day. */
+  readonly isRecent: boolean;
+}
+
+/** Searches a node's log files and journal for deprecation warnings. Throws CheckFailed and the errors of `runAsRoot`. */
+export async function loggedFeatures(
+  { name, node }: NamedNode,
+  unit: string,
+  files: readonly string[],
+): Promise<readonly LoggedFeature[]> {
+  const { code, stdout, stderr } = await runAsRoot(node.host, ['sh', '-c', logScript, 'rabbitctl', unit, ...files], {
+    deadline: 60_000,
+  });
+  if (code !== 0) throw new CheckFailed(`the log of ${name} cannot be searched`, { node: name, hint: stderr.trim() });
+  const [firstRecentDay = '', ...lines] = stdout.trim().split('\n');
+  const latest = new Map<string, LoggedFeature>();
+  for (const line of lines.toSorted()) {
+    const [feature = '', day] = line.trim().split(' ');
+    latest.set(feature, { name: feature, day, isRecent: day !== undefined && day >= firstRecentDay });
+  }
+  return [...latest.values()];
+}
+
+// $1 is the unit, the rest are log files. Prints the first day that counts as recent, then lines of feature and day.
+const logScript = `
+export LC_ALL=C
+unit=$1; shift
+date -d "@$(($(date +%s) - 172800))" +%F || exit
+{
+  journalctl -u "$unit" -o cat --since=-3d -n 200000 --no-pager 2>/dev/null
+  for log; do for file in "$log" "$log.0" "$log.1"; do [ ! -f "$file" ] || tail -c 200000000 -- "$file"; done; done
+} | grep -aF 'Deprecated features: ' | awk '
+  match($0, /Deprecated features: \`[a-z0-9_]+/) {
+    name = substr($0, RSTART + 22, RLENGTH - 22)
+    print name, (match($0, /20[0-9][0-9]-[0-9][0-9]-[0-9][0-9]/) ? substr($0, RSTART, 10) : "")
+  }' | sort -u
+`;

@@ -70,6 +70,8 @@ export function nodeOf(name: string, members: readonly string[], facts: Facts = 
     'GET deprecated-features/used': [],
     'GET feature-flags': [{ name: 'quorum_queue', state: 'enabled', stability: 'required' }],
     'GET queues': [],
+    'GET policies': [],
+    'GET operator-policies': [],
     'GET config/effective':
       '[{rabbit,[{tcp_listeners,[5672]},{ssl_listeners,[]}]},\n {rabbitmq_management,[{tcp_config,[]}]}]\n',
     ...facts.answers,

@@ -71,9 +71,13 @@ test('reports a failed queue list and skips a forbidden one', async () => {
   const late = new ApiUnavailable('timeout', 'no answer from mq1:15672 within 10 s', { reached: true });
   expect(findingLines(await healthOf([{ answers: { 'GET queues': late } }]))).toEqual([
     'warning leaders rabbit@mq1: did not answer this check: no answer from mq1:15672 within 10 s',
+    'warning deprecated-features rabbit@mq1: did not answer this check: no answer from mq1:15672 within 10 s',
   ]);
   const hidden = await healthOf([{ answers: { 'GET queues': new NotPermitted('mon may not see queues') } }]);
-  expect(hidden).toMatchObject({ level: 'ok', notChecked: [{ check: 'leaders', node: 'rabbit@mq1' }] });
+  expect(hidden).toMatchObject({
+    level: 'ok',
+    notChecked: [{ check: 'leaders', node: 'rabbit@mq1' }, { check: 'deprecated-features' }],
+  });
   expect(hidden.passed).not.toContain('leaders');
 });
 

@@ -1,5 +1,6 @@
-import { compareVersions } from '../../cluster/capabilities.js';
-import { type Setting, settingsOf } from './config-settings.js';
+import { schemaRules } from './config-keys.js';
+import { type ConfigRule, type Setting, settingsOf } from './config-settings.js';
+import { entersSpan, type VersionSpan } from './upgrade-path.js';
 
 export interface ConfigFinding {
   readonly level: 'blocker' | 'warning';
@@ -15,54 +16,45 @@ export function configFindings(
   files: Readonly<Record<Setting['file'], string>>,
   from: string,
   to: string,
+  plugins: readonly string[] = [],
 ): readonly ConfigFinding[] {
   const settings = settingsOf(files);
-  const isNewInTarget = ({ since }: { readonly since: string }): boolean =>
-    compareVersions(from, since) < 0 && compareVersions(to, since) >= 0;
-  const set = configRules
+  const isNewInTarget = (span: VersionSpan): boolean => entersSpan(span, from, to);
+  const set = [...schemaRules, ...configRules]
     .filter(isNewInTarget)
     .flatMap(({ key, when, level, says, source }) =>
       settings
-        .filter(({ name, value }) => key.test(name) && (when === undefined || when(value)))
+        .filter(({ name, value }) => key.test(name) && (when === undefined || when(value, to)))
         .map((setting) => ({ level, message: `${settingLabel(setting)} ${says} (${source})`, source })),
     );
   const unset = configDefaults
     .filter(isNewInTarget)
+    .filter(({ plugin }) => plugin === undefined || plugins.includes(plugin))
     .filter(({ key }) => !settings.some(({ name }) => key.test(name)))
     .map(({ says, source }) => ({ level: 'warning' as const, message: `${says} (${source})`, source }));
-  return [...set, ...unset];
+  const limitsMqtt = isNewInTarget({ since: '4.1.0' }) && plugins.some((name) => mqttPlugins.includes(name));
+  return [...set, ...(limitsMqtt ? mqttSizeFindings(settings) : []), ...unset];
 }
 
 const settingLabel = ({ name, file }: Setting): string => (file === 'rabbitmq.conf' ? name : `${name} in ${file}`);
 
-/** A setting that a version treats differently from its predecessors. */
-export interface ConfigRule {
-  /** The first affected version. */
-  readonly since: string;
-  /** The dotted name: `frame_max` in rabbitmq.conf, `rabbit.frame_max` in advanced.config. */
-  readonly key: RegExp;
-  /** Selects the affected values. Default: all. */
-  readonly when?: (value: string) => boolean;
-  readonly level: ConfigFinding['level'];
-  /** Message text that follows the setting's name. */
-  readonly says: string;
-  readonly source: string;
+const mqttPlugins = ['rabbitmq_mqtt', 'rabbitmq_web_mqtt', 'rabbitmq_web_mqtt_examples'];
+
+/** The MQTT plugin asserts at boot that its packets fit into a message. Both limits are 16 MiB by default. */
+function mqttSizeFindings(settings: readonly Setting[]): readonly ConfigFinding[] {
+  // advanced.config is read last.
+  const size = (key: RegExp) =>
+    Number(settings.findLast(({ name }) => key.test(name))?.value.replaceAll('_', '') ?? 16_777_216);
+  const excess = size(/^(rabbitmq_)?mqtt\.max_packet_size_authenticated$/) - size(/^(rabbit\.)?max_message_size$/);
+  if (excess <= 0) return [];
+  const isKnown = !Number.isNaN(excess);
+  const source = 'rabbit_mqtt.erl of v4.1.0';
+  const message = `mqtt.max_packet_size_authenticated ${isKnown ? 'is' : 'may be'} greater than max_message_size (both are 16 MiB by default), and the broker does not boot with that: set it to max_message_size or less (${source})`;
+  return [{ level: isKnown ? 'blocker' : 'warning', message, source }];
 }
 
-/** A key that was removed from the schema prevents the boot if it is in rabbitmq.conf. In advanced.config it is ignored. */
+/** Changes that the schemas do not show. A removed setting in advanced.config is ignored, and does not stop the boot. */
 const configRules: readonly ConfigRule[] = [
-  {
-    ...{ since: '3.12.0', key: /^management\.(enable_uaa|uaa_(client_id|client_secret|location))$/, level: 'blocker' },
-    ...{
-      says: 'was removed, and the broker does not boot with it: use management.oauth_*',
-      source: 'release notes 3.12.0',
-    },
-  },
-  {
-    ...{ since: '3.13.0', key: /^mqtt\.subscription_ttl$/, level: 'blocker' },
-    says: 'was removed, and the broker does not boot with it: use mqtt.max_session_expiry_interval_seconds, in seconds',
-    source: 'release notes 3.13.0',
-  },
   {
     ...{ since: '3.13.0', key: /^rabbitmq_mqtt\.subscription_ttl$/, level: 'warning' },
     says: 'has no effect any more: use max_session_expiry_interval_seconds, in seconds',
@@ -75,23 +67,6 @@ const configRules: readonly ConfigRule[] = [
     source: 'release notes 3.13.0',
   },
   {
-    ...{ since: '4.0.0', key: /^classic_queue\.default_version$/, level: 'blocker', when: (value) => value === '1' },
-    ...{
-      says: 'is 1, which is no longer supported, and the broker does not boot with it',
-      source: 'release notes 4.0.1',
-    },
-  },
-  {
-    ...{ since: '4.0.0', key: /^cluster_formation\.randomized_startup_delay_range\./, level: 'blocker' },
-    ...{ says: 'was removed, and the broker does not boot with it', source: 'release notes 4.0.1' },
-  },
-  {
-    // The notes call them mqtt.default_password and rabbitmq_amqp1_0.default_vhost; these are the names in the schemas of 3.13.7.
-    ...{ since: '4.0.0', key: /^(mqtt\.default_(user|pass)|amqp1_0\..+)$/, level: 'blocker' },
-    says: 'was removed, and the broker does not boot with it (anonymous clients: anonymous_login_user, anonymous_login_pass)',
-    source: 'release notes 4.0.1; schemas of v3.13.7 and v4.0.1',
-  },
-  {
     ...{ since: '4.0.0', level: 'warning' },
     key: /^(rabbitmq_mqtt\.default_(user|pass)|rabbitmq_amqp1_0\.[^.]+|rabbit\.cluster_formation\.randomized_startup_delay_range)$/,
     ...{ says: 'has no effect any more', source: 'release notes 4.0.1; schemas of v3.13.7 and v4.0.1' },
@@ -100,15 +75,6 @@ const configRules: readonly ConfigRule[] = [
     ...{ since: '4.1.0', key: /^(rabbit\.)?frame_max$/, level: 'blocker', when: (value) => isBelow(value, 8192) },
     says: 'is below 8192: every AMQP 0-9-1 client would be refused',
     source: 'release notes 4.1.0; rabbit_reader.erl of v4.1.0',
-  },
-  {
-    ...{ since: '4.1.0', level: 'blocker' },
-    key: /^cluster_formation\.etcd\.ssl_options\.(dh|dhfile|fail_if_no_peer_cert)$/,
-    ...{ says: 'was removed, and the broker does not boot with it', source: 'release notes 4.1.0' },
-  },
-  {
-    ...{ since: '4.2.0', key: /\.cacerts\.[^.]+$/, level: 'blocker' },
-    ...{ says: 'was removed, and the broker does not boot with it: use cacertfile', source: 'release notes 4.2.0' },
   },
   {
     ...{ since: '4.2.0', level: 'warning', when: (value) => !/^(rabbit_auth_backend_)?internal$/.test(value) },
@@ -129,8 +95,9 @@ const configRules: readonly ConfigRule[] = [
 ];
 
 /** A changed default. Applies only if the key is not set. */
-export interface ConfigDefault {
-  readonly since: string;
+export interface ConfigDefault extends VersionSpan {
+  /** The plugin that must be enabled for the default to matter. */
+  readonly plugin?: string;
   readonly key: RegExp;
   readonly says: string;
   readonly source: string;
@@ -140,6 +107,12 @@ const configDefaults: readonly ConfigDefault[] = [
   {
     ...{ since: '4.0.0', key: /^(rabbit\.)?max_message_size$/, source: 'release notes 4.0.1' },
     says: 'max_message_size is not set: its default falls from 128 MiB to 16 MiB, and larger messages are refused',
+  },
+  {
+    ...{ since: '4.2.9', until: '4.3.0', againSince: '4.3.3', plugin: 'rabbitmq_auth_backend_oauth2' },
+    key: /^(auth_oauth2|rabbitmq_auth_backend_oauth2)\.require_exp$/,
+    says: 'OAuth 2 tokens without the claim exp will be refused. To accept them, add {rabbitmq_auth_backend_oauth2, [{require_exp, false}]} to advanced.config. Set auth_oauth2.require_exp = false only after the upgrade: the running version does not boot with it',
+    source: 'rabbit_auth_backend_oauth2.erl of v4.2.9',
   },
 ];
 

@@ -1,9 +1,26 @@
+import type { VersionSpan } from './upgrade-path.js';
+
 /** A setting by its dotted name, its value, and the file that has it. Values may be secrets: they are compared, never shown. */
 export interface Setting {
   readonly name: string;
   readonly value: string;
   readonly file: 'rabbitmq.conf' | 'advanced.config';
 }
+
+/** A setting that some versions treat differently from their predecessors. */
+export interface ConfigRule extends VersionSpan {
+  /** The dotted name: `frame_max` in rabbitmq.conf, `rabbit.frame_max` in advanced.config. */
+  readonly key: RegExp;
+  /** Selects the values that the target version `to` treats differently. Default: all. */
+  readonly when?: (value: string, to: string) => boolean;
+  readonly level: 'blocker' | 'warning';
+  /** Message text that follows the setting's name. */
+  readonly says: string;
+  readonly source: string;
+}
+
+/** Whether a value has a `$(VARIABLE)`, which only the broker can resolve. */
+export const isInterpolated = (value: string): boolean => value.includes('$(');
 
 /** All settings of both files. */
 export const settingsOf = (files: Readonly<Record<Setting['file'], string>>): readonly Setting[] => [
@@ -42,12 +59,12 @@ export function settingsOfTerms(text: string): readonly Setting[] {
   return found;
 }
 
-const opens = new Set(['{', '[', '<<']);
+const opens = new Set(['{', '#{', '[', '<<']);
 const closes = new Set(['}', ']', '>>']);
 
 /** Splits text into atoms, numbers, quoted strings, brackets and commas. Drops comments. */
 function tokensOf(text: string): readonly string[] {
-  const pattern = /%.*|"(?:[^"\\]|\\[\s\S])*"|'(?:[^'\\]|\\[\s\S])*'|<<|>>|[{}[\],]|[^\s{}[\],"'%<>]+/g;
+  const pattern = /%.*|"(?:[^"\\]|\\[\s\S])*"|'(?:[^'\\]|\\[\s\S])*'|<<|>>|#\{|=>|[{}[\],]|[^\s{}[\],"'%<>=]+/g;
   return [...text.matchAll(pattern)].map(([token]) => token).filter((token) => !token.startsWith('%'));
 }
 

@@ -8,7 +8,7 @@ export interface ErlangRange {
 
 /**
  * First and last RabbitMQ version, then the supported Erlang range. Later patches of a series use its last row. Source:
- * RabbitMQ's guide which-erlang.
+ * RabbitMQ's guide which-erlang; server#17500 for 4.3.6.
  */
 const rows: readonly (readonly [string, string, string, string])[] = [
   ['3.8.0', '3.8.3', '21.3', '22'],
@@ -36,8 +36,34 @@ const rows: readonly (readonly [string, string, string, string])[] = [
   ['4.2.0', '4.2.8', '26.2', '27'],
   ['4.2.9', '4.2.99', '27', '27'],
   ['4.3.0', '4.3.2', '26.2', '27'],
-  ['4.3.3', '4.3.99', '27', '27'],
+  ['4.3.3', '4.3.5', '27', '27'],
+  ['4.3.6', '4.3.99', '27', '29'],
 ];
+
+/**
+ * From each RabbitMQ version on, the Erlang below which the broker refuses to start. Source: OTP_MINIMUM in
+ * rabbit_prelaunch_erlang_compat.erl of every release tag.
+ */
+const minimums: readonly (readonly [string, string])[] = [
+  ['3.8.4', '21.3'],
+  ['3.8.13', '22.3'],
+  ['3.8.16', '23.2'],
+  ['3.9.23', '24.2'],
+  ['3.10.0', '23.2'],
+  ['3.10.8', '24.2'],
+  ['3.11.0', '25.0'],
+  ['3.13.0', '26.0'],
+  ['4.2.9', '27.0'],
+  ['4.3.0', '26.0'],
+  ['4.3.3', '27.0'],
+];
+
+/** Returns the Erlang that a RabbitMQ version needs in order to start, if `erlang` is older. */
+export function unmetErlangMinimum(rabbitmq: string, erlang: string): string | undefined {
+  const minimum = minimums.findLast(([since]) => compareVersions(rabbitmq, since) >= 0)?.[1];
+  // A node may report only the major version.
+  return minimum !== undefined && compareNumbers(erlang, prefix(minimum, erlang)) < 0 ? minimum : undefined;
+}
 
 /** The Erlang versions that a RabbitMQ version supports; undefined when the table does not know it. */
 export function erlangRange(rabbitmq: string): ErlangRange | undefined {
@@ -47,10 +73,12 @@ export function erlangRange(rabbitmq: string): ErlangRange | undefined {
   return row && { from: row[2], to: row[3] };
 }
 
-/** Undefined when the table does not know that RabbitMQ version. */
+/** Undefined when the table does not know that RabbitMQ version, or that combination. */
 export function isErlangSupported(rabbitmq: string, erlang: string): boolean | undefined {
   const range = erlangRange(rabbitmq);
   if (range === undefined) return undefined;
+  // The guide supports Erlang 28 only for new clusters, and has no row for the versions that support 29.
+  if (range.to === '29' && prefix(erlang, '28') === '28') return undefined;
   return compareNumbers(erlang, range.from) >= 0 && compareNumbers(prefix(erlang, range.to), range.to) <= 0;
 }
 

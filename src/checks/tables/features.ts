@@ -38,15 +38,33 @@ export function flagsRequiredBefore(from: string, to: string): readonly string[]
     .flatMap(([, flags]) => flags);
 }
 
+interface Denial {
+  readonly since: string;
+  /** No setting permits the feature any more. */
+  readonly gone?: true;
+  /** The first of Debian's packages with a patch that keeps the feature permitted. Source: its changelog. */
+  readonly debianPermitsSince?: string;
+  readonly source: string;
+}
+
 /** The first version in which each deprecated feature is denied by default or removed. */
-export const deniedSince: Readonly<
-  Record<string, { readonly since: string; readonly gone?: true; readonly source: string }>
-> = {
+export const deniedSince: Readonly<Record<string, Denial>> = {
   classic_queue_mirroring: { since: '4.0.0', gone: true, source: 'release notes 4.0.1' },
-  transient_nonexcl_queues: { since: '4.3.0', source: 'release notes 4.3.0' },
+  transient_nonexcl_queues: { since: '4.3.0', debianPermitsSince: '4.3.0-3', source: 'release notes 4.3.0' },
   global_qos: { since: '4.3.0', source: 'release notes 4.3.0' },
   queue_master_locator: { since: '4.3.0', source: 'release notes 4.3.0' },
   amqp_address_v1: { since: '4.3.0', source: 'release notes 4.3.0' },
   amqp_filter_set_bug: { since: '4.3.0', source: 'release notes 4.3.0' },
   ram_node_type: { since: '4.3.0', gone: true, source: 'release notes 4.3.0' },
 };
+
+/**
+ * Returns the features of `deniedSince` that a version has but never lists as used, because they lack the callback
+ * `is_feature_used`. Source: the attributes rabbit_deprecated_feature in v3.13.7 to v4.3.5.
+ */
+export function unreportedFeatures(version: string): readonly string[] {
+  if (compareVersions(version, '3.13.0') < 0) return ['classic_queue_mirroring', ...unreportedFeatures('3.13.0')];
+  if (compareVersions(version, '4.0.0') < 0) return ['transient_nonexcl_queues', 'global_qos', 'ram_node_type'];
+  const ram = compareVersions(version, '4.3.0') < 0 ? ['ram_node_type'] : [];
+  return ['global_qos', 'queue_master_locator', 'amqp_address_v1', 'amqp_filter_set_bug', ...ram];
+}

@@ -1,6 +1,5 @@
-import { compareVersions } from '../../cluster/capabilities.js';
 import type { ConfigFinding } from './config-rules.js';
-import { seriesOf } from './upgrade-path.js';
+import { entersSpan, seriesOf } from './upgrade-path.js';
 
 /** Names in the file enabled_plugins: `[rabbitmq_management,rabbitmq_mqtt].` */
 export const pluginsOf = (enabledPlugins: string): readonly string[] =>
@@ -8,14 +7,14 @@ export const pluginsOf = (enabledPlugins: string): readonly string[] =>
 
 /** Finds enabled plugins that the target treats differently or that must be installed for it manually. */
 export function pluginFindings(plugins: readonly string[], from: string, to: string): readonly ConfigFinding[] {
-  const crosses = (since: string): boolean => compareVersions(from, since) < 0 && compareVersions(to, since) >= 0;
+  const crosses = (since: string): boolean => entersSpan({ since }, from, to);
   const applicable = changes.filter(({ plugin, since }) => plugins.includes(plugin) && crosses(since));
   const changed = applicable.map(({ plugin, level, says, source }) => pluginFinding(level, plugin, says, source));
   if (seriesOf(from) === seriesOf(to)) return changed;
   const thirdParty = plugins
     .filter((plugin) => !shipped.has(plugin) && !applicable.some((change) => change.plugin === plugin))
     .map((plugin) => {
-      const says = `does not ship with RabbitMQ: without a build for ${seriesOf(to)} the broker does not boot`;
+      const says = `does not ship with RabbitMQ: without a build for ${seriesOf(to)} the broker starts without it or does not boot`;
       if (!crosses('4.3.0')) return pluginFinding('warning', plugin, says, 'docs/upgrade, docs/plugins');
       const source = 'docs/upgrade, docs/plugins, release notes 4.3.0';
       return pluginFinding('warning', plugin, `${says}, and a plugin that uses Mnesia does not work`, source);

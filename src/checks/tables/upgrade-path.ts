@@ -32,11 +32,11 @@ const hops: Readonly<Record<string, readonly string[]>> = {
 
 /**
  * Newest known patch of each series; later ones are accepted too. Source: the server's tags at v4.3.5, which-erlang for
- * 4.2.
+ * 4.2, Debian's package for 4.3.
  */
 const newestPatch: Readonly<Record<string, string>> = {
   ...{ '3.8': '3.8.35', '3.9': '3.9.29', '3.10': '3.10.25', '3.11': '3.11.28', '3.12': '3.12.14', '3.13': '3.13.7' },
-  ...{ '4.0': '4.0.9', '4.1': '4.1.8', '4.2': '4.2.10', '4.3': '4.3.5' },
+  ...{ '4.0': '4.0.9', '4.1': '4.1.8', '4.2': '4.2.10', '4.3': '4.3.6' },
 };
 
 /**
@@ -155,3 +155,26 @@ function prereleaseKey(version: string): string {
 
 /** Returns `3.10` for 3.10.8. */
 export const seriesOf = (version: string): string => version.split('.').slice(0, 2).join('.');
+
+/** Returns the newest patch that the tables know, if `version` is a later patch of that series. */
+export function lastKnownPatchBefore(version: string): string | undefined {
+  const newest = newestPatch[seriesOf(version)];
+  return newest !== undefined && isOlderThan(newest, version) ? newest : undefined;
+}
+
+/** The versions that have a behaviour. */
+export interface VersionSpan {
+  readonly since: string;
+  /** The first later version without it. */
+  readonly until?: string;
+  /** For a change that two series got in different patches: its first patch in the newer series. */
+  readonly againSince?: string;
+}
+
+/** Whether the target has a behaviour that the current version lacks. */
+export function entersSpan({ since, until, againSince }: VersionSpan, from: string, to: string): boolean {
+  const reaches = (version: string, limit: string | undefined) => limit !== undefined && !isOlderThan(version, limit);
+  const has = (version: string) =>
+    (reaches(version, since) && !reaches(version, until)) || reaches(version, againSince);
+  return !has(from) && has(to);
+}

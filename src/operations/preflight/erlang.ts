@@ -1,13 +1,15 @@
-import { erlangRange, isErlangSupported } from '../../checks/tables/erlang-ranges.js';
+import { erlangRange, isErlangSupported, unmetErlangMinimum } from '../../checks/tables/erlang-ranges.js';
+import { lastKnownPatchBefore } from '../../checks/tables/upgrade-path.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { pendingMembers } from '../engine/node-progress.js';
+import type { RunOptions } from '../engine/run-options.js';
 import type { MemberSurvey } from '../engine/survey.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 import { sourceVersion, targetVersion } from './versions.js';
 
 /**
  * P4: checks the Erlang version that will run the broker: installed by the run, or already on disk but not yet started.
- * A version that already runs is the operator's responsibility.
+ * An unsupported version that already runs is the operator's responsibility, unless the broker cannot start on it.
  */
 export const erlang: Check = (survey, options) => {
   const to = options.kind === 'upgrade' ? targetVersion(survey, options) : sourceVersion(survey);
@@ -17,7 +19,10 @@ export const erlang: Check = (survey, options) => {
   if (erlangRange(to) === undefined) {
     return toVerdicts(
       'erlang',
-      [{ level: 'warning', message: `rabbitctl does not know which Erlang versions RabbitMQ ${to} supports` }],
+      [
+        ...turns.flatMap((member) => tooOld(member, to, options) ?? []),
+        { level: 'warning', message: `rabbitctl does not know which Erlang versions RabbitMQ ${to} supports` },
+      ],
       '',
     );
   }
@@ -26,17 +31,51 @@ export const erlang: Check = (survey, options) => {
   );
   return toVerdicts(
     'erlang',
-    turns.flatMap((member) => erlangFinding(member, to)),
+    turns.flatMap((member) => tooOld(member, to, options) ?? erlangFinding(member, to)),
     `Erlang ${versions.join(' and ')} is supported by ${to}`,
   );
 };
 
+/** The override applies only if rabbitctl cannot be sure which Erlang will run the broker. */
+function tooOld(member: MemberSurvey, to: string, { kind, packages }: RunOptions): RunFinding | undefined {
+  const running = runningErlang(member);
+  const version = nextErlang(member) ?? running;
+  const minimum = version === undefined ? undefined : unmetErlangMinimum(to, version);
+  if (minimum === undefined) return undefined;
+  const blocker = (advice: string): RunFinding => ({
+    ...{ level: 'blocker', node: member.name },
+    message: `RabbitMQ ${to} does not start on Erlang ${version}: it needs ${minimum} or later. ${advice}`,
+  });
+  const override = 'unsupported-erlang';
+  if (kind === 'upgrade' && packages === 'command') {
+    return { ...blocker('Continue only if your install command also upgrades Erlang'), override };
+  }
+  if (packagedErlang(member) === undefined && running !== undefined && unmetErlangMinimum(to, running) === undefined) {
+    return {
+      ...blocker(`The node runs ${running}: reinstall that version, unless the node does not use the Erlang package`),
+      override,
+    };
+  }
+  return blocker('Install a newer Erlang first, or add one to the repository');
+}
+
 function erlangFinding(member: MemberSurvey, to: string): readonly RunFinding[] {
   const coming = nextErlang(member);
   const version = coming ?? runningErlang(member);
-  if (version === undefined || isErlangSupported(to, version) !== false) return [];
+  if (version === undefined) return [];
   const range = erlangRange(to);
   const supported = range?.from === range?.to ? range?.to : `${range?.from} to ${range?.to}`;
+  const known = lastKnownPatchBefore(to);
+  const isSupported = isErlangSupported(to, version);
+  if (known !== undefined || isSupported === undefined) {
+    const detail =
+      known === undefined
+        ? 'earlier patches support it only for new clusters'
+        : `the last known patch, ${known}, supports ${supported}`;
+    const message = `rabbitctl does not know whether RabbitMQ ${to} supports Erlang ${version}: ${detail}. See https://www.rabbitmq.com/docs/which-erlang`;
+    return [{ level: 'warning', node: member.name, message }];
+  }
+  if (isSupported) return [];
   const message = `RabbitMQ ${to} supports Erlang ${supported}, not ${version}`;
   if (coming === undefined || isRunning(coming, member)) {
     return [{ level: 'warning', node: member.name, message: `${message}, which is already running` }];
@@ -69,7 +108,8 @@ const packagedErlang = ({ changes = [] }: MemberSurvey): string | undefined => e
 const installedErlang = ({ installed }: MemberSurvey): string | undefined =>
   erlangOf(installed?.packages.find(isErlang)?.version);
 
-const isErlang = ({ name }: { readonly name: string }): boolean => /^(erlang-base|erlang|esl-erlang)$/.test(name);
+const isErlang = ({ name }: { readonly name: string }): boolean =>
+  /^(erlang-base|erlang-erts|erlang|esl-erlang)$/.test(name);
 
 /** `1:27.3.4.1+dfsg-1` is 27.3.4.1. */
 const erlangOf = (version: string | undefined): string | undefined =>

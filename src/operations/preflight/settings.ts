@@ -1,28 +1,41 @@
 import { commandToType } from '../../advice.js';
-import { configFindings } from '../../checks/tables/config-rules.js';
+import { configuredFileFindings } from '../../checks/configured-files.js';
+import { type ConfigFinding, configFindings } from '../../checks/tables/config-rules.js';
 import { type Setting, settingsOf } from '../../checks/tables/config-settings.js';
 import { pluginFindings, pluginsOf } from '../../checks/tables/plugins.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { pendingMembers } from '../engine/node-progress.js';
 import type { MemberSurvey, Survey } from '../engine/survey.js';
-import { type Check, type RunFinding, toVerdicts, type Verdict } from './verdict.js';
+import { type Check, eachMember, type RunFinding, toVerdicts, type Verdict } from './verdict.js';
 import { sourceVersion, targetVersion } from './versions.js';
 
 /** P17: finds settings and plugins that prevent the target version from starting or change its behaviour. */
-export const config: Check = (survey, options) => {
+export const config: Check = async (survey, options) => {
   const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
   if (from === undefined || to === undefined) return [];
   const turns = pendingMembers(survey, options);
-  const found = turns.flatMap(({ name, files }): readonly RunFinding[] => {
+  const named = await eachMember(turns, async ({ member, name, files }) =>
+    (await configuredFileFindings(member, files?.['rabbitmq.conf'] ?? '', from, to)).map((one) => onNode(name, one)),
+  );
+  const inTables = turns.flatMap(({ name, files }) => {
     if (files === undefined) return [];
-    const all = [...configFindings(files, from, to), ...pluginFindings(pluginsOf(files.enabled_plugins), from, to)];
-    return all.map(({ level, message }) => ({
-      ...{ level, node: name, message },
-      ...(level === 'blocker' && { override: 'config-blockers' as const }),
-    }));
+    const plugins = pluginsOf(files.enabled_plugins);
+    const all = [...configFindings(files, from, to, plugins), ...pluginFindings(plugins, from, to)];
+    return all.map((one) => onNode(name, one));
   });
-  return toVerdicts('config', found, `no setting or plugin has a known problem with ${to}`, areKnown(turns));
+  const found = [...inTables, ...named.found];
+  return toVerdicts(
+    'config',
+    found,
+    `no setting or plugin has a known problem with ${to}`,
+    areKnown(turns) && named.all,
+  );
 };
+
+const onNode = (node: string, { level, message }: ConfigFinding): RunFinding => ({
+  ...{ level, node, message },
+  ...(level === 'blocker' && { override: 'config-blockers' as const }),
+});
 
 /** P19: checks that peer discovery will not remove nodes that are down during the run. */
 export const nodeCleanup: Check = ({ members }) => {

@@ -32,7 +32,7 @@ describe('rabbitmq.conf', () => {
   ])('%s, %s → %s: %s', (line, from, to, level) => {
     const key = line.split(' ')[0] ?? '';
     expect(ofConf(line, from, to)).toEqual([
-      { level, message: expect.stringContaining(`${key} `), source: expect.stringContaining('release notes') },
+      { level, message: expect.stringContaining(`${key} `), source: expect.stringMatching(/release notes|schemas/) },
     ]);
     expect(ofConf(`# ${line}`, from, to)).toEqual([]);
     expect(ofConf(line, to, to)).toEqual([]);
@@ -94,4 +94,31 @@ it('never repeats a value', () => {
   const found = configFindings({ 'rabbitmq.conf': conf, 'advanced.config': advanced }, '3.11.18', '4.3.5');
   expect(found).toHaveLength(5);
   expect(JSON.stringify(found)).not.toContain('hunter2');
+});
+
+it.each([
+  ['max_message_size = 1048576', '', 'blocker'],
+  ['mqtt.max_packet_size_authenticated = 16777217', '', 'blocker'],
+  ['max_message_size = 16777216', '[{rabbit, [{max_message_size, 1_000}]}].', 'blocker'],
+  ['max_message_size = $(SIZE)', '', 'warning'],
+  ['max_message_size = 1000', '[{rabbitmq_mqtt, [{max_packet_size_authenticated, 1000}]}].', undefined],
+  ['', '', undefined],
+])('MQTT packets must fit into a message: %j %j', (conf, terms, level) => {
+  const judge = (to: string, plugin: string) =>
+    configFindings({ 'rabbitmq.conf': conf, 'advanced.config': terms }, '4.0.5', to, [plugin])[0]?.level;
+  expect([judge('4.1.0', 'rabbitmq_mqtt'), judge('4.2.0', 'rabbitmq_web_mqtt')]).toEqual([level, level]);
+  expect([judge('4.0.9', 'rabbitmq_mqtt'), judge('4.1.0', 'rabbitmq_stomp')]).toEqual([undefined, undefined]);
+});
+
+it.each([
+  ['4.2.8', '4.2.9', 1],
+  ['4.3.2', '4.3.3', 1],
+  ['4.2.8', '4.3.5', 1],
+  ['4.2.8', '4.3.2', 0],
+  ['4.2.9', '4.3.5', 0],
+])('tokens without exp, %s → %s: %i warnings', (from, to, count) => {
+  const judge = (terms: string, plugins = ['rabbitmq_auth_backend_oauth2']) =>
+    configFindings({ 'rabbitmq.conf': '', 'advanced.config': terms }, from, to, plugins);
+  expect(judge('').map(({ level }) => level)).toEqual(Array(count).fill('warning'));
+  expect([...judge('', []), ...judge('[{rabbitmq_auth_backend_oauth2, [{require_exp, false}]}].')]).toEqual([]);
 });

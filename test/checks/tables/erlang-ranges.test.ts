@@ -28,7 +28,8 @@ it.each([
   ['4.2.0', '4.2.8', '26.2', '27'],
   ['4.2.9', '4.2.10', '27', '27'],
   ['4.3.0', '4.3.2', '26.2', '27'],
-  ['4.3.3', '4.3.6', '27', '27'],
+  ['4.3.3', '4.3.5', '27', '27'],
+  ['4.3.6', '4.3.6', '27', '29'],
 ])('RabbitMQ %s to %s: Erlang %s to %s', (first, last, from, to) => {
   expect([erlangRange(first), erlangRange(last)]).toEqual([
     { from, to },
@@ -58,8 +59,9 @@ it.each([
   ['4.2.9', '26.2.5', false],
   ['4.3.0-rc.1', '26.2.5', true],
   ['4.3.6', '27.3', true],
-  ['4.3.6', '28.0', false],
-  ['4.3.6', '29.0-rc1', false],
+  ['4.3.6', '28.0', undefined],
+  ['4.3.6', '29.1.1', true],
+  ['4.3.5', '29.0-rc1', false],
 ])('RabbitMQ %s on Erlang %s: %s', (rabbitmq, erlang, supported) => {
   expect(isErlangSupported(rabbitmq, erlang)).toBe(supported);
 });

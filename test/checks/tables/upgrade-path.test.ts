@@ -118,10 +118,10 @@ it.each([
   ['3.12.14', '3.13.4', /server#11380/],
   ['4.1.8', '4.2.2', /federation/],
   ['4.1.7', '4.2.3', /federation/],
-  ['4.2.10', '4.3.5', /./],
+  ['4.2.10', '4.3.5', /or later/],
   ['4.2.11', '4.3.6', /./],
   ['4.0.5', '4.0.6', /./],
-  ['4.3.5', '4.4.0', /./],
+  ['4.3.6', '4.4.0', /./],
 ])('%s → %s has none of %s', (from, to, message) => {
   expect(pathWarnings(from, to).filter((warning) => message.test(warning))).toEqual([]);
 });

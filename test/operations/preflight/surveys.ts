@@ -61,6 +61,7 @@ const healthy: Answers = {
   'health/checks/node-is-mirror-sync-critical': { status: 'ok' },
   'health/checks/metadata-store/initialized/with-data': { status: 'ok' },
   'deprecated-features/used': [],
+  ...{ queues: [], policies: [], 'operator-policies': [], connections: [] },
 };
 
 /** A healthy node, except for the given facts. */
@@ -78,7 +79,7 @@ export function member(
   };
   const node = withTool({ name, api: api({ ...healthy, ...answers }, version), host, sudo: false });
   return {
-    ...{ name, member: { name, node } as unknown as Member, problems: [] },
+    ...{ name, member: { name, node, packages: { name: 'apt' } } as unknown as Member, problems: [] },
     overview: { node: name, rabbitmq_version: version, erlang_version: '26.2.5' },
     view: undefined,
     probe: { service: 'active', instance: `boot:${name}:1`, startedAt: 100, processes: 1, registered: true },

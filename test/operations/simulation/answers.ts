@@ -31,6 +31,9 @@ export function answerOf(world: World, node: SimulatedNode, method: string, path
     case 'queues':
       if (method === 'POST') return queueAction(world, rest, asRecord(body));
       return ok(world.strangers.has(node.name) ? [] : queues(world));
+    case 'policies':
+    case 'operator-policies':
+      return ok([]);
     case 'connections':
       return ok(connections(world));
     case 'vhosts':

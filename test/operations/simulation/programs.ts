@@ -123,6 +123,7 @@ const scripts: readonly (readonly [string, Program])[] = [
       return { ms: 2000, output: () => ({ stdout: 'archive' }) };
     },
   ],
+  ['Deprecated features: ', () => ({ stdout: '2026-01-01\n' })],
   ['journalctl -u "$service"', () => ({ stdout: 'BOOT FAILED\n' })],
   [
     'touch -c -h -d "@$2" mnesia',
