@@ -4,7 +4,7 @@ import { type Grouped, groupByMessage } from '../format/grouped.js';
 import { counted, paragraph } from '../format/prose.js';
 import { visible } from '../format/visible.js';
 import { runText } from './current-run.js';
-import type { HealthReport } from './report.js';
+import { type HealthReport, undetectableFeatures } from './report.js';
 
 /** Formats the text report: a summary line, the findings with advice (worst first), and the count of passed checks. */
 export function reportText(report: HealthReport, colour: boolean): string {
@@ -19,6 +19,7 @@ export function reportText(report: HealthReport, colour: boolean): string {
         .map(({ advice }) => advice),
     }));
   };
+  const undetectable = undetectableFeatures(report).join(', ');
   const sections = [
     [heading(report, paint), ...(report.run === undefined ? [] : [visible(runText(report.run))])],
     groupsAt('critical').flatMap((group) => lines(group, paint)),
@@ -26,6 +27,14 @@ export function reportText(report: HealthReport, colour: boolean): string {
     passed.length === 0
       ? []
       : [paint(paragraph(`${counted(passed.length, 'check')} passed: ${passed.join(', ')}`), 'faint')],
+    undetectable === ''
+      ? []
+      : [
+          paint(
+            paragraph(`The broker cannot tell whether these deprecated features are in use: ${undetectable}`),
+            'faint',
+          ),
+        ],
     notChecked.length === 0
       ? []
       : ['not checked', ...groupByMessage(notChecked, ({ check, reason }) => [check, reason]).map(notCheckedLine)],

@@ -8,6 +8,7 @@ import {
   worstOf,
 } from '../checks/finding.js';
 import type { AnsweringNode } from '../checks/snapshot.js';
+import { unreportedFeatures } from '../checks/tables/features.js';
 import type { CurrentRun, RunUnderWay } from './current-run.js';
 
 /** The result of `health`. The JSON output has the same fields in snake_case. */
@@ -99,7 +100,16 @@ export function reportJson(report: HealthReport): object {
     })),
     passed,
     not_checked: notChecked.map(({ check, node, reason }) => ({ check, node: node ?? null, reason })),
+    undetectable_features: undetectableFeatures(report),
   };
+}
+
+/** The deprecated features that clients may use although the check `deprecated-features` did not find them. */
+export function undetectableFeatures({ nodes, passed, findings }: HealthReport): readonly string[] {
+  const found = findings.filter(({ check }) => check === 'deprecated-features').flatMap(({ names = [] }) => names);
+  if (found.length === 0 && !passed.includes('deprecated-features')) return [];
+  const features = nodes.flatMap(({ version }) => (version === undefined ? [] : unreportedFeatures(version)));
+  return [...new Set(features)].filter((name) => !found.includes(name));
 }
 
 function nodeJson({ name, running, answers, version, erlang, memory, disk, fileDescriptors }: NodeHealth): object {

@@ -33,7 +33,9 @@ const groups: readonly (readonly [readonly CheckName[], (snapshot: Snapshot) => 
   [
     ['deprecated-features'],
     (snapshot) =>
-      firstNode(snapshot, 'deprecated-features', async (node) => (await checkDeprecatedFeatures(node)) ?? []),
+      firstNode(snapshot, 'deprecated-features', (node) =>
+        checkDeprecatedFeatures(node, node.overview?.rabbitmq_version ?? ''),
+      ),
   ],
   [['certificates'], checkCertificates],
   [['versions'], checkVersions],

@@ -39,7 +39,7 @@ const queueColumns = [
 
 const nodeColumns = [
   ...['name', 'type', 'running', 'being_drained', 'partitions', 'uptime', 'enabled_plugins', 'config_files', 'db_dir'],
-  ...['mem_used', 'mem_limit', 'fd_used', 'fd_total', 'disk_free_limit'],
+  ...['mem_used', 'mem_limit', 'fd_used', 'fd_total', 'disk_free_limit', 'log_files'],
 ];
 
 async function surveyOf(member: Member, { kind, target }: RunOptions): Promise<MemberSurvey> {

@@ -3,10 +3,12 @@ import { CliError } from '../../errors.js';
 import type { RunOptions } from '../engine/run-options.js';
 import type { Survey } from '../engine/survey.js';
 import { capacity, shape } from './capacity.js';
+import { clients, declarations } from './clients.js';
 import { alarms, initialSync, leaders, membership, metadataStore, vhosts } from './cluster-health.js';
+import { deprecatedFeatures } from './deprecated-features.js';
 import { disk } from './disk.js';
 import { erlang } from './erlang.js';
-import { deprecatedFeatures, flags } from './features.js';
+import { flags } from './features.js';
 import { packages, sharedPackages } from './packages.js';
 import { reach } from './reach.js';
 import { mirrorSync, mirrors, quorum } from './replicas.js';
@@ -21,6 +23,7 @@ export const rollingChecks: Readonly<Record<string, Check>> = {
   ...{ 'initial-sync': initialSync, 'metadata-store': metadataStore },
   ...{ 'deprecated-features': deprecatedFeatures, 'ram-nodes': ramNodes, capacity, disk, 'node-cleanup': nodeCleanup },
   'partition-handling': partitionHandling,
+  ...{ clients, declarations },
 };
 
 /** Runs all checks in parallel and applies the operator's overrides. A check that cannot run is a blocker. */
