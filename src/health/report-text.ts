@@ -4,7 +4,7 @@ import { type Grouped, groupByMessage } from '../format/grouped.js';
 import { counted, paragraph } from '../format/prose.js';
 import { visible } from '../format/visible.js';
 import { runText } from './current-run.js';
-import type { HealthReport } from './report.js';
+import { type HealthReport, undetectableFeatures } from './report.js';
 
 /** Formats the text report: a summary line, the findings with advice (worst first), and the count of passed checks. */
 export function reportText(report: HealthReport, colour: boolean): string {
@@ -39,6 +39,12 @@ function findingSections({ findings }: HealthReport, paint: Paint): readonly (re
     }));
   };
   return (['critical', 'warning'] as const).map((level) => groupsAt(level).flatMap((group) => lines(group, paint)));
+}
+
+function undetectableLines(report: HealthReport, paint: Paint): readonly string[] {
+  const names = undetectableFeatures(report).join(', ');
+  if (names === '') return [];
+  return [paint(paragraph(`The broker cannot tell whether these deprecated features are in use: ${names}`), 'faint')];
 }
 
 function heading({ cluster, level, nodes, findings }: HealthReport, paint: Paint): string {
