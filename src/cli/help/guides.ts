@@ -87,6 +87,7 @@ const rabbitctlPages: Readonly<Record<string, string>> = {
   'generate prometheus': generated,
   'generate systemd-override': generated,
   health: 'docs/health.md',
+  'check-config': 'docs/trial.md',
   doctor: 'docs/doctor.md',
   'on-node': 'docs/ssh.md',
   completion: 'docs/completion.md',

@@ -156,5 +156,6 @@ const requirementsByCommand: Readonly<Record<string, readonly string[]>> = {
   ],
   watch: monitoringRequirements,
   doctor: ['HTTP, SSH and sudo, where available: it reports which of them fail'],
+  'check-config': [rootSsh('the node'), 'Linux namespaces, overlayfs and 1 GiB of available memory on its machine'],
   'on-node': ['SSH to the node, with sudo'],
 };
