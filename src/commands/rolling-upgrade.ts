@@ -16,18 +16,29 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
   static override readonly formatter = 'table';
   static override examples = [
     'rabbitctl -C prod rolling-upgrade plan --to 4.0.9',
+    'rabbitctl -C prod rolling-upgrade plan --to 4.0.9 --trial',
     'rabbitctl -C prod rolling-upgrade --to 4.0.9 --canary 1 --soak 60',
     'rabbitctl -C prod rolling-upgrade resume',
   ];
 
   override validate(): void {
-    validateOperationInput('upgrade', this);
+    // The target may be chosen later, so check the other options without it.
+    const flags = this.#listsVersions() ? { ...this.flags, to: '' } : this.flags;
+    validateOperationInput('upgrade', { args: this.args, flags });
+  }
+
+  #listsVersions(): boolean {
+    const { action = 'run' } = this.args;
+    return this.flags.to === undefined && this.flags.packages !== 'command' && (action === 'run' || action === 'plan');
   }
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
+    const to = this.#listsVersions()
+      ? await (await import('../operations/rolling/choose-target.js')).chooseTarget(this.context)
+      : this.flags.to;
     return (await import('../operations/operation.js')).operation('upgrade', this.context, () =>
-      runOptionsOf('upgrade', this.flags),
+      runOptionsOf('upgrade', { ...this.flags, to }),
     );
   }
 }

@@ -30,6 +30,8 @@ export interface OperationFlags {
   readonly 'start-command'?: readonly string[] | undefined;
   readonly 'version-command'?: readonly string[] | undefined;
   readonly 'commands-on'?: CommandTemplates['where'];
+  readonly trial?: boolean;
+  readonly 'skip-trial'?: boolean;
   readonly hold?: boolean;
   readonly 'parallel-stage'?: number | undefined;
   readonly 'feature-flags'?: RunOptions['featureFlags'];
@@ -95,6 +97,7 @@ export function runOptionsOf(kind: RunKind, flags: OperationFlags): RunOptions {
   if (flags['cold-backup'] && flags['backup-dir'] === undefined) {
     throw new UsageError('--cold-backup needs --backup-dir, the directory for the backups');
   }
+  if (flags.trial && flags['skip-trial']) throw new UsageError('--trial and --skip-trial cannot be used together');
   const commands = commandsOf(kind, flags);
   const hook = (argv: readonly string[] | undefined): Hook | undefined => argv && { argv, where: flags['hook-on'] };
   return {
@@ -111,6 +114,7 @@ export function runOptionsOf(kind: RunKind, flags: OperationFlags): RunOptions {
     ...(flags['sync-mirrors'] === true && { syncMirrors: true }),
     ...(flags['sync-cookie'] === true && { syncCookie: true }),
     ...(flags['with-replicas'] === true && { withReplicas: true }),
+    ...(flags['skip-trial'] === false && { trial: true }),
     soak: flags.soak ?? 0,
     parallelStage: flags['parallel-stage'] ?? 5,
     timeouts: timeoutsOf(flags['state-timeout']),

@@ -28,7 +28,7 @@ export interface OperationInput {
     readonly node: string | undefined;
     readonly 'take-over': boolean;
     readonly 'detailed-exit-codes': boolean;
-  } & Pick<Partial<OperationFlags>, 'state-timeout' | `allow-${string}`>;
+  } & Pick<Partial<OperationFlags>, 'state-timeout' | 'trial' | `allow-${string}`>;
   readonly signal: AbortSignal;
   readonly outputFormat: 'text' | 'json' | 'erlang';
   readonly interactive: boolean;
@@ -85,7 +85,7 @@ function runAction(
   if (unused.length > 0) note(`${action} keeps the options that the run began with, and ignores ${unused.join(', ')}`);
   switch (action) {
     case 'plan':
-      return showPlan(console, options(), outputFormat === 'json');
+      return showPlan(console, options(), outputFormat === 'json', flags.trial);
     case 'run':
       return startRun(console, options());
     case 'resume':

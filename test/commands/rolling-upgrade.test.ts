@@ -8,8 +8,8 @@ describe('rolling-upgrade', () => {
   });
 
   it.each([
-    [['rolling-upgrade'], 'missing target version'],
-    [['rolling-upgrade', 'plan'], 'missing target version'],
+    [['rolling-upgrade', '--packages', 'command'], 'missing target version'],
+    [['rolling-upgrade', 'plan', '--trial', '--skip-trial'], '--trial and --skip-trial cannot be used together'],
     [['rolling-upgrade', 'upgrade', '--to', '4.0.9'], 'unknown action upgrade'],
     [['rolling-upgrade', '--to', '4.0.9', '--cold-backup'], '--cold-backup needs --backup-dir'],
     [['rolling-upgrade', '--to', '4.0.9', '--packages', 'command'], '--packages command needs'],

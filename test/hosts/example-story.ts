@@ -29,7 +29,7 @@ const story = words(`
   encode decode encrypt_conf_value decrypt_conf_value hash_password
   export_definitions import_definitions diff-definitions backup restore
   generate_haproxy generate_nginx generate_systemd-override
-  restart-node drain-node remove-node stop-cluster rolling-restart start-cluster on-node watch
+  check-config restart-node drain-node remove-node stop-cluster rolling-restart start-cluster on-node watch
   disable_auth_attempt_source_tracking enable_auth_attempt_source_tracking reset_node_auth_attempt_metrics reset_stats_db
   set_disk_free_limit set_log_level set_vm_memory_high_watermark deactivate_free_disk_space_monitoring
   activate_free_disk_space_monitoring suspend_listeners resume_listeners force_gc drain revive post_upgrade

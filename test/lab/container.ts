@@ -88,17 +88,20 @@ function nspawnCommand(prefix: string, host: string): string[] {
   return [
     ...['systemd-nspawn', '--register=no', '--keep-unit', `--machine=${machineName(host)}`],
     `--network-namespace-path=/run/netns/${namespaceOf(host)}`,
+    // A trial boot sets up a private network.
+    '--capability=CAP_NET_ADMIN',
     ...['--resolv-conf=off', '--timezone=off', '--console=read-only', '--boot', '--directory'],
     hostPlaces(prefix, host).root,
   ];
 }
 
-/** The pid of systemd-nspawn: whatever process on this machine runs our very command line, whoever started it. */
+/** The pid of systemd-nspawn: the one that boots this host's root, whichever process started it. */
 function supervisorOf(prefix: string, host: string): number | undefined {
-  const commandLine = nspawnCommand(prefix, host).join('\0');
+  const end = `\0--directory\0${hostPlaces(prefix, host).root}\0`;
   return processes().find((pid) => {
     try {
-      return readFileSync(`/proc/${pid}/cmdline`, 'utf8').replace(/\0$/, '') === commandLine;
+      const commandLine = readFileSync(`/proc/${pid}/cmdline`, 'utf8');
+      return commandLine.startsWith('systemd-nspawn\0') && commandLine.endsWith(end);
     } catch {
       return false;
     }

@@ -9,7 +9,7 @@ import type { LabHost } from './lab-host.js';
 import { allRecords, isLeftBehind, readRecord } from './lab-record.js';
 import { clearBrokers } from './local-broker-processes.js';
 import { startLocalBrokers } from './local-brokers.js';
-import { patchedPackages } from './packages.js';
+import { packagesOf, patchedPackages } from './packages.js';
 import { reportToStderr } from './report.js';
 import { processToEnd } from './watcher.js';
 
@@ -68,7 +68,7 @@ async function prepare(): Promise<void> {
   if (labUnavailable()) return;
   await installMissing(['mmdebstrap'], reportToStderr);
   const others = ['bookworm', 'bullseye', 'forky'].map((suite) => baseSystem(suite, reportToStderr));
-  await Promise.all([patchedPackages('trixie'), ...others]);
+  await Promise.all([patchedPackages('trixie'), packagesOf('trixie', 'forky'), ...others]);
 }
 
 async function up(argv: readonly string[]): Promise<void> {

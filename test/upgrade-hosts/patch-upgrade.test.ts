@@ -13,6 +13,7 @@ withLab('trixie', 'a rolling upgrade within a series', (lab) => {
   beforeAll(async () => {
     versions = await freshCluster(lab());
     operator = new UpgradeOperator(lab());
+    operator.withTrial = true;
   });
   afterAll(() => operator?.leave());
 
@@ -33,6 +34,10 @@ withLab('trixie', 'a rolling upgrade within a series', (lab) => {
     );
     expect({ code, stderr }).toMatchObject({ code: 0 });
     expect(events.at(-1)).toMatchObject({ event: 'ended', outcome: 'done' });
+    const states = events.flatMap((event) => (event.event === 'state' ? [event.state] : []));
+    expect(states.slice(0, 3)).toEqual(['stage', 'trial', 'export']);
+    const tried = events.filter((event) => event.event === 'verdict' && event.check === 'trial');
+    expect(tried).toMatchObject(Array(3).fill({ level: 'ok' }));
     printShare('4.0.5 upgrade', events);
     const wanted = `install ok installed ${versions.patch1}`;
     expect(await Promise.all(lab().hosts.map(installedOn))).toEqual([wanted, wanted, wanted]);

@@ -20,6 +20,8 @@ export interface Ran {
 export class UpgradeOperator {
   readonly home = mkdtempSync(join(tmpdir(), 'rabbitctl-upgrade-'));
   readonly #env: NodeJS.ProcessEnv;
+  /** Whether upgrades begin with a trial boot. Most tests are about later states. */
+  withTrial = false;
 
   constructor(lab: Lab, user?: string) {
     const configFile = join(this.home, 'config.toml');
@@ -54,7 +56,8 @@ export class UpgradeOperator {
 
   /** With `onEvent` one may act as soon as something has happened. */
   start(argv: readonly string[], onEvent?: (event: RunEvent, child: ChildProcess) => void): Running {
-    const [program = '', ...rest] = programArgv([...argv, '--json']);
+    const skipsTrial = !this.withTrial && argv.includes('rolling-upgrade') && argv.includes('--to');
+    const [program = '', ...rest] = programArgv([...argv, ...(skipsTrial ? ['--skip-trial'] : []), '--json']);
     const child = spawn(program, rest, { env: this.#env, stdio: ['ignore', 'pipe', 'pipe'] });
     const events: RunEvent[] = [];
     let [stdout, stderr, line] = ['', '', ''];

@@ -78,7 +78,9 @@ export const rollingFlags = {
 
 /** Options specific to `rolling-upgrade`. */
 export const upgradeFlags = {
-  to: rabbitctlOnly(option("RabbitMQ version, or the package's exact version")),
+  to: rabbitctlOnly(option("RabbitMQ version, or the package's exact version; omit it to list the versions")),
+  trial: rabbitctlOnly(flag('with plan: also boot the target version in isolation on each node, as a run does')),
+  'skip-trial': rabbitctlOnly(flag('run without the trial boot of the target version')),
   packages: rabbitctlOnly(oneOf('package manager', ['auto', 'apt', 'dnf', 'command'], 'auto')),
   'install-command': rabbitctlOnly(commandOption('with --packages command: installs {version} on {host}')),
   'stage-command': rabbitctlOnly(commandOption('command to download the packages in advance')),
@@ -96,6 +98,7 @@ export const upgradeFlags = {
   'allow-deprecated-features': rabbitctlOnly(
     flag('continue even if the target version denies features that are in use'),
   ),
+  'allow-failed-trial': rabbitctlOnly(flag('continue even if the trial boot of the target version fails')),
   'allow-no-way-back': rabbitctlOnly(flag('continue even if node data cannot be saved for a rollback')),
   'allow-ram-nodes': rabbitctlOnly(flag('continue even if the cluster has RAM nodes')),
 } as const;

@@ -39,6 +39,7 @@ export const restoreStates = ['import', 'put-files', 'put-data'] as const;
 /** States that occur once, before the first node or after the last. */
 export const clusterStates = [
   'stage',
+  'trial',
   'export',
   'remember',
   'start-all',
@@ -93,6 +94,7 @@ export const defaultTimeouts: Readonly<Record<StateName, number>> = {
   'put-files': 300,
   'put-data': 7200,
   stage: 1800,
+  trial: 900,
   export: 600,
   remember: 60,
   'start-all': 120,

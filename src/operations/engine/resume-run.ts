@@ -160,6 +160,7 @@ const fixedOptions: Partial<OperationFlags> = {
   ...{ packages: 'auto', 'install-command': undefined, 'stage-command': undefined, 'stop-command': undefined },
   ...{ 'start-command': undefined, 'version-command': undefined, 'commands-on': 'node', hold: false },
   ...{ 'parallel-stage': 5, 'feature-flags': 'ask', khepri: false, 'sync-mirrors': false, 'with-replicas': false },
+  ...{ trial: false, 'skip-trial': false },
 };
 
 /** Returns the given options that have no effect on `resume` or `abort`, such as `--soak`. */

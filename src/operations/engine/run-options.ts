@@ -8,6 +8,7 @@ export const overrides = {
   'unsupported-erlang': 'continue even if RabbitMQ does not support the Erlang version',
   'flags-off': 'continue even if feature flags that the target requires are disabled',
   'config-blockers': 'continue even if settings or plugins are known to break the target version',
+  'failed-trial': 'continue even if the trial boot of the target version fails',
   'unavailable-queues': 'continue even if queues with too few replicas will be temporarily unavailable',
   'deprecated-features': 'continue even if features that the target denies are in use',
   'no-way-back': 'continue even if node data cannot be kept for a rollback',
@@ -48,6 +49,8 @@ export interface RunOptions {
   readonly hookAfter?: Hook;
   /** How many hosts download at a time. */
   readonly parallelStage: number;
+  /** Boot the target version in isolation before the first turn. Plans stored without this field have no trial. */
+  readonly trial?: boolean;
   /** Seconds by state, where they differ from the defaults. */
   readonly timeouts: Readonly<Partial<Record<StateName, number>>>;
   readonly packages: 'auto' | 'apt' | 'dnf' | 'command';

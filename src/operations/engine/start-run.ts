@@ -1,10 +1,12 @@
 import type { LockRecord } from '../../cluster/lock/lock-record.js';
 import { counted } from '../../format/prose.js';
+import type { RunNodes } from '../member.js';
 import type { Verdict } from '../preflight/verdict.js';
 import { blockersIn, planJson, planText } from '../progress/plan-text.js';
 import { openRenderer } from '../progress/renderer.js';
 import { runTextsOf } from '../progress/run-texts.js';
 import { checkReplacementIsNew } from '../replace-node/check-replacement.js';
+import { trialVerdicts } from '../trial/upgrade-trial.js';
 import type { RunConsole } from './engine.js';
 import type { RunEvent } from './event.js';
 import { execute, exitCodeOf, type RunResult } from './execute.js';
@@ -12,6 +14,7 @@ import { newRunId, unfinishedRun } from './journal.js';
 import { openEngine } from './open-engine.js';
 import { openRunNodes } from './open-run-nodes.js';
 import { nothingToDo, type Plan } from './plan.js';
+import type { PlanResult } from './procedure.js';
 import { procedureOf } from './procedures.js';
 import { readClusterLock } from './read-lock.js';
 import { lockMachine } from './resume-run.js';
@@ -40,6 +43,11 @@ export async function startRun(console: RunConsole, options: RunOptions): Promis
     const verdicts = [...earlier, ...found];
     const run = newRunId(clock.now());
     const early = earlyResult(plan, verdicts);
+    if (early?.outcome === 'blocked' && options.trial === true) {
+      // This run never reaches the state `trial`, and one look should show every blocker.
+      const tried = await withTrial(console, parties, { plan, verdicts });
+      return endWithoutRunning(console, run, tried.plan, tried.verdicts, earlyResult(plan, tried.verdicts) ?? early);
+    }
     if (early !== undefined) return endWithoutRunning(console, run, plan, verdicts, early);
     console.print(`${planText(plan, verdicts)}\n`);
     if (!(await console.confirm(runTextsOf(options.kind).question(plan))))
@@ -99,11 +107,18 @@ function endWithoutRunning(
 }
 
 /** Prints the plan and the preflight verdicts without changing anything. Resolves to 0, or 69 if there is a blocker. */
-export async function showPlan(console: RunConsole, options: RunOptions, json: boolean): Promise<number> {
+export async function showPlan(
+  console: RunConsole,
+  options: RunOptions,
+  json: boolean,
+  trial = false,
+): Promise<number> {
   const parties = await openRunNodes(console.cluster, options);
   const [{ held }, { plan, verdicts: found }] = await Promise.all([
     readClusterLock(console.cluster, options.kind),
-    procedureOf(options.kind).plan(console.cluster, parties, options),
+    procedureOf(options.kind)
+      .plan(console.cluster, parties, options)
+      .then((planned) => (trial ? withTrial(console, parties, planned) : planned)),
   ]);
   const { stateDirectory, cluster } = console;
   const before =
@@ -115,6 +130,20 @@ export async function showPlan(console: RunConsole, options: RunOptions, json: b
   else console.print(planText(plan, verdicts));
   if (verdicts.some(({ level }) => level === 'blocker')) return 69;
   return nothingToDo(plan) && console.detailedExitCodes ? 2 : 0;
+}
+
+/** Adds the verdicts of a trial boot to a plan. */
+async function withTrial(console: RunConsole, { members }: RunNodes, planned: PlanResult): Promise<PlanResult> {
+  const { plan, verdicts } = planned;
+  if (nothingToDo(plan)) return planned;
+  console.print('Trying the new version in isolation on each node ...\n\n');
+  const tried = await trialVerdicts({ cluster: console.cluster, signal: console.signal, members, plan });
+  const details = [
+    ...(plan.details ?? []),
+    'A trial downloads the packages to a scratch place in memory on each node, and removes them again.',
+    ...tried.filter(({ level }) => level === 'ok').map(({ node, message }) => `  ${node}: ${message}`),
+  ];
+  return { plan: { ...plan, details }, verdicts: [...verdicts, ...tried] };
 }
 
 /** Reports a held lock as a blocker. A node that the holding run took out of service is not a fault to repair. */

@@ -34,6 +34,7 @@ export const stateDescriptions: Readonly<Record<StateName, string>> = {
   'put-files': 'writing its configuration files',
   'put-data': 'restoring its data',
   stage: 'downloading packages on all hosts',
+  trial: 'booting the new version in isolation on all hosts',
   export: 'exporting definitions',
   remember: 'recording the stop order on every machine',
   'start-all': 'starting all nodes in parallel',

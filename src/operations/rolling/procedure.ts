@@ -3,6 +3,7 @@ import { turnRunner } from '../engine/node-turn.js';
 import type { Procedure } from '../engine/procedure.js';
 import { runFinalSteps } from '../steps/after-nodes.js';
 import { holdPackages, saveInitialDefinitions, stagePackages } from '../steps/before-nodes.js';
+import { passTrial } from '../trial/upgrade-trial.js';
 import { planRollingRollback, rollingStateAfterAbort } from './rollback.js';
 import { halfWayFirst, rollingStatus } from './status.js';
 import { rollingTurn } from './turn.js';
@@ -13,6 +14,7 @@ export const rolling: Procedure = {
   inOrder: halfWayFirst,
   before: async (engine) => {
     await stagePackages(engine);
+    await passTrial(engine);
     await saveInitialDefinitions(engine);
     await holdPackages(engine);
   },

@@ -26,9 +26,7 @@ export function aptPackages(host: Host): PackageManager {
       return parseInstalled(stdout, serverPackage, host.name);
     },
     candidate: async (target) => {
-      const output = await host.run(['env', 'LC_ALL=C.UTF-8', 'apt-cache', 'policy', serverPackage], queryOptions);
-      if (output.code !== 0) throw aptError(host, `cannot list the versions of ${serverPackage}`, output);
-      const versions = parseVersions(output.stdout);
+      const versions = await aptVersions(host);
       const found = findVersion(versions, target);
       if (found !== undefined) return found;
       throw new DataError(`${serverPackage} ${target} is not available on ${host.name}`, {
@@ -72,6 +70,13 @@ export function aptPackages(host: Host): PackageManager {
       if (output.code !== 0) throw aptError(host, `cannot ${action} ${serverPackage}`, output);
     },
   };
+}
+
+/** Lists the installed version and those in the package lists, newest first. */
+export async function aptVersions(host: Host): Promise<readonly string[]> {
+  const output = await host.run(['env', 'LC_ALL=C.UTF-8', 'apt-cache', 'policy', serverPackage], queryOptions);
+  if (output.code !== 0) throw aptError(host, `cannot list the versions of ${serverPackage}`, output);
+  return parseVersions(output.stdout);
 }
 
 const serverPackage = 'rabbitmq-server';

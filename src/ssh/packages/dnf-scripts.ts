@@ -111,3 +111,9 @@ if locks | grep -q "$2"; then
 fi
 [ "$1" = unhold ] || exec dnf --quiet --cacheonly versionlock add "$2"
 `;
+
+/** $1 is a version. Only for a trial's copy of the machine: installs it there without any package script. */
+export const unpackScript = `${ignoreLocks}
+cd /rabbitctl-trial || exit
+exec dnf --assumeyes --quiet $unlocked --setopt=tsflags=noscripts,notriggers,nodocs,nocontexts install "rabbitmq-server-$1"
+`;

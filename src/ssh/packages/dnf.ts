@@ -77,6 +77,14 @@ export function dnfPackages(host: Host): PackageManager {
   };
 }
 
+/** Lists the installed version and those in the repositories, newest first. */
+export async function dnfVersions(host: Host): Promise<readonly string[]> {
+  const output = await runAsRoot(host, ['sh', '-c', versionsScript, 'rabbitctl', serverPackage], { deadline: 300_000 });
+  if (output.code !== 0 || isFetchFailure(output))
+    throw downloadError(host, `the versions of ${serverPackage}`, output);
+  return parseVersions(output.stdout).versions;
+}
+
 const serverPackage = 'rabbitmq-server';
 const packageSpec = ({ name, version }: Package): string => `${name}-${version}`;
 

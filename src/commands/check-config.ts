@@ -1,0 +1,17 @@
+import { BaseCommand } from '../cli/base-command.js';
+import type { Result } from '../format/result.js';
+
+export default class CheckConfig extends BaseCommand<typeof CheckConfig> {
+  static override readonly section = 'whole_cluster';
+  static override summary =
+    'Checks that a node would boot with its configuration on disk, by starting an isolated copy';
+  static override readonly target = 'node';
+  static override allNodes = true;
+  static override readonly formatter = 'string';
+  static override examples = ['rabbitctl -n rabbit@mq2 check-config', 'rabbitctl -C prod check-config --all-nodes'];
+
+  // Loads the implementation lazily.
+  async run(): Promise<Result> {
+    return (await import('../operations/trial/check-config.js')).checkConfig(this.context);
+  }
+}

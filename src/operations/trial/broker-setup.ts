@@ -1,0 +1,107 @@
+import { posix } from 'node:path';
+import { CheckFailed } from '../../errors.js';
+import { findBroker } from '../../ssh/broker-scripts.js';
+import type { Host } from '../../ssh/host.js';
+import { runAsRoot } from '../../ssh/sudo.js';
+import { parseAssignments, parseEnvironmentFile, parseSections, toVariables } from './machine-text.js';
+
+/** How the machine starts a node's broker. */
+export interface BrokerSetup {
+  /** Empty if the broker is down. */
+  readonly pid: string;
+  /** The path of rabbitmq-server. */
+  readonly server: string;
+  readonly user: string;
+  /** Empty for the user's own group. */
+  readonly group: string;
+  readonly groups: readonly string[];
+  readonly directory: string;
+  /** May hold secrets. */
+  readonly environment: Readonly<Record<string, string>>;
+  /** Options of prlimit. */
+  readonly limits: readonly string[];
+  /** The broker may listen on ports below 1024. */
+  readonly lowPorts: boolean;
+  /** The log files that the broker has open. */
+  readonly logs: readonly string[];
+  readonly availableKb: number;
+}
+
+export const packagedServer = '/usr/lib/rabbitmq/bin/rabbitmq-server';
+
+/**
+ * Reads the setup from the broker's unit, which the next start will use. If a custom script or a user starts the
+ * broker, reads it from the process. Throws CheckFailed if neither is possible, and the errors of `runAsRoot`.
+ */
+export async function readBrokerSetup(host: Host, node: string, signal: AbortSignal): Promise<BrokerSetup> {
+  const { stdout } = await runAsRoot(host, ['sh', '-c', script, 'rabbitctl', node], { deadline: 120_000, signal });
+  const sections = parseSections(stdout);
+  const text = (name: string) => sections.get(name)?.trim() ?? '';
+  if (text('runner') === 'container') throw new CheckFailed('the broker runs in a container');
+  const unit = toVariables(text('unit').split('\n'));
+  const running = toVariables(text('environ').split('\0'));
+  const unitServer = /path=(\S*\/rabbitmq-server) /.exec(unit.ExecStart ?? '')?.[1];
+  const plugins = running.ERL_LIBS?.split(':')[0];
+  const server = unitServer ?? (plugins && posix.join(plugins, '../sbin/rabbitmq-server'));
+  if (!server) throw new CheckFailed(`${host.name} has no process or unit that shows how ${node} is started`);
+  const [user = '', , , , , home = ''] = text('account').split(':');
+  const ofUnit = {
+    ...{ HOME: home, USER: user, LOGNAME: user },
+    ...(running.CREDENTIALS_DIRECTORY !== undefined && { CREDENTIALS_DIRECTORY: running.CREDENTIALS_DIRECTORY }),
+    ...parseAssignments(text('manager')),
+    ...parseAssignments(unit.Environment ?? ''),
+    ...parseEnvironmentFile(text('files')),
+  };
+  const ofProcess = Object.fromEntries(Object.entries(running).filter(([name]) => !setAtStart.test(name)));
+  return {
+    ...{ pid: text('pid'), user, group: unit.Group ?? '', groups: unit.SupplementaryGroups?.match(/\S+/g) ?? [] },
+    server: /^\/usr\/(sbin|lib\/rabbitmq)\//.test(server) ? packagedServer : server,
+    directory: /\/.*/.exec(unit.WorkingDirectory ?? '')?.[0] ?? (text('directory') || '/'),
+    environment: unitServer === undefined ? ofProcess : ofUnit,
+    limits: unitServer === undefined ? text('limits').split('\n').filter(Boolean) : limitsOf(unit),
+    lowPorts: /cap_net_bind_service/.test(unit.AmbientCapabilities ?? '') || text('ports') !== '',
+    logs: text('logs').split('\n').filter(Boolean),
+    availableKb: Number(text('memory')),
+  };
+}
+
+/** Variables that systemd, the shell and the start scripts set for one process and one version. */
+const setAtStart = /^(ERL_LIBS|ROOTDIR|BINDIR|EMU|PROGNAME|NOTIFY_SOCKET|PWD|E?UID|PPID|SHELLOPTS|BASHOPTS)$/;
+
+/** Omits NPROC, which would count the threads of the serving broker too. */
+const limitsOf = (unit: Readonly<Record<string, string>>): readonly string[] =>
+  ['NOFILE', 'AS', 'DATA', 'STACK', 'FSIZE', 'MEMLOCK'].flatMap((name) => {
+    const hard = unit[`Limit${name}`];
+    const soft = unit[`Limit${name}Soft`] ?? hard;
+    return hard === undefined ? [] : [`--${name.toLowerCase()}=${soft}:${hard}`.replaceAll('infinity', 'unlimited')];
+  });
+
+const script = `
+node=$1
+${findBroker}
+find_broker
+section() { echo "$1 $(base64 -w0)"; }
+echo "$runner" | section runner
+echo "$pid" | section pid
+awk '/^MemAvailable:/ { print $2 }' /proc/meminfo | section memory
+user=
+if [ -n "$service" ]; then
+  user=$(systemctl show -p User --value "$service")
+  systemctl show "$service" | section unit
+  systemctl show-environment | section manager
+  systemctl show -p EnvironmentFiles --value "$service" | sed 's/ (ignore_errors=.*//' |
+    while read -r pattern; do (IFS=; for file in $pattern; do awk 1 "$file"; done); done | section files
+fi
+if [ -n "$pid" ]; then
+  user=\${user:-$(awk '/^Uid:/ { print $2 }' "/proc/$pid/status")}
+  section environ <"/proc/$pid/environ"
+  readlink "/proc/$pid/cwd" | section directory
+  awk '/^Max open files/ { print "--nofile=" $4 ":" $5 }' "/proc/$pid/limits" | section limits
+  find "/proc/$pid/fd" -lname '/*.log' -printf '%l\\n' | section logs
+fi
+{
+  awk '$1 < 1024' /proc/sys/net/ipv4/ip_unprivileged_port_start
+  [ -z "$pid" ] || grep '^CapEff:.*[4-7c-f]..$' "/proc/$pid/status"
+} | section ports
+getent passwd "\${user:-rabbitmq}" | section account
+`;

@@ -1,0 +1,114 @@
+import { counted } from '../../format/prose.js';
+import { redactText } from '../../ssh/redact.js';
+import type { RunFinding } from '../preflight/verdict.js';
+import type { AgentEvent } from './agent.js';
+import { explainBootFailure } from './boot-failure.js';
+import { type ConfigFile, secretHider } from './config-files.js';
+import { type Definition, type DefinitionStep, describeObject } from './definition-steps.js';
+
+export interface TrialResult {
+  /** Undefined if the trial could not tell. */
+  readonly boots: boolean | undefined;
+  readonly findings: readonly RunFinding[];
+}
+
+/** What a trial left, once its broker was started. */
+export interface TrialRecord {
+  /** Undefined for the installed version. */
+  readonly version: string | undefined;
+  readonly events: readonly AgentEvent[];
+  /** The broker's stdout and stderr. */
+  readonly console: string;
+  readonly steps: readonly DefinitionStep[];
+  readonly environment: Readonly<Record<string, string>>;
+  readonly hiddenMounts: readonly string[];
+  /** The limit that ended the trial. */
+  readonly limit: { readonly isTime: boolean; readonly text: string } | undefined;
+  readonly seconds: number;
+}
+
+const untried = (reason: string): RunFinding => ({ level: 'warning', message: `not tried: ${redactText(reason)}` });
+
+/** The result of a trial that says nothing about the broker. */
+export const notTried = (reason: string): TrialResult => ({ boots: undefined, findings: [untried(reason)] });
+
+type Hide = (text: string) => string;
+
+/** Puts a trial into words, without secrets. A failure that the sandbox itself caused is "not tried". */
+export function judgeTrial(record: TrialRecord): TrialResult {
+  const files = eventsOf(record, 'file').map(([, path, content]) => ({ path, content }));
+  const hide = secretHider(files, record.environment);
+  const [booted] = eventsOf(record, 'booted');
+  if (booted === undefined) return judgeFailure(record, files, hide);
+  const broker = `RabbitMQ ${booted[1]}`;
+  const faults = [...missingPlugins(record, broker), ...refusals(record, broker, hide)];
+  const gaps = [
+    ...new Set(eventsOf(record, 'skipped').map(([, reason]) => `a part of the trial failed: ${hide(reason)}`)),
+  ];
+  if (eventsOf(record, 'finished').length === 0) {
+    if (record.limit) gaps.push(`the rest of the definitions, because the trial reached its ${record.limit.text}`);
+    else {
+      const message = `${broker} boots, but then stops${explainBootFailure(record.console, files, hide)}`;
+      faults.push({ level: 'blocker', message });
+    }
+  }
+  const objects = record.steps.reduce((sum, { action, groups }) => sum + (action === 'import' ? groups.length : 0), 0);
+  const accepted = objects > 0 && gaps.length === 0 ? ` and accepts ${counted(objects, 'definition')}` : '';
+  const message = `${broker} boots on Erlang ${booted[2]} with this configuration${accepted} (tried in ${Math.round(record.seconds)} s)`;
+  const passed = faults.some(({ level }) => level === 'blocker') ? [] : [{ level: 'ok' as const, message }];
+  const outside = eventsOf(record, 'outside').map(([, feature]) => `${feature}, because the trial has no network`);
+  return { boots: true, findings: [...passed, ...faults, ...[...outside, ...gaps].map(untried)] };
+}
+
+const eventsOf = <Name extends AgentEvent[0]>({ events }: TrialRecord, name: Name) =>
+  events.filter((event): event is Extract<AgentEvent, readonly [Name, ...string[]]> => event[0] === name);
+
+function judgeFailure(record: TrialRecord, files: readonly ConfigFile[], hide: Hide): TrialResult {
+  const { console, limit, version, hiddenMounts } = record;
+  if (limit?.isTime === false) return notTried(`the trial reached its ${limit.text} during the boot`);
+  const details = explainBootFailure(console, files, hide);
+  const texts = [console, ...files.map(({ content }) => content.replace(/^\s*[#%].*/gm, ''))];
+  const hidden = hiddenMounts.find((mount) =>
+    texts.some((text) => [...'/\n"'].some((end) => text.includes(mount + end))),
+  );
+  if (hidden !== undefined) return notTried(`the trial cannot see the mount ${hidden}, and its boot failed${details}`);
+  const needsNetwork = /BOOT FAILED.*\b(enetunreach|ehostunreach|nxdomain|econnrefused)\b/s.test(console);
+  if (needsNetwork && eventsOf(record, 'configured').length > 0) {
+    return notTried(`the boot needs a service that the trial cannot reach${details}`);
+  }
+  const broker = version === undefined ? 'the installed RabbitMQ' : `RabbitMQ ${version}`;
+  const option = version === undefined ? '--timeout SECONDS' : '--state-timeout trial=SECONDS';
+  const problem = limit ? `did not boot within the ${limit.text} (to raise it: ${option})` : 'does not boot';
+  return {
+    boots: limit ? undefined : false,
+    findings: [{ level: 'blocker', message: `${broker} ${problem}${details}` }],
+  };
+}
+
+/** A broker boots without a missing plugin. That blocks an upgrade, because the plugin's clients would fail. */
+const missingPlugins = (record: TrialRecord, broker: string): readonly RunFinding[] =>
+  eventsOf(record, 'missing-plugin').map(([, name, file]) => ({
+    level: record.version === undefined ? 'warning' : 'blocker',
+    message: `${broker} boots without the enabled plugin ${name}, which is missing or does not fit\nInstall a build of the plugin for this version, or remove it from ${file}.`,
+  }));
+
+/** Lists each refused object once, below the broker's reason. */
+function refusals(record: TrialRecord, broker: string, hide: Hide): readonly RunFinding[] {
+  const listed = new Set<Definition>();
+  const namesByHeadline = new Map<string, string[]>();
+  for (const [, stepIndex, index, reason] of eventsOf(record, 'refused')) {
+    const step = record.steps[Number(stepIndex)];
+    if (step === undefined) continue;
+    const words = hide(reason).replace(/ for \w+ 'rabbitctl-trial-\d+' in vhost '[^']*'/, '');
+    const headline = `${step.action === 'import' ? 'in an import' : 'from a client'}: ${words.replace(/\s+/g, ' ').trim()}`;
+    for (const object of step.groups[Number(index)]?.filter((one) => !listed.has(one)) ?? []) {
+      listed.add(object);
+      if (!namesByHeadline.has(headline)) namesByHeadline.set(headline, []);
+      namesByHeadline.get(headline)?.push(`  ${describeObject(step.section, object)}`);
+    }
+  }
+  return [...namesByHeadline].map(([headline, names]) => ({
+    level: 'blocker',
+    message: `${broker} refuses ${counted(names.length, 'object')} ${headline}\n${names.join('\n')}\nChange or delete each object, and update the applications that declare it.`,
+  }));
+}

@@ -1,0 +1,62 @@
+import type { Node } from '../../cluster/cluster.js';
+import { CheckFailed } from '../../errors.js';
+import { runAsRoot } from '../../ssh/sudo.js';
+import { agent, parseReport } from './agent.js';
+import { type BrokerSetup, packagedServer, readBrokerSetup } from './broker-setup.js';
+import { type DefinitionStep, printSteps } from './definition-steps.js';
+import { judgeTrial, notTried, type TrialResult } from './judge.js';
+import { launchFiles } from './launch-files.js';
+import { parseSections, printSections } from './machine-text.js';
+import { sandboxScript } from './sandbox-scripts.js';
+
+export interface TrialRequest {
+  /** The version to try, and the program that unpacks it. Default: the installed version. */
+  readonly target?: { readonly version: string; readonly unpackArgv: readonly string[] };
+  readonly steps: readonly DefinitionStep[];
+  /** The time limit. */
+  readonly seconds: number;
+  readonly signal: AbortSignal;
+}
+
+const [leastKb, mostKb] = [512 * 1024, 4096 * 1024];
+
+/** Boots a broker with the node's configuration in a sandbox on the node's machine. Throws the errors of `runAsRoot`. */
+export async function runTrial(
+  { host, name }: Pick<Node, 'host' | 'name'>,
+  request: TrialRequest,
+): Promise<TrialResult> {
+  const { target, steps, seconds, signal } = request;
+  let setup: BrokerSetup;
+  try {
+    setup = await readBrokerSetup(host, name, signal);
+  } catch (error) {
+    if (error instanceof CheckFailed) return notTried(error.message);
+    throw error;
+  }
+  if (target !== undefined && setup.server !== packagedServer) {
+    return notTried(`the node runs ${setup.server}, which the package does not replace`);
+  }
+  const limitKb = Math.min(Math.floor(setup.availableKb / 2), mostKb);
+  if (!(limitKb >= leastKb)) return notTried('the machine has less than 1 GiB of memory available');
+  const values = [String(Math.ceil(seconds)), String(limitKb), setup.pid, ...(target?.unpackArgv ?? [])];
+  const output = await runAsRoot(host, ['sh', '-c', sandboxScript, 'rabbitctl', ...values], {
+    input: printSections({ ...launchFiles(name, setup), agent, steps: printSteps(steps) }),
+    deadline: (seconds + 60) * 1000,
+    signal,
+  });
+  const sections = parseSections(output.stdout);
+  const [console, limit] = [sections.get('console'), sections.get('limit')];
+  const limitText = limit === 'time' ? `time limit of ${seconds} s` : `memory limit of ${limitKb >> 10} MiB`;
+  if (console === undefined) {
+    if (limit) return notTried(`the trial reached its ${limitText} before the broker started`);
+    // The scripts print their own reason last, below the words of the program that failed.
+    const lines = (sections.get('setup') ?? output.stderr).trim().split('\n').slice(-8);
+    return notTried([lines.pop() || `the trial ended with exit code ${output.code}`, ...lines].join('\n'));
+  }
+  return judgeTrial({
+    ...{ console, steps, version: target?.version, environment: setup.environment, seconds: output.seconds },
+    events: parseReport(sections.get('report') ?? ''),
+    hiddenMounts: sections.get('hidden')?.trim().split('\n') ?? [],
+    limit: limit ? { isTime: limit === 'time', text: limitText } : undefined,
+  });
+}

@@ -1,0 +1,106 @@
+import { existsSync } from 'node:fs';
+import { exportDefinitions } from '../../api/definitions.js';
+import { parseJson } from '../../api/json.js';
+import { asRecord } from '../../api/shapes.js';
+import { errorWithHint } from '../../checks/message-parts.js';
+import { defaultTimeouts } from '../../cluster/lock/state-name.js';
+import { CliError } from '../../errors.js';
+import { counted } from '../../format/prose.js';
+import { aptPackages } from '../../ssh/packages/apt.js';
+import { unpackScript as aptUnpack } from '../../ssh/packages/apt-scripts.js';
+import { dnfPackages } from '../../ssh/packages/dnf.js';
+import { unpackScript as dnfUnpack } from '../../ssh/packages/dnf-scripts.js';
+import { detectPackageManager } from '../../ssh/packages/package-manager.js';
+import { rabbitVersion } from '../../ssh/packages/package-version.js';
+import { verifyDefinitionsText } from '../backup/verify.js';
+import { runClusterState } from '../engine/cluster-state.js';
+import type { Engine } from '../engine/engine.js';
+import { Paused } from '../engine/paused.js';
+import type { Member } from '../member.js';
+import { applyOverrides } from '../preflight/preflight.js';
+import type { RunFinding, Verdict } from '../preflight/verdict.js';
+import { blockersIn } from '../progress/plan-text.js';
+import { withoutLock } from '../steps/before-nodes.js';
+import { definitionSteps } from './definition-steps.js';
+import { notTried } from './judge.js';
+import { runTrial, type TrialRequest } from './run-trial.js';
+
+type TrialScope = Pick<Engine, 'cluster' | 'members' | 'plan' | 'signal'>;
+
+/** The state `trial` of a run. Throws Paused if it finds a blocker. */
+export async function passTrial(engine: Engine): Promise<void> {
+  // The export follows the trial, so its file shows that this run has passed.
+  if (engine.plan.options.trial !== true || existsSync(engine.file('definitions.json'))) return;
+  await runClusterState(engine, 'trial', async () => {
+    const verdicts = await engine.stopwatch.waiting(() => trialVerdicts(engine));
+    for (const verdict of verdicts) engine.emit({ event: 'verdict', ...verdict });
+    const blockers = blockersIn(verdicts).length;
+    if (blockers === 0) return;
+    throw new Paused('trial', `the trial of the new version found ${counted(blockers, 'blocker')}`, {
+      hint: 'The trial changed no node. Correct the faults above and resume, which repeats the trial. To continue despite them, resume with --allow-failed-trial.',
+    });
+  });
+}
+
+/** Tries the target version on all nodes that are not done, in parallel. Throws only if it is interrupted. */
+export async function trialVerdicts(scope: TrialScope): Promise<readonly Verdict[]> {
+  const { plan, members, signal } = scope;
+  const seconds = plan.options.timeouts.trial ?? defaultTimeouts.trial;
+  const { steps, findings } = await readSteps(scope);
+  const ofNodes = await Promise.all(
+    members.map(async (member) => {
+      const node = plan.nodes.find(({ name }) => name === member.name);
+      if (node === undefined || node.standing === 'done') return [];
+      const found = await tryMember(member, node.candidate, { steps, seconds, signal });
+      return found.map((finding) => ({ ...finding, node: member.name }));
+    }),
+  );
+  const verdicts = [...findings, ...ofNodes.flat()].map(
+    (finding): Verdict => ({
+      check: 'trial',
+      ...finding,
+      ...(finding.level === 'blocker' && { override: 'failed-trial' }),
+    }),
+  );
+  return applyOverrides(verdicts, plan.options);
+}
+
+async function readSteps({ cluster, plan, signal }: TrialScope) {
+  const deadline = (plan.options.timeouts.export ?? defaultTimeouts.export) * 1000;
+  try {
+    const chunks: Uint8Array[] = [];
+    for await (const chunk of exportDefinitions(cluster.api, undefined, { deadline, signal })) chunks.push(chunk);
+    const text = Buffer.concat(chunks).toString();
+    verifyDefinitionsText(text, `the export of ${cluster.name}`);
+    return { steps: definitionSteps(asRecord(parseJson(withoutLock(text), true))), findings: [] };
+  } catch (error) {
+    if (!(error instanceof CliError) || signal.aborted) throw error;
+    return { steps: [], findings: [unchecked('the definitions', error)] };
+  }
+}
+
+const unchecked = (subject: string, error: CliError): RunFinding => ({
+  level: 'blocker',
+  message: `${subject} could not be checked: ${errorWithHint(error)}`,
+});
+
+async function tryMember(
+  { node, packages }: Member,
+  candidate: string | undefined,
+  request: TrialRequest,
+): Promise<readonly RunFinding[]> {
+  if (candidate === undefined) return notTried('no package of the target version was found for this node').findings;
+  const isCustom = packages.name === 'command';
+  try {
+    // Custom commands may act anywhere, so the trial never runs them. It takes the files from the package manager.
+    const isApt = (await detectPackageManager(node.host)) === 'apt';
+    const version = isCustom ? await (isApt ? aptPackages : dnfPackages)(node.host).candidate(candidate) : candidate;
+    const unpackArgv = ['sh', '-c', isApt ? aptUnpack : dnfUnpack, 'rabbitctl', version];
+    return (await runTrial(node, { ...request, target: { version: rabbitVersion(version), unpackArgv } })).findings;
+  } catch (error) {
+    if (!(error instanceof CliError) || request.signal.aborted) throw error;
+    if (!isCustom) return [unchecked('the boot', error)];
+    return notTried(`with --packages command, a trial needs root and the files from apt or dnf: ${error.message}`)
+      .findings;
+  }
+}

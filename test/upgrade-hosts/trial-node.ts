@@ -1,0 +1,71 @@
+import { spawn } from 'node:child_process';
+import type { Verdict } from '../../src/operations/preflight/verdict.js';
+import type { Operator } from '../hosts/operator.js';
+import { installMissing } from '../lab/debian-packages.js';
+import type { Lab } from '../lab/lab.js';
+import type { LabHost } from '../lab/lab-host.js';
+import { namespaceOf } from '../lab/network.js';
+import { packagesOf, patchedPackages, presentPackages, versionIn } from '../lab/packages.js';
+import { reportToStderr } from '../lab/report.js';
+import { publish } from '../lab/repository.js';
+import { until } from '../lab/until.js';
+
+/** Gives the hosts of a trixie lab a repository with forky's RabbitMQ, and returns that package's version. */
+export async function offerLaterRelease(lab: Lab): Promise<string> {
+  const later = await packagesOf('trixie', 'forky');
+  await publish(lab, [...(await presentPackages('trixie')), ...(await patchedPackages('trixie')), ...later]);
+  return versionIn(later.find((file) => /\/rabbitmq-server_/.test(file)) ?? '');
+}
+
+/** Runs `plan --trial`, and returns the verdicts of the trial. */
+export async function planTrial(operator: Operator, to: string, ...options: readonly string[]): Promise<Verdict[]> {
+  const child = operator.start('rolling-upgrade', 'plan', '--trial', '--json', '--to', to, ...options);
+  const [stdout, stderr] = await Promise.all([child.stdout.toArray(), child.stderr.toArray()]);
+  if (stdout.length === 0) throw new Error(stderr.join(''));
+  const { verdicts } = JSON.parse(Buffer.concat(stdout).toString()) as { verdicts: Verdict[] };
+  return verdicts.filter(({ check }) => check === 'trial');
+}
+
+/** Runs a script as root on the host, and returns its output. Throws if it fails. */
+export async function shellOn(host: LabHost, script: string, input = ''): Promise<string> {
+  const { code, stdout, stderr } = await host.run(['sh', '-ec', script], { input });
+  if (code !== 0) throw new Error(`${host.name}: ${script}: ${stderr}`);
+  return stdout.trim();
+}
+
+/** Everything that a trial could leave or change on a host: processes, mounts, units, packages, files. */
+export const tracesOn = (host: LabHost): Promise<string> =>
+  shellOn(
+    host,
+    `pgrep -f 'rabbitctl-tria[l]|[b]eam.smp'
+    grep -v /run/user /proc/1/mounts
+    systemctl list-units --all --type=scope | grep 'rabbitctl-tria[l]' || true
+    ls -A / /dev/shm /var/cache/apt/archives /usr/lib/rabbitmq/lib /var/lib/rabbitmq /var/lib/rabbitmq/mnesia /var/log/rabbitmq
+    md5sum /etc/hosts /var/lib/rabbitmq/.erlang.cookie /var/lib/dpkg/status`,
+  );
+
+/**
+ * Captures the packets that leave a host during `work`, except its answers over SSH and HTTP. A last connection to
+ * port 9 of `peer` proves that the capture sees packets and has caught up.
+ */
+export async function packetsLeaving(host: LabHost, peer: LabHost, work: () => Promise<void>): Promise<string[]> {
+  await installMissing(['tcpdump'], reportToStderr);
+  const filter = `ip src ${host.address} and not tcp src port 22 and not tcp src port 15672`;
+  const capture = spawn('tcpdump', ['-nl', '--immediate-mode', '-i', namespaceOf(host.name), filter]);
+  const seen = { stdout: '', stderr: '' };
+  for (const stream of ['stdout', 'stderr'] as const) {
+    capture[stream].on('data', (chunk) => {
+      seen[stream] += chunk;
+    });
+  }
+  try {
+    await until('tcpdump to listen', () => seen.stderr.includes('listening on'));
+    await work();
+    await host.run(['bash', '-c', `: </dev/tcp/${peer.address}/9`]);
+    const mark = `${peer.address}.9:`;
+    await until('the last packet', () => seen.stdout.includes(mark));
+    return seen.stdout.split('\n').filter((line) => line !== '' && !line.includes(mark));
+  } finally {
+    capture.kill();
+  }
+}
