@@ -4,6 +4,7 @@ import { runsTier } from '../tiers.js';
 import { freshCluster, installedOn, startsOn, type Versions } from './cluster-of-lab.js';
 import { printShare } from './own-share.js';
 import { withTraffic } from './traffic-through.js';
+import { hurryTrials } from './trial-node.js';
 import { UpgradeOperator } from './upgrade-operator.js';
 
 withLab('trixie', 'a rolling upgrade within a series', (lab) => {
@@ -15,6 +16,7 @@ withLab('trixie', 'a rolling upgrade within a series', (lab) => {
     operator = new UpgradeOperator(lab());
     operator.withTrial = true;
   });
+  beforeAll(() => hurryTrials(lab().hosts));
   afterAll(() => operator?.leave());
 
   test('plan touches nothing and says what would be done', async () => {

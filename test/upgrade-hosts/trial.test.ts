@@ -8,7 +8,7 @@ import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
 import { runsTier } from '../tiers.js';
 import { putBack, startsOn } from './cluster-of-lab.js';
-import { offerLaterRelease, packetsLeaving, planTrial, shellOn, tracesOn } from './trial-node.js';
+import { hurryTrials, offerLaterRelease, packetsLeaving, planTrial, shellOn, tracesOn } from './trial-node.js';
 
 withLab('trixie', 'a trial boot', (lab) => {
   let host: LabHost;
@@ -30,6 +30,7 @@ withLab('trixie', 'a trial boot', (lab) => {
     operator = new Operator(lab(), { hosts: [host] });
     await shellOn(host, 'cp -aT /etc/rabbitmq /etc/rabbitmq.kept');
   });
+  beforeAll(() => hurryTrials([host]));
   afterEach(() => shellOn(host, 'rm -r /etc/rabbitmq; cp -a /etc/rabbitmq.kept /etc/rabbitmq'));
   afterAll(async () => {
     operator?.leave();
@@ -111,7 +112,7 @@ log.syslog.ip = ${peer.address}`,
     await write('rabbitmq-env.conf', 'sleep 3601');
     const before = await tracesOn(host);
     const sleeps = async () => (await host.run(['pgrep', '-fx', 'sleep 3601'])).code === 0;
-    const child = operator.start('check-config');
+    const child = operator.start('-n', host.node, 'check-config');
     await until('the start script of the trial', sleeps);
     child.kill(signal);
     await once(child, 'exit');
@@ -123,7 +124,7 @@ log.syslog.ip = ${peer.address}`,
     onTestFinished(async () => void (await shellOn(host, 'rm /usr/local/bin/unshare')));
     const withoutNetwork = '#!/bin/sh\n[ "$1" != --net ] || shift\nexec /usr/bin/unshare "$@"\n';
     await shellOn(host, 'cd /usr/local/bin; cat >unshare; chmod 755 unshare', withoutNetwork);
-    const { code, stderr } = await operator.run('check-config');
+    const { code, stderr } = await operator.run('-n', host.node, 'check-config');
     expect(stderr).toContain('not tried: the machine gives no private net namespace');
     expect(code).toBe(69);
   });
@@ -170,7 +171,7 @@ log.syslog.ip = ${peer.address}`,
 
     test('ends at its time limit', async () => {
       await write('rabbitmq-env.conf', 'sleep 3601');
-      const ran = await operator.run('check-config', '--timeout', '5');
+      const ran = await operator.run('-n', host.node, 'check-config', '--timeout', '5');
       expect(ran).toMatchObject({ code: 69, stderr: expect.stringContaining('time limit of 5 s') });
     });
 

@@ -99,7 +99,8 @@ function refusals(record: TrialRecord, broker: string, hide: Hide): readonly Run
   for (const [, stepIndex, index, reason] of eventsOf(record, 'refused')) {
     const step = record.steps[Number(stepIndex)];
     if (step === undefined) continue;
-    const words = hide(reason).replace(/ for \w+ 'rabbitctl-trial-\d+' in vhost '[^']*'/, '');
+    // Without the object's name, equal reasons merge.
+    const words = hide(reason).replace(/ for \w+ 'rabbitctl-trial-\d+' in vhost '[^']*'|\(vhost: .* key: .*\)/, '');
     const headline = `${step.action === 'import' ? 'in an import' : 'from a client'}: ${words.replace(/\s+/g, ' ').trim()}`;
     for (const object of step.groups[Number(index)]?.filter((one) => !listed.has(one)) ?? []) {
       listed.add(object);

@@ -63,7 +63,7 @@ exec chroot "$root" sh ${trialDirectory}/launch
 /** The arguments, if any, are the program that unpacks the new version. It has the machine's network, but only the copy's files. */
 const work = `${common}
 # Where the kernel shares the processor between sessions, nice alone has no effect on other sessions.
-[ ! -e /proc/self/autogroup ] || echo 10 >/proc/self/autogroup
+[ ! -e /proc/self/autogroup ] || nice >/proc/self/autogroup
 ${copyMachine}
 while read -r name content; do printf %s "$content" | base64 -d >"$own/$name" || exit; done <"$scratch/input"
 rm "$scratch/input"
