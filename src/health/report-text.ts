@@ -16,6 +16,7 @@ export function reportText(report: HealthReport, colour: boolean): string {
     passed.length === 0
       ? []
       : [paint(paragraph(`${counted(passed.length, 'check')} passed: ${passed.join(', ')}`), 'faint')],
+    undetectableLines(report, paint),
     notChecked.length === 0 ? [] : ['not checked', ...notCheckedLines(notChecked)],
   ];
   return sections

@@ -4,6 +4,7 @@ import { runsTier } from '../tiers.js';
 import { freshCluster, installedOn, startsOn, type Versions } from './cluster-of-lab.js';
 import { printShare } from './own-share.js';
 import { withTraffic } from './traffic-through.js';
+import { hurryTrials } from './trial-node.js';
 import { UpgradeOperator } from './upgrade-operator.js';
 
 withLab('trixie', 'a rolling upgrade within a series', (lab) => {
@@ -13,7 +14,9 @@ withLab('trixie', 'a rolling upgrade within a series', (lab) => {
   beforeAll(async () => {
     versions = await freshCluster(lab());
     operator = new UpgradeOperator(lab());
+    operator.withTrial = true;
   });
+  beforeAll(() => hurryTrials(lab().hosts));
   afterAll(() => operator?.leave());
 
   test('plan touches nothing and says what would be done', async () => {
@@ -33,6 +36,10 @@ withLab('trixie', 'a rolling upgrade within a series', (lab) => {
     );
     expect({ code, stderr }).toMatchObject({ code: 0 });
     expect(events.at(-1)).toMatchObject({ event: 'ended', outcome: 'done' });
+    const states = events.flatMap((event) => (event.event === 'state' ? [event.state] : []));
+    expect(states.slice(0, 3)).toEqual(['stage', 'trial', 'export']);
+    const tried = events.filter((event) => event.event === 'verdict' && event.check === 'trial');
+    expect(tried).toMatchObject(Array(3).fill({ level: 'ok' }));
     printShare('4.0.5 upgrade', events);
     const wanted = `install ok installed ${versions.patch1}`;
     expect(await Promise.all(lab().hosts.map(installedOn))).toEqual([wanted, wanted, wanted]);

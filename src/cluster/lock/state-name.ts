@@ -39,6 +39,7 @@ export const restoreStates = ['import', 'put-files', 'put-data'] as const;
 /** States that occur once, before the first node or after the last. */
 export const clusterStates = [
   'stage',
+  'trial',
   'export',
   'remember',
   'start-all',
@@ -60,7 +61,7 @@ export type NodeState =
 export type ClusterState = (typeof clusterStates)[number];
 export type StateName = NodeState | ClusterState;
 
-/** Seconds. facts: rolling-upgrade-procedure §3.2. */
+/** Seconds. */
 export const defaultTimeouts: Readonly<Record<StateName, number>> = {
   gate: 120,
   'hook-before': 600,
@@ -93,6 +94,7 @@ export const defaultTimeouts: Readonly<Record<StateName, number>> = {
   'put-files': 300,
   'put-data': 7200,
   stage: 1800,
+  trial: 900,
   export: 600,
   remember: 60,
   'start-all': 120,

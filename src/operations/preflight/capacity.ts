@@ -3,7 +3,7 @@ import type { ClusterNode } from '../../api/nodes.js';
 import { compareVersions } from '../../cluster/capabilities.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 
-/** P16: checks that the other nodes have enough memory and file descriptors to take over one node's load. */
+/** Checks that the other nodes have enough memory and file descriptors to take over one node's load. */
 export const capacity: Check = ({ members }) => {
   const nodes = members.flatMap(
     ({ name, view }): readonly ClusterNode[] => view?.filter((node) => node.name === name) ?? [],
@@ -38,7 +38,7 @@ function overloadFindings(nodes: readonly Usage[], resource: string): readonly R
   return [percent > 100 ? { level: 'blocker', message, override: 'low-capacity' } : { level: 'warning', message }];
 }
 
-/** P15: warns about small or even-sized clusters, where losing a node costs more. */
+/** Warns about small or even-sized clusters, where losing a node costs more. */
 export const shape: Check = ({ members }) => {
   const size = members.length;
   if (size >= 3 && size % 2 === 1) return toVerdicts('shape', [], `${size} nodes`);

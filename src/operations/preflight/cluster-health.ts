@@ -20,7 +20,7 @@ import {
   toVerdicts,
 } from './verdict.js';
 
-/** P2: checks that every node reports the same members, all running, none partitioned or drained. */
+/** Checks that every node reports the same members, all running, none partitioned or drained. */
 export const membership: Check = async ({ members }) => {
   const names = members.map(({ name }) => name);
   const drained = await drainedOf(members);
@@ -44,7 +44,7 @@ async function drainedOf(members: readonly MemberSurvey[]): Promise<MemberFindin
   );
 }
 
-/** P6: no resource alarm anywhere. */
+/** No resource alarm anywhere. */
 export const alarms: Check = async ({ members }) => {
   const [via] = answeringMembers(members);
   if (via === undefined) return [];
@@ -56,7 +56,7 @@ export const alarms: Check = async ({ members }) => {
   return toVerdicts('alarms', found, 'no alarm');
 };
 
-/** P7: every virtual host is up on every node. */
+/** Every virtual host is up on every node. */
 export const vhosts: Check = async ({ members }) => {
   const { found, all } = await eachMember(members, async ({ member }) =>
     (await checkVhosts(member)).map(transientBlocker),
@@ -64,7 +64,7 @@ export const vhosts: Check = async ({ members }) => {
   return toVerdicts('vhosts', found, 'every virtual host is up', all);
 };
 
-/** P8: every queue and stream has a leader. */
+/** Every queue and stream has a leader. */
 export const leaders: Check = async (survey) => {
   const [via] = answeringMembers(survey.members);
   const unelected = (via && (await withoutElectedLeader(via.member))) ?? [];
@@ -75,7 +75,7 @@ export const leaders: Check = async (survey) => {
   return toVerdicts('leaders', found, 'every queue has a leader');
 };
 
-/** P11 (3.13+): new replicas have finished their initial sync. */
+/** From 3.13: new replicas have finished their initial sync. */
 export const initialSync: Check = async (survey) => {
   const members = membersSince('3.13.0', survey.members);
   if (members.length === 0) return [];
@@ -95,7 +95,7 @@ export const initialSync: Check = async (survey) => {
 };
 
 /**
- * P12: each node's metadata store is initialised and has data (4.0.6+). With Khepri, its Raft group has one leader and
+ * Each node's metadata store is initialised and has data (4.0.6+). With Khepri, its Raft group has one leader and
  * includes every member.
  */
 export const metadataStore: Check = async (survey) => {

@@ -12,7 +12,7 @@ import type { MemberSurvey, Survey } from '../engine/survey.js';
 import { answeringMembers, type Check, type RunFinding, toVerdicts } from './verdict.js';
 import { sourceVersion, targetVersion } from './versions.js';
 
-/** P13 (3.13+): features in use that the target denies, unless every node permits them. */
+/** From 3.13: features in use that the target denies, unless every node permits them. */
 export const deprecatedFeatures: Check = async (survey, options) => {
   const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
   const [via] = answeringMembers(survey.members);

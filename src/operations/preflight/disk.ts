@@ -7,7 +7,7 @@ import type { MemberSurvey } from '../engine/survey.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 import { targetVersion } from './versions.js';
 
-/** P16: checks disk space for packages and the data copy on each node, and for backups locally. */
+/** Checks disk space for packages and the data copy on each node, and for backups locally. */
 export const disk: Check = async (survey, options) => {
   const turns = pendingMembers(survey, options);
   const to = targetVersion(survey, options);

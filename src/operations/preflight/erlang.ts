@@ -8,7 +8,7 @@ import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 import { sourceVersion, targetVersion } from './versions.js';
 
 /**
- * P4: checks the Erlang version that will run the broker: installed by the run, or already on disk but not yet started.
+ * Checks the Erlang version that will run the broker: installed by the run, or already on disk but not yet started.
  * An unsupported version that already runs is the operator's responsibility, unless the broker cannot start on it.
  */
 export const erlang: Check = (survey, options) => {

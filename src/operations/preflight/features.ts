@@ -4,7 +4,7 @@ import { flagsRequiredBefore } from '../../checks/tables/features.js';
 import { asBlocker, type Check, missingDataBlockers, type RunFinding, toVerdicts } from './verdict.js';
 import { runningVersions, sourceVersion, targetVersion } from './versions.js';
 
-/** P5: checks that all stable feature flags, and those that the target version requires, are enabled. */
+/** Checks that all stable feature flags, and those that the target version requires, are enabled. */
 export const flags: Check = (survey, options) => {
   const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
   if (from === undefined) return [];

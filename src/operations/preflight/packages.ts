@@ -2,7 +2,7 @@ import { errorWithHint, joinNames } from '../../checks/message-parts.js';
 import { pendingMembers } from '../engine/node-progress.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 
-/** P18: checks that every host can install the same package from its repository. */
+/** Checks that every host can install the same package from its repository. */
 export const packages: Check = (survey, options) => {
   const turns = pendingMembers(survey, options);
   if (options.kind !== 'upgrade' || turns.length === 0) return [];

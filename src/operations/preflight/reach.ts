@@ -7,7 +7,7 @@ import type { RunOptions } from '../engine/run-options.js';
 import type { MemberSurvey, MemberTopic, Survey, SurveyProblem } from '../engine/survey.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 
-/** P1: checks HTTP and SSH access to every node, root on the correct machine, and the permissions that a run needs. */
+/** Checks HTTP and SSH access to every node, root on the correct machine, and the permissions that a run needs. */
 export const reach: Check = (survey, options) =>
   toVerdicts(
     'reach',

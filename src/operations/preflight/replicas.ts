@@ -11,7 +11,7 @@ import { type MembershipChange, queuesWithoutSpare } from '../membership/fault-t
 import { copiesIn, queueTitle } from '../membership/replicas.js';
 import { asBlocker, type Check, eachMember, membersBefore, type RunFinding, toVerdicts } from './verdict.js';
 
-/** P9: checks that no node's turn breaks a majority. Separates structural problems from those that waiting resolves. */
+/** Checks that no node's turn breaks a majority. Separates structural problems from those that waiting resolves. */
 export const quorum: Check = async (survey, options) => {
   const { queues = [] } = survey;
   const nodes = survey.members.map(({ name }) => name);
@@ -26,7 +26,7 @@ export const quorum: Check = async (survey, options) => {
   return toVerdicts('quorum', found, 'no queue, stream or Raft component depends on a single node', all);
 };
 
-/** P10: every mirrored queue has a synchronised mirror (up to 3.13). */
+/** Every mirrored queue has a synchronised mirror (up to 3.13). */
 export const mirrors: Check = async (survey, options) => {
   const members = membersBefore('4.0.0', pendingMembers(survey, options));
   if (members.length === 0) return [];

@@ -9,7 +9,7 @@ import type { MemberSurvey, Survey } from '../engine/survey.js';
 import { type Check, eachMember, type RunFinding, toVerdicts, type Verdict } from './verdict.js';
 import { sourceVersion, targetVersion } from './versions.js';
 
-/** P17: finds settings and plugins that prevent the target version from starting or change its behaviour. */
+/** Finds settings and plugins that prevent the target version from starting or change its behaviour. */
 export const config: Check = async (survey, options) => {
   const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
   if (from === undefined || to === undefined) return [];
@@ -37,7 +37,7 @@ const onNode = (node: string, { level, message }: ConfigFinding): RunFinding => 
   ...(level === 'blocker' && { override: 'config-blockers' as const }),
 });
 
-/** P19: checks that peer discovery will not remove nodes that are down during the run. */
+/** Checks that peer discovery will not remove nodes that are down during the run. */
 export const nodeCleanup: Check = ({ members }) => {
   const found = members.flatMap(({ name, files }): readonly RunFinding[] => {
     if (files === undefined || !settingsOf(files).some(removesNodes)) return [];
@@ -55,7 +55,7 @@ const areKnown = (members: readonly MemberSurvey[]): boolean => members.every(({
 const removesNodes = ({ name, value }: { readonly name: string; readonly value: string }): boolean =>
   value === 'false' && /(^|\.)cluster_formation\.node_cleanup\.(cleanup_)?only_log_warning$/.test(name);
 
-/** P14: 4.3 drops RAM nodes, and Khepri turns them into disc nodes. */
+/** 4.3 drops RAM nodes, and Khepri turns them into disc nodes. */
 export const ramNodes: Check = (survey, options) => {
   const to = targetVersion(survey, options);
   const views = survey.members.find(({ view }) => view !== undefined)?.view ?? [];

@@ -7,7 +7,7 @@ import type { RunOptions } from '../engine/run-options.js';
 import type { MemberSurvey, Survey } from '../engine/survey.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 
-/** P3: all members run one version or, in a half-done upgrade, the source and target versions. */
+/** All members run one version or, in a half-done upgrade, the source and target versions. */
 export const versions: Check = (survey, options) => {
   const running = runningVersions(survey);
   const others = running.filter((version) => version !== targetVersion(survey, options));
@@ -42,7 +42,7 @@ function hiddenUpgrade({ name, overview, installed }: MemberSurvey, facts: PathF
   return [{ level: 'blocker', node: name, message: refused, override: 'unsupported-path' }];
 }
 
-/** P4: RabbitMQ supports the upgrade path, and no node is downgraded. */
+/** RabbitMQ supports the upgrade path, and no node is downgraded. */
 export const path: Check = (survey, options) => {
   const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
   const highest = runningVersions(survey).at(-1);

@@ -12,7 +12,7 @@ import type { Member } from '../member.js';
 /** Waits until nothing would lose its majority without this node. */
 export const awaitQuorum: Step = {
   state: 'await-quorum',
-  // A drained node is always reported as critical (facts §1.6). The check ran before the drain.
+  // A drained node is always reported as critical. The check ran before the drain.
   isDone: (facts) => hasReachedPhase(facts, 'drained'),
   perform: (context) => context.wait(() => checkQuorumSafe(context)),
 };

@@ -16,7 +16,7 @@ import { checkPeersHealthy } from './peer-health.js';
 
 /**
  * Puts the node into maintenance mode: clients and leaders move to other nodes. The state that its peers see decides
- * success, because the exit code may be 69 after a complete drain (facts §1.9).
+ * success, because the exit code may be 69 after a complete drain.
  */
 export const drain: Step = {
   state: 'drain',
@@ -136,7 +136,7 @@ async function checkDrainFromPeer(peer: Member, { member }: NodeContext): Promis
 }
 
 /**
- * Moves stream leaders to other nodes: in all releases, drain moves quorum queue leaders but not these (facts §1.8). A
+ * Moves stream leaders to other nodes: in all releases, drain moves quorum queue leaders but not these. A
  * leader that stays interrupts its clients only briefly, so it only causes a warning.
  */
 export const moveLeaders: Step = {
