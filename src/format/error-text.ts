@@ -34,6 +34,7 @@ interface ErrorFields {
   readonly stack?: string;
 }
 
+/** Returns the parts of an error that every format shows. */
 export function errorFields(error: unknown, options: ErrorTextOptions): ErrorFields & Record<string, string> {
   const isCliError = error instanceof CliError;
   const node = (isCliError ? error.node : undefined) ?? options.node;

@@ -70,7 +70,9 @@ function entryOf(item: Term): Entries[number] | undefined {
   const [key, second = null, third = null] = item.items;
   if (item.items.length === 2 && (typeof key === 'string' || key instanceof Atom)) return [tableCell(key), second];
   const isField = item.items.length === 3 && second instanceof Atom && amqpType.test(second.name);
-  return isField && typeof key === 'string' ? [key, amqpValue(second, third)] : undefined;
+  // The MQTT plugin of 3.x names the text field client_id with an atom.
+  const isNamed = typeof key === 'string' || (key instanceof Atom && typeof third === 'string');
+  return isField && isNamed ? [tableCell(key), amqpValue(second, third)] : undefined;
 }
 
 const amqpType =

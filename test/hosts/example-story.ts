@@ -70,6 +70,7 @@ const notInStory: Readonly<Record<string, readonly string[]>> = {
     add-node create-cluster replace-node rolling-upgrade start-node stop-node force_boot force_reset force_standalone_khepri_boot
     forget_cluster_node shutdown stop`),
   'shells of their own run them, in test/cli/shells.test.ts': ['completion'],
+  'they need no node, and test/commands/output-schema.test.ts runs them': ['output-schema'],
   'they go on until somebody ends them, or name what is new each time, or a file of the node': words(`
     close_connection eval_file consume_event_stream log_tail_stream observer remote_shell`),
 };

@@ -101,7 +101,11 @@ const asDeclared = ({ short, type }: KnownOption): Flag =>
 it('no global option added by rabbitctl uses the letter of a tool option that takes a value', () => {
   const theirs = new Set(['n', 't', 'p', 'q', 's', 'l', '?']);
   const letters = Object.values(globals).flatMap(({ char }) => (char === undefined || theirs.has(char) ? [] : [char]));
-  const used = new Set(inventory.flatMap(({ options }) => options.map(({ short }) => short?.slice(1))));
+  const used = new Set(
+    inventory.flatMap(({ options }) =>
+      options.filter(({ type }) => type !== 'boolean').map(({ short }) => short?.slice(1)),
+    ),
+  );
   expect(letters.filter((letter) => used.has(letter))).toEqual([]);
 });
 
