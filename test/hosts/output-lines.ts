@@ -73,4 +73,4 @@ export const mayBeEmpty =
 
 /** Keys whose values may differ between two calls, or between the statistics of HTTP and the node tool. */
 export const changing =
-  /^(memory|bytes|percentage|uptime|run_queue|processes|disk_free|file_descriptors|active_plugins|message|(recv|send|auth_attempts|consumer_(util|cap)).*)$/;
+  /^(memory|bytes|percentage|uptime|run_queue|processes|disk_free|file_descriptors|active_plugins|message|offset|(recv|send|auth_attempts|consumer_(util|cap)).*)$/;

@@ -74,10 +74,14 @@ function describeOutput(lab: () => Lab, version: string): void {
     if (compareVersions(version, since) < 0 || compareVersions(version, before) >= 0) continue;
     if (route === 'both')
       test(`${line}: HTTP and the node tool agree`, async () => {
-        const [overHttp, byTool] = [await answer(line, ['--api-only']), await answer(line, withoutHttp())];
-        // Only HTTP includes the consumers of the stream protocol.
-        const isAmqp = (row: { consumer_tag: string }) => !row.consumer_tag.startsWith('stream.');
-        expect(differences(line.startsWith('list_consumers') ? overHttp.filter(isAmqp) : overHttp, byTool)).toEqual([]);
+        const compare = async () => {
+          const [overHttp, byTool] = [await answer(line, ['--api-only']), await answer(line, withoutHttp())];
+          // Only HTTP includes the consumers of the stream protocol.
+          const isAmqp = (row: { consumer_tag: string }) => !row.consumer_tag.startsWith('stream.');
+          return differences(line.startsWith('list_consumers') ? overHttp.filter(isAmqp) : overHttp, byTool);
+        };
+        // The statistics of HTTP are a few seconds old.
+        await expect.poll(compare, { timeout: 90_000, interval: 1000 }).toEqual([]);
       });
     else test.runIf(route === 'own' || sweeps)(line, () => answer(line, [], line === 'health' ? [0, 1, 2] : [0]));
   }
@@ -130,6 +134,9 @@ function describeOutput(lab: () => Lab, version: string): void {
     expect(await answer(`import_definitions ${file} --dry-run`)).toMatchObject({ added: [{ name: 'new' }] });
     // 3.8.9 fails to import an operator policy if the virtual host has a quorum queue.
     await answer('clear_operator_policy cap');
+    // An import restarts a federation link, which then renames its exchanges.
+    await answer('clear_policy federate');
+    await answer('delete_vhost upstream');
     await answer(`backup plan ${backup}`);
     expect(await answer(`backup ${backup}`)).toMatchObject({ manifest: { with_secrets: false } });
     await answer('clear_policy short');
@@ -141,7 +148,7 @@ function describeOutput(lab: () => Lab, version: string): void {
   });
 
   test.runIf(sweeps)('streams of events and log lines', async () => {
-    const activity = setInterval(() => void rabbitctl('set_policy', 'tick', '^$', '{"max-length":1}'), 1000);
+    const activity = setInterval(() => void rabbitctl('set_user_tags', 'guest', 'administrator'), 1000);
     try {
       expect(await answer('consume_event_stream --duration 5')).toContainEqual(
         expect.objectContaining({ event: expect.any(String), timestamp: expect.any(Number) }),
