@@ -4,7 +4,7 @@ export type PathVerdict =
   /** A rolling upgrade is supported. Includes upgrades within a series and to a higher package revision of the same version. */
   | { readonly kind: 'legal' }
   | { readonly kind: 'downgrade' }
-  /** `chain`: the series to go through, such as 3.8, 3.9, 3.10; empty when there is no way. */
+  /** `chain`: the series to go through, such as 3.8, 3.9, 3.10; empty if no path is supported. */
   | { readonly kind: 'illegal'; readonly chain: readonly string[]; readonly reason: string };
 
 export interface PathFacts {

@@ -59,7 +59,7 @@ function orderText({ khepri, together, last, by }: StartOrder): string {
     : `${last.join(', ')} stopped last and is started first, ${source}`;
 }
 
-/** With Khepri only, no file lists the members, so the nodes would wait in vain for a member that was not named. */
+/** With Khepri only, no file lists the members, so the nodes would wait indefinitely for a member that was not named. */
 function unknownMembers(nodes: readonly StartingNode[]): readonly RunFinding[] {
   const areKnown = nodes.some(
     ({ runs, machine }) => runs || (machine?.members.length ?? 0) > 0 || machine?.record !== undefined,
@@ -71,6 +71,6 @@ function unknownMembers(nodes: readonly StartingNode[]): readonly RunFinding[] {
 
 function unfinished({ record }: StartOrder): readonly RunFinding[] {
   if (record === undefined || record.done) return [];
-  const message = `run ${record.run} of stop-cluster, by ${record.by}, begun ${record.begun}, has not finished: make sure that it is no longer running`;
+  const message = `run ${record.run} of stop-cluster, by ${record.by}, started ${record.begun}, has not finished: make sure that it is no longer running`;
   return [{ level: 'warning', message }];
 }
