@@ -3,18 +3,26 @@ import { listUsedDeprecatedFeatures } from '../api/feature-flags.js';
 import { findRefusals } from '../cluster/definitions/refusals.js';
 import { CheckFailed } from '../errors.js';
 import { runAsRoot } from '../ssh/sudo.js';
-import type { HealthFinding } from './finding.js';
+import { firstNode } from './each-node.js';
+import type { HealthFinding, Outcome } from './finding.js';
 import type { NamedNode } from './node-queries.js';
 import { refusedDefinitions } from './refused-definitions.js';
+import type { Snapshot } from './snapshot.js';
 import { unreportedFeatures } from './tables/features.js';
 
 /** Returns one finding for each deprecated feature that the broker or its definitions show to be in use. */
-export async function checkDeprecatedFeatures(member: NamedNode, version: string): Promise<readonly HealthFinding[]> {
-  const reported = await reportedFeatures(member);
-  if (reported === undefined) return [];
-  const others = unreportedFeatures(version).filter((name) => !reported.some(({ names }) => names?.includes(name)));
-  const defined = await featuresInDefinitions(member, version, others);
-  return [...reported, ...[...defined].map(([name, users]) => inUse(name, users))];
+export async function checkDeprecatedFeatures(snapshot: Pick<Snapshot, 'nodes'>): Promise<Outcome> {
+  // Kept outside the callback, so that these findings survive a failure to list the queues.
+  const reported: HealthFinding[] = [];
+  const defined = await firstNode(snapshot, 'deprecated-features', async (member) => {
+    const used = await reportedFeatures(member);
+    if (used === undefined) return [];
+    reported.push(...used);
+    const version = member.overview.rabbitmq_version ?? '';
+    const others = unreportedFeatures(version).filter((name) => !used.some(({ names }) => names?.includes(name)));
+    return [...(await featuresInDefinitions(member, version, others))].map(([name, users]) => inUse(name, users));
+  });
+  return { ...defined, found: [...reported, ...defined.found] };
 }
 
 /** Returns the features that the broker itself reports as used; undefined before 3.13, which cannot list them. */

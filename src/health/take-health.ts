@@ -2,7 +2,7 @@ import type { ManagementApi } from '../api/management-api.js';
 import { checkCertificates } from '../checks/certificates.js';
 import { checkClocks } from '../checks/clock.js';
 import { checkDeprecatedFeatures } from '../checks/deprecated-features.js';
-import { eachNode, firstNode } from '../checks/each-node.js';
+import { eachNode } from '../checks/each-node.js';
 import { checkFeatureFlags } from '../checks/feature-flags.js';
 import { type CheckName, mergeOutcomes, type Outcome } from '../checks/finding.js';
 import { checkListeners } from '../checks/listeners.js';
@@ -37,13 +37,7 @@ const groups: readonly (readonly [readonly CheckName[], (snapshot: Snapshot) => 
   [['metadata-store'], (snapshot) => eachNode(askedDirectly(snapshot), 'metadata-store', checkMetadataStore)],
   [['connection-churn', 'channel-churn'], checkChurn],
   [['feature-flags'], checkFeatureFlags],
-  [
-    ['deprecated-features'],
-    (snapshot) =>
-      firstNode(snapshot, 'deprecated-features', (node) =>
-        checkDeprecatedFeatures(node, node.overview?.rabbitmq_version ?? ''),
-      ),
-  ],
+  [['deprecated-features'], checkDeprecatedFeatures],
   [['certificates'], (snapshot) => checkCertificates(askedDirectly(snapshot))],
   [['versions'], checkVersions],
   [['clock'], (snapshot) => checkClocks(askedDirectly(snapshot))],

@@ -31,7 +31,7 @@ export const settingsOf = (files: Readonly<Record<Setting['file'], string>>): re
 /** Parses the `key = value` lines of rabbitmq.conf, ignoring comments. As in the broker, the last value of a key wins. */
 export function settingsOfConf(text: string): readonly Setting[] {
   const found = new Map<string, string>();
-  for (const line of text.split('\n')) {
+  for (const line of text.split(/\r?\n/)) {
     const [, key, value = ''] = /^\s*([^#=\s][^=]*?)\s*=\s*('[^']*'|.*?)\s*(?:#.*)?$/.exec(line) ?? [];
     if (key !== undefined) found.set(key, value.replace(/^'(.*)'$/, '$1'));
   }

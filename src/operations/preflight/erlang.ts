@@ -103,7 +103,9 @@ function isChanged(member: MemberSurvey): boolean {
 
 const nextErlang = (member: MemberSurvey): string | undefined => packagedErlang(member) ?? installedErlang(member);
 
-const packagedErlang = ({ changes = [] }: MemberSurvey): string | undefined => erlangOf(changes.find(isErlang)?.to);
+/** Skips removals: one Erlang package may replace another. */
+const packagedErlang = ({ changes = [] }: MemberSurvey): string | undefined =>
+  erlangOf(changes.find((change) => isErlang(change) && change.to !== undefined)?.to);
 
 const installedErlang = ({ installed }: MemberSurvey): string | undefined =>
   erlangOf(installed?.packages.find(isErlang)?.version);

@@ -23,7 +23,8 @@ export const config: Check = async (survey, options) => {
     const all = [...configFindings(files, from, to, plugins), ...pluginFindings(plugins, from, to)];
     return all.map((one) => onNode(name, one));
   });
-  const found = [...inTables, ...named.found];
+  // The override also covers files that cannot be inspected: the host of a container may have no user rabbitmq.
+  const found = [...inTables, ...named.found].map(overridable);
   return toVerdicts(
     'config',
     found,
@@ -32,10 +33,10 @@ export const config: Check = async (survey, options) => {
   );
 };
 
-const onNode = (node: string, { level, message }: ConfigFinding): RunFinding => ({
-  ...{ level, node, message },
-  ...(level === 'blocker' && { override: 'config-blockers' as const }),
-});
+const onNode = (node: string, { level, message }: ConfigFinding): RunFinding => ({ level, node, message });
+
+const overridable = (finding: RunFinding): RunFinding =>
+  finding.level === 'blocker' ? { ...finding, override: 'config-blockers' } : finding;
 
 /** Checks that peer discovery will not remove nodes that are down during the run. */
 export const nodeCleanup: Check = ({ members }) => {

@@ -50,3 +50,7 @@ it('names the settings of advanced.config by their enclosing atoms', () => {
 it.each(['', '[].', '%% nothing', '[{rabbit', '}}]]', '"'])('finds no settings in %j', (text) => {
   expect(settingsOfTerms(text)).toEqual([]);
 });
+
+it('reads a setting with a comment and a Windows line end', () => {
+  expect(pairs(settingsOfConf('frame_max = 4096 # low\r\n'))).toEqual([['frame_max', '4096']]);
+});

@@ -85,3 +85,13 @@ test('an old Erlang can be overridden if another one may run the broker', async 
     blocker,
   );
 });
+
+test('sees the Erlang package that replaces another', async () => {
+  const changes = [
+    { name: 'esl-erlang', from: '1:26.2.5-1', to: undefined },
+    { name: 'erlang-base', from: undefined, to: '1:27.3.4-1' },
+  ];
+  expect(verdictLines(await erlang(three({ ...runs('26.2.5'), changes }), upgradeTo('4.2.9')))).toEqual([
+    'ok: Erlang 27.3.4 is supported by 4.2.9',
+  ]);
+});

@@ -54,3 +54,11 @@ test('a RAM node blocks only 4.3', async () => {
   expect(await judge('4.2.10')).toMatch(/^warning rabbit@mq2/);
   expect(verdictLines(await ramNodes(three(), restart()))).toEqual(['ok: no RAM nodes']);
 });
+
+test('the override covers certificate files that cannot be inspected', async () => {
+  const tools = { '/tls/ca.pem': { code: 1, stderr: 'user rabbitmq does not exist' } };
+  const node = member('rabbit@mq1', { version: '4.2.9', tools, ...files('ssl_options.cacertfile = /tls/ca.pem') });
+  expect(verdictLines(await config(survey([node]), upgradeTo('4.3.6', { packages: 'command' })))).toEqual([
+    expect.stringMatching(/^blocker rabbit@mq1: could not be checked.*does not exist \[config-blockers\]$/s),
+  ]);
+});
