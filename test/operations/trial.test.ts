@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { Unavailable } from '../../src/errors.js';
 import { nextStep } from '../../src/operations/rolling/choose-target.js';
 import { parseReport } from '../../src/operations/trial/agent.js';
 import { definitionSteps } from '../../src/operations/trial/definition-steps.js';
@@ -9,6 +10,8 @@ import {
   parseSections,
   printSections,
 } from '../../src/operations/trial/machine-text.js';
+import { runTrial } from '../../src/operations/trial/run-trial.js';
+import { trialVerdicts } from '../../src/operations/trial/upgrade-trial.js';
 import { random } from './simulation/random.js';
 
 describe('texts of a machine', () => {
@@ -36,14 +39,23 @@ describe('texts of a machine', () => {
 describe('the verdict', () => {
   const failed: TrialRecord = {
     ...{ version: '4.3.6', events: [['configured']], console: 'BOOT FAILED', steps: [], environment: {} },
-    ...{ hiddenMounts: [], limit: undefined, seconds: 1 },
+    ...{ hiddenMounts: [], limit: undefined, seconds: 1, isPatch: false },
   };
   const booted = [['booted', '4.3.6', '29']] as const;
   const time = { isTime: true, text: 'time limit' };
+  const refused = (reason: string, ...steps: string[]): Partial<TrialRecord> => ({
+    steps: definitionSteps({ exchanges: [{ name: 'e' }], parameters: [{ value: { 'api-token': 'hush' } }] }),
+    events: [...booted, ...steps.map((step) => ['refused', step, '0', reason] as const), ['finished']],
+  });
 
   it.each<[string, Partial<TrialRecord>, boolean | undefined, string]>([
     ['an unexplained failure', {}, false, 'blocker'],
-    ['a boot that hangs', { limit: time }, undefined, 'blocker'],
+    ['a slow boot', { limit: time, console: 'Starting broker...' }, undefined, 'warning'],
+    ['a failed boot that hangs', { limit: time }, false, 'blocker'],
+    ['a refused import', refused('<<"consumer-timeout">> is wrong', '0'), true, 'blocker'],
+    ['a refused import in a patch', { ...refused('no', '0'), isPatch: true }, true, 'ok,warning'],
+    ['a refused client in a patch', { ...refused('no', '0', '1'), isPatch: true }, true, 'warning,blocker'],
+    ['an overloaded import', refused('{timeout,{gen_server,call}}', '0'), true, 'ok,warning'],
     ['the memory limit', { limit: { isTime: false, text: 'memory limit' } }, undefined, 'warning'],
     ['a missing network', { console: 'BOOT FAILED\n{error,nxdomain}' }, undefined, 'warning'],
     ['an earlier network error', { console: 'nxdomain\nBOOT FAILED' }, false, 'blocker'],
@@ -54,6 +66,19 @@ describe('the verdict', () => {
   ])('of %s', (_, record, boots, levels) => {
     const result = judgeTrial({ ...failed, ...record });
     expect([result.boots, result.findings.map(({ level }) => level).join()]).toEqual([boots, levels]);
+  });
+
+  it.each<Partial<TrialRecord>>([
+    refused('hush is wrong', '2'),
+    refused('"amqps://h?password=hush2&verify=x" is wrong', '2'),
+    refused('{bad,<<"amqp://user:hush2"...>>}', '2'),
+    { console: 'advanced.config: 1: syntax error before: "hush"' },
+    { console: 'advanced.config: 1: unterminated string starting with "hush}]}]."' },
+    { console: 'bad hush', events: [['file', '/a.conf', 'default_pass = $(PW)']], environment: { PW: 'a:hush' } },
+  ])('hides a secret that no setting spells out: %#', (record) => {
+    const message = judgeTrial({ ...failed, ...record }).findings[0]?.message;
+    expect(message).toContain('***');
+    expect(message).not.toContain('hush');
   });
 
   it('shows no secret', () => {
@@ -68,6 +93,38 @@ describe('the verdict', () => {
     });
     expect(findings[0]?.message).toContain('BOOT FAILED "***"');
     expect(findings[0]?.message).not.toContain('hush');
+  });
+});
+
+describe('a failure of the trial itself', () => {
+  const { signal } = new AbortController();
+
+  it('does not block if the connections are lost', async () => {
+    const fail = () => {
+      throw new Unavailable('connection lost');
+    };
+    const lost = new Proxy({}, { get: () => fail });
+    const verdicts = await trialVerdicts({
+      ...{ signal, cluster: { api: lost }, members: [{ name: 'n', node: { host: lost }, packages: { name: 'apt' } }] },
+      plan: { options: { timeouts: {}, overrides: [] }, nodes: [{ name: 'n', candidate: '4.0.9-1' }] },
+    } as never);
+    expect(verdicts.map(({ level, message }) => `${level}: ${message}`)).toEqual([
+      'warning: not tried: the definitions could not be checked: connection lost',
+      'warning: not tried: the boot could not be checked: connection lost',
+    ]);
+  });
+
+  it.each([
+    [{ limit: 'killed', console: 'Starting broker...' }, 'was killed'],
+    [{ limit: '', console: 'Starting broker...Killed\n' }, 'was killed'],
+    [{ limit: '', console: 'BOOT FAILED /dev/shm/key.pem' }, 'cannot see the mount /dev/shm'],
+  ])('is not tried: %j', async (sections, words) => {
+    const answers = [{ environ: 'ERL_LIBS=/opt/mq/plugins', memory: '4000000' }, sections];
+    const run = async () => ({ code: 0, stderr: '', stdout: printSections(answers.shift() ?? {}) });
+    expect(await runTrial({ name: 'rabbit@a', host: { run } as never }, { steps: [], seconds: 1, signal })).toEqual({
+      boots: undefined,
+      findings: [{ level: 'warning', message: expect.stringContaining(words) }],
+    });
   });
 });
 

@@ -31,23 +31,36 @@ export const placedSettings = (files: readonly ConfigFile[]): readonly PlacedSet
   });
 
 export const isSecret = (name: string): boolean =>
-  /(pass|password|passphrase|passcode|secret|secret_key|token|cookie|_bind)$/i.test(name);
+  /(pass|password|passphrase|passcode|secret|(secret|access|api)_key|token|cookie|_bind)$/i.test(name);
+
+/** Lists the strings of a JSON value, each with its nearest key. */
+function stringsOf(value: unknown, name = ''): readonly { name: string; value: string }[] {
+  if (typeof value === 'string') return [{ name, value }];
+  if (typeof value !== 'object' || value === null) return [];
+  return Object.entries(value).flatMap(([key, inner]) => stringsOf(inner, Array.isArray(value) ? name : key));
+}
 
 /** Returns a function that removes secrets from the broker's words: a failing broker prints the values that it refuses. */
 export function secretHider(
   files: readonly ConfigFile[],
   environment: Readonly<Record<string, string>>,
+  parameters: readonly unknown[],
 ): (text: string) => string {
-  const variables = Object.entries(environment).map(([name, value]) => ({ name, value }));
-  const secrets = [...placedSettings(files), ...variables]
+  const expand = (value: string) => value.replace(/\$\((\w+)\)/g, (all, name: string) => environment[name] ?? all);
+  const secrets = [...placedSettings(files), ...stringsOf([environment, parameters])]
     .filter(({ name }) => isSecret(name))
     // The broker splits a value at a colon, and prints the strings of a term separately.
-    .flatMap(({ value }) => [value, ...value.split(/[:"]/)])
+    .flatMap(({ value }) => [value, ...expand(value).split(/[:"]/)])
     .filter((secret) => /[\p{L}\d]/u.test(secret) && !/^(encrypted|true|false|none)$/.test(secret))
     .toSorted((one, other) => other.length - one.length)
     .map((secret) => new RegExp(`(?<!\\w)${secret.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&')}(?!\\w)`, 'g'));
   return (text) =>
     redactText(secrets.reduce((rest, secret) => rest.replace(secret, '***'), text))
       .replace(/((?:password|secret|token)\w*(?:">>)?\s*(?:,|=>)\s*(?:<<)?)"(?:[^"\\]|\\.)*"/gi, '$1"***"')
+      .replace(/([?&]\w*(?:password|secret|token)=)[^\s&"]+/gi, '$1***')
+      // Erlang cuts long values short, so a URI may end inside its password.
+      .replace(/(:\/\/[^\s:"]*:)[^"@]*(?="\.\.\.)/g, '$1***')
+      // In a file with wrong syntax, nothing shows which string is a secret.
+      .replace(/(syntax error before: |unterminated \w+ starting with )(?:"|'(?=\w)).*/g, '$1***')
       .replace(/<<\d+(?:,\s*\d+)+/g, '<<***');
 }

@@ -16,6 +16,8 @@ export interface TrialResult {
 export interface TrialRecord {
   /** Undefined for the installed version. */
   readonly version: string | undefined;
+  /** The node already runs the release series of `version`. */
+  readonly isPatch: boolean;
   readonly events: readonly AgentEvent[];
   /** The broker's stdout and stderr. */
   readonly console: string;
@@ -37,14 +39,16 @@ type Hide = (text: string) => string;
 /** Puts a trial into words, without secrets. A failure that the sandbox itself caused is "not tried". */
 export function judgeTrial(record: TrialRecord): TrialResult {
   const files = eventsOf(record, 'file').map(([, path, content]) => ({ path, content }));
-  const hide = secretHider(files, record.environment);
+  const hide = secretHider(files, record.environment, parametersOf(record));
   const [booted] = eventsOf(record, 'booted');
   if (booted === undefined) return judgeFailure(record, files, hide);
   const broker = `RabbitMQ ${booted[1]}`;
   const faults = [...missingPlugins(record, broker), ...refusals(record, broker, hide)];
-  const gaps = [
-    ...new Set(eventsOf(record, 'skipped').map(([, reason]) => `a part of the trial failed: ${hide(reason)}`)),
+  const failures = [
+    ...eventsOf(record, 'skipped').map(([, reason]) => reason),
+    ...eventsOf(record, 'refused').flatMap(([, , , reason]) => (isOverload(reason) ? [reason] : [])),
   ];
+  const gaps = [...new Set(failures.map((reason) => `a part of the trial failed: ${hide(reason)}`))];
   if (eventsOf(record, 'finished').length === 0) {
     if (record.limit) gaps.push(`the rest of the definitions, because the trial reached its ${record.limit.text}`);
     else {
@@ -53,12 +57,16 @@ export function judgeTrial(record: TrialRecord): TrialResult {
     }
   }
   const objects = record.steps.reduce((sum, { action, groups }) => sum + (action === 'import' ? groups.length : 0), 0);
-  const accepted = objects > 0 && gaps.length === 0 ? ` and accepts ${counted(objects, 'definition')}` : '';
+  const accepted =
+    objects > 0 && gaps.length + faults.length === 0 ? ` and accepts ${counted(objects, 'definition')}` : '';
   const message = `${broker} boots on Erlang ${booted[2]} with this configuration${accepted} (tried in ${Math.round(record.seconds)} s)`;
   const passed = faults.some(({ level }) => level === 'blocker') ? [] : [{ level: 'ok' as const, message }];
   const outside = eventsOf(record, 'outside').map(([, feature]) => `${feature}, because the trial has no network`);
   return { boots: true, findings: [...passed, ...faults, ...[...outside, ...gaps].map(untried)] };
 }
+
+const parametersOf = ({ steps }: TrialRecord): readonly Definition[] =>
+  steps.flatMap(({ section, groups }) => (section.endsWith('parameters') ? groups.flat() : []));
 
 const eventsOf = <Name extends AgentEvent[0]>({ events }: TrialRecord, name: Name) =>
   events.filter((event): event is Extract<AgentEvent, readonly [Name, ...string[]]> => event[0] === name);
@@ -78,11 +86,11 @@ function judgeFailure(record: TrialRecord, files: readonly ConfigFile[], hide: H
   }
   const broker = version === undefined ? 'the installed RabbitMQ' : `RabbitMQ ${version}`;
   const option = version === undefined ? '--timeout SECONDS' : '--state-timeout trial=SECONDS';
-  const problem = limit ? `did not boot within the ${limit.text} (to raise it: ${option})` : 'does not boot';
-  return {
-    boots: limit ? undefined : false,
-    findings: [{ level: 'blocker', message: `${broker} ${problem}${details}` }],
-  };
+  // The trial has a low priority, so a busy machine can starve a good boot.
+  if (limit && !console.includes('BOOT FAILED')) {
+    return notTried(`${broker} did not finish its boot within the ${limit.text} (to raise it: ${option})${details}`);
+  }
+  return { boots: false, findings: [{ level: 'blocker', message: `${broker} does not boot${details}` }] };
 }
 
 /** A broker boots without a missing plugin. That blocks an upgrade, because the plugin's clients would fail. */
@@ -92,24 +100,32 @@ const missingPlugins = (record: TrialRecord, broker: string): readonly RunFindin
     message: `${broker} boots without the enabled plugin ${name}, which is missing or does not fit\nInstall a build of the plugin for this version, or remove it from ${file}.`,
   }));
 
-/** Lists each refused object once, below the broker's reason. */
+/** Whether the trial's broker ran out of time or resources. That is no fault of the object. */
+const isOverload = (reason: string): boolean =>
+  /(^|[{,])(timeout|emfile|enospc|enomem|system_limit)($|[,}])|operation timed out/.test(reason);
+
+/**
+ * Lists each refused object once, below the broker's reason. Within a release series, a refused import is a warning:
+ * the cluster already runs with such leftovers of older series, and an upgrade imports nothing.
+ */
 function refusals(record: TrialRecord, broker: string, hide: Hide): readonly RunFinding[] {
   const listed = new Set<Definition>();
   const namesByHeadline = new Map<string, string[]>();
   for (const [, stepIndex, index, reason] of eventsOf(record, 'refused')) {
     const step = record.steps[Number(stepIndex)];
-    if (step === undefined) continue;
+    if (step === undefined || isOverload(reason)) continue;
     // Without the object's name, equal reasons merge.
     const words = hide(reason).replace(/ for \w+ 'rabbitctl-trial-\d+' in vhost '[^']*'|\(vhost: .* key: .*\)/, '');
     const headline = `${step.action === 'import' ? 'in an import' : 'from a client'}: ${words.replace(/\s+/g, ' ').trim()}`;
     for (const object of step.groups[Number(index)]?.filter((one) => !listed.has(one)) ?? []) {
-      listed.add(object);
+      // A warning about the import must not hide that a client is refused too.
+      if (!record.isPatch || step.action === 'declare') listed.add(object);
       if (!namesByHeadline.has(headline)) namesByHeadline.set(headline, []);
       namesByHeadline.get(headline)?.push(`  ${describeObject(step.section, object)}`);
     }
   }
   return [...namesByHeadline].map(([headline, names]) => ({
-    level: 'blocker',
+    level: record.isPatch && headline.startsWith('in an import') ? 'warning' : 'blocker',
     message: `${broker} refuses ${counted(names.length, 'object')} ${headline}\n${names.join('\n')}\nChange or delete each object, and update the applications that declare it.`,
   }));
 }

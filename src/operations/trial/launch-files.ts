@@ -69,7 +69,7 @@ function envConf(node: string, { environment }: BrokerSetup): string {
 [ ! -f ${original} ] || . ${original}
 ${replaced}
 unset RABBITMQ_ERLANG_COOKIE ERLANG_COOKIE
-for trial_name in ERL_FLAGS ERL_AFLAGS ERL_ZFLAGS SERVER_START_ARGS SERVER_ADDITIONAL_ERL_ARGS \\
+for trial_name in ERL_FLAGS ERL_AFLAGS ERL_ZFLAGS SERVER_ERL_ARGS SERVER_START_ARGS SERVER_ADDITIONAL_ERL_ARGS \\
   RABBITMQ_SERVER_ERL_ARGS RABBITMQ_SERVER_START_ARGS RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS; do
   eval "trial_value=\\\${$trial_name-}"
   case $trial_value in *-setcookie*)

@@ -11,7 +11,7 @@ import { sandboxScript } from './sandbox-scripts.js';
 
 export interface TrialRequest {
   /** The version to try, and the program that unpacks it. Default: the installed version. */
-  readonly target?: { readonly version: string; readonly unpackArgv: readonly string[] };
+  readonly target?: { readonly version: string; readonly isPatch: boolean; readonly unpackArgv: readonly string[] };
   readonly steps: readonly DefinitionStep[];
   /** The time limit. */
   readonly seconds: number;
@@ -46,6 +46,9 @@ export async function runTrial(
   });
   const sections = parseSections(output.stdout);
   const [console, limit] = [sections.get('console'), sections.get('limit')];
+  // Older start scripts drop the exit code of the VM, but their shell names the signal.
+  const isKilled = limit === 'killed' || /Killed$|: +\d+ Killed /m.test(console ?? '');
+  if (isKilled && limit !== 'memory') return notTried('the trial was killed, probably because memory ran short');
   const limitText = limit === 'time' ? `time limit of ${seconds} s` : `memory limit of ${limitKb >> 10} MiB`;
   if (console === undefined) {
     if (limit) return notTried(`the trial reached its ${limitText} before the broker started`);
@@ -56,7 +59,9 @@ export async function runTrial(
   return judgeTrial({
     ...{ console, steps, version: target?.version, environment: setup.environment, seconds: output.seconds },
     events: parseReport(sections.get('report') ?? ''),
-    hiddenMounts: sections.get('hidden')?.trim().split('\n') ?? [],
+    isPatch: target?.isPatch === true,
+    // The scratch place covers /dev/shm.
+    hiddenMounts: [...(sections.get('hidden')?.trim().split('\n') ?? []), '/dev/shm'],
     limit: limit ? { isTime: limit === 'time', text: limitText } : undefined,
   });
 }

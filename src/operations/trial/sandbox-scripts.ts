@@ -96,6 +96,7 @@ while [ -z "$limit" ] && kill -0 $worker 2>/dev/null; do
   read -r now rest </proc/uptime
   [ $((\${now%.*} - \${began%.*})) -lt "$TRIAL_SECONDS" ] || limit=time
 done
+[ -n "$limit" ] || { wait $worker; [ $? != 137 ] || limit=killed; }
 echo "limit $(printf %s "$limit" | base64)"
 for file in setup hidden own/console own/broker/report; do
   case $file in */report) bytes=50000000 ;; *) bytes=200000 ;; esac

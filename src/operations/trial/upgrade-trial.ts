@@ -3,6 +3,7 @@ import { exportDefinitions } from '../../api/definitions.js';
 import { parseJson } from '../../api/json.js';
 import { asRecord } from '../../api/shapes.js';
 import { errorWithHint } from '../../checks/message-parts.js';
+import { seriesOf } from '../../checks/tables/upgrade-path.js';
 import { defaultTimeouts } from '../../cluster/lock/state-name.js';
 import { CliError } from '../../errors.js';
 import { counted } from '../../format/prose.js';
@@ -16,6 +17,7 @@ import { verifyDefinitionsText } from '../backup/verify.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
 import { Paused } from '../engine/paused.js';
+import type { NodePlan } from '../engine/plan.js';
 import type { Member } from '../member.js';
 import { applyOverrides } from '../preflight/preflight.js';
 import type { RunFinding, Verdict } from '../preflight/verdict.js';
@@ -51,7 +53,7 @@ export async function trialVerdicts(scope: TrialScope): Promise<readonly Verdict
     members.map(async (member) => {
       const node = plan.nodes.find(({ name }) => name === member.name);
       if (node === undefined || node.standing === 'done') return [];
-      const found = await tryMember(member, node.candidate, { steps, seconds, signal });
+      const found = await tryMember(member, node, { steps, seconds, signal });
       return found.map((finding) => ({ ...finding, node: member.name }));
     }),
   );
@@ -75,18 +77,17 @@ async function readSteps({ cluster, plan, signal }: TrialScope) {
     return { steps: definitionSteps(asRecord(parseJson(withoutLock(text), true))), findings: [] };
   } catch (error) {
     if (!(error instanceof CliError) || signal.aborted) throw error;
-    return { steps: [], findings: [unchecked('the definitions', error)] };
+    return { steps: [], findings: unchecked('the definitions', error) };
   }
 }
 
-const unchecked = (subject: string, error: CliError): RunFinding => ({
-  level: 'blocker',
-  message: `${subject} could not be checked: ${errorWithHint(error)}`,
-});
+/** A failure of the trial itself says nothing about the new version, so it does not block. */
+const unchecked = (subject: string, error: CliError): readonly RunFinding[] =>
+  notTried(`${subject} could not be checked: ${errorWithHint(error)}`).findings;
 
 async function tryMember(
   { node, packages }: Member,
-  candidate: string | undefined,
+  { candidate, from }: NodePlan,
   request: TrialRequest,
 ): Promise<readonly RunFinding[]> {
   if (candidate === undefined) return notTried('no package of the target version was found for this node').findings;
@@ -96,10 +97,12 @@ async function tryMember(
     const isApt = (await detectPackageManager(node.host)) === 'apt';
     const version = isCustom ? await (isApt ? aptPackages : dnfPackages)(node.host).candidate(candidate) : candidate;
     const unpackArgv = ['sh', '-c', isApt ? aptUnpack : dnfUnpack, 'rabbitctl', version];
-    return (await runTrial(node, { ...request, target: { version: rabbitVersion(version), unpackArgv } })).findings;
+    const to = rabbitVersion(version);
+    const target = { version: to, isPatch: seriesOf(to) === seriesOf(from), unpackArgv };
+    return (await runTrial(node, { ...request, target })).findings;
   } catch (error) {
     if (!(error instanceof CliError) || request.signal.aborted) throw error;
-    if (!isCustom) return [unchecked('the boot', error)];
+    if (!isCustom) return unchecked('the boot', error);
     return notTried(`with --packages command, a trial needs root and the files from apt or dnf: ${error.message}`)
       .findings;
   }
