@@ -91,6 +91,9 @@ export function decodeAsciiFormat(bytes: Buffer): string {
 /** Removes what a variable inherits from the file that filled it: the byte-order mark and final line ends. */
 export const variableText = (value: string): string => withoutMark(value).replace(/(?<![\r\n])[\r\n]+$/, '');
 
+/** Like `variableText`, but removes only one line end: the others may belong to the secret. */
+export const secretVariableText = (value: string): string => value.replace(/^\ufeff+|(\r\n?|\n)$/g, '');
+
 /** `cat` leaves the mark of each file at the start of a line. */
 const withoutMark = (text: string): string => text.replace(/^\ufeff+/gm, '');
 

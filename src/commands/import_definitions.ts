@@ -103,13 +103,28 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
   /** Like rabbitmqctl, a plain import leaves the judgement of the text to the server. Undefined for invalid JSON. */
   private place(parsed: DefinitionsFile | JsonSyntaxError): PlacedDefinitions | undefined {
     const { flags, note } = this.context;
-    const isPlain = !flags['dry-run'] && !flags.verify && flags.vhost === undefined;
+    const isPlain = !flags['dry-run'] && !flags.verify;
+    const warnOfIgnoredVhost = () => {
+      if (flags.vhost !== undefined)
+        note('Warning: -p is ignored: every object of this file goes into the virtual host that it names.');
+    };
     if (parsed instanceof JsonSyntaxError) {
-      if (isPlain) return undefined;
-      throw deserialiseError(parsed.hint);
+      if (!isPlain) throw deserialiseError(parsed.hint);
+      warnOfIgnoredVhost();
+      return undefined;
     }
     if (!isPlain) requireDefinitions(parsed);
     else if (parsed.content === 'other') note(`Warning: ${describeOtherContent(parsed)}`);
+    if (flags['dry-run'] && parsed.malformedList !== undefined) {
+      throw new DataError(
+        `the import would fail: "${parsed.malformedList}" in ${parsed.name} must be a list of objects`,
+        {
+          hint: 'Write an empty list as [], and remove items that are not objects.',
+          exitCode: 69,
+        },
+      );
+    }
+    if (parsed.content === 'cluster' && parsed.vhost !== flags.vhost) warnOfIgnoredVhost();
     const placed = placeDefinitions(parsed, flags.vhost);
     if (
       placed.vhost !== undefined &&

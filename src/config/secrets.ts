@@ -1,6 +1,6 @@
 import { ConfigError, UsageError } from '../errors.js';
-import { decodeFirstLine } from '../text-lines.js';
-import { type Environment, readVariable } from './flags-and-env.js';
+import { decodeFirstLine, secretVariableText } from '../text-lines.js';
+import type { Environment } from './flags-and-env.js';
 import type { PasswordSource, SecretSource, Setting, TokenSource } from './layer.js';
 import type { ProcessContext } from './process-context.js';
 import { describeErrno, readFileOrPipe, unreadable } from './user-files.js';
@@ -120,13 +120,8 @@ export async function readSecretFromSource(
   env: Environment,
 ): Promise<string> {
   switch (value.from) {
-    case 'environment': {
-      const text = readSecretVariable(env, value.variable, origin);
-      // A token that was wrapped into lines is refused later, which says more than a failed login.
-      return kind === 'token'
-        ? text
-        : secretIn(Buffer.from(text), `the environment variable ${value.variable}`, origin);
-    }
+    case 'environment':
+      return readSecretVariable(env, value.variable, origin);
     case 'file':
       return readSecretFile(value.file, kind, origin);
     case 'command': {
@@ -140,8 +135,8 @@ export async function readSecretFromSource(
 
 function readSecretVariable(env: Environment, variable: string, origin: string): string {
   const name = `the environment variable ${variable}`;
-  const text = readVariable(env, variable);
-  if (text === undefined) throwSecretError(`${name} is ${env[variable] === undefined ? 'not set' : 'empty'}`, origin);
+  const text = secretVariableText(env[variable] ?? '');
+  if (text === '') throwSecretError(`${name} is ${env[variable] === undefined ? 'not set' : 'empty'}`, origin);
   // The runtime has already replaced invalid bytes.
   if (text.includes('\ufffd')) throwSecretError(`${name} is not valid UTF-8: it may be UTF-16 or Windows-1252`, origin);
   return text;

@@ -41,7 +41,7 @@ const whole = {
 
 it.each([
   ['an error response of the HTTP API (Login failed)', { error: 'not_authorised', reason: 'Login failed' }],
-  ['it has no list', {}],
+  ['it has no list', { name: 'app' }],
   ['bad.json:2:1: a comma before ]', '{"vhosts":[{},\n]}'],
   ['the list "queues" twice', '{"queues":[],"queues":[]}'],
   ['is not valid UTF-8', Buffer.from(JSON.stringify(whole), 'latin1')],
@@ -59,9 +59,39 @@ it.each([
   expect(await run(['diff-definitions', file, saved('whole.json', whole)])).toMatchObject({ code: 65, stderr: said });
 });
 
+it('{} is enough for a new cluster, but cannot be compared', async () => {
+  expect(await run(['diff-definitions', saved('1.json', {}), saved('2.json', whole)])).toMatchObject({ code: 65 });
+  expect(await readDefinitions(saved('1.json', {}))).toEqual({});
+});
+
+it.each([[null], [['orders']]])('a dry run fails like the import if the queues are %j', async (list) => {
+  const { error } = await importing(saved('1.json', { ...whole, queues: list }), { 'dry-run': true });
+  expect(error).toMatchObject({ exitCode: 69, message: expect.stringMatching(/"queues" .* list of objects/) });
+});
+
+it.each([
+  ['shop', 0],
+  ['/', 0],
+  ['shpo', 65],
+])('diff-definitions -p %s needs the virtual host on one side', async (vhost, code) => {
+  const file = saved('1.json', whole);
+  expect(await run(['diff-definitions', file, file, '-p', vhost])).toMatchObject({ code });
+});
+
 describe('a plain import', () => {
+  it.each([whole, '{"vhosts":[],}'])('of a whole cluster ignores -p with a warning (%#)', async (content) => {
+    const { error, notes } = await importing(
+      saved('1.json', content),
+      { vhost: 'shop' },
+      {
+        answers: { ...posting(undefined).answers, 'GET vhosts': whole.vhosts, 'GET definitions': [text] },
+      },
+    );
+    expect([error, notes[0]]).toEqual([undefined, expect.stringContaining('-p is ignored')]);
+  });
+
   it('warns about JSON that is no definitions', async () => {
-    const { error, notes } = await importing(saved('other.json', {}), {}, posting(undefined));
+    const { error, notes } = await importing(saved('other.json', { name: 'app' }), { vhost: '/' }, posting(undefined));
     expect([error, notes]).toEqual([undefined, [expect.stringContaining('has no valid definitions')]]);
   });
 
@@ -100,11 +130,8 @@ describe('the export of one virtual host', () => {
     expect(await readDefinitions(saved('1.json', named))).toMatchObject({ ...whole, queues: whole.queues.slice(0, 1) });
   });
 
-  it.each([
-    [whole, 'shop'],
-    [named, ''],
-  ])('is needed for -p, with a name (%#)', async (content, vhost) => {
-    expect(await importing(saved('1.json', content), { vhost })).toMatchObject({ error: { exitCode: 64 }, seen: [] });
+  it('is refused with an empty -p', async () => {
+    expect(await importing(saved('1.json', named), { vhost: '' })).toMatchObject({ error: { exitCode: 64 }, seen: [] });
   });
 });
 

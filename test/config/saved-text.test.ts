@@ -42,7 +42,10 @@ describe('a secret', () => {
     // A variable cannot hold the zero bytes of UTF-16.
     const sources = ['file', 'command', ...(form.startsWith('UTF-8') ? ['env'] : [])];
     for (const from of [...sources, 'stdin'])
-      expect(await logIn('password', from, save(' s3crät \nnote\n')), from).toMatchObject({
+      expect(
+        await logIn('password', from, save(from === 'env' ? ' s3crät \n' : ' s3crät \nnote\n')),
+        from,
+      ).toMatchObject({
         code: 0,
         sent: [basic(' s3crät ')],
       });
@@ -64,6 +67,14 @@ describe('a secret', () => {
   it.each(['file', 'command', 'stdin'])('may be short, or followed by notes in a code page: %s', async (from) => {
     for (const text of ['x\n', 'x\nfür ops\n'])
       expect((await logIn('password', from, Buffer.from(text, 'latin1'))).sent).toEqual([basic('x')]);
+  });
+
+  it.each([
+    ['a\nb', 'a\nb'],
+    ['\na\r\nb\r\n', '\na\r\nb'],
+    ['a\n\n', 'a\n'],
+  ])('in a variable loses only its final line end: %j', async (variable, password) => {
+    expect((await logIn('password', 'env', Buffer.from(variable))).sent).toEqual([basic(password)]);
   });
 
   it('for a new user follows the password on stdin', async () => {

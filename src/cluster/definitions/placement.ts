@@ -13,13 +13,9 @@ export interface PlacedDefinitions {
 
 /** Decides where an import puts the objects. `requested` is the value of -p. Throws UsageError, DataError. */
 export function placeDefinitions(file: DefinitionsFile, requested?: string): PlacedDefinitions {
-  const { name, content, objects } = file;
-  if (content !== 'vhost' && requested === undefined) return { objects };
-  if (content !== 'vhost' && objects.size > 0 && file.vhost !== requested) {
-    throw new UsageError(`-p does not apply to ${name}: it is not the export of one virtual host`, {
-      hint: 'Its objects name their own virtual hosts. Omit -p to import all of them.',
-    });
-  }
+  const { content, objects } = file;
+  // As in rabbitmqctl, -p has no effect on the definitions of a cluster.
+  if (content !== 'vhost') return { objects };
   const vhost = requested ?? file.vhost;
   if (vhost === undefined) throw unnamedVhost(file);
   // An empty name would address the whole cluster.
@@ -36,9 +32,21 @@ export function placeForComparison(
   const single = [second, first].filter(({ content }) => content === 'vhost');
   const vhost = requested ?? single.find((file) => file.vhost !== undefined)?.vhost;
   if (vhost === undefined && single[0] !== undefined && single.length === 1) throw unnamedVhost(single[0]);
+  // A mistyped name would make any two sides equal.
+  if (vhost !== undefined && single.length === 0 && !namesVhost(first, vhost) && !namesVhost(second, vhost)) {
+    throw new DataError(`neither ${first.name} nor ${second.name} has the virtual host '${visible(vhost)}'`, {
+      hint: 'Correct -p, or omit it to compare everything.',
+    });
+  }
   const placed = ({ content, objects }: DefinitionsFile) =>
     content === 'vhost' && vhost !== undefined ? objects.movedTo(vhost) : objects;
   return [placed(first), placed(second), vhost];
+}
+
+function namesVhost({ objects }: DefinitionsFile, vhost: string): boolean {
+  if (objects.has('vhosts', { name: vhost })) return true;
+  for (const index of objects.indexes()) if (objects.at(index).vhost === vhost) return true;
+  return false;
 }
 
 const unnamedVhost = ({ name }: DefinitionsFile): DataError =>

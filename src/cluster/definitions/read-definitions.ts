@@ -19,6 +19,8 @@ export interface DefinitionsFile {
   readonly vhost?: string | undefined;
   /** The reason, if the file is an error response of the HTTP API. */
   readonly savedError?: string | undefined;
+  /** A list that is null or has an item that is no object. It can be compared, but an import fails. */
+  readonly malformedList?: ObjectKind | undefined;
 }
 
 export interface ReadDefinitionsOptions {
@@ -92,6 +94,7 @@ class DefinitionsReader {
   readonly #lists = new Set<string>();
   /** The virtual hosts that objects name. Two are enough to know that there are several. */
   readonly #vhosts = new Set<string>();
+  #malformedList: ObjectKind | undefined;
   #hasGlobalObject = false;
   #hasPlacedTopology = false;
   #hasUnplacedObject = false;
@@ -119,6 +122,7 @@ class DefinitionsReader {
     else if (!this.#lists.has(key) && json !== 'null')
       throw new DataError(`${this.name} has no valid definitions: "${key}" must be a list`);
     else if (json.startsWith('{')) this.#add(key, json);
+    else this.#malformedList ??= key;
   }
 
   #add(kind: ObjectKind, json: string): void {
@@ -136,7 +140,7 @@ class DefinitionsReader {
 
   finish(): DefinitionsFile {
     this.scanner.write('', true);
-    const common = { name: this.name, objects: this.#objects };
+    const common = { name: this.name, objects: this.#objects, malformedList: this.#malformedList };
     const { original_vhost_name: original, rabbitmq_definition_format: format, error, reason } = this.#header;
     if (!this.scanner.isObject) return { ...common, content: 'no-object' };
     if (this.#lists.size === 0) {

@@ -4,6 +4,7 @@ import { open, readdir, readFile, rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { commandToType } from '../../advice.js';
 import { asRecord } from '../../api/shapes.js';
+import { JsonScanner } from '../../cluster/definitions/json-scanner.js';
 import { DataError, FileError } from '../../errors.js';
 import { readingFile, writingFile } from '../../file-error.js';
 import { decodeText } from '../../text-input.js';
@@ -92,11 +93,9 @@ export async function readManifest(directory: string, name = manifestFile): Prom
 }
 
 function parseManifest(text: string, file: string): Readonly<Record<string, unknown>> {
-  try {
-    return asRecord(JSON.parse(text));
-  } catch (cause) {
-    throw new DataError(`${file} is not valid JSON: ${(cause as Error).message}`, { cause });
-  }
+  // Unlike JSON.parse, the scanner names the line and column of every error.
+  new JsonScanner(file, { member: () => false, value: () => {} }).write(text, true);
+  return asRecord(JSON.parse(text));
 }
 
 /** Returns the current size and checksum of a backup file. Throws FileError if it cannot be read. */

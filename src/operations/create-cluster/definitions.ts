@@ -13,6 +13,8 @@ type Definitions = Readonly<Record<string, unknown>>;
 export async function readDefinitions(file: string): Promise<Definitions> {
   const source = await fileSource(file);
   const text = decodeText(await collectBytes(source), source);
+  // A template may write {} for a cluster without definitions.
+  if (/^\s*\{\s*\}\s*$/.test(text)) return {};
   const { vhost } = placeDefinitions(requireDefinitions(parseDefinitions(text, file)));
   const definitions = asRecord(parseJson(withoutLock(text), true));
   if (vhost === undefined) return definitions;

@@ -49,6 +49,12 @@ it('is readable only by its owner, can be read back, and reveals a changed file'
   await expect(assertEmptyDirectory(directory)).rejects.toThrow('is not empty');
 });
 
+it('names the line and column of a syntax error', async () => {
+  writeFileSync(join(place, 'manifest.json'), '{"nodes": [{},\n  ]}');
+  const hint = expect.stringContaining('manifest.json:2:3: a comma before ]');
+  await expect(readManifest(place)).rejects.toMatchObject({ exitCode: 65, hint });
+});
+
 it.each([
   ['{"format":"rabbitctl-backup","version":2,"nodes":[]}', 'supports only version 1'],
   ['{"format":"other","nodes":[]}', 'not a backup manifest'],
