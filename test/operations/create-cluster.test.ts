@@ -9,6 +9,16 @@ import { endedOf, openScene, type Scene } from './simulation/scene.js';
 import { serves } from './simulation/world.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
+// Simulated time would run on while a real stream waits for the disk.
+vi.mock('node:fs', async (original) => {
+  const fs = await original<typeof import('node:fs')>();
+  return {
+    ...fs,
+    async *createReadStream(file: string) {
+      yield fs.readFileSync(file);
+    },
+  };
+});
 vi.mock('../../src/operations/engine/open-members.js', async () => {
   const cluster = await import('./simulation/simulated-cluster.js');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };

@@ -1,4 +1,14 @@
-import { closeSync, copyFileSync, mkdirSync, openSync, readFileSync, renameSync, statfsSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  copyFileSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  statfsSync,
+  statSync,
+  writeSync,
+} from 'node:fs';
 
 // Replaces node:fs/promises with synchronous access to real files. Simulated time advances when all tasks are
 // idle, and waiting for the disk would look idle.
@@ -23,3 +33,4 @@ export const mkdir = async (directory: string, options: { recursive: true; mode:
 export const rename = async (from: string, to: string) => renameSync(from, to);
 export const statfs = async (directory: string) => statfsSync(directory);
 export const readFile = async (file: string, encoding?: 'utf8') => readFileSync(file, encoding);
+export const stat = async (...args: Parameters<typeof statSync>) => statSync(...args);
