@@ -33,7 +33,7 @@ try {
     print(`confirmed messages a second: ${before} before, ${beside} beside a trial, ${after} after`);
     shares.push((200 * beside) / (before + after));
   }
-  const median = shares.toSorted((one, other) => one - other)[shares.length >> 1];
+  const median = shares.toSorted((one, other) => one - other)[(shares.length - 1) >> 1];
   if (median !== undefined) print(`publishing keeps ${median.toFixed(0)} % (at least 90 %: ${goal(median >= 90)})`);
   await fillWithQueues(lab, Number(values.queues));
   print(`plan --trial, ${values.queues} queues: ${(await timeTrial(later)).toFixed(1)} s`);
