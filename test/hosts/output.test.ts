@@ -153,7 +153,10 @@ function describeOutput(lab: () => Lab, version: string): void {
       expect(await answer('consume_event_stream --duration 5')).toContainEqual(
         expect.objectContaining({ event: expect.any(String), timestamp: expect.any(Number) }),
       );
-      await answer('log_tail_stream --duration 5');
+      // The broker writes its log with a delay.
+      await expect
+        .poll(() => answer('log_tail_stream --duration 10'), { timeout: 90_000 })
+        .toContainEqual(expect.stringContaining('guest'));
     } finally {
       clearInterval(activity);
     }
