@@ -148,15 +148,14 @@ function describeOutput(lab: () => Lab, version: string): void {
   });
 
   test.runIf(sweeps)('streams of events and log lines', async () => {
-    const activity = setInterval(() => void rabbitctl('set_user_tags', 'guest', 'administrator'), 1000);
+    const activity = setInterval(() => void rabbitctl('add_user', `logged-${Date.now()}`, 'secret'), 1000);
     try {
       expect(await answer('consume_event_stream --duration 5')).toContainEqual(
         expect.objectContaining({ event: expect.any(String), timestamp: expect.any(Number) }),
       );
-      // The broker writes its log with a delay.
       await expect
         .poll(() => answer('log_tail_stream --duration 10'), { timeout: 90_000 })
-        .toContainEqual(expect.stringContaining('guest'));
+        .toContainEqual(expect.stringContaining('logged-'));
     } finally {
       clearInterval(activity);
     }
