@@ -15,10 +15,11 @@ export async function askNodesVia(
   nodes: readonly Node[],
   entry: ManagementApi | undefined,
 ): Promise<readonly NodeAnswers[]> {
-  const behind = entry === undefined || nodes.length < 2 ? new Map<string, Overview>() : await nodesBehind(entry);
+  if (entry === undefined) return askNodes(nodes);
+  const behind = nodes.length < 2 ? new Map<string, Overview>() : await nodesBehind(entry);
   const isBalanced = behind.size > 1;
-  const answers = entry && isBalanced ? await askThroughBalancer(nodes, entry, behind) : await askNodes(nodes);
-  const isFront = entry !== undefined && !nodes.some(({ name }) => isAddressOf(entry, name));
+  const answers = isBalanced ? await askThroughBalancer(nodes, entry, behind) : await askNodes(nodes);
+  const isFront = !nodes.some(({ name }) => isAddressOf(entry, name));
   return answers.map((answer) => {
     const { name, problem } = answer;
     if (problem === undefined || rowOf(name, answers) === undefined) return answer;
@@ -49,7 +50,8 @@ async function askThroughBalancer(
     ...direct,
   ];
   // In a partition, the view belongs to a node that it shows as running.
-  const owner = answers.find(({ name, view }) => !view && behind.has(name) && rowOf(name, [shared]) !== undefined);
+  const candidates = answers.filter(({ name, view }) => !view && rowOf(name, [shared]) !== undefined);
+  const owner = candidates.find(({ name }) => behind.has(name)) ?? candidates[0];
   return answers.map((answer) => {
     const { name, node, view } = answer;
     const own = behind.get(name);

@@ -13,7 +13,7 @@ export function checkReach({ nodes }: Snapshot, members: readonly string[], isOu
   const silent = nodes.filter(
     ({ name, view, indirect }) =>
       view === undefined &&
-      indirect === undefined &&
+      (indirect === undefined || rowOf(name, nodes) === undefined) &&
       !isOut.has(name) &&
       (members.length === 0 || members.includes(name)),
   );

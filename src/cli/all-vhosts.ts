@@ -76,10 +76,11 @@ async function byTool(instance: BaseCommand, invocation: ScriptInvocation, node:
     invocation.input.flags.output !== undefined ? 'erlang' : outputFormat === 'text' ? 'table' : outputFormat;
   const words = withoutOutputOptions(invocation.input.forward);
   const list = async (option: string) => {
-    const ask = (as: ListFormat) => askTool(instance, as, { node, forward: [option, ...words] });
+    const call = { node, forward: [option, ...words] };
+    const found = await askTool(instance, format, call);
     return invocation.input.flags.output === undefined
-      ? ask(format)
-      : withNamedPids(await ask(format), () => ask('table'));
+      ? found
+      : withNamedPids(found, () => toolOutput(instance, 'table', call));
   };
   if (hasGlobal(invocation)) return joined([['', await list('--global')]]);
   const { rows } = await askTool(instance, 'erlang', { node, command: 'list_vhosts', forward: ['name'] });
@@ -89,14 +90,14 @@ async function byTool(instance: BaseCommand, invocation: ScriptInvocation, node:
 }
 
 /** Gives pids the form of --output, which names their node. */
-async function withNamedPids(list: List, asTable: () => Promise<List>): Promise<List> {
+async function withNamedPids(list: List, asTable: () => Promise<string>): Promise<List> {
   const pids = list.rows
     .flat()
     .flatMap((cell) => (Array.isArray(cell) ? cell : [cell]))
     .filter((term) => term instanceof Opaque);
   if (pids.length === 0) return list;
   const { pidNamer } = await import('../output/tool-output.js');
-  const nameOf = pidNamer(pids.map(tableCell), (await asTable()).rows.flat().map(tableCell).join('\n'));
+  const nameOf = pidNamer(pids.map(tableCell), await asTable());
   const named = (term: Term): Term =>
     term instanceof Opaque ? (nameOf(term.text) ?? null) : Array.isArray(term) ? term.map(named) : term;
   return { ...list, rows: list.rows.map((row) => row.map(named)) };
@@ -108,12 +109,10 @@ const withoutOutputOptions = (words: readonly string[]): readonly string[] =>
       !/^--(no-)?(formatter|quiet|silent|table-headers|pad-to-header)$/.test(word) && words[at - 1] !== '--formatter',
   );
 
+type ToolCall = NodeToolOptions & Required<Pick<NodeToolOptions, 'node' | 'forward'>>;
+
 /** Throws CheckFailed with the tool's own message and exit code, and the errors of `throwIfNodeDown`. */
-async function askTool(
-  instance: BaseCommand,
-  format: ListFormat,
-  options: NodeToolOptions & Required<Pick<NodeToolOptions, 'node' | 'forward'>>,
-): Promise<List> {
+async function toolOutput(instance: BaseCommand, format: ListFormat, options: ToolCall): Promise<string> {
   const node = options.node.name;
   const tool = instance.nodeTool({ ...options, forward: ['--quiet', '--formatter', format, ...options.forward] });
   const output = { stdout: [] as Uint8Array[], stderr: [] as Uint8Array[] };
@@ -123,6 +122,12 @@ async function askTool(
   if (exitCode !== 0)
     throw new CheckFailed(stderr.replace(/^Error:\s*/, '') || `the node tool failed on ${node}`, { node, exitCode });
   if (stderr !== '') instance.context.note(stderr);
+  return stdout;
+}
+
+async function askTool(instance: BaseCommand, format: ListFormat, options: ToolCall): Promise<List> {
+  const node = options.node.name;
+  const stdout = await toolOutput(instance, format, options);
   try {
     return readList(stdout, format);
   } catch (cause) {

@@ -1,5 +1,4 @@
 import { stripVTControlCharacters } from 'node:util';
-import { requireManagementApi } from '../cluster/visibility.js';
 import { CheckFailed, DataError, NoSuchUser } from '../errors.js';
 import { nothing, type PassThroughResult } from '../format/result.js';
 import type { Invocation } from './context.js';
@@ -13,7 +12,7 @@ class AcceptedRefusal extends Error {}
 
 /** Runs a command, and reports success if the option accepts its refusal. Resolves to the exit code. */
 export async function acceptingRefusals(invocation: Invocation, run: () => Promise<number>): Promise<number> {
-  const { cluster, plan, terminal, input } = invocation;
+  const { command, cluster, plan, terminal, input } = invocation;
   const option = givenOption(invocation);
   if (option === undefined) return run();
   try {
@@ -21,7 +20,11 @@ export async function acceptingRefusals(invocation: Invocation, run: () => Promi
   } catch (error) {
     const isOverHttp = isRefusal(error) && option.accepts(error.message);
     if (!isOverHttp && !(error instanceof AcceptedRefusal)) throw error;
-    if (isOverHttp) await requireManagementApi(cluster.api);
+    if (isOverHttp) {
+      const { requireVisibility } = await import('../cluster/visibility.js');
+      const { vhost } = input.flags;
+      await requireVisibility(cluster.api, 'vhost' in command.flags && typeof vhost === 'string' ? vhost : undefined);
+    }
     if (!input.flags.quiet && !input.flags.silent)
       terminal.note(`Ignored because of --${option.name}: ${(error as Error).message}`);
     return plan.print(nothing, plan.namesNode ? { node: (await cluster.answering()).name } : {});

@@ -1,5 +1,10 @@
+import { commandToType } from '../advice.js';
 import type { ManagementApi } from '../api/management-api.js';
+import { isFound } from '../api/not-found.js';
+import { getExchange } from '../api/topology.js';
+import { listVhosts } from '../api/vhosts.js';
 import { type CurrentUser, getCurrentUser } from '../api/who-am-i.js';
+import { NotPermitted } from '../errors.js';
 
 /**
  * True if HTTP lists everything for the user. Other users silently see only their own objects or those in their virtual
@@ -19,7 +24,23 @@ export async function warnIfFiltered<T>(
   return items;
 }
 
-/** Call this before trusting a 404, which RabbitMQ also sends for a wrong path prefix. Throws ApiUnavailable then. */
-export async function requireManagementApi(api: ManagementApi): Promise<void> {
-  await getCurrentUser(api);
+/**
+ * Call this before trusting a 404. RabbitMQ also sends it for a wrong path prefix (throws ApiUnavailable), and 4.3 for
+ * everything in a virtual host that is closed to the user (throws NotPermitted).
+ */
+export async function requireVisibility(api: ManagementApi, vhost: string | undefined): Promise<void> {
+  const user = await getCurrentUser(api);
+  if (vhost === undefined || user.tags.includes('administrator')) return;
+  const isListed = (await listVhosts(api, ['name'])).some(({ name }) => name === vhost);
+  // The tag monitoring lists closed virtual hosts, too, but does not show their built-in exchanges.
+  const isCertain = canSeeAllObjects(user)
+    ? !isListed || (await isFound(getExchange(api, vhost, 'amq.direct')))
+    : isListed;
+  if (isCertain) return;
+  throw new NotPermitted(
+    `user "${user.name}" has no access to virtual host "${vhost}", so the object may still exist`,
+    {
+      hint: `Check the name of the virtual host. An administrator can list the permissions: ${commandToType('list_user_permissions', [user.name])}`,
+    },
+  );
 }

@@ -89,6 +89,22 @@ describe('--retry', () => {
 
 describe('--if-exists', () => {
   it.each([
+    ['policymaker', [], 404, 77],
+    ['policymaker', [{ name: 'v' }], {}, 0],
+    ['monitoring', [{ name: 'v' }], 404, 77],
+    ['monitoring', [{ name: 'v' }], {}, 0],
+    ['monitoring', [], 404, 0],
+  ])('trusts a 404 only if the user would see the object: %s, %j, %j', async (tag, vhosts, builtIn, code) => {
+    const answers = {
+      'GET whoami': { name: 'ci', tags: [tag] },
+      'GET vhosts': vhosts,
+      'GET exchanges/v/amq.direct': builtIn,
+      'DELETE policies/v/p': 404,
+    };
+    expect((await overHttp(answers, 'clear_policy p -p v --if-exists')).code).toBe(code);
+  });
+
+  it.each([
     [401, 77],
     [500, 69],
   ])('does not hide HTTP %i', async (status, code) => {
