@@ -1,5 +1,6 @@
 import type { Node } from '../cluster/cluster.js';
 import { askEachVhost, sharingReads, vhostNames } from '../cluster/each-vhost.js';
+import { requireOpenVhost } from '../cluster/visibility.js';
 import { CheckFailed, Defect, UsageError } from '../errors.js';
 import { type List, type ListFormat, readList } from '../format/read-list.js';
 import type { Row, Rows } from '../format/result.js';
@@ -48,9 +49,14 @@ async function overHttp({ context }: BaseCommand, invocation: ScriptInvocation):
     const { columns, rows } = result;
     return { columns, rows: Symbol.asyncIterator in rows ? await collectItems(rows) : [...rows] };
   };
+  const listVhost = async (vhost: string): Promise<List> => {
+    const found = await list({ vhost });
+    if (found.rows.length === 0) await requireOpenVhost(cluster.api, vhost);
+    return found;
+  };
   const lists = hasGlobal(invocation)
     ? [['', await list({ global: true })] as const]
-    : await askEachVhost(await vhostNames(cluster.api, note), { parallel: 8, note }, (vhost) => list({ vhost }));
+    : await askEachVhost(await vhostNames(cluster.api, note), { parallel: 8, note }, listVhost);
   for (const line of notes) context.note(line);
   return joined(lists);
 }

@@ -1,4 +1,5 @@
 import { commandToType } from '../advice.js';
+import { AccessRefused } from '../api/errors.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { isFound } from '../api/not-found.js';
 import { getExchange } from '../api/topology.js';
@@ -32,10 +33,7 @@ export async function requireVisibility(api: ManagementApi, vhost: string | unde
   const user = await getCurrentUser(api);
   if (vhost === undefined || user.tags.includes('administrator')) return;
   const isListed = (await listVhosts(api, ['name'])).some(({ name }) => name === vhost);
-  // The tag monitoring lists closed virtual hosts, too, but does not show their built-in exchanges.
-  const isCertain = canSeeAllObjects(user)
-    ? !isListed || (await isFound(getExchange(api, vhost, 'amq.direct')))
-    : isListed;
+  const isCertain = canSeeAllObjects(user) ? !isListed || !(await isHidden(api, vhost)) : isListed;
   if (isCertain) return;
   throw new NotPermitted(
     `user "${user.name}" has no access to virtual host "${vhost}", so the object may still exist`,
@@ -43,4 +41,22 @@ export async function requireVisibility(api: ManagementApi, vhost: string | unde
       hint: `Check the name of the virtual host. An administrator can list the permissions: ${commandToType('list_user_permissions', [user.name])}`,
     },
   );
+}
+
+/** Call this before trusting an empty list of a listed virtual host. Throws AccessRefused if its objects are hidden. */
+export async function requireOpenVhost(api: ManagementApi, vhost: string): Promise<void> {
+  const { name: username, tags } = await getCurrentUser(api);
+  if (tags.includes('monitoring') && !tags.includes('administrator') && (await isHidden(api, vhost)))
+    throw new AccessRefused(`user "${username}" has no permissions in virtual host "${vhost}"`, { username });
+}
+
+/** The tag monitoring lists closed virtual hosts, too. 4.3 answers 404 even for their built-in exchanges. */
+async function isHidden(api: ManagementApi, vhost: string): Promise<boolean> {
+  try {
+    return !(await isFound(getExchange(api, vhost, 'amq.direct')));
+  } catch (error) {
+    // A version that refuses openly hides nothing.
+    if (error instanceof NotPermitted) return false;
+    throw error;
+  }
 }

@@ -143,6 +143,16 @@ describe('--all-vhosts', () => {
     });
   });
 
+  it('names a virtual host whose objects are hidden from a monitoring user', async () => {
+    const monitoring = { 'GET whoami': { name: 'ci', tags: ['monitoring'] }, 'GET exchanges/a/amq.direct': {} };
+    expect(
+      await overHttp({ ...answers, ...monitoring, 'GET exchanges/a': [] }, 'list_exchanges --all-vhosts'),
+    ).toMatchObject({
+      code: 0,
+      stderr: 'Virtual host "b" is not listed: user "ci" has no permissions in virtual host "b"\n',
+    });
+  });
+
   it('prints no part of a list that fails', async () => {
     const ran = await overHttp({ ...answers, 'GET vhosts/b/permissions': 500 }, 'list_permissions --all-vhosts');
     expect(ran).toMatchObject({ code: 69, stdout: '' });
