@@ -1,5 +1,11 @@
+import { commandToType } from '../advice.js';
+import { AccessRefused } from '../api/errors.js';
 import type { ManagementApi } from '../api/management-api.js';
+import { isFound } from '../api/not-found.js';
+import { getExchange } from '../api/topology.js';
+import { listVhosts } from '../api/vhosts.js';
 import { type CurrentUser, getCurrentUser } from '../api/who-am-i.js';
+import { NotPermitted } from '../errors.js';
 
 /**
  * True if HTTP lists everything for the user. Other users silently see only their own objects or those in their virtual
@@ -19,7 +25,38 @@ export async function warnIfFiltered<T>(
   return items;
 }
 
-/** Call this before trusting a 404, which RabbitMQ also sends for a wrong path prefix. Throws ApiUnavailable then. */
-export async function requireManagementApi(api: ManagementApi): Promise<void> {
-  await getCurrentUser(api);
+/**
+ * Call this before trusting a 404. RabbitMQ also sends it for a wrong path prefix (throws ApiUnavailable), and 4.3 for
+ * everything in a virtual host that is closed to the user (throws NotPermitted).
+ */
+export async function requireVisibility(api: ManagementApi, vhost: string | undefined): Promise<void> {
+  const user = await getCurrentUser(api);
+  if (vhost === undefined || user.tags.includes('administrator')) return;
+  const isListed = (await listVhosts(api, ['name'])).some(({ name }) => name === vhost);
+  const isCertain = canSeeAllObjects(user) ? !isListed || !(await isHidden(api, vhost)) : isListed;
+  if (isCertain) return;
+  throw new NotPermitted(
+    `user "${user.name}" has no access to virtual host "${vhost}", so the object may still exist`,
+    {
+      hint: `Check the name of the virtual host. An administrator can list the permissions: ${commandToType('list_user_permissions', [user.name])}`,
+    },
+  );
+}
+
+/** Call this before trusting an empty list of a listed virtual host. Throws AccessRefused if its objects are hidden. */
+export async function requireOpenVhost(api: ManagementApi, vhost: string): Promise<void> {
+  const { name: username, tags } = await getCurrentUser(api);
+  if (tags.includes('monitoring') && !tags.includes('administrator') && (await isHidden(api, vhost)))
+    throw new AccessRefused(`user "${username}" has no permissions in virtual host "${vhost}"`, { username });
+}
+
+/** The tag monitoring lists closed virtual hosts, too. 4.3 answers 404 even for their built-in exchanges. */
+async function isHidden(api: ManagementApi, vhost: string): Promise<boolean> {
+  try {
+    return !(await isFound(getExchange(api, vhost, 'amq.direct')));
+  } catch (error) {
+    // A version that refuses openly hides nothing.
+    if (error instanceof NotPermitted) return false;
+    throw error;
+  }
 }

@@ -89,6 +89,22 @@ describe('--retry', () => {
 
 describe('--if-exists', () => {
   it.each([
+    ['policymaker', [], 404, 77],
+    ['policymaker', [{ name: 'v' }], {}, 0],
+    ['monitoring', [{ name: 'v' }], 404, 77],
+    ['monitoring', [{ name: 'v' }], {}, 0],
+    ['monitoring', [], 404, 0],
+  ])('trusts a 404 only if the user would see the object: %s, %j, %j', async (tag, vhosts, builtIn, code) => {
+    const answers = {
+      'GET whoami': { name: 'ci', tags: [tag] },
+      'GET vhosts': vhosts,
+      'GET exchanges/v/amq.direct': builtIn,
+      'DELETE policies/v/p': 404,
+    };
+    expect((await overHttp(answers, 'clear_policy p -p v --if-exists')).code).toBe(code);
+  });
+
+  it.each([
     [401, 77],
     [500, 69],
   ])('does not hide HTTP %i', async (status, code) => {
@@ -124,6 +140,16 @@ describe('--all-vhosts', () => {
     expect(await overHttp(answers, 'list_permissions --all-vhosts -s')).toMatchObject({
       ...{ code: 0, stdout: 'a\tann\t\t\t\n' },
       stderr: expect.stringContaining('"b" is not listed'),
+    });
+  });
+
+  it('names a virtual host whose objects are hidden from a monitoring user', async () => {
+    const monitoring = { 'GET whoami': { name: 'ci', tags: ['monitoring'] }, 'GET exchanges/a/amq.direct': {} };
+    expect(
+      await overHttp({ ...answers, ...monitoring, 'GET exchanges/a': [] }, 'list_exchanges --all-vhosts'),
+    ).toMatchObject({
+      code: 0,
+      stderr: 'Virtual host "b" is not listed: user "ci" has no permissions in virtual host "b"\n',
     });
   });
 
