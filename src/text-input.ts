@@ -64,7 +64,7 @@ class Decoder {
     if (nul !== -1)
       throw this.#refusal(`has a NUL byte in line ${this.#line}: it is binary, or mixes UTF-8 and UTF-16`);
     if (isComplete) return;
-    const cause = encoding === 'UTF-8' ? 'in a code page such as Windows-1252 (ANSI)' : 'cut short';
+    const cause = encoding === 'UTF-8' ? 'in a code page such as Windows-1252 (ANSI)' : 'truncated';
     throw this.#refusal(`is not valid ${encoding} in line ${this.#line}: it may be ${cause}`);
   }
 

@@ -1,7 +1,7 @@
 import { type ManagementApi, path } from './management-api.js';
 import { columnList, expectList, expectObject } from './shapes.js';
 
-/** A member of the cluster. One that is down has only `name`, `type` and `running`. */
+/** A member of the cluster. A stopped member has only `name`, `type` and `running`. */
 export interface ClusterNode {
   readonly name?: string;
   /** `disc` or `ram`. */

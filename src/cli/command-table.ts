@@ -70,7 +70,7 @@ export function commandsOfTool(tool: Tool, table: CommandTable): CommandTable {
   };
 }
 
-/** Returns the node tool that a word names: `rabbitmq-queues`, or `queues` for short. Under a tool's name there is none. */
+/** Returns the node tool that a word names: `rabbitmq-queues`, or `queues` for short. Undefined if rabbitctl runs under a tool's name. */
 export const toolNamed = (word: string | undefined, table: CommandTable): Tool | undefined =>
   table.tool === undefined ? tools.find((tool) => tool === word || tool === `rabbitmq-${word}`) : undefined;
 

@@ -61,7 +61,7 @@ function exitCode(error: unknown, json: boolean): number {
   return json && isBrokerError && !error.sameInJson && ![64, 65].includes(error.exitCode) ? 69 : error.exitCode;
 }
 
-/** Adds the way to a remote cluster if this machine does not answer and the user may not have meant it. */
+/** Explains how to select a remote cluster if the default target, this machine, does not answer. */
 export function withTargetHint(error: unknown, settings: Settings | undefined, typedNode: string | undefined): unknown {
   if (!(error instanceof Unavailable) || error.reached || settings === undefined) return error;
   const hint = targetHint(settings, typedNode);

@@ -12,7 +12,7 @@ interface FailedFallback {
 
 /**
  * The last resort if HTTP has only a part of the answer and no node tool can be started, as behind a load balancer.
- * Calls `answer` with an instance that works as with --api-only, and so names its gaps. Throws `failure` for other
+ * Calls `answer` with an instance that works as with --api-only, and so reports missing data. Throws `failure` for other
  * commands and other failures, and if HTTP has no answer at all.
  */
 export async function answerOverHttpAlone<T>(
@@ -26,7 +26,7 @@ export async function answerOverHttpAlone<T>(
   const applies = name === 'cluster_status' || (isList && hasOnlyOneUrl(context.settings));
   const toolError = failure instanceof Unavailable ? failure.cause : undefined;
   if (!applies || !(httpError instanceof NotOverHttp) || !neverStarted(toolError)) throw failure;
-  terminal.note(`The node tool is not available (${toolError.message}): using HTTP alone`);
+  terminal.note(`The node tool is not available (${toolError.message}): using only HTTP`);
   const settings = { ...context.settings, apiOnly: { value: true, origin: 'the node tool is not available' } };
   try {
     return await answer(instanceWith(invocation, context, { settings }));

@@ -30,7 +30,7 @@ export async function readConfig(flags: Pick<SettingsFlags, 'config' | 'url'>, e
 /** Returns the default path of the config file. */
 export function defaultConfigFile(env: Environment): string {
   const base = env.XDG_CONFIG_HOME;
-  // The XDG specification: a relative path is to be ignored.
+  // The XDG specification: a relative path must be ignored.
   return join(base && isAbsolute(base) ? base : join(homeDirectory(env), '.config'), 'rabbitctl', 'config.toml');
 }
 

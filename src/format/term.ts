@@ -1,5 +1,5 @@
 /**
- * A value as Erlang knows it: what commands return and formatters print.
+ * A value with its Erlang type. Commands return terms, and formatters print them.
  *
  * | TypeScript            | Erlang                                                         |
  * |-----------------------|----------------------------------------------------------------|

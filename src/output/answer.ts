@@ -76,7 +76,7 @@ export const without =
 export const named = (key: string, shape: Shape, source: Answer['source'] = 'erlang'): Answer =>
   single(source, { [key]: shape }, (term) => ({ [key]: inside('value')(inside('message')(term)) }));
 
-/** Returns what a command says to people, without the banner. */
+/** Returns a command's text output, without the banner. */
 export function messageOf(term: Term): string {
   const said = [inside('value')(inside('message')(term))].flat().filter((line) => typeof line === 'string');
   return said

@@ -30,7 +30,7 @@ export function convert(shape: Shape, term: Term | undefined, reading: Reading, 
   return data ?? null;
 }
 
-/** RabbitMQ puts these words in the place of a number, list or object. */
+/** RabbitMQ returns these words instead of a number, list or object. */
 const noValue = ['', 'undefined', 'unknown', 'unlimited', 'infinity', 'none', 'NaN'];
 
 const isUnknown = (term: Term): boolean =>

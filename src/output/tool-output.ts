@@ -71,7 +71,7 @@ export function tryParse(text: string, source: Answer['source']): Term | undefin
 }
 
 /**
- * In Erlang terms, a pid has a number in the place of its node: `<13625.948.0>`. Only tables have the form that
+ * In Erlang terms, a pid has a number instead of its node's name: `<13625.948.0>`. Only tables have the form that
  * close_connection takes: `<rabbit@mq1.1798181143.948.0>`. Matches each number with the node that has most of its
  * processes in `table`. The returned function gives undefined if the match is ambiguous.
  */

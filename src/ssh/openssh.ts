@@ -109,7 +109,7 @@ export class OpenSshHost implements Host {
     await rm(master.directory, { recursive: true, force: true });
   }
 
-  /** Forgets a master that is gone, so that the next command connects anew. */
+  /** Forgets a master that is gone, so that the next command reconnects. */
   async #isAlive(master: ControlMaster): Promise<boolean> {
     const check = [...master.options, '-O', 'check', '--', this.#settings.host];
     if ((await childExit(spawn('ssh', check, { stdio: 'ignore' }))) === 0) return true;

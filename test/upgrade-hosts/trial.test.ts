@@ -125,7 +125,7 @@ log.syslog.ip = ${peer.address}`,
     const withoutNetwork = '#!/bin/sh\n[ "$1" != --net ] || shift\nexec /usr/bin/unshare "$@"\n';
     await shellOn(host, 'cd /usr/local/bin; cat >unshare; chmod 755 unshare', withoutNetwork);
     const { code, stderr } = await operator.run('-n', host.node, 'check-config');
-    expect(stderr).toContain('not tried: the machine gives no private net namespace');
+    expect(stderr).toContain('not tried: the machine provides no private net namespace');
     expect(code).toBe(69);
   });
 

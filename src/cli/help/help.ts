@@ -85,7 +85,7 @@ export class RabbitHelp extends Help {
     return paragraphs(
       this.section('EXIT CODES', this.#columns(exitCodes)),
       this.section('EXCEPTIONS', this.#columns(exitCodeExceptions)),
-      this.wrap("If a node's own tool answers, its exit code is passed on.", 0),
+      this.wrap('If the node tool answers, its exit code is passed on.', 0),
     );
   }
 

@@ -1,7 +1,7 @@
 import { Atom } from '../../format/term.js';
 import { amqpTable, atom, type Fields, field, type HttpColumns, name, onlyOnNode } from './http-column.js';
 
-/** rabbitmqctl's info keys of channels. No pid comes over HTTP, not even that of the connection. */
+/** rabbitmqctl's info keys of channels. HTTP reports no pids, not even the connection's. */
 export const channelColumns: HttpColumns<Fields> = {
   pid: onlyOnNode,
   connection: onlyOnNode,

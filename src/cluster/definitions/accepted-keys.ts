@@ -88,7 +88,7 @@ export const policyKeys = table<PolicyKey>({
 /** Versions outside the range do not check the value. Versions before it do not check the queue type either. */
 export interface QueueArgument extends VersionRange {
   readonly value?: ValueRule;
-  /** The queue types that take the argument; all by default. */
+  /** The queue types that accept the argument; all by default. */
   readonly types?: readonly string[];
 }
 

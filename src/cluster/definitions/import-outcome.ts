@@ -51,7 +51,7 @@ export async function verifyImport(
   for (const line of lines) note(`Warning: ${line}`);
 }
 
-/** Adds to the error of an import which objects are in the cluster now, which are not, and how to go on. */
+/** Extends the error of an import with the imported objects, the missing ones and the next step. */
 export async function explainFailedImport(error: unknown, run: FinishedImport): Promise<unknown> {
   const hasEnded = error instanceof DataError || isServerError(error);
   if (!hasEnded && !(error instanceof TimedOut) && !(error instanceof Unavailable && error.reached)) return error;
@@ -65,7 +65,7 @@ export async function explainFailedImport(error: unknown, run: FinishedImport): 
     });
   const listRest = `To list what is left to import: ${dryRunCommand(run)}`;
   if (!hasEnded)
-    return explained(['The server may have imported a part of the file, and may still be at work.', listRest]);
+    return explained(['The server may have imported a part of the file, and may still be importing.', listRest]);
   const current = await fetchAfterImport(run);
   if (current instanceof CliError)
     return explained([`A part of the file may be imported. The check failed: ${current.message}`, listRest]);

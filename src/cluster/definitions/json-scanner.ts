@@ -54,7 +54,7 @@ export class JsonScanner {
     while (this.#at < this.#text.length) {
       if (!(this.#inString ? this.#string(isLast) : this.#token(isLast))) return;
     }
-    if (isLast && this.#state !== 'end') throw this.#fault('the text ends too early; it may be cut short');
+    if (isLast && this.#state !== 'end') throw this.#fault('the text ends too early; it may be truncated');
   }
 
   /** Like `#token`, returns false if it needs the next piece. */

@@ -13,7 +13,7 @@ import type { DefinitionsSource } from './source.js';
 export interface DefinitionsFile {
   readonly name: string;
   readonly objects: DefinedObjects;
-  /** Definitions of a cluster or of one virtual host, another JSON object, or JSON that is no object. */
+  /** Definitions of a cluster or of one virtual host, another JSON object, or JSON that is not an object. */
   readonly content: 'cluster' | 'vhost' | 'other' | 'no-object';
   /** The virtual host of all objects, if the file names exactly one and has nothing outside it. */
   readonly vhost?: string | undefined;

@@ -58,7 +58,7 @@ export function checkPolicy(policy: Fields, { version }: Broker, kind: string): 
   ];
 }
 
-/** Finds keys that this version does not take in this kind of policy. */
+/** Finds keys that this version does not accept in this kind of policy. */
 export function checkPolicyKeys({ definition }: Fields, broker: Broker, kind: string): Problems {
   return Object.keys(Array.isArray(definition) ? {} : asRecord(definition)).map((key) => {
     const known = policyKeys.get(key);
@@ -153,7 +153,7 @@ const oldQuorumLacks = (version: string): readonly string[] => [
   ...(isInRange(version, { until: '3.8.10' }) ? ['x-expires', 'x-overflow'] : []),
 ];
 
-/** Checks the values of known arguments, and that the queue type takes them. Brokers ignore other arguments. */
+/** Checks the values of known arguments, and that the queue type accepts them. Brokers ignore other arguments. */
 export function checkQueueArguments(queue: Fields, { version }: Broker): Problems {
   const type = queueTypeOf(queue);
   return Object.entries(asRecord(queue.arguments)).map(([key, value]) => {
@@ -164,7 +164,7 @@ export function checkQueueArguments(queue: Fields, { version }: Broker): Problem
       : type === 'quorum' && oldQuorumLacks(version).includes(key);
     const isTooEarly =
       key === 'x-queue-leader-locator' && type === 'classic' && isInRange(version, { since: '3.10.0', until: '4.0.0' });
-    if (isForeign || isTooEarly) return `a ${type} queue does not take ${key}`;
+    if (isForeign || isTooEarly) return `a ${type} queue does not accept ${key}`;
     if (key === 'x-dead-letter-routing-key' && argumentOf(queue, 'x-dead-letter-exchange') === undefined)
       return `${key} needs x-dead-letter-exchange`;
     return isInRange(version, known) && wrongValue(key, value, known.value);

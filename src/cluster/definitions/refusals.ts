@@ -1,4 +1,4 @@
-// What each RabbitMQ version refuses in definitions. test/hosts/definition-refusals.test.ts holds the table against
+// What each RabbitMQ version refuses in definitions. test/hosts/definition-refusals.test.ts tests the table against
 // real brokers.
 import { asRecord } from '../../api/shapes.js';
 import type { VersionRange } from './accepted-keys.js';
@@ -43,7 +43,7 @@ export function findRefusals(kind: CheckedKind, object: Fields, broker: Broker):
       else found.push({ ...common, effect: 'uncertain', problem: problem.uncertain });
     }
   }
-  // The server skips a reserved name before it looks at anything else.
+  // The server skips a reserved name before any other check.
   return found[0]?.rule === 'reserved-name' ? found.slice(0, 1) : found;
 }
 

@@ -37,17 +37,17 @@ const unpackTimeout = 7_200_000;
 export async function replaceNodeData(
   member: Member,
   archive: DataArchive,
-  { clock, signal, report: told }: { clock: Clock; signal: AbortSignal; report: ReportRestoreProgress },
+  { clock, signal, report }: { clock: Clock; signal: AbortSignal; report: ReportRestoreProgress },
 ): Promise<void> {
   const { launcher, name: node } = member;
   const { sha256 } = archive;
   // Named after the archive, not the run, so that a retry finds an earlier job and waits for it.
   const name = `rabbitctl-restore-${shortHash(sha256)}`;
   if ((await launcher.state(name)).state !== 'running') {
-    await upload(member, archive, signal, told);
+    await upload(member, archive, signal, report);
     await launcher.begin(name, ['sh', '-c', replaceDataScript, 'rabbitctl', dataHome, shortHash(sha256), sha256, node]);
   }
-  told('unpacking and installing the data');
+  report('unpacking and installing the data');
   const startedAt = clock.now();
   let job = await launcher.state(name);
   while (job.state === 'running') {

@@ -22,7 +22,7 @@ export type RunEventBody =
       readonly resumed: boolean;
     }
   | ({ readonly event: 'verdict' } & Verdict)
-  /** Written before the state begins: what it says may have happened. */
+  /** Written before the state begins: its step may or may not have run. */
   | { readonly event: 'state'; readonly node?: string; readonly state: StateName }
   | {
       readonly event: 'state-done';
@@ -34,7 +34,7 @@ export type RunEventBody =
       /** True if the step was already done. */
       readonly already?: boolean;
     }
-  /** Not journaled. What is awaited, and why it is not there yet. */
+  /** Not journaled. The awaited condition, and why it is not met yet. */
   | { readonly event: 'waiting'; readonly node?: string; readonly state: StateName; readonly reason: string }
   | { readonly event: 'warning'; readonly node?: string; readonly message: string }
   | {

@@ -44,7 +44,7 @@ export async function startRun(console: RunConsole, options: RunOptions): Promis
     const run = newRunId(clock.now());
     const early = earlyResult(plan, verdicts);
     if (early?.outcome === 'blocked' && options.trial === true) {
-      // This run never reaches the state `trial`, and one look should show every blocker.
+      // This run never reaches the state `trial`, and the plan should show every blocker.
       const tried = await withTrial(console, parties, { plan, verdicts });
       return endWithoutRunning(console, run, tried.plan, tried.verdicts, earlyResult(plan, tried.verdicts) ?? early);
     }
@@ -140,7 +140,7 @@ async function withTrial(console: RunConsole, { members }: RunNodes, planned: Pl
   const tried = await trialVerdicts({ cluster: console.cluster, signal: console.signal, members, plan });
   const details = [
     ...(plan.details ?? []),
-    'A trial downloads the packages to a scratch place in memory on each node, and removes them again.',
+    'A trial downloads the packages to a temporary directory in memory on each node, and removes them again.',
     ...tried.filter(({ level }) => level === 'ok').map(({ node, message }) => `  ${node}: ${message}`),
   ];
   return { plan: { ...plan, details }, verdicts: [...verdicts, ...tried] };

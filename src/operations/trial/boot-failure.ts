@@ -62,7 +62,7 @@ function syntaxFaults(text: string, files: readonly ConfigFile[]): readonly stri
   return [`${terms.path}:${line[1] ?? line[2]}: the syntax is wrong. Write one Erlang list that ends with a period.`];
 }
 
-/** Returns the rest of a sentence about a setting, if the broker's words blame it. */
+/** Returns the rest of a sentence about a setting, if the broker's error names it. */
 function remedyFor({ name, value }: PlacedSetting, text: string): string | undefined {
   const after = (words: string) => `\n${text}\n`.split(words)[1];
   const unknown = after(`You've tried to set ${name},`);

@@ -13,7 +13,7 @@ interface CheckConfigInput {
 
 /**
  * Tries the installed version with the configuration on disk. Throws DataError if it does not boot, and Unavailable
- * if the trial cannot tell: a script must not take that for permission to restart.
+ * if the trial is inconclusive: a script must not take that for permission to restart.
  */
 export async function checkConfig({ node, flags, signal, outputFormat }: CheckConfigInput): Promise<Result> {
   const seconds = Math.min(flags.timeout ?? defaultTimeouts.trial, longestSeconds);

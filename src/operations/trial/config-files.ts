@@ -40,7 +40,7 @@ function stringsOf(value: unknown, name = ''): readonly { name: string; value: s
   return Object.entries(value).flatMap(([key, inner]) => stringsOf(inner, Array.isArray(value) ? name : key));
 }
 
-/** Returns a function that removes secrets from the broker's words: a failing broker prints the values that it refuses. */
+/** Returns a function that removes secrets from the broker's output: a failing broker prints the values that it refuses. */
 export function secretHider(
   files: readonly ConfigFile[],
   environment: Readonly<Record<string, string>>,

@@ -27,7 +27,7 @@ type Section = keyof typeof nouns;
 
 /**
  * Orders the work so that each object finds those that it needs. The long imports come late, so a trial that meets a
- * limit has seen the most telling objects. Limits of virtual hosts come last, because they could lock the client out.
+ * limit has seen the most important objects. Limits of virtual hosts come last, because they could lock the client out.
  */
 export function definitionSteps(definitions: Definition): readonly DefinitionStep[] {
   const objectsOf = (section: Section) => {

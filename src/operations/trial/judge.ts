@@ -7,12 +7,12 @@ import { type ConfigFile, secretHider } from './config-files.js';
 import { type Definition, type DefinitionStep, describeObject } from './definition-steps.js';
 
 export interface TrialResult {
-  /** Undefined if the trial could not tell. */
+  /** Undefined if the trial was inconclusive. */
   readonly boots: boolean | undefined;
   readonly findings: readonly RunFinding[];
 }
 
-/** What a trial left, once its broker was started. */
+/** The output of a trial that started its broker. */
 export interface TrialRecord {
   /** Undefined for the installed version. */
   readonly version: string | undefined;
@@ -36,7 +36,7 @@ export const notTried = (reason: string): TrialResult => ({ boots: undefined, fi
 
 type Hide = (text: string) => string;
 
-/** Puts a trial into words, without secrets. A failure that the sandbox itself caused is "not tried". */
+/** Describes the result of a trial, without secrets. A failure that the sandbox itself caused is "not tried". */
 export function judgeTrial(record: TrialRecord): TrialResult {
   const files = eventsOf(record, 'file').map(([, path, content]) => ({ path, content }));
   const hide = secretHider(files, record.environment, parametersOf(record));
@@ -97,7 +97,7 @@ function judgeFailure(record: TrialRecord, files: readonly ConfigFile[], hide: H
 const missingPlugins = (record: TrialRecord, broker: string): readonly RunFinding[] =>
   eventsOf(record, 'missing-plugin').map(([, name, file]) => ({
     level: record.version === undefined ? 'warning' : 'blocker',
-    message: `${broker} boots without the enabled plugin ${name}, which is missing or does not fit\nInstall a build of the plugin for this version, or remove it from ${file}.`,
+    message: `${broker} boots without the enabled plugin ${name}, which is missing or incompatible\nInstall a build of the plugin for this version, or remove it from ${file}.`,
   }));
 
 /** Whether the trial's broker ran out of time or resources. That is no fault of the object. */

@@ -52,7 +52,7 @@ export async function runTrial(
   const limitText = limit === 'time' ? `time limit of ${seconds} s` : `memory limit of ${limitKb >> 10} MiB`;
   if (console === undefined) {
     if (limit) return notTried(`the trial reached its ${limitText} before the broker started`);
-    // The scripts print their own reason last, below the words of the program that failed.
+    // The scripts print their own reason last, below the output of the program that failed.
     const lines = (sections.get('setup') ?? output.stderr).trim().split('\n').slice(-8);
     return notTried([lines.pop() || `the trial ended with exit code ${output.code}`, ...lines].join('\n'));
   }

@@ -4,7 +4,7 @@ import { quoteWord } from '../../ssh/quote.js';
 export const trialDirectory = '/rabbitctl-trial';
 
 /**
- * The scratch place is a tmpfs that covers /dev/shm in the trial's mount namespace only. It needs no directory on the
+ * The temporary directory is a tmpfs that covers /dev/shm in the trial's mount namespace only. It needs no directory on the
  * machine, and the kernel frees it with the last process. `mount -n` keeps mount from writing to /run.
  */
 const common = `
@@ -15,7 +15,7 @@ is_private() { now=$(readlink "/proc/self/ns/$1") && case $TRIAL_OUTSIDE in *"$n
 
 /**
  * Builds a copy-on-write view of every mount in $root. No directory of the machine is bound there, so writes end in the
- * scratch place, and the machine's sockets and devices are out of reach. A mount that takes no overlay stays hidden.
+ * temporary directory, and the machine's sockets and devices are out of reach. A mount without overlay support stays hidden.
  */
 const copyMachine = `
 copy_mount() {
@@ -37,7 +37,7 @@ done
 mkdir "$own" "$scratch/own" "$scratch/dev" && mkdir -m 1777 "$scratch/dev/shm" &&
   ln -s /proc/self/fd "$scratch/dev/fd" && ln -s fd/1 "$scratch/dev/stdout" && ln -s fd/2 "$scratch/dev/stderr" &&
   mount -n --bind "$scratch/own" "$own" && mount -n --bind "$scratch/dev" "$root/dev" &&
-  mount -n -t proc -o ro proc "$root/proc" || cannot 'the machine gives no private /dev and /proc'
+  mount -n -t proc -o ro proc "$root/proc" || cannot 'the machine provides no private /dev and /proc'
 for device in null zero random urandom; do
   touch "$root/dev/$device" && mount -n --bind "/dev/$device" "$root/dev/$device" || cannot "/dev/$device is missing"
 done
@@ -48,15 +48,15 @@ done
  * so there is no route to a neighbour. Without the dummy driver, the loopback interface carries them.
  */
 const isolateAndStart = `${common}
-for kind in net mnt pid uts ipc; do is_private $kind || cannot "the machine gives no private $kind namespace"; done
-links=$(ip -o link show up) && [ -z "$links" ] && ip link set lo up || cannot 'the machine gives no private network'
+for kind in net mnt pid uts ipc; do is_private $kind || cannot "the machine provides no private $kind namespace"; done
+links=$(ip -o link show up) && [ -z "$links" ] && ip link set lo up || cannot 'the machine provides no private network'
 device=trial0
 { ip link add name $device type dummy && ip link set $device up; } 2>/dev/null || device=lo
 for address in $TRIAL_ADDRESSES; do
   case $address in *:*) at_once=nodad ;; *) at_once= ;; esac
   ip address replace "$address" dev $device $at_once || cannot "the private network refuses the address $address"
 done
-mount -n -t sysfs -o ro sysfs "$root/sys" || cannot 'the machine gives no private /sys'
+mount -n -t sysfs -o ro sysfs "$root/sys" || cannot 'the machine provides no private /sys'
 exec chroot "$root" sh ${trialDirectory}/launch
 `;
 
@@ -81,9 +81,9 @@ exec unshare --net sh -c ${quoteWord(isolateAndStart)}
  */
 const supervise = `${common}
 trap 'exit 1' HUP INT TERM PIPE
-[ $$ = 1 ] && is_private mnt && ! grep -q ' shared:' /proc/self/mountinfo || cannot 'the machine gives no private mounts'
+[ $$ = 1 ] && is_private mnt && ! grep -q ' shared:' /proc/self/mountinfo || cannot 'the machine provides no private mounts'
 mount -n -t tmpfs -o "size=\${TRIAL_KB}k,mode=700" rabbitctl-trial "$scratch" && cat >"$scratch/input" ||
-  cannot 'the machine gives no scratch place in memory'
+  cannot 'the machine cannot mount a tmpfs'
 setsid sh -c ${quoteWord(work)} rabbitctl-trial "$@" >"$scratch/setup" 2>&1 &
 worker=$! limit=
 read -r began rest </proc/uptime
@@ -117,11 +117,11 @@ unset TMPDIR
 for program in unshare nsenter setsid setpriv prlimit ip mount chroot timeout; do
   command -v $program >/dev/null || cannot "the machine lacks the program $program"
 done
-unshare --net ip link set lo up || cannot 'the machine gives no private network'
+unshare --net ip link set lo up || cannot 'the machine provides no private network'
 TRIAL_OUTSIDE=$(readlink /proc/self/ns/* \${broker:+"/proc/$broker/ns/mnt"})
 TRIAL_ADDRESSES=$(ip -o address show | awk '{ sub("/.*", "", $4) } $4 !~ /^(127\\.|::1$|fe80:)/ { print $4 }')
 export TRIAL_OUTSIDE TRIAL_ADDRESSES
-echo 1000 >/proc/self/oom_score_adj || cannot 'the trial cannot be made the first victim of a memory shortage'
+echo 1000 >/proc/self/oom_score_adj || cannot 'the trial cannot raise its oom_score_adj, which protects the running broker'
 set -- unshare --mount --propagation private --pid --uts --ipc --mount-proc --fork --kill-child sh -c ${quoteWord(supervise)} rabbitctl-trial "$@"
 # A unit may have mounts of its own.
 [ -z "$broker" ] || [ "$(readlink "/proc/$broker/ns/mnt")" = "$(readlink /proc/self/ns/mnt)" ] || set -- nsenter --target "$broker" --mount "$@"

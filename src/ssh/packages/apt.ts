@@ -86,7 +86,7 @@ const packageSpec = ({ name, version }: Package): string => `${name}=${version}`
 const aptError = ({ name }: Host, problem: string, output: Output): CheckFailed =>
   new CheckFailed(`apt on ${name} ${problem}`, { hint: aptErrorText(output) });
 
-/** Reads what `installedScript` prints. Throws CheckFailed when the machine has no such package. */
+/** Parses the output of `installedScript`. Throws CheckFailed when the machine has no such package. */
 export function parseInstalled(text: string, packageName: string, host: string): InstalledPackages {
   const rows = text.split('\n').map((line) => line.split(' '));
   const packages = rows.flatMap(([word, want, status, name, version]) =>

@@ -98,7 +98,7 @@ function downloadError(host: Host, what: string, output: Output): CheckFailed | 
   });
 }
 
-/** Reads what `installedScript` prints. Throws CheckFailed when the machine has no such package. */
+/** Parses the output of `installedScript`. Throws CheckFailed when the machine has no such package. */
 export function parseInstalled(text: string, packageName: string, host: string): InstalledPackages {
   const packages = rowsOf(text, 'package')
     .toSorted()
