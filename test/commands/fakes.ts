@@ -109,7 +109,7 @@ export async function runCommand(command: CommandClass, given: Given = {}): Prom
       apiOnly: { value: given.apiOnly ?? false },
       timeout: { value: undefined },
       health: given.health ?? {},
-      nodes: [{ api: { username: { value: 'ops' } } }],
+      nodes: [{ name: { value: 'rabbit@mq1', origin: 'flag --node' }, api: { username: { value: 'ops' } } }],
     },
     cluster: {
       name: 'lab',
@@ -128,7 +128,7 @@ export async function runCommand(command: CommandClass, given: Given = {}): Prom
     interactive: given.interactive ?? false,
     onTerminal: false,
     colour: given.colour ?? { stdout: false, stderr: false },
-    announced: false,
+    bannerPrinted: false,
     version,
     nodeTool: (options?: NodeToolOptions): Result => {
       passed.push(options);
