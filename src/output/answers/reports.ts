@@ -31,6 +31,7 @@ const health = single('json', {
   totals: object(each(integer, 'messages unacknowledged queues connections channels')),
   findings: objects({ ...each(text, 'check level node message advice'), value: number, names: texts }),
   passed: texts,
+  undetectable_features: texts,
   not_checked: objects(each(text, 'check node reason')),
 });
 
