@@ -37,7 +37,7 @@ export async function deleteParameter(
   await api.request('DELETE', path`parameters/${component}/${vhost}/${name}`);
 }
 
-/** The value of a global parameter; undefined when there is none. Throws API errors. */
+/** The value of a global parameter; undefined if the parameter is not set. Throws API errors. */
 export async function getGlobalParameter(api: ManagementApi, name: string): Promise<unknown> {
   try {
     return asRecord(await api.request('GET', path`global-parameters/${name}`)).value;

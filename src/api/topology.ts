@@ -103,7 +103,7 @@ export async function getExchange(api: ManagementApi, vhost: string, name: strin
   await api.request('GET', path`exchanges/${vhost}/${name}`, { query: { disable_stats: true } });
 }
 
-/** An exchange; the default one has an empty name. `policy` is missing where there is none. */
+/** An exchange; the default one has an empty name. `policy` is missing if no policy applies. */
 export interface Exchange {
   readonly name?: string;
   readonly vhost?: string;

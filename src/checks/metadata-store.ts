@@ -20,7 +20,7 @@ export function metadataStoreFinding(name: string, problem: string): HealthFindi
 }
 
 /**
- * Returns the server's description of a problem with this member's metadata store. Undefined if there is none, and
+ * Returns the server's description of a problem with this member's metadata store. Undefined if it is healthy, and
  * before 4.0.6, which lacks the check.
  */
 async function metadataStoreProblem(member: NamedNode): Promise<string | undefined> {

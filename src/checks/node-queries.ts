@@ -15,7 +15,7 @@ export interface NamedNode {
 
 export interface ToolAnswer {
   readonly code: number;
-  /** The parsed JSON output; an empty object if there is none. */
+  /** The parsed JSON output; an empty object if the tool printed no JSON. */
   readonly json: Readonly<Record<string, unknown>>;
   readonly stderr: string;
 }

@@ -108,7 +108,7 @@ async function showHelp(words: readonly string[], table: CommandTable, proc: Cli
   });
 }
 
-/** Returns the page for a word that is not a command, or undefined if there is none. */
+/** Returns the page for a word that is not a command, or undefined if no page has that name. */
 async function helpText(
   name: string | undefined,
   argv: readonly string[],
