@@ -61,6 +61,7 @@ describe('the verdict', () => {
     ['an earlier network error', { console: 'nxdomain\nBOOT FAILED' }, false, 'blocker'],
     ['a needed hidden mount', { console: 'no /vault/key', hiddenMounts: ['/vault'] }, undefined, 'warning'],
     ['another hidden mount', { hiddenMounts: ['/boot/efi'] }, false, 'blocker'],
+    ['a path like a hidden mount', { console: '/etc/net/a /network', hiddenMounts: ['/net'] }, false, 'blocker'],
     ['a crash after the boot', { events: booted }, true, 'blocker'],
     ['a limit after the boot', { events: booted, limit: time }, true, 'ok,warning'],
   ])('of %s', (_, record, boots, levels) => {

@@ -129,6 +129,17 @@ log.syslog.ip = ${peer.address}`,
     expect(code).toBe(69);
   });
 
+  test('a plain plan says that a machine without a private network has no trial', async ({ onTestFinished }) => {
+    onTestFinished(async () => void (await shellOn(host, 'rm -f /usr/local/bin/unshare')));
+    const plan = () => operator.run('rolling-upgrade', 'plan', '--to', `${present}+patch1`);
+    if (runsTier('all')) expect((await plan()).stdout).not.toContain('no trial');
+    await shellOn(host, 'ln -s /bin/false /usr/local/bin/unshare');
+    expect(await plan()).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('there will be no trial: the machine provides no private network'),
+    });
+  });
+
   test('without --to, the versions are listed, and --yes chooses none', async () => {
     const { code, stderr } = await operator.run('rolling-upgrade', '--yes');
     expect(stderr).toContain(`${host.node} has ${later} (no direct upgrade), ${present}+patch2 (supported next step)`);
@@ -167,6 +178,30 @@ log.syslog.ip = ${peer.address}`,
       expect(await planTrial(operator, '4.0.99', ...options)).toMatchObject([
         { level: 'warning', message: expect.stringMatching(/^not tried: .*4\.0\.99 is not available/) },
       ]);
+    });
+
+    test.for([
+      ['/srv/auto/mounted/ca.pem', 0, 'boots'],
+      ['/srv/auto/expired/ca.pem', 69, 'cannot see the mount /srv/auto,'],
+      ['/etc/rabbitmq/tls/ca.pem', 69, 'cannot see the mount /etc/rabbitmq/tls,'],
+    ] as const)('does not blame the certificate %s on autofs', async ([file, code, words], { onTestFinished }) => {
+      onTestFinished(async () => {
+        await shellOn(host, 'rm -f /usr/local/bin/awk; umount -R /srv/auto; rmdir /srv/auto');
+      });
+      // Not every kernel has autofs, so the trial reads a table of mounts in which a tmpfs has that type.
+      const awk = `#!/bin/sh
+        [ "$2" = /proc/self/mounts ] || exec /usr/bin/awk "$@"
+        sed 's|/srv/auto tmpfs|/srv/auto autofs|' "$2" | /usr/bin/awk "$1"`;
+      await shellOn(
+        host,
+        `mkdir /srv/auto; mount -t tmpfs map /srv/auto; cd /srv/auto; mkdir mounted expired; mount -t tmpfs disk mounted
+        touch mounted/ca.pem expired/ca.pem; ln -s /srv/auto/expired /etc/rabbitmq/tls
+        cd /usr/local/bin; cat >awk; chmod 755 awk`,
+        awk,
+      );
+      await write('rabbitmq.conf', `ssl_options.cacertfile = ${file}`);
+      const ran = await operator.run('-n', host.node, 'check-config');
+      expect([ran.code, ran.stdout + ran.stderr]).toEqual([code, expect.stringContaining(words)]);
     });
 
     test('ends at its time limit', async () => {

@@ -6,7 +6,7 @@ import { blockersIn, planJson, planText } from '../progress/plan-text.js';
 import { openRenderer } from '../progress/renderer.js';
 import { runTextsOf } from '../progress/run-texts.js';
 import { checkReplacementIsNew } from '../replace-node/check-replacement.js';
-import { trialVerdicts } from '../trial/upgrade-trial.js';
+import { missingTrialWarnings, trialVerdicts } from '../trial/upgrade-trial.js';
 import type { RunConsole } from './engine.js';
 import type { RunEvent } from './event.js';
 import { execute, exitCodeOf, type RunResult } from './execute.js';
@@ -49,7 +49,8 @@ export async function startRun(console: RunConsole, options: RunOptions): Promis
       return endWithoutRunning(console, run, tried.plan, tried.verdicts, earlyResult(plan, tried.verdicts) ?? early);
     }
     if (early !== undefined) return endWithoutRunning(console, run, plan, verdicts, early);
-    console.print(`${planText(plan, verdicts)}\n`);
+    const shown = await withTrialWarnings(console, parties, { plan, verdicts });
+    console.print(`${planText(plan, shown.verdicts)}\n`);
     if (!(await console.confirm(runTextsOf(options.kind).question(plan))))
       return endWithoutRunning(console, run, plan, [], declined);
     const chosen = console.person ? await procedure.choose?.(plan, (question) => console.confirm(question)) : undefined;
@@ -118,7 +119,7 @@ export async function showPlan(
     readClusterLock(console.cluster, options.kind),
     procedureOf(options.kind)
       .plan(console.cluster, parties, options)
-      .then((planned) => (trial ? withTrial(console, parties, planned) : planned)),
+      .then((planned) => (trial ? withTrial : withTrialWarnings)(console, parties, planned)),
   ]);
   const { stateDirectory, cluster } = console;
   const before =
@@ -130,6 +131,12 @@ export async function showPlan(
   else console.print(planText(plan, verdicts));
   if (verdicts.some(({ level }) => level === 'blocker')) return 69;
   return nothingToDo(plan) && console.detailedExitCodes ? 2 : 0;
+}
+
+/** Adds a warning for each node that will have no trial. */
+async function withTrialWarnings({ signal }: RunConsole, { members }: RunNodes, planned: PlanResult) {
+  const { plan, verdicts } = planned;
+  return { plan, verdicts: [...verdicts, ...(await missingTrialWarnings({ plan, members, signal }, verdicts))] };
 }
 
 /** Adds the verdicts of a trial boot to a plan. */

@@ -76,9 +76,7 @@ function judgeFailure(record: TrialRecord, files: readonly ConfigFile[], hide: H
   if (limit?.isTime === false) return notTried(`the trial reached its ${limit.text} during the boot`);
   const details = explainBootFailure(console, files, hide);
   const texts = [console, ...files.map(({ content }) => content.replace(/^\s*[#%].*/gm, ''))];
-  const hidden = hiddenMounts.find((mount) =>
-    texts.some((text) => [...'/\n"'].some((end) => text.includes(mount + end))),
-  );
+  const hidden = hiddenMounts.find((mount) => texts.some((text) => namesPath(text, mount)));
   if (hidden !== undefined) return notTried(`the trial cannot see the mount ${hidden}, and its boot failed${details}`);
   const needsNetwork = /BOOT FAILED.*\b(enetunreach|ehostunreach|nxdomain|econnrefused)\b/s.test(console);
   if (needsNetwork && eventsOf(record, 'configured').length > 0) {
@@ -91,6 +89,12 @@ function judgeFailure(record: TrialRecord, files: readonly ConfigFile[], hide: H
     return notTried(`${broker} did not finish its boot within the ${limit.text} (to raise it: ${option})${details}`);
   }
   return { boots: false, findings: [{ level: 'blocker', message: `${broker} does not boot${details}` }] };
+}
+
+/** Whether a text has the path or one below it. Many machines automount /net or /boot, which other paths may contain. */
+function namesPath(text: string, path: string): boolean {
+  const parts = text.split(path);
+  return parts.slice(1).some((after, at) => !/[\w.-]$/.test(parts[at] ?? '') && !/^[\w.-]/.test(after));
 }
 
 /** A broker boots without a missing plugin. That blocks an upgrade, because the plugin's clients would fail. */

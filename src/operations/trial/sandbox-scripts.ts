@@ -16,23 +16,28 @@ is_private() { now=$(readlink "/proc/self/ns/$1") && case $TRIAL_OUTSIDE in *"$n
 /**
  * Builds a copy-on-write view of every mount in $root. No directory of the machine is bound there, so writes end in the
  * temporary directory, and the machine's sockets and devices are out of reach. A mount without overlay support stays hidden.
+ * So does whatever autofs has not mounted yet, because its daemon cannot mount into these namespaces.
  */
 const copyMachine = `
 copy_mount() {
-  [ "$(readlink -f "$root$1")" = "$root\${1%/}" ] || return
+  [ "$(readlink -m "$root$1")" = "$root\${1%/}" ] || return
   layer=$(mktemp -d "$scratch/layer.XXXXXX") || return
   if timeout -s KILL 20 test -f "$1"; then cp -p "$1" "$layer/file" && mount -n --bind "$layer/file" "$root$1"; return; fi
-  timeout -s KILL 20 test -d "$1" && mkdir "$layer/lower" "$layer/upper" "$layer/work" &&
+  timeout -s KILL 20 test -d "$1" && mkdir -p "$root$1" "$layer/lower" "$layer/upper" "$layer/work" &&
     chown --reference="$1" "$layer/upper" && chmod --reference="$1" "$layer/upper" &&
     mount -n --bind "$1" "$layer/lower" &&
     mount -n -t overlay -o "nodev,nosuid,lowerdir=$layer/lower,upperdir=$layer/upper,workdir=$layer/work" trial "$root$1"
 }
-mounts=$(awk '$3 !~ /^(autofs|nsfs|proc|sysfs|cgroup2?|devtmpfs|devpts|rpc_pipefs)$/ { print $2 }' /proc/self/mounts | LC_ALL=C sort -u)
+mounts=$(awk '$3 !~ /^(nsfs|proc|sysfs|cgroup2?|devtmpfs|devpts|rpc_pipefs)$/ { top[$2] = $3 }
+  END { for (place in top) print place, top[place] }' /proc/self/mounts | LC_ALL=C sort)
 mkdir "$root" && copy_mount / || cannot 'the machine cannot mount an overlay of its root file system'
-printf '%s\\n' "$mounts" | sed 's/\\\\/\\\\0/g' | while read -r escaped; do
+printf '%s\\n' "$mounts" | sed 's/\\\\/\\\\0/g' | while read -r escaped type; do
   place=$(printf %b "$escaped")
   case $place/ in // | /proc/* | /sys/* | /dev/*) continue ;; esac
-  copy_mount "$place" 2>/dev/null || printf '%s\\n' "$place" >>"$scratch/hidden"
+  [ "$type" != autofs ] && copy_mount "$place" 2>/dev/null && continue
+  printf '%s\\n' "$place" >>"$scratch/hidden"
+  # The configuration may name the mount only through a link.
+  timeout -s KILL 20 find /etc/rabbitmq -xdev -lname "$place" -o -lname "$place/*" >>"$scratch/hidden" 2>/dev/null
 done
 mkdir "$own" "$scratch/own" "$scratch/dev" && mkdir -m 1777 "$scratch/dev/shm" &&
   ln -s /proc/self/fd "$scratch/dev/fd" && ln -s fd/1 "$scratch/dev/stdout" && ln -s fd/2 "$scratch/dev/stderr" &&
@@ -104,20 +109,26 @@ for file in setup hidden own/console own/broker/report; do
 done
 `;
 
+/** Fails with the reason on stderr if the machine cannot isolate a trial. Runs as root, and changes nothing. */
+export const requirementsScript = `${common}
+export PATH="$PATH:/usr/sbin:/sbin"
+for program in unshare nsenter setsid setpriv prlimit ip mount chroot timeout; do
+  command -v $program >/dev/null || cannot "the machine lacks the program $program"
+done
+unshare --net ip link set lo up || cannot 'the machine provides no private network'
+unshare --mount --propagation private --pid --uts --ipc --mount-proc --fork true || cannot 'the machine provides no private namespaces'
+`;
+
 /**
  * Runs a trial, as root. $1 is the time limit in seconds, $2 the memory limit in kB, $3 the pid of the serving broker or
  * empty; the rest unpacks the new version. stdin has the files of `trialDirectory` as `NAME BASE64` lines, among them
  * the script `launch`. If any step of the isolation fails, no broker starts.
  */
-export const sandboxScript = `${common}
-export TRIAL_SECONDS="$1" TRIAL_KB="$2" PATH="$PATH:/usr/sbin:/sbin"
+export const sandboxScript = `${requirementsScript}
+export TRIAL_SECONDS="$1" TRIAL_KB="$2"
 broker=$3; shift 3
 umask 022
 unset TMPDIR
-for program in unshare nsenter setsid setpriv prlimit ip mount chroot timeout; do
-  command -v $program >/dev/null || cannot "the machine lacks the program $program"
-done
-unshare --net ip link set lo up || cannot 'the machine provides no private network'
 TRIAL_OUTSIDE=$(readlink /proc/self/ns/* \${broker:+"/proc/$broker/ns/mnt"})
 TRIAL_ADDRESSES=$(ip -o address show | awk '{ sub("/.*", "", $4) } $4 !~ /^(127\\.|::1$|fe80:)/ { print $4 }')
 export TRIAL_OUTSIDE TRIAL_ADDRESSES

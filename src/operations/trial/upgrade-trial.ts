@@ -13,6 +13,7 @@ import { dnfPackages } from '../../ssh/packages/dnf.js';
 import { unpackScript as dnfUnpack } from '../../ssh/packages/dnf-scripts.js';
 import { detectPackageManager } from '../../ssh/packages/package-manager.js';
 import { rabbitVersion } from '../../ssh/packages/package-version.js';
+import { runAsRoot } from '../../ssh/sudo.js';
 import { verifyDefinitionsText } from '../backup/verify.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
@@ -26,6 +27,7 @@ import { withoutLock } from '../steps/before-nodes.js';
 import { definitionSteps } from './definition-steps.js';
 import { notTried } from './judge.js';
 import { runTrial, type TrialRequest } from './run-trial.js';
+import { requirementsScript } from './sandbox-scripts.js';
 
 type TrialScope = Pick<Engine, 'cluster' | 'members' | 'plan' | 'signal'>;
 
@@ -65,6 +67,37 @@ export async function trialVerdicts(scope: TrialScope): Promise<readonly Verdict
     }),
   );
   return applyOverrides(verdicts, plan.options);
+}
+
+/** Warns of each node whose machine cannot isolate a trial. Skips the nodes that `preflight` reports as out of reach. */
+export async function missingTrialWarnings(
+  { plan, members, signal }: Omit<TrialScope, 'cluster'>,
+  preflight: readonly Verdict[],
+): Promise<readonly Verdict[]> {
+  if (plan.options.trial !== true) return [];
+  const unreached = preflight.filter(({ check, level }) => check === 'reach' && level === 'blocker');
+  const due = members
+    .filter(({ name }) => plan.nodes.some((node) => node.name === name && node.standing !== 'done'))
+    .filter(({ name }) => !unreached.some(({ node }) => node === name));
+  const ofNodes = await Promise.all(
+    due.map(async (member): Promise<readonly Verdict[]> => {
+      const message = await trialObstacle(member, signal);
+      return message === undefined ? [] : [{ check: 'trial', level: 'warning', node: member.name, message }];
+    }),
+  );
+  return ofNodes.flat();
+}
+
+async function trialObstacle({ node }: Member, signal: AbortSignal): Promise<string | undefined> {
+  try {
+    const { code, stderr } = await runAsRoot(node.host, ['sh', '-c', requirementsScript], { deadline: 60_000, signal });
+    if (code === 0) return undefined;
+    const reason = stderr.trim().split('\n').at(-1) || `the check of the machine ended with exit code ${code}`;
+    return `there will be no trial: ${reason}\nThe new version first boots after the node has stopped. Test its configuration elsewhere.`;
+  } catch (error) {
+    if (!(error instanceof CliError) || signal.aborted) throw error;
+    return `there may be no trial: ${errorWithHint(error)}`;
+  }
 }
 
 async function readSteps({ cluster, plan, signal }: TrialScope) {
