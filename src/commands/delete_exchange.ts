@@ -8,6 +8,7 @@ import { ifExists } from '../cli/flags/scripts.js';
 import { idempotently, pattern } from '../cli/flags/topology.js';
 import { optional, rabbitctlOnly, text, vhost } from '../cli/input.js';
 import type { Cluster } from '../cluster/cluster.js';
+import { requireVisibility } from '../cluster/visibility.js';
 import { DataError, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -72,7 +73,8 @@ interface DeleteExchangeFlags {
 async function deleteOne({ api }: Cluster, { vhost, ...flags }: DeleteExchangeFlags, name: string): Promise<void> {
   const request = flags['dry-run'] ? getExchange(api, vhost, name) : deleteExchange(api, vhost, name);
   if (await isFound(request)) return;
+  if (flags.idempotently) return requireVisibility(api, vhost);
   // Rule out a wrong path prefix, for which RabbitMQ returns the same 404.
   await whoAmI(api);
-  if (!flags.idempotently) throw new DataError(`There is no exchange "${name}" in virtual host "${vhost}"`);
+  throw new DataError(`There is no exchange "${name}" in virtual host "${vhost}"`);
 }

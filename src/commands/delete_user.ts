@@ -3,7 +3,7 @@ import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { text } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
-import { Interrupted, NoSuchUser, NotFound, NotOverHttp } from '../errors.js';
+import { NoSuchUser, NotFound, NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class DeleteUser extends BaseCommand<typeof DeleteUser> {
@@ -21,7 +21,6 @@ export default class DeleteUser extends BaseCommand<typeof DeleteUser> {
 
   async run(): Promise<Result> {
     const { cluster, args } = this;
-    await this.#confirmOwnUser();
     try {
       await deleteUser(cluster.api, args.username);
     } catch (error) {
@@ -33,14 +32,5 @@ export default class DeleteUser extends BaseCommand<typeof DeleteUser> {
       throw new NoSuchUser(`User "${args.username}" does not exist`, { cause: error });
     }
     return nothing;
-  }
-
-  /** Asks only on a terminal: a script may delete its own user as its last step. */
-  async #confirmOwnUser(): Promise<void> {
-    const { args, settings, interactive, confirm } = this.context;
-    const { username, credentialsGiven } = settings.nodes[0].api;
-    if (!interactive || !credentialsGiven || username.value !== args.username) return;
-    if (!(await confirm(`rabbitctl logs in as "${args.username}" and would lose its access. Delete this user?`)))
-      throw new Interrupted(`user "${args.username}" was not deleted`);
   }
 }

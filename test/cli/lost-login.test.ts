@@ -18,7 +18,7 @@ it('does not report a login as lost if it never worked, such as a remote guest',
   expect(tool.calls()).toHaveLength(1);
 });
 
-it('reports that the command ended the login, and how to continue', async () => {
+it.each([false, true])('deletes its own user unasked, and says how to log in (terminal: %s)', async (terminal) => {
   let isThere = true;
   const node = await broker({
     'GET whoami': (response) =>
@@ -30,10 +30,10 @@ it('reports that the command ended the login, and how to continue', async () => 
     },
   });
   const words = ['--url', node.url, '--username', 'me', 'delete_user', 'me'];
-  const { code, stderr } = await run(words, { env: { RABBITCTL_PASSWORD: 'old' } });
-  expect(code).toBe(0);
+  const { code, stderr } = await run(words, { terminal, env: { RABBITCTL_PASSWORD: 'old' } });
+  expect([code, isThere]).toEqual([0, false]);
   expect(stderr).toMatch(/^The broker no longer accepts rabbitctl's login as user "me"\.\n/);
-  expect(stderr).toMatch(
+  expect(stderr.replace(/\s+/g, ' ')).toMatch(
     /credentials: the user name is set by flag --username, the password by environment RABBITCTL_PASSWORD/,
   );
 });

@@ -163,12 +163,14 @@ describe('--all-vhosts', () => {
   });
 });
 
-it('delete_user asks on a terminal before it deletes its own user', async () => {
-  const node = await broker({ 'DELETE users/me': 204 });
-  const world = new World({ terminal: true, env: { RABBITCTL_USERNAME: 'me', RABBITCTL_PASSWORD: 'secret' } });
-  const running = world.run(['--url', node.url, '--api-only', 'delete_user', 'me']);
-  await vi.waitUntil(() => world.stderr.includes('Delete this user?'), { timeout: 60_000 });
-  world.stdin.write('n\n');
-  expect((await running).code).toBe(130);
-  expect(node.requests()).not.toContain('DELETE users/me');
-});
+it.each(['delete_exchange e', 'delete_binding --source e --destination q'])(
+  '%s --idempotently does not take a closed virtual host for an empty one',
+  async (line) => {
+    const answers = { 'GET whoami': { name: 'app', tags: ['management'] }, 'GET vhosts': [{ name: 'open' }] };
+    expect(await overHttp(answers, `${line} -p open --idempotently`)).toMatchObject({ code: 0, stderr: '' });
+    expect(await overHttp(answers, `${line} -p closed --idempotently`)).toMatchObject({
+      code: 77,
+      stderr: expect.stringContaining('no access to virtual host "closed"'),
+    });
+  },
+);
