@@ -17,6 +17,8 @@ export const startFailureCode = 69;
  * others lack plugin commands. The script gives all tools `--plugins-dir`, which sudo lets through.
  * - Since 4.0, add_user and similar commands read stdin only if they have no options. The node name and long names then
  * come from the tool's defaults or from variables, which sudo passes only with SETENV.
+ * - sudo copies the arguments to SUDO_COMMAND, and the 3.8 tools crash on a variable with a character beyond Latin-1.
+ * For such arguments, `env` removes the variable, provided that sudo allows both the tool and `env`.
  * - Links to rabbitctl with a tool's name are skipped to avoid endless recursion. If a wrapper starts rabbitctl anyway,
  * it sees RABBITCTL_ASKS and refuses to run (start.ts).
  */
@@ -33,7 +35,7 @@ is_rabbitctl() {
 }
 cd / || exit
 RABBITCTL_ASKS=1; export RABBITCTL_ASKS
-unset LC_ALL LC_MESSAGES LANGUAGE
+unset LC_ALL LC_MESSAGES LANGUAGE SUDO_COMMAND
 LANG=C.UTF-8; export LANG
 path=/usr/lib/rabbitmq/bin/$tool
 if [ ! -x "$path" ] || is_rabbitctl "$path"; then
@@ -78,8 +80,12 @@ if [ -n "$check" ]; then
   { sudo -n -v && sudo -n -l -u rabbitmq -- "$path" "$@"; } >/dev/null 2>&1 && exit 0
   exec sudo -n -u rabbitmq -- "$path" --version
 fi
-sudo_prints -u rabbitmq && sudo_marked rabbitmq env \${long:+RABBITMQ_USE_LONGNAME=true} \${node:+"RABBITMQ_NODENAME=$node"} "$path" "$@"
+sudo_prints -u rabbitmq && sudo_marked rabbitmq env -u SUDO_COMMAND \${long:+RABBITMQ_USE_LONGNAME=true} \${node:+"RABBITMQ_NODENAME=$node"} "$path" "$@"
 [ -z "$long$node" ] || exec sudo -n -u rabbitmq \${long:+RABBITMQ_USE_LONGNAME=true} \${node:+"RABBITMQ_NODENAME=$node"} "$path" "$@"
+if printf %s "$*" | LC_ALL=C grep -q "$(printf '[\\304-\\364]')" && readlink -f "$path" | grep -q 'rabbitmq_server-3\\.'; then
+  { sudo -n -l -u rabbitmq -- "$path" "$@" && sudo -n -l -u rabbitmq -- env && sudo -n -u rabbitmq -- env true; } </dev/null >/dev/null 2>&1 &&
+    exec sudo -n -u rabbitmq -- env -u SUDO_COMMAND "$path" "$@"
+fi
 exec sudo -n -u rabbitmq -- "$path" "$@"
 `;
 
