@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { Locked } from '../../errors.js';
 import { fileError } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
@@ -24,7 +24,7 @@ export class MachineLock {
     for (const name of members.length === 0 ? [cluster] : members.toSorted().map((member) => `${cluster} ${member}`)) {
       const file = join(directory, `${fileName(name)}.lock`);
       try {
-        acquireLockFile(file, cluster);
+        withClaim(file, cluster, () => acquireLockFile(file, cluster));
       } catch (error) {
         this.release();
         throw error;
@@ -46,6 +46,41 @@ function fileName(name: string): string {
   return encoded.length < 200 ? encoded : createHash('sha256').update(name).digest('hex');
 }
 
+const justStarted = (cluster: string): Locked =>
+  new Locked(`another of your rabbitctl processes has just started working on ${cluster}`);
+
+/**
+ * Lets one process at a time inspect and write a lock file. Otherwise a second process could remove a new lock that is
+ * still empty, or that has just replaced a dead one. A claim names its process in the file name, so it is never half
+ * written. Of two processes that see each other's claim, the one with the higher id gives up.
+ */
+function withClaim(file: string, cluster: string, work: () => void): void {
+  const claim = `${file}.${process.pid}-${processStartTime(process.pid)}`;
+  tryWrite(claim);
+  try {
+    for (let round = 0; ; round++) {
+      const rivals = liveClaimants(file).filter((pid) => pid !== process.pid);
+      if (rivals.length === 0) break;
+      if (round === 100 || rivals.some((pid) => pid < process.pid)) throw justStarted(cluster);
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
+    }
+    work();
+  } finally {
+    rmSync(claim, { force: true });
+  }
+}
+
+/** Returns the ids of the processes that claim a lock file, and removes the claims of dead ones. */
+function liveClaimants(file: string): readonly number[] {
+  return readdirSync(dirname(file)).flatMap((name) => {
+    const [, lock, pid, start] = /^(.*)\.(\d+)-(\w+)$/.exec(name) ?? [];
+    if (lock !== basename(file)) return [];
+    if (processStartTime(Number(pid)) === start) return [Number(pid)];
+    rmSync(join(dirname(file), name), { force: true });
+    return [];
+  });
+}
+
 function acquireLockFile(file: string, cluster: string): void {
   if (tryWrite(file)) return;
   const holder = readHolder(file);
@@ -55,7 +90,7 @@ function acquireLockFile(file: string, cluster: string): void {
     });
   }
   rmSync(file, { force: true });
-  if (!tryWrite(file)) throw new Locked(`another of your rabbitctl processes has just started working on ${cluster}`);
+  if (!tryWrite(file)) throw justStarted(cluster);
 }
 
 function tryWrite(file: string): boolean {

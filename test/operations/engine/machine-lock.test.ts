@@ -1,3 +1,5 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -50,4 +52,25 @@ it.each([
   writeFileSync(file(), left);
   new MachineLock(state, 'prod', ['rabbit@a']);
   expect(JSON.parse(readFileSync(file(), 'utf8'))).toMatchObject({ pid: process.pid });
+});
+
+it.runIf(process.platform === 'linux').for([
+  ['is still empty', ''],
+  ['is dead', JSON.stringify({ pid: 2 ** 30, start: '1' })],
+] as const)('leaves a lock that %s to the process that is taking it', async ([, text], { onTestFinished }) => {
+  new MachineLock(state, 'prod', []);
+  const lock = file();
+  const rival = spawn('cat');
+  onTestFinished(() => void rival.kill());
+  const start = readFileSync(`/proc/${rival.pid}/stat`, 'utf8').split(' ')[21];
+  writeFileSync(`${lock}.${rival.pid}-${start}`, '');
+  writeFileSync(lock, text);
+  expect(() => new MachineLock(state, 'prod', [])).toThrow('has just started');
+  expect(readFileSync(lock, 'utf8')).toBe(text);
+  new MachineLock(state, 'staging', []).release();
+
+  rival.kill();
+  await once(rival, 'exit');
+  new MachineLock(state, 'prod', []).release();
+  expect(readdirSync(join(state, 'locks'))).toEqual([]);
 });
