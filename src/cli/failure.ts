@@ -22,7 +22,7 @@ export async function reportFailure(
 ): Promise<number> {
   const error = unhandledFileError(thrown) ?? thrown;
   const output =
-    input === undefined ? /(?:^| )(?:--output[ =]|-o[ =]?)(\w+)/.exec(argv.join(' '))?.[1] : input.flags.output;
+    input === undefined ? /(?:^| )(?:--output[ =]|-[qsl]*o[ =]?)(\w+)/.exec(argv.join(' '))?.[1] : input.flags.output;
   if (output === 'json' || output === 'ndjson' || output === 'yaml') {
     const { errorLine } = await import('../output/print-output.js');
     proc.stderr.write(errorLine(error, { stack: input?.flags['print-stacktrace'] ?? false, ...(node && { node }) }));

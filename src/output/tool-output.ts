@@ -1,11 +1,11 @@
-import { parseJson } from '../api/json.js';
+import { parseJson, printJson } from '../api/json.js';
 import { CheckFailed, DataError } from '../errors.js';
 import { parseErlang } from '../format/erlang/parse.js';
 import { pipeFilter } from '../format/output-filters.js';
 import type { PassThroughResult } from '../format/result.js';
 import type { Term } from '../format/term.js';
 import type { Answer } from './answer.js';
-import { fieldsOf } from './terms.js';
+import { fieldsOf, toData } from './terms.js';
 
 /** A node tool ran, but gave no usable answer. Asking another node would repeat the command. */
 export class ToolFailed extends CheckFailed {}
@@ -32,7 +32,8 @@ function withoutEscapes(chunks: readonly Buffer[]): string {
 export function toolFailure({ stdout, stderr }: ToolOutput, exitCode: number): ToolFailed {
   const said = (stderr.trim() || stdout.trim()).replace(/^Error:\s*/, '');
   const { message = said, result: _, ...details } = fieldsOf(tryParse(said, 'json'));
-  return new ToolFailed(String(message) || `the node tool exited with code ${exitCode}`, { exitCode, details });
+  const reason = typeof message === 'string' ? message : printJson(toData(message));
+  return new ToolFailed(reason || `the node tool exited with code ${exitCode}`, { exitCode, details });
 }
 
 /**

@@ -6,6 +6,7 @@ import { type Result, value } from '../../src/format/result.js';
 import { answerOf } from '../../src/output/catalogue.js';
 import { formatOutput } from '../../src/output/print-output.js';
 import type { OutputFormat } from '../../src/output/writers.js';
+import { broker } from '../cli/broker.js';
 import { nodeTool } from '../cli/own-tool.js';
 import { run, table } from '../cli/world.js';
 import { pausedRun, wholeRun } from '../operations/progress/recorded-run.js';
@@ -92,6 +93,28 @@ it('a cut answer of a node tool is an error, not an empty list', async () => {
   expect([code, stdout, parseValid(stderr, 'tls_versions', 'error').code]).toEqual([70, '', 70]);
 });
 
+it('keeps the reason of a node tool that is not text', async () => {
+  const says = { code: 69, stderr: '{"result":"error","message":{"down":["a"]}}' };
+  const { config } = nodeTool('http://127.0.0.1:1', says);
+  const { stderr } = await run(['--config', config, 'tls_versions', '-o', 'json']);
+  expect(parseValid(stderr, 'tls_versions', 'error').message).toBe('{"down":["a"]}');
+});
+
+it.each(['#{value => 1,message => 2}', '[{value,1},{message,2}]'])('eval keeps all of %s', async (term) => {
+  const { config } = nodeTool('http://127.0.0.1:1', { stdout: term });
+  const { stdout } = await run(['--config', config, '-n', 'rabbit@mq1', 'eval', `${term}.`, '-o', 'json']);
+  expect(parseValid(stdout, 'eval')).toEqual({ value: { value: 1, message: 2 } });
+});
+
+it('--filter and --sort take a key as --output spells it', async () => {
+  const policy = { vhost: '/', pattern: '.', definition: {}, priority: 0 };
+  const policies = ['queues', 'all', 'exchanges'].map((name) => ({ ...policy, name, 'apply-to': name }));
+  const { url } = await broker({ 'GET policies/%2F': policies });
+  const line = `--url ${url} --api-only list_policies --filter apply_to!=all --sort apply_to -o json`;
+  const { stdout } = await run(line.split(' '));
+  expect(parseValid(stdout, 'list_policies')).toMatchObject([{ apply_to: 'exchanges' }, { apply_to: 'queues' }]);
+});
+
 it('a plugin command keeps its own --output', async () => {
   const { config, calls } = nodeTool('http://127.0.0.1:1');
   await run(['--config', config, '-n', 'rabbit@mq1', 'dump_widgets', '--output', 'file', '-o']);
@@ -112,6 +135,7 @@ it.each(['enable_feature_flag -o x', '-o enable_feature_flag x', '-qo -n a enabl
 it.each([
   ['list_queues -o xml', 'takes one of json, ndjson'],
   ['-o json list_queues --nosuch', '{"result":"error","code":64'],
+  ['list_queues -qo json --nosuch', '{"result":"error","code":64'],
   ['list_queues -o json --json', 'combined with --json'],
   ['list_queues -o wide --formatter csv', 'combined with --formatter'],
   ['health -o json --nagios', 'combined with --nagios'],

@@ -75,7 +75,8 @@ function sortRows(rows: readonly Row[], { columns }: Rows, { sort }: ListOptions
 const limitRows = (rows: readonly Row[], { limit }: ListOptions): readonly Row[] => rows.slice(0, limit);
 
 function columnIndex(column: string, columns: readonly string[], option: string): number {
-  const at = columns.indexOf(column);
+  // --output shows the columns `apply-to` and `Raft State` as `apply_to` and `raft_state`.
+  const at = columns.findIndex((name) => name === column || name.replace(/[ -]/g, '_').toLowerCase() === column);
   if (at !== -1) return at;
   const suggestion = nearest(column, columns);
   throw new UsageError(`${option}: column "${column}" is not in the output`, {
