@@ -12,6 +12,7 @@ import type { Manifest } from '../../src/operations/backup/manifest.js';
 import { readDefinitions } from '../../src/operations/create-cluster/definitions.js';
 import { readBackupDefinitions } from '../../src/operations/restore/survey.js';
 import { api, bodyOf, json, serve } from '../api/servers.js';
+import { builtTool } from '../cli/built-tool.js';
 import { run } from '../cli/world.js';
 import { programArgv } from '../program.js';
 import { type Given, runCommand } from './fakes.js';
@@ -166,11 +167,11 @@ it('set_policy --dry-run without HTTP says that it checked nothing', async () =>
   expect([error, notes]).toEqual([undefined, ['Warning: policy p was not checked: no answer']]);
 });
 
-it('lists 120,000 differences with a heap of 40 MB', { timeout: 120_000 }, () => {
+it('lists 120,000 differences with a heap of 40 MB', { timeout: 120_000 }, async () => {
   const files = ['a', 'b'].map((vhost) =>
     saved(`${vhost}.json`, { queues: Array.from({ length: 60_000 }, (_, name) => ({ vhost, name: `queue.${name}` })) }),
   );
-  const [program = '', ...words] = programArgv(['diff-definitions', ...files, '--json']);
+  const [program = '', ...words] = programArgv(['diff-definitions', ...files, '--json'], await builtTool());
   const env = { PATH: process.env.PATH, HOME: place, NODE_OPTIONS: '--max-old-space-size=40' };
   const { status, stdout, stderr } = spawnSync(program, words, { env, encoding: 'utf8', maxBuffer: 2 ** 26 });
   expect({ status, stderr }).toEqual({ status: 1, stderr: '' });

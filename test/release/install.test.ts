@@ -6,6 +6,7 @@ import { broker } from '../cli/broker.js';
 import { ended, start } from '../cli/run-tool.js';
 import { run } from '../lab/child-process.js';
 import { cloneOf, committedSources, pack } from '../standalone/built-releases.js';
+import { runsTier } from '../tiers.js';
 
 // npm builds whenever it packs, so these tests work on a copy: other tests run the dist/ of this checkout meanwhile.
 
@@ -33,6 +34,16 @@ describe.skipIf(process.env.RABBITCTL_BIN)('the npm package', { timeout }, () =>
 
   it('works when installed from a git URL', async () => {
     await smokeTest(await install('git', `git+file://${repository}`), process.execPath);
+  });
+
+  it.runIf(runsTier('all'))('works when installed globally from a git URL, as docs/releases.md says', async () => {
+    const page = readFileSync(join(repository, 'docs/releases.md'), 'utf8');
+    const [line = 'false'] = /^npm install -g .*git\+URL.*/m.exec(page) ?? [];
+    const prefix = mkdtempSync(join(place, 'global-'));
+    const script = `cd "$0" && export npm_config_prefix="$0" && ${line.replace('git+URL', '"$1"')}`;
+    await run(['sh', '-c', script, prefix, `git+file://${repository}`], { deadline });
+    const version = await ended(start(join(prefix, 'bin/rabbitctl'), ['version', '--client']));
+    expect(version).toMatchObject({ code: 0, stdout: expect.stringContaining('build: Node.js') });
   });
 
   // Not a devDependency: it would become the `node` of every npm script, and `npm ci` would fail on other platforms.
