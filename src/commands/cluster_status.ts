@@ -15,7 +15,7 @@ export default class ClusterStatus extends BaseCommand<typeof ClusterStatus> {
   static override timeout = 60;
   static override examples = [
     'rabbitctl -n rabbit@mq1 cluster_status',
-    'rabbitctl cluster_status --formatter json | jq .running_nodes',
+    'rabbitctl cluster_status -o json | jq .running_nodes',
   ];
 
   override banner(): Banner {

@@ -24,7 +24,7 @@ export default class DiffDefinitions extends BaseCommand<typeof DiffDefinitions>
   static override examples = [
     'rabbitctl diff-definitions backup.json prod',
     'rabbitctl diff-definitions blue green --ignore-passwords --ignore global_parameters',
-    'rabbitctl -C prod diff-definitions backup.json --json',
+    'rabbitctl -C prod diff-definitions backup.json -o json',
   ];
 
   override validate(): void {

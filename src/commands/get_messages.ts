@@ -19,7 +19,7 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
     truncate: rabbitctlOnly(integer('maximum bytes to show of each payload', undefined)),
   };
   static override examples = [
-    "rabbitctl get_messages orders -p shop --count 10 --json | jq '.[].payload'",
+    "rabbitctl get_messages orders -p shop --count 10 -o json | jq '.[].payload'",
     'rabbitctl get_messages orders --truncate 100',
   ];
 

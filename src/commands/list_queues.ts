@@ -30,7 +30,7 @@ export default class ListQueues extends ListCommand<typeof ListQueues> {
   };
   static override examples = [
     'rabbitctl list_queues -p shop name messages consumers',
-    "rabbitctl list_queues name messages --formatter json | jq -r '.[].name'",
+    "rabbitctl list_queues name messages -o json | jq -r '.[].name'",
   ];
 
   override validate(): void {

@@ -30,7 +30,7 @@ async function show(lab: Lab): Promise<void> {
     `Three hosts run RabbitMQ ${lab.version}, each on its own. This machine has neither Erlang nor their cookie.`,
   );
   await shell.run('rabbitctl settings', /clusters\.lab/);
-  await shell.run(`rabbitctl -n ${one} cluster_status --formatter json | jq -c .running_nodes`, `["${one}"]`);
+  await shell.run(`rabbitctl -n ${one} cluster_status -o json | jq -c .running_nodes`, `["${one}"]`);
 
   shell.say('Two of them join the first.');
   for (const node of [two, three]) {
@@ -48,7 +48,7 @@ async function show(lab: Lab): Promise<void> {
   );
   await shell.run(`rabbitctl -n ${two} cluster_status --formatter erlang`, /\{running_nodes,\[/);
   await shell.run(
-    'rabbitctl cluster_status --formatter json | jq -c "[.cluster_name, (.running_nodes | sort)]"',
+    'rabbitctl cluster_status -o json | jq -c "[.cluster_name, (.running_nodes | sort)]"',
     JSON.stringify(['web shop', [one, two, three]]),
   );
 
@@ -75,19 +75,16 @@ async function show(lab: Lab): Promise<void> {
     'rabbitctl list_queues -p shop name type messages policy',
     /audit\tquorum\t10[\s\S]*two\.orders\t\w+\t10\t\w/,
   );
-  await shell.run('rabbitctl list_queues -p shop name messages --formatter json | jq -c "map(.messages) | add"', '20');
+  await shell.run('rabbitctl list_queues -p shop name messages -o json | jq -c "map(.messages) | add"', '20');
   await shell.run('rabbitctl export_definitions - | jq -c "[.queues[].name] | sort"', '["audit","two.orders"]');
 
   shell.say(`${three} resets itself and so leaves the cluster.`);
   for (const step of ['stop_app', 'reset', 'start_app']) await shell.run(`rabbitctl -n ${three} ${step}`, / node /);
-  await shell.run(
-    'rabbitctl cluster_status --formatter json | jq -c ".running_nodes | sort"',
-    JSON.stringify([one, two]),
-  );
+  await shell.run('rabbitctl cluster_status -o json | jq -c ".running_nodes | sort"', JSON.stringify([one, two]));
 
   shell.say(`${two} is stopped, and removed by the remaining node.`);
   await shell.run(`rabbitctl -n ${two} stop_app`, /Stopping/);
   await shell.run('rabbitctl list_users', /alice/);
   await shell.run(`rabbitctl -n ${one} forget_cluster_node ${two}`, /Removing node/);
-  await shell.run(`rabbitctl -n ${one} cluster_status --formatter json | jq -c .disk_nodes`, JSON.stringify([one]));
+  await shell.run(`rabbitctl -n ${one} cluster_status -o json | jq -c .disk_nodes`, JSON.stringify([one]));
 }

@@ -45,7 +45,7 @@ export function outcomeText({ before, after, nodes, moved }: RebalanceOutcome): 
 const moveLines = (moves: readonly LeaderMove[]): readonly string[] => {
   const shown = moves.slice(0, 50).map(({ queue, from, to }) => `  ${describeQueue(queue)}: ${from} → ${to}`);
   return moves.length > shown.length
-    ? [...shown, `  and ${moves.length - shown.length} more (--json lists all)`]
+    ? [...shown, `  and ${moves.length - shown.length} more (-o json lists all)`]
     : shown;
 };
 
