@@ -1,0 +1,62 @@
+import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { expect, it } from 'vitest';
+import { readManifest } from '../../src/operations/backup/manifest.js';
+import { verifyBackupParts } from '../../src/operations/backup/verify.js';
+import { unfinishedRun } from '../../src/operations/engine/journal.js';
+import { planText } from '../../src/operations/progress/plan-text.js';
+import { run } from '../cli/world.js';
+
+// rabbitctl 0.1.0 wrote these files with a lab node. Users have such files, so never regenerate them.
+
+const stored = (path: string) => fileURLToPath(new URL(`../fixtures/written-by-0.1.0/${path}`, import.meta.url));
+const textOf = (path: string) => readFileSync(stored(path), 'utf8');
+const linesOf = (path: string) =>
+  textOf(path)
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+
+/** stderr would name every key that is not understood. */
+async function answer(...words: string[]) {
+  const { code, stdout, stderr } = await run([...words, '-o', 'json'], { env: { XDG_STATE_HOME: stored('state') } });
+  expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
+  return JSON.parse(stdout);
+}
+
+it('reads the config file', async () => {
+  const rows: Record<string, unknown>[] = await answer('--config', stored('config.toml'), '-C', 'staging', 'settings');
+  expect(Object.fromEntries(rows.map(({ setting, value }) => [setting, value]))).toMatchObject({
+    url: 'https://mq.example.com:15671',
+    username: 'deploy',
+    password: expect.stringContaining('STAGING_RABBITMQ_PASSWORD'),
+    ca: '/etc/ssl/ca.pem',
+  });
+});
+
+it('finds the paused run with its plan and every event', async () => {
+  const paused = unfinishedRun(stored('state/rabbitctl'), 'restart', { cluster: 'lab', members: ['rabbit@gp1'] });
+  if (paused === undefined) throw new Error('the paused run was not found');
+  expect(paused.events).toEqual(linesOf(`state/rabbitctl/runs/${paused.run}/journal.jsonl`));
+  expect(planText(paused.plan, [])).toMatch(/rolling-restart of lab.*rabbit@gp1 +4\.0\.5 +1 leader.*hook/s);
+  expect(await answer('-n', 'rabbit@gp1', 'rolling-restart', 'history', paused.run)).toMatchObject({
+    sittings: [{ ended: { outcome: 'paused', reason: 'hook-before' } }],
+    nodes: [{ name: 'rabbit@gp1', done: false }],
+  });
+});
+
+it('verifies every file of the backup', async () => {
+  const manifest = await readManifest(stored('backup'));
+  expect(manifest).toEqual(JSON.parse(textOf('backup/manifest.json')));
+  const parts = { definitions: manifest.definitions, configuration: manifest.nodes };
+  expect((await verifyBackupParts(stored('backup'), parts)).filter(({ level }) => level !== 'ok')).toEqual([]);
+  expect(await answer('diff-definitions', stored('backup'), stored('backup/definitions.json'))).toMatchObject({
+    equal: true,
+  });
+});
+
+it('replays every sample of the recording', async () => {
+  expect(await answer('watch', '--replay', stored('watch.ndjson'), '--speed', '0')).toMatchObject(
+    linesOf('watch.ndjson'),
+  );
+});
