@@ -68,3 +68,7 @@ export function commandToType(command: string, words: readonly string[] = [], op
 export function commandOnMachine(machine: string, argv: readonly string[]): string {
   return `on ${machine.includes('@') ? `the machine of ${machine}` : machine}: ${quoteWords(argv)}`;
 }
+
+/** Builds a command line for the cluster of another config file, without the options of this invocation. */
+export const commandForConfig = (config: string, command: string): string =>
+  quoteWords(['rabbitctl', '--config', config, command]);

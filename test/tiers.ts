@@ -32,6 +32,7 @@ export const sweepFiles = [
   'hosts/ended-elsewhere.test.ts',
   'hosts/examples.test.ts',
   'hosts/forget-offline.test.ts',
+  'hosts/generated-cluster.test.ts',
   'hosts/lifecycle.test.ts',
   'hosts/local-nodes.test.ts',
   'hosts/login-shell.test.ts',

@@ -3,10 +3,14 @@ export const checkNames = [
   ...['reach', 'members', 'running', 'partitions', 'maintenance', 'alarms', 'memory', 'disk', 'file-descriptors'],
   ...['listeners', 'vhosts', 'leaders', 'quorum', 'mirrors', 'metadata-store', 'queue-length', 'unacknowledged'],
   ...['connection-churn', 'channel-churn', 'feature-flags', 'deprecated-features', 'certificates', 'versions', 'clock'],
+  ...['queues', 'consumers'],
 ] as const;
 
 export type CheckName = (typeof checkNames)[number];
-export type Level = 'ok' | 'warning' | 'critical';
+
+/** From best to worst. */
+export const levels = ['ok', 'warning', 'critical'] as const;
+export type Level = (typeof levels)[number];
 
 /** The result of any check. `health`, `doctor` and the preflight differ in their levels. */
 export interface Finding<Levels extends string> {

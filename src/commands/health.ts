@@ -1,5 +1,5 @@
 import { BaseCommand } from '../cli/base-command.js';
-import { thresholdFlags } from '../cli/flags/health.js';
+import { checkMonitorFlags, monitorFlags, thresholdFlags } from '../cli/flags/health.js';
 import { flag, option, rabbitctlOnly } from '../cli/input.js';
 import { CliError } from '../errors.js';
 import type { Result } from '../format/result.js';
@@ -11,6 +11,7 @@ export default class Health extends BaseCommand<typeof Health> {
   static override flags = {
     nagios: rabbitctlOnly(flag('print one line in Nagios plugin format')),
     skip: rabbitctlOnly(option('checks to skip, separated by commas')),
+    ...monitorFlags,
     ...thresholdFlags,
   };
   // Per request: a hanging node is reported as a finding rather than waited for.
@@ -21,7 +22,13 @@ export default class Health extends BaseCommand<typeof Health> {
     'rabbitctl -C prod health --queue-length 10000,100000 --skip clock,quorum',
     'rabbitctl -C prod health -q',
     'rabbitctl -C prod health --nagios',
+    'rabbitctl -C prod health --every 30s --queues orders,audit --min-consumers 1 --record health.ndjson',
+    'rabbitctl -C prod health --every 30s --for 1h --on-change ./alert.sh',
   ];
+
+  override validate(): void {
+    checkMonitorFlags(this.flags);
+  }
 
   override async failureOnStdout(error: unknown) {
     if (!this.flags.nagios || !(error instanceof CliError)) return undefined;

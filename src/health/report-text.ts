@@ -59,10 +59,10 @@ function heading({ cluster, level, nodes, findings }: HealthReport, paint: Paint
   return `${visible(cluster)}: ${[word, `${running} of ${counted(nodes.length, 'node')} run`, ...found].join(', ')}`;
 }
 
-const tones = { ok: 'good', warning: 'active', critical: 'bad' } as const;
+export const tones = { ok: 'good', warning: 'active', critical: 'bad' } as const;
 
 /** Grouping key: identical findings are printed once for all their nodes. */
-const groupKey = ({ check, message }: HealthFinding): readonly string[] => [check, message];
+export const groupKey = ({ check, message }: HealthFinding): readonly string[] => [check, message];
 
 interface FindingGroup extends Grouped<HealthFinding> {
   /** One entry per node, because the suggested commands name the node. */
@@ -88,5 +88,5 @@ function notCheckedLines(notChecked: readonly NotChecked[]): readonly string[] {
   return [...checksByRest].map(([rest, checks]) => `  · ${checks.join(', ')}${visible(rest)}`);
 }
 
-const subject = (check: string, nodes: readonly string[]): string =>
+export const subject = (check: string, nodes: readonly string[]): string =>
   [check, nodes.join(', ')].filter(Boolean).join(' ');

@@ -93,16 +93,20 @@ export function reportJson(report: HealthReport): object {
     run: run === undefined ? null : { ...run, node: run.node ?? null, state: run.state ?? null },
     nodes: nodes.map(nodeJson),
     totals: Object.fromEntries(Object.entries(totals).map(([name, value]) => [name, value ?? null])),
-    findings: findings.map(({ check, level, node, message, advice, value, names }) => ({
-      ...{ check, level, node: node ?? null, message, advice },
-      ...(value !== undefined && { value }),
-      ...(names !== undefined && { names }),
-    })),
+    findings: findings.map(findingJson),
     passed,
-    not_checked: notChecked.map(({ check, node, reason }) => ({ check, node: node ?? null, reason })),
+    not_checked: notChecked.map(notCheckedJson),
     undetectable_features: undetectableFeatures(report),
   };
 }
+
+export const findingJson = ({ check, level, node, message, advice, value, names }: HealthFinding) => ({
+  ...{ check, level, node: node ?? null, message, advice },
+  ...(value !== undefined && { value }),
+  ...(names !== undefined && { names }),
+});
+
+export const notCheckedJson = ({ check, node, reason }: NotChecked) => ({ check, node: node ?? null, reason });
 
 /** The deprecated features that clients may use although the check `deprecated-features` did not find them. */
 export function undetectableFeatures({ nodes, passed, findings }: HealthReport): readonly string[] {

@@ -1,5 +1,6 @@
 import { checkNames, type Level } from '../checks/finding.js';
 import type { Thresholds } from '../checks/thresholds.js';
+import { systemClock } from '../clock.js';
 import type { Cluster } from '../cluster/cluster.js';
 import {
   resolveThreshold,
@@ -18,7 +19,7 @@ import { nearest } from '../nearest.js';
 import { nagiosLine } from './nagios-line.js';
 import { reportJson } from './report.js';
 import { findingsText, reportText } from './report-text.js';
-import { takeHealth } from './take-health.js';
+import { type HealthOptions, takeHealth } from './take-health.js';
 
 /** The part of the command context that `health` uses. */
 export interface HealthContext {
@@ -27,18 +28,29 @@ export interface HealthContext {
   readonly flags: { readonly [Name in ThresholdName]?: ThresholdValues | undefined } & {
     readonly skip: string | undefined;
     readonly nagios: boolean;
+    readonly vhost: string;
+    readonly queues: readonly string[] | undefined;
+    readonly 'min-consumers': number | undefined;
+    readonly every: number | undefined;
+    readonly for: number | undefined;
+    readonly record: string | undefined;
+    readonly 'on-change': string | undefined;
     readonly node?: string | undefined;
     readonly quiet: boolean;
     readonly silent: boolean;
   };
   readonly outputFormat: 'text' | 'json' | 'erlang';
   readonly colour: StreamColours;
+  readonly signal: AbortSignal;
+  note(line: string): void;
 }
 
 /** Runs the checks, prints the report and exits with 0, 1 or 2. Throws UsageError or ConfigError for an unknown check. */
 export function runHealth(context: HealthContext): Result {
   const { cluster, settings, flags, outputFormat, colour } = context;
-  const options = { limits: limitsOf(context), skip: skippedBy(context), apiOnly: settings.apiOnly.value };
+  const queues = flags.queues && { vhost: flags.vhost, names: flags.queues, minConsumers: flags['min-consumers'] };
+  const options = { limits: limitsOf(context), skip: skippedBy(context), apiOnly: settings.apiOnly.value, queues };
+  if (flags.every !== undefined) return repeatedly(context, options, flags.every);
   return {
     kind: 'passed',
     verbatim: true,
@@ -52,6 +64,25 @@ export function runHealth(context: HealthContext): Result {
       const hint = report.nodes.some(({ running }) => running) ? undefined : targetHint(settings, flags.node);
       if (hint && outputFormat === 'text' && !flags.nagios) await print(folded(`\n${hint}`));
       return exitCodeOf[report.level];
+    },
+  };
+}
+
+function repeatedly(context: HealthContext, checks: HealthOptions, every: number): Result {
+  const { cluster, flags, outputFormat, colour, signal, note } = context;
+  return {
+    kind: 'passed',
+    verbatim: true,
+    writesFiles: flags.record !== undefined,
+    start: async (sink) => {
+      const { monitorHealth } = await import('./monitor.js');
+      const worst = await monitorHealth(cluster, {
+        ...{ checks, every, duration: flags.for, record: flags.record, onChange: flags['on-change'] },
+        ...{ colour: colour.stdout, clock: systemClock, signal, note },
+        output: outputFormat === 'json' ? 'records' : flags.quiet || flags.silent ? 'changes' : 'lines',
+        write: (text) => sink('stdout', Buffer.from(text)),
+      });
+      return exitCodeOf[worst];
     },
   };
 }

@@ -8,6 +8,7 @@ import { type CheckName, mergeOutcomes, type Outcome } from '../checks/finding.j
 import { checkListeners } from '../checks/listeners.js';
 import { checkMembership } from '../checks/membership.js';
 import { checkMetadataStore } from '../checks/metadata-store.js';
+import { checkNamedQueues, type NamedQueues } from '../checks/named-queues.js';
 import { askNodesVia, notAskedDirectly } from '../checks/one-url.js';
 import { checkQueues } from '../checks/queues.js';
 import { checkQuorum } from '../checks/quorum.js';
@@ -47,18 +48,31 @@ export interface HealthOptions {
   readonly limits: Thresholds;
   readonly skip: readonly string[];
   readonly apiOnly: boolean;
+  readonly queues?: NamedQueues | undefined;
 }
 
 /**
  * Queries all nodes in parallel and changes nothing. A node that does not answer becomes a finding.
  * Throws NotPermitted if every node refuses access, and errors for invalid settings.
  */
-export async function takeHealth(cluster: Cluster, { limits, skip, apiOnly }: HealthOptions): Promise<HealthReport> {
+export async function takeHealth(cluster: Cluster, options: HealthOptions): Promise<HealthReport> {
   const entry = addressOfCluster(cluster);
-  const nodes = await askNodesVia(await everyNode(cluster), entry);
+  return checkNodes(cluster, await everyNode(cluster), entry, options);
+}
+
+/** Like `takeHealth`, for a caller that knows the nodes and the result of `addressOfCluster`. */
+export async function checkNodes(
+  cluster: Cluster,
+  known: readonly Node[],
+  entry: ManagementApi | undefined,
+  { limits, skip: skippedByUser, apiOnly, queues }: HealthOptions,
+): Promise<HealthReport> {
+  const skip = [...skippedByUser, ...(queues ? [] : ['queues']), ...(queues?.minConsumers ? [] : ['consumers'])];
+  const named: typeof groups = queues ? [[['queues', 'consumers'], (all) => checkNamedQueues(all, queues)]] : [];
+  const nodes = await askNodesVia(known, entry);
   throwIfAllRefuseLogin(nodes);
   const snapshot: Snapshot = { cluster, limits, nodes, apiOnly };
-  const wanted = groups.filter(([checks]) => checks.some((check) => !skip.includes(check)));
+  const wanted = [...named, ...groups].filter(([checks]) => checks.some((check) => !skip.includes(check)));
   const [run, ...outcomes] = await Promise.all([findCurrentRun(nodes), ...wanted.map(([, check]) => check(snapshot))]);
   const { found, notChecked } = mergeOutcomes([...outcomes, { found: [], notChecked: notAskedDirectly(nodes) }]);
   const outcome = { found: found.map((finding) => withRunAdvice(finding, run)), notChecked };
@@ -67,7 +81,7 @@ export async function takeHealth(cluster: Cluster, { limits, skip, apiOnly }: He
 }
 
 /** Returns the URL that stands for the whole cluster: one without a node name, or one for all nodes. Call it before names are learned. */
-function addressOfCluster({ nodes }: Cluster): ManagementApi | undefined {
+export function addressOfCluster({ nodes }: Cluster): ManagementApi | undefined {
   const [first] = nodes;
   if (first === undefined || !first.name.includes('@')) return first?.address;
   // Nodes on this machine and tunnels share a URL without any balancer.

@@ -1,3 +1,5 @@
+import { levels } from '../checks/finding.js';
+
 /** Returns the key or dotted path of an invalid field, or undefined if the value is valid. */
 type FieldValidator = (value: unknown) => string | undefined;
 
@@ -58,10 +60,18 @@ const queue = objectWith({
   ...{ vhost: text, name: text, type: orNull(text), state: orNull(text), consumers: number },
   ...{ messages: number, ready: number, unacknowledged: number, publish: number, deliver: number },
 });
+const level = when((value) => levels.some((known) => known === value));
+const health = objectWith({
+  level,
+  changed: boolean,
+  findings: list(objectWith({ check: text, level, node: orNull(text), message: text })),
+  not_checked: list(objectWith({ check: text, node: orNull(text), reason: text })),
+});
 const record = objectWith({
   ...{ time, interval: positive, cluster: text, nodes: list(node), totals: numbers, rates: numbers },
   ...{ answered_by: orNull(text), statistics_time: orNull(time), problem: orNull(text) },
   queues: orNull(objectWith({ time, count: number, sorted_by: text, longest: list(queue) })),
   alarms: list(objectWith({ node: text, resource: text })),
   events: list(objectWith({ time, kind: text, node: orNull(text), message: text })),
+  health: (value) => (value === undefined ? undefined : health(value)),
 });

@@ -1,3 +1,4 @@
+import type { Level } from '../checks/finding.js';
 import { visibleJson } from '../format/visible.js';
 
 /** One interval of `watch`: a line of its NDJSON output or of a recording. Within one `version`, keys are only added. */
@@ -21,6 +22,21 @@ export interface WatchRecord {
   readonly alarms: readonly AlarmRecord[];
   /** Changes since the previous record. */
   readonly events: readonly EventRecord[];
+  /** Only `health --every` writes this key. */
+  readonly health?: HealthRecord;
+}
+
+export interface HealthRecord {
+  readonly level: Level;
+  /** True if the problems differ from those of the previous check. */
+  readonly changed: boolean;
+  readonly findings: readonly (CheckRecord & { readonly level: Level; readonly message: string })[];
+  readonly not_checked: readonly (CheckRecord & { readonly reason: string })[];
+}
+
+interface CheckRecord {
+  readonly check: string;
+  readonly node: string | null;
 }
 
 /** Unknown values are null. */
@@ -135,11 +151,15 @@ export type EventKind =
   | 'revived'
   | 'version'
   | 'nobody_answers'
-  | 'somebody_answers';
+  | 'somebody_answers'
+  | 'health_ok'
+  | 'health_warning'
+  | 'health_critical';
 
 /** Whether an event needs attention. */
 export const needsAttention = ({ kind }: Pick<EventRecord, 'kind'>): boolean =>
-  ['down', 'silent', 'restarted', 'alarm', 'partition', 'nobody_answers'].includes(kind);
+  ['down', 'silent', 'restarted', 'alarm', 'partition', 'nobody_answers'].includes(kind) ||
+  ['health_warning', 'health_critical'].includes(kind);
 
 /**
  * Formats a record as an NDJSON line with its newline. Escapes control characters, so that untrusted names cannot

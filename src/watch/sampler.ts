@@ -1,8 +1,9 @@
 import type { ManagementApi } from '../api/management-api.js';
 import type { ClusterNode } from '../api/nodes.js';
 import type { Clock } from '../clock.js';
-import type { Cluster } from '../cluster/cluster.js';
+import type { Cluster, Node } from '../cluster/cluster.js';
 import { CliError, Interrupted, NotPermitted } from '../errors.js';
+import { onAbort } from '../on-abort.js';
 import { BackgroundRequest } from './background-request.js';
 import { eventsBetween, mergeLastKnown, type WatchSample } from './events.js';
 import { describeProbeError, NodeProbe, nodesToWatch } from './node-probe.js';
@@ -24,6 +25,8 @@ export interface SamplerOptions {
   readonly signal: AbortSignal;
   /** Epoch time in ms after which sampling stops. */
   readonly until?: number | undefined;
+  /** ms to wait for slow and returning nodes. Without it, their answers appear in the next record. */
+  readonly patience?: number;
 }
 
 /**
@@ -55,17 +58,29 @@ export class Sampler {
     return this.#lead?.node.api;
   }
 
+  /** The configured nodes and the last known members. */
+  get nodes(): readonly Node[] {
+    return this.#probes.map(({ node }) => node);
+  }
+
+  /** Takes one record, for a caller with its own schedule. Throws like `records`. */
+  async next(): Promise<WatchRecord> {
+    if (this.#probes.length === 0) await this.#findNodes();
+    this.#last = await this.#sample(new Date(this.#options.clock.now()).toISOString());
+    return this.#last;
+  }
+
   /**
    * Yields records until the signal aborts or the time is up. Throws NotPermitted if every node refuses access at the
    * first sample.
    */
   async *records(): AsyncGenerator<WatchRecord, void> {
     const { clock, signal, interval, until = Number.POSITIVE_INFINITY } = this.#options;
-    this.#probes = (await nodesToWatch(this.#cluster)).map((node) => new NodeProbe(node));
+    await this.#findNodes();
     for (let next = clock.now(); !signal.aborted; ) {
-      this.#last = await this.#sample(new Date(clock.now()).toISOString());
+      const record = await this.next();
       if (signal.aborted) return;
-      yield this.#last;
+      yield record;
       // Do not catch up on missed intervals.
       next = Math.max(next + interval, clock.now());
       if (next > until) return;
@@ -73,18 +88,23 @@ export class Sampler {
     }
   }
 
+  async #findNodes(): Promise<void> {
+    this.#probes = (await nodesToWatch(this.#cluster)).map((node) => new NodeProbe(node));
+  }
+
   async #sample(time: string): Promise<WatchRecord> {
-    const { interval } = this.#options;
+    const { interval, patience } = this.#options;
     const expected = this.#probes.filter(({ http }) => http?.answers !== false);
     const probing = this.#probes.map((probe) => ({ probe, asking: probe.ask() }));
     if (this.#last === undefined) await firstAnswer(probing);
+    else if (patience !== undefined) await this.#waitAtMost(patience, Promise.all(probing.map((one) => one.asking)));
     const { members, problem } = await this.#fetchMembers();
     if (members !== undefined) await this.#updateProbes(members);
     const asking = [this.#fetchStatistics(time), this.#fetchQueues(time)];
     const rest = probing.filter(({ probe }) => expected.includes(probe)).map((one) => one.asking);
     // Wait longer for the first sample, so that the first screen has data.
     const grace = this.#last === undefined ? 2000 : Math.min(1000, interval / 2);
-    await this.#waitAtMost(grace, Promise.all([...rest, ...asking]));
+    await this.#waitAtMost(patience ?? grace, Promise.all([...rest, ...asking]));
     for (const { defect } of [this.#statistics, this.#queues, ...this.#probes]) if (defect !== undefined) throw defect;
     return this.#record(time, members, problem);
   }
@@ -93,9 +113,12 @@ export class Sampler {
   async #waitAtMost(ms: number, work: Promise<unknown>): Promise<void> {
     const { clock, signal } = this.#options;
     const timer = new AbortController();
-    const sleeping = clock.sleep(ms, AbortSignal.any([signal, timer.signal])).catch(() => {});
-    await Promise.race([work, sleeping]);
-    timer.abort();
+    const stop = () => timer.abort();
+    // With AbortSignal.any, Node 20 would keep a reference for each sample as long as `signal` lives.
+    onAbort(signal, stop);
+    if (!signal.aborted) await Promise.race([work, clock.sleep(ms, timer.signal).catch(() => {})]);
+    signal.removeEventListener('abort', stop);
+    stop();
   }
 
   /** Fetches the members from the node that answered last, else from the next one not known to be unresponsive. */
@@ -128,6 +151,8 @@ export class Sampler {
 
   /** Updates the probes as members join and leave. Nodes of the config file are always probed. */
   async #updateProbes(rows: readonly ClusterNode[]): Promise<void> {
+    // A node that is configured by address and was down at the start has no name yet. It is one of these members.
+    if (this.#lead?.node.name.includes('@') === false) await this.#cluster.target();
     const names = rows.flatMap(({ name }) => name ?? []);
     const added = names.filter((name) => !this.#probes.some(({ node }) => node.name === name));
     const kept = this.#probes.filter(({ node }) => names.includes(node.name) || this.#cluster.nodes.includes(node));

@@ -10,7 +10,7 @@ export function headLine({ record, now, view, replay }: ScreenState, columns: nu
   if (record === undefined) return clipLine([segment('loading …', 'title')], columns);
   // On a narrow screen, the state matters more than the name.
   const name = shorten(record.cluster, Math.max(3, columns - 26));
-  const left = [segment(name, 'title'), segment('  '), ...clusterSummary(record)];
+  const left = [segment(name, 'title'), segment('  '), ...healthSummary(record), ...clusterSummary(record)];
   const isStale = replay === undefined && now - Date.parse(record.time) > Math.max(3000, record.interval * 3000);
   const pace =
     replay === undefined ? `every ${record.interval} s` : `replay ×${replay.speed}${replay.ended ? ', ended' : ''}`;
@@ -21,6 +21,11 @@ export function headLine({ record, now, view, replay }: ScreenState, columns: nu
     segment(` · ${pace}`, 'faint'),
   ];
   return justifyLine(left, right, columns);
+}
+
+function healthSummary({ health }: WatchRecord): Line {
+  const tones = { ok: 'good', warning: 'warn', critical: 'bad' } as const;
+  return health === undefined ? [] : [segment(`${health.level}, `, tones[health.level])];
 }
 
 function clusterSummary({ nodes, answered_by, alarms, problem, time, statistics_time }: WatchRecord): Line {

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { CommandClass } from '../../src/cli/base-command.js';
 import type { Cluster } from '../../src/cluster/cluster.js';
+import clientUris from '../../src/commands/generate/client-uris.js';
 import haproxy from '../../src/commands/generate/haproxy.js';
 import nginx from '../../src/commands/generate/nginx.js';
 import prometheus from '../../src/commands/generate/prometheus.js';
@@ -20,7 +21,7 @@ const limits = {
 
 async function text(command: CommandClass, flags: object, cluster: Cluster = whole) {
   const notes: string[] = [];
-  const context = { cluster, flags, note: (line: string) => notes.push(line) };
+  const context = { cluster, flags, outputFormat: 'text', note: (line: string) => notes.push(line) };
   const result = await instanceOf(command, context).run();
   if (result.kind !== 'bytes') throw new Error(`${result.kind} instead of a file`);
   let printed = '';
@@ -168,4 +169,29 @@ test.each([
 ])('refuses invalid arguments: %j', async (words, message) => {
   const { code, stderr } = await run(['generate', ...words]);
   expect({ code, stderr }).toEqual({ code: 64, stderr: expect.stringMatching(message) });
+});
+
+const uris = { vhost: '/', format: 'lines' };
+
+test.each([
+  [{}, 'amqp://mq1:5672/%2F\namqp://mq2:5672/%2F\namqp://mq3:5672/%2F\n'],
+  [{ format: 'addresses', tls: true }, 'mq1:5671,mq2:5671,mq3:5671\n'],
+  [
+    { format: 'comma', user: 'a@b:', vhost: "ö,'" },
+    `${[1, 2, 3].map((n) => `amqp://a%40b%3A@mq${n}:5672/%C3%B6%2C%27`).join()}\n`,
+  ],
+])('client-uris: %j', async (flags, printed) => {
+  expect(await text(clientUris, { ...uris, ...flags })).toEqual({ printed, notes: [] });
+});
+
+test('client-uris: uses TLS if nothing else listens, and reports nodes that are down or closed', async () => {
+  const cluster = clusterOf([
+    { node: three[0], protocol: 'amqp/ssl', port: 5671, ip_address: 'fd00::1' },
+    { node: three[1], protocol: 'clustering', port: 25_672, ip_address: '::' },
+  ]);
+  expect(await text(clientUris, uris, cluster)).toEqual({
+    printed: 'amqps://[fd00::1]:5671/%2F\namqps://mq3:5671/%2F\n',
+    notes: [expect.stringMatching(/^Down now.*mq3$/), expect.stringMatching(/^Omitted.*mq2$/)],
+  });
+  await expect(text(clientUris, { ...uris, tls: false }, cluster)).rejects.toThrow('no node of prod listens for amqp');
 });

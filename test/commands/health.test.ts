@@ -1,10 +1,12 @@
 import { expect, test } from 'vitest';
 import { ApiUnavailable } from '../../src/api/errors.js';
+import { parseQueueNames } from '../../src/cli/flags/health.js';
 import command from '../../src/commands/health.js';
 import { ConfigError, NotPermitted, UsageError } from '../../src/errors.js';
 import { unknownLine } from '../../src/health/nagios-line.js';
 import { failed, nodeOf, row } from '../checks/clusters.js';
 import { run } from '../cli/world.js';
+import { randomly } from '../hosts/random-argv.js';
 import { type Answers, type Given, runCommand } from './fakes.js';
 
 const name = 'rabbit@mq1';
@@ -147,4 +149,44 @@ test.each([
 ])('%s %s is refused before connecting', async (option, word, says) => {
   const { code, stderr } = await run(['health', option, word]);
   expect({ code, stderr }).toMatchObject({ code: 64, stderr: expect.stringContaining(says) });
+});
+
+test.each([
+  ['--for 1m', '--for requires --every'],
+  ['--record x', '--record requires --every'],
+  ['--on-change x', '--on-change requires --every'],
+  ['--min-consumers 1', 'requires --queues'],
+  ['--queues a,,b', '1 to 255 bytes'],
+  ['--every 10ms', 'between 1s and 1d'],
+  ['--every 30d', 'between 1s and 1d'],
+  ['--every 1s --retry 1m', 'cannot be combined with --retry'],
+])('refuses %s', async (line, says) => {
+  expect(await run(['health', ...line.split(' ')])).toMatchObject({ code: 64, stderr: expect.stringContaining(says) });
+});
+
+test('--queues can name any queues', () => {
+  const random = randomly(25);
+  const some = <T>(make: () => T) => Array.from({ length: 1 + Math.floor(random() * 5) }, make);
+  const letters = [...'a,\\ \nö🐇'];
+  for (let round = 0; round < 500; round++) {
+    const names = [...new Set(some(() => some(() => letters[Math.floor(random() * letters.length)]).join('')))];
+    expect(parseQueueNames(names.map((queue) => queue.replace(/[\\,]/g, '\\$&')).join())).toEqual(names);
+  }
+});
+
+test.each([
+  [[{ name: 'a', consumers: 2 }], 0, '25 checks passed'],
+  [[{ name: 'a', consumers: 1 }], 2, 'consumers: a has 1 of 2'],
+  [[{ name: 'b', consumers: 2 }], 2, 'queues: a does not exist'],
+  [[{ name: 'a' }], 1, 'reports no count for a'],
+  [new NotPermitted('refused'), 1, 'cannot list the queues in /: refused'],
+])('a named queue passes only if the server confirms it: %j', async (answer, code, says) => {
+  const ran = await health({ 'GET queues/%2F': answer }, { flags: { queues: ['a'], 'min-consumers': 2 } });
+  expect(ran).toEqual({ code, stdout: expect.stringContaining(says) });
+});
+
+test('a queue that the user may not see is not reported as missing', async () => {
+  const answers = { 'GET queues/%2F': [], 'GET queues/%2F/a': new NotPermitted('refused') };
+  const ran = await health(answers, { flags: { queues: ['a'] } });
+  expect(ran).toEqual({ code: 1, stdout: expect.stringContaining('The user needs access') });
 });

@@ -83,7 +83,8 @@ function describeOutput(lab: () => Lab, version: string): void {
         // The statistics of HTTP are a few seconds old.
         await expect.poll(compare, { timeout: 90_000, interval: 1000 }).toEqual([]);
       });
-    else test.runIf(route === 'own' || sweeps)(line, () => answer(line, [], line === 'health' ? [0, 1, 2] : [0]));
+    else
+      test.runIf(route === 'own' || sweeps)(line, () => answer(line, [], line.startsWith('health') ? [0, 1, 2] : [0]));
   }
 
   test('HTTP answers for arguments and addresses', async () => {

@@ -172,9 +172,12 @@ export const writes: Lines = {
 
 /** Commands for a whole cluster. */
 export const wholeCluster: Lines = {
-  ...each('generate haproxy; generate nginx; generate prometheus; health; watch --interval 500ms --for 1s', {
-    tag: 'monitoring',
-  }),
+  ...each(
+    'generate haproxy; generate nginx; generate prometheus; generate client-uris; health; watch --interval 500ms --for 1s',
+    {
+      tag: 'monitoring',
+    },
+  ),
   'diff-definitions DEFINITIONS': { tag: 'administrator', result: 1 },
   'rebalance-leaders --yes': { tag: 'administrator' },
   'rebalance-leaders plan': { tag: 'administrator' },

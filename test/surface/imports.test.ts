@@ -47,10 +47,20 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'stopwatch.ts',
   ],
   checks: belowChecks,
-  health: ['checks/', ...belowChecks, ...text, 'nearest.ts'],
+  health: ['checks/', 'watch/', 'clock.ts', ...belowChecks, ...text, 'nearest.ts'],
   doctor: ['checks/', ...belowChecks, ...text],
   watch: ['checks/', 'cluster/', 'config/', 'api/', ...text, 'clock.ts', 'errors.ts', 'file-error.ts', 'stopwatch.ts'],
-  generate: ['cluster/', 'config/', 'api/', 'errors.ts', 'format/result.ts', 'format/visible.ts'],
+  generate: [
+    'cluster/',
+    'config/',
+    'api/',
+    'errors.ts',
+    'format/result.ts',
+    'format/visible.ts',
+    'file-error.ts',
+    'make-folder.ts',
+    'ssh/quote.ts',
+  ],
   operations: [
     'checks/',
     ...belowChecks,
@@ -90,7 +100,7 @@ const homes: Readonly<Record<string, readonly string[]>> = {
   'wrap-ansi': ['src/watch/page-lines.ts'],
   chalk: ['src/format/colours.ts'],
   'cli-table3': ['src/format/pretty_table.ts', 'src/format/terminal-table.ts'],
-  yaml: ['src/output/writers.ts'],
+  yaml: ['src/generate/new-cluster.ts', 'src/output/writers.ts'],
   'smol-toml': ['src/config/toml.ts'],
 };
 

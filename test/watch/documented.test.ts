@@ -29,6 +29,6 @@ test('docs/watch.md names every kind of event', () => {
   const kinds = [...(source.split('export type EventKind =')[1]?.split(';')[0] ?? '').matchAll(/'(\w+)'/g)].map(
     ([, kind]) => kind,
   );
-  expect(kinds).toHaveLength(16);
+  expect(kinds).toHaveLength(19);
   expect(kinds.filter((kind) => !text.includes(`\`${kind}\``))).toEqual([]);
 });

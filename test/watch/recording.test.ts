@@ -35,6 +35,28 @@ test('skips the partial line of a killed recorder', async () => {
   expect(await all(readRecording(path))).toEqual([record()]);
 });
 
+test('continues a recording that was cut at any byte, with or without zeros after it', async () => {
+  const whole = record(0, { cluster: 'Köln 🐇' });
+  const line = Buffer.from(`${JSON.stringify(whole)}\n`);
+  const path = file();
+  for (let cut = 0; cut < line.length - 1; cut += cut < 80 ? 1 : 97) {
+    const before = cut % 2 === 0 ? [] : [whole];
+    writeFileSync(path, Buffer.concat([...before.map(() => line), line.subarray(0, cut), Buffer.alloc(cut % 3)]));
+    const recording = await Recording.open(path);
+    await recording.add(record(2));
+    await recording.close();
+    expect(await all(readRecording(path))).toEqual([...before, record(2)]);
+  }
+});
+
+test.each([JSON.stringify(record()), 'my notes'])('keeps a last line that is not half a record (%#)', async (text) => {
+  const path = file(text);
+  const recording = await Recording.open(path);
+  await recording.add(record(2));
+  await recording.close();
+  expect(readFileSync(path, 'utf8')).toBe(`${text}\n${JSON.stringify(record(2))}\n`);
+});
+
 test.each([
   ['', /is empty/],
   ['nonsense\n', /line 1 of/],
@@ -57,6 +79,7 @@ test.each<readonly [string, object]>([
   ['interval', without('interval')],
   ['interval', { ...record(2), interval: 0 }],
   ...['totals', 'rates', 'events', 'alarms', 'queues', 'nodes'].map((key) => [key, without(key)] as const),
+  ['health.level', { ...record(2), health: { level: 'fine' } }],
   ['rates.publish', { ...record(2), rates: { publish: '1' } }],
   ['nodes.memory', { ...record(2), nodes: [{ ...nodeRecord('rabbit@mq1'), memory: undefined }] }],
   [

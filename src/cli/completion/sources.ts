@@ -74,6 +74,8 @@ const flagSources: Readonly<Record<string, CompletionSource>> = {
   'backup-dir': { from: 'directories' },
   config: files,
   definitions: files,
+  queues: names('queue'),
+  'on-change': files,
   record: files,
   replay: files,
   report: files,

@@ -7,7 +7,8 @@ import {
   thresholds,
 } from '../../config/health-thresholds.js';
 import { UsageError } from '../../errors.js';
-import { type OptionFlag, parsedOption, rabbitctlOnly } from '../input.js';
+import { duration, type OptionFlag, option, parsedOption, rabbitctlOnly, type Values, vhost } from '../input.js';
+import { parsePositiveInteger } from './balancer.js';
 
 type ThresholdFlags = { readonly [Name in ThresholdName]: OptionFlag<ThresholdValues | undefined> };
 
@@ -30,4 +31,45 @@ function thresholdFlag(name: ThresholdName): OptionFlag<ThresholdValues | undefi
       return value;
     },
   );
+}
+
+/** The options for named queues and repeated checks. */
+export const monitorFlags = {
+  queues: rabbitctlOnly(parsedOption('queues that must exist, separated by commas', parseQueueNames)),
+  vhost: { ...vhost, description: 'virtual host of --queues' },
+  'min-consumers': rabbitctlOnly(parsedOption('consumers that each of --queues must have', parsePositiveInteger)),
+  every: duration('repeat the checks at this interval, and print one line each time: 30s, 5m', undefined),
+  for: duration('with --every: stop after this duration, with the exit code of the worst state', undefined),
+  record: rabbitctlOnly(option('with --every: file to which each check is appended, for watch --replay')),
+  'on-change': rabbitctlOnly(option('with --every: shell command to run when a problem starts, changes or ends')),
+};
+
+/** Splits at commas. `\,` is a comma in a name, and `\\` a backslash. Throws UsageError. */
+export function parseQueueNames(word: string): readonly string[] {
+  const names = [''];
+  for (const [token, escaped] of word.matchAll(/\\([\\,])|./gs)) {
+    if (token === ',') names.push('');
+    else names[names.length - 1] += escaped ?? token;
+  }
+  if (names.some((name) => name === '' || Buffer.byteLength(name) > 255))
+    throw new UsageError('--queues takes names of 1 to 255 bytes, separated by commas');
+  return [...new Set(names)];
+}
+
+/** Throws UsageError for options that conflict or would have no effect. */
+export function checkMonitorFlags(
+  flags: Values<typeof monitorFlags> & { readonly nagios: boolean; readonly retry: number | undefined },
+): void {
+  const { every } = flags;
+  if (flags['min-consumers'] !== undefined && flags.queues === undefined)
+    throw new UsageError('--min-consumers requires --queues');
+  for (const name of ['for', 'record', 'on-change'] as const) {
+    if (flags[name] !== undefined && every === undefined) throw new UsageError(`--${name} requires --every`);
+    if (flags[name] === '') throw new UsageError(`--${name} is empty`);
+  }
+  if (every === undefined) return;
+  if (every < 1000 || every > 86_400_000) throw new UsageError('--every must be between 1s and 1d');
+  if (flags.nagios) throw new UsageError('--every cannot be combined with --nagios: Nagios repeats the check itself');
+  if (flags.retry !== undefined)
+    throw new UsageError('--every cannot be combined with --retry, which would hide outages');
 }

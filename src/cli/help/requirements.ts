@@ -83,7 +83,7 @@ const plugins: Readonly<Record<string, readonly string[]>> = {
 /** Lists a whole-cluster command's requirements, one per line, in order of use. */
 function wholeClusterRequirements(name: string): readonly string[] {
   const [first = ''] = name.split(/[ :]/);
-  const needs = first === 'generate' ? monitoringRequirements : requirementsByCommand[first];
+  const needs = requirementsByCommand[name.replace(':', ' ')] ?? requirementsByCommand[first];
   if (needs === undefined) throw new Error(`${name}: add its requirements to help/requirements.ts`);
   return needs;
 }
@@ -156,6 +156,9 @@ const requirementsByCommand: Readonly<Record<string, readonly string[]>> = {
     'SSH to every node, with sudo, for clocks and for checks that old versions lack over HTTP; otherwise these are skipped',
   ],
   watch: monitoringRequirements,
+  generate: monitoringRequirements,
+  'generate compose': ['a new or empty local directory', 'to start the result: Docker with Compose'],
+  'generate kubernetes': ['to apply the result: Kubernetes with the RabbitMQ Cluster Operator'],
   doctor: ['HTTP, SSH and sudo, where available: it reports which of them fail'],
   'check-config': [rootSsh('the node'), 'Linux namespaces, overlayfs and 1 GiB of available memory on its machine'],
   'on-node': ['SSH to the node, with sudo'],

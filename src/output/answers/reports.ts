@@ -24,20 +24,23 @@ export const lockOwner = object({ user: text, host: text, pid: integer });
 const used = object(each(integer, 'used limit'));
 const resources = { memory: used, disk: object(each(integer, 'free limit')), file_descriptors: used };
 
+const findings = objects({ ...each(text, 'check level node message advice'), value: number, names: texts });
+const notChecked = objects(each(text, 'check node reason'));
+
 const health = single('json', {
   ...{ version: integer, cluster: text, level: text },
   run: object({ ...each(text, 'run command standing started node state'), owner: lockOwner }),
   nodes: objects({ ...each(text, 'name version erlang'), ...each(boolean, 'running answers'), ...resources }),
   totals: object(each(integer, 'messages unacknowledged queues connections channels')),
-  findings: objects({ ...each(text, 'check level node message advice'), value: number, names: texts }),
+  findings,
   passed: texts,
   undetectable_features: texts,
-  not_checked: objects(each(text, 'check node reason')),
+  not_checked: notChecked,
 });
 
 const diagnosis = object(each(text, 'name state says advice'));
 
-const watch = stream('json', {
+const sample = {
   ...{ version: integer, interval: number },
   ...each(text, 'time cluster answered_by statistics_time problem'),
   nodes: objects({
@@ -62,7 +65,9 @@ const watch = stream('json', {
   }),
   alarms: objects(each(text, 'node resource')),
   events: objects(each(text, 'time kind node message')),
-});
+};
+const checked = { health: object({ level: text, changed: boolean, findings, not_checked: notChecked }) };
+const watch: Answer = { kind: 'stream', source: 'json', shape: object(sample, checked) };
 
 const differences = objects({
   ...each(text, 'kind vhost name change'),
@@ -83,7 +88,7 @@ const plainText = named('text', text, 'text');
 
 /** rabbitctl's own reports, and the commands that compute a value or write a text. */
 export const reportAnswers: Answers = {
-  health,
+  health: withOption('every', stream('json', { ...sample, ...checked }), health),
   'check-config': single('json', { node: text, boots: boolean, message: text, warnings: texts }),
   watch,
   doctor: single('json', {
@@ -113,6 +118,9 @@ export const reportAnswers: Answers = {
   ...each(named('value', erlangValue), 'decode decrypt_conf_value eval eval_file exec'),
   ...each(plainText, 'report maybe_stuck completion'),
   ...each(plainText, 'generate:haproxy generate:nginx generate:prometheus generate:systemd-override'),
+  'generate:kubernetes': plainText,
+  'generate:compose': single('json', { directory: text, files: texts, nodes: texts }),
+  'generate:client-uris': single('json', { uris: texts, addresses: texts }),
 };
 
 function ciphertext(term: Term): Term {

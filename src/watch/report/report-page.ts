@@ -53,6 +53,12 @@ function chartsOf(data: WatchReportData): readonly Chart[] {
   const percent = (value: number) => `${Math.round(value)} %`;
   const charts: readonly Chart[] = [
     {
+      title: 'Health: ok (0), warning (1) or critical (2)',
+      unit: formatAmount,
+      top: 2,
+      lines: seriesLines('health', [['level', 'level']]),
+    },
+    {
       title: 'Messages per second',
       unit: perSecond,
       lines: seriesLines('rate', [

@@ -1,4 +1,5 @@
 import { open, stat, writeFile } from 'node:fs/promises';
+import { levels } from '../../checks/finding.js';
 import { ConfigError, UsageError } from '../../errors.js';
 import { fileError } from '../../file-error.js';
 import { percentUsed } from '../format-numbers.js';
@@ -12,7 +13,7 @@ export interface WatchReportData {
   readonly first: WatchRecord;
   readonly last: WatchRecord;
   readonly records: number;
-  /** Series by `rate NAME`, `total NAME`, `memory NODE`, `disk NODE`, `fds NODE`, `http NODE`, `runs NODE`, `queue VHOST\0NAME`. */
+  /** Series by `health level`, `rate NAME`, `total NAME`, `memory NODE`, `disk NODE`, `fds NODE`, `http NODE`, `runs NODE`, `queue VHOST\0NAME`. */
   readonly slots: Slots;
   readonly nodes: readonly string[];
   readonly events: readonly EventRecord[];
@@ -41,6 +42,7 @@ export class ReportWriter {
     this.#watched.last = record;
     this.#records++;
     this.#events.push(...record.events.slice(0, Math.max(0, maxEvents - this.#events.length)));
+    if (record.health !== undefined) slots.add('health level', time, levels.indexOf(record.health.level));
     for (const name of rateNames) slots.add(`rate ${name}`, time, record.rates[name]);
     for (const [name, value] of Object.entries(record.totals)) slots.add(`total ${name}`, time, value);
     for (const node of record.nodes) {

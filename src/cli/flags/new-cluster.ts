@@ -1,0 +1,99 @@
+import { isIP } from 'node:net';
+import { compareVersions } from '../../cluster/capabilities.js';
+import { UsageError } from '../../errors.js';
+import { oneOf, option, parsedOption, rabbitctlOnly, withDefault } from '../input.js';
+import { parsePositiveInteger } from './balancer.js';
+
+/** The values go into files of several formats, so each option accepts only the characters that it needs. */
+function checked<D extends string | undefined>(
+  description: string,
+  rule: Pick<RegExp, 'test'>,
+  expected: string,
+  value: D,
+) {
+  const parse = (word: string, name: string): string => {
+    if (word.length <= 255 && rule.test(word)) return word;
+    throw new UsageError(`--${name} takes ${expected}, not "${word.slice(0, 255)}"`);
+  };
+  const text = value === undefined ? description : `${description}; default ${value}`;
+  return rabbitctlOnly(withDefault<string | undefined, D>(parsedOption(text, parse), value));
+}
+
+/** Older series import queues before the other nodes have joined, which leaves each queue with one replica. */
+const isSupported = (version: string): boolean =>
+  /^[1-9]\d?(\.(0|[1-9]\d?)){1,2}$/.test(version) &&
+  compareVersions(`${version}.0`.split('.', 3).join('.'), '3.10.0') >= 0;
+
+function parsePlugins(word: string, name: string): readonly string[] {
+  const plugins = word.split(',').map((plugin) => plugin.trim());
+  const wrong = plugins.find((plugin) => !/^[a-z]{1,30}_\w{1,60}$/.test(plugin));
+  if (wrong !== undefined) throw new UsageError(`--${name} takes full names such as rabbitmq_shovel, not "${wrong}"`);
+  if (plugins.length > 100) throw new UsageError(`--${name} takes at most 100 plugins`);
+  return [...new Set(plugins)];
+}
+
+const newClusterFlags = {
+  nodes: rabbitctlOnly(oneOf<string>('number of nodes, 3 by default', [...'123456789'], '3')),
+  version: checked(
+    'RabbitMQ series or release',
+    { test: isSupported },
+    'a version from 3.10 on, such as 4.1 or 4.1.8',
+    '4.3',
+  ),
+  name: checked(
+    'name of the cluster',
+    /^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$/,
+    'up to 40 lowercase letters, digits and inner hyphens, starting with a letter',
+    'mq',
+  ),
+  image: checked(
+    'image of that version; default rabbitmq:VERSION-management',
+    /^[a-z0-9][\w./:@-]*$/,
+    'an image such as rabbitmq:4.3-management-alpine',
+    undefined,
+  ),
+  plugins: rabbitctlOnly(
+    withDefault(parsedOption('plugins besides management and Prometheus, separated by commas', parsePlugins), []),
+  ),
+  definitions: rabbitctlOnly(option('definitions file that the nodes import when they boot')),
+};
+
+const firstPort = (kind: string, port: number) =>
+  rabbitctlOnly(
+    withDefault(parsedOption(`published ${kind} port of the first node; default ${port}`, parsePositiveInteger), port),
+  );
+
+export const composeFlags = {
+  ...newClusterFlags,
+  admin: checked('administrator to create', /^\w[\w.@-]*$/, 'letters, digits and . _ @ -', 'admin'),
+  'bind-address': checked(
+    'address of the published ports',
+    { test: (word) => isIP(word) !== 0 && !word.includes('%') },
+    'an IP address',
+    '127.0.0.1',
+  ),
+  'amqp-port': firstPort('AMQP', 5672),
+  'management-port': firstPort('management', 15_672),
+};
+
+const bytes = (description: string, value: string) =>
+  checked(description, /^(?=.*[1-9])\d+(\.\d+)?[MGT]i?$/, 'an amount such as 512Mi or 4Gi', value);
+
+export const kubernetesFlags = {
+  ...newClusterFlags,
+  namespace: checked(
+    'namespace; by default kubectl chooses it',
+    /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/,
+    'up to 63 lowercase letters, digits and inner hyphens',
+    undefined,
+  ),
+  cpu: checked('CPU that each pod requests', /^(?=.*[1-9])\d+(m|\.\d{1,3})?$/, 'an amount such as 2 or 500m', '1'),
+  memory: bytes('memory of each pod', '2Gi'),
+  storage: bytes('size of the volume of each pod', '10Gi'),
+  'storage-class': checked(
+    'storage class; by default Kubernetes chooses it',
+    /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/,
+    'lowercase letters, digits, and inner dots and hyphens',
+    undefined,
+  ),
+};

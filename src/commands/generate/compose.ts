@@ -1,0 +1,23 @@
+import { BaseCommand } from '../../cli/base-command.js';
+import { composeFlags } from '../../cli/flags/new-cluster.js';
+import { text } from '../../cli/input.js';
+import type { Result } from '../../format/result.js';
+
+export default class GenerateCompose extends BaseCommand<typeof GenerateCompose> {
+  static override readonly section = 'whole_cluster';
+  static override summary = 'Writes a Docker Compose project whose nodes form a new cluster automatically';
+  static override args = { directory: text('new or empty directory for the project') };
+  static override flags = composeFlags;
+  static override examples = [
+    'rabbitctl generate compose mq',
+    'rabbitctl generate compose staging --nodes 5 --version 4.2 --definitions definitions.json',
+  ];
+
+  override withoutSettings(): boolean {
+    return true;
+  }
+
+  async run(): Promise<Result> {
+    return (await import('../../generate/compose.js')).runCompose(this.context);
+  }
+}

@@ -1,0 +1,179 @@
+import { createHash, randomBytes } from 'node:crypto';
+import { chmod, readdir, rm, writeFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { commandForConfig } from '../advice.js';
+import type { DefinedObjects } from '../cluster/definitions/defined-objects.js';
+import { DataError, FileError, UsageError } from '../errors.js';
+import { writingFile } from '../file-error.js';
+import { type Result, value } from '../format/result.js';
+import { makePrivateDirectory } from '../make-folder.js';
+import { quoteWords } from '../ssh/quote.js';
+import { fileResult, formatEndpoint } from './file-text.js';
+import {
+  bootDefinitions,
+  definitionsText,
+  imageOf,
+  isBefore,
+  type NewCluster,
+  pluginsOf,
+  warnOfEvenSize,
+  yamlText,
+} from './new-cluster.js';
+
+interface ComposeOptions extends NewCluster {
+  readonly admin: string;
+  readonly 'bind-address': string;
+  readonly 'amqp-port': number;
+  readonly 'management-port': number;
+}
+
+interface ComposeContext {
+  readonly args: { readonly directory: string };
+  readonly flags: ComposeOptions;
+  readonly outputFormat: string;
+  note(line: string): void;
+}
+
+/** Writes a Compose project into a new or empty directory. Throws UsageError, DataError and FileError. */
+export async function runCompose({ args, flags, outputFormat, note }: ComposeContext): Promise<Result> {
+  checkPorts(flags);
+  const directory = resolve(args.directory);
+  const password = randomBytes(18).toString('hex');
+  const objects = await bootDefinitions(flags, note);
+  addAdministrator(objects, flags.admin, password);
+  const files = {
+    'compose.yaml': composeFile(flags),
+    'rabbitmq.conf': brokerSettings(flags),
+    enabled_plugins: `[${pluginsOf(flags).join(',')}].\n`,
+    'definitions.json': definitionsText(objects),
+    'erlang.cookie': randomBytes(24).toString('hex'),
+    password: `${password}\n`,
+    'rabbitctl.toml': clientSettings(flags, directory),
+  };
+  await writingFile(args.directory, () => writeProject(directory, files));
+  warnOfEvenSize(flags, note);
+  const nodes = hostsOf(flags).map(nodeOn);
+  if (outputFormat !== 'text') return value({ directory, files: Object.keys(files), nodes });
+  const path = (name: keyof typeof files) => join(args.directory, name);
+  return fileResult(`Wrote ${args.directory}: ${nodes.join(', ')} with ${imageOf(flags)}
+The password of ${flags.admin} is in ${path('password')}
+Start the cluster: ${quoteWords(['docker', 'compose', '-f', path('compose.yaml'), 'up', '-d', '--wait'])}
+Check it: ${commandForConfig(path('rabbitctl.toml'), 'health')}
+`);
+}
+
+function checkPorts({ nodes, 'amqp-port': amqp, 'management-port': management }: ComposeOptions): void {
+  const hint = `Each of --amqp-port and --management-port starts a range of ${nodes} ports.`;
+  const highest = Math.max(amqp, management) + Number(nodes) - 1;
+  if (highest > 65_535) throw new UsageError(`port ${highest} is above 65535`, { hint });
+  if (Math.abs(amqp - management) < Number(nodes))
+    throw new UsageError('the AMQP ports and the management ports overlap', { hint });
+}
+
+function addAdministrator(objects: DefinedObjects, name: string, password: string): void {
+  if (objects.has('users', { name }))
+    throw new DataError(`the definitions already have a user ${name}`, {
+      hint: 'Choose another name for the new administrator with --admin.',
+    });
+  const salt = randomBytes(4);
+  const hash = Buffer.concat([salt, createHash('sha256').update(salt).update(password).digest()]);
+  objects.add('users', {
+    name,
+    tags: ['administrator'],
+    password_hash: hash.toString('base64'),
+    hashing_algorithm: 'rabbit_password_hashing_sha256',
+  });
+  for (const { record } of [...objects.ofKind('vhosts')])
+    objects.add('permissions', { user: name, vhost: record.name, configure: '.*', write: '.*', read: '.*' });
+}
+
+const header = '# Created by rabbitctl generate compose\n';
+const mountedFiles = ['rabbitmq.conf', 'enabled_plugins', 'definitions.json', 'erlang.cookie'];
+
+/** Erlang accepts only a cookie file that is private to the broker's user, and a mounted file keeps its owner. */
+const startScript = `install -m 400 -o rabbitmq -g rabbitmq /etc/rabbitmq/erlang.cookie /var/lib/rabbitmq/.erlang.cookie
+exec docker-entrypoint.sh rabbitmq-server
+`;
+
+/** No service depends on another: after a full stop, a node may wait for its peers before it becomes healthy. */
+function composeFile(options: ComposeOptions): string {
+  const hosts = hostsOf(options);
+  const published = (port: number) => formatEndpoint({ address: options['bind-address'], port });
+  const service = (host: string, index: number) => ({
+    image: imageOf(options),
+    container_name: host,
+    hostname: host,
+    command: ['sh', '-ec', startScript],
+    restart: 'unless-stopped',
+    stop_grace_period: '2m',
+    ulimits: { nofile: { soft: 65_536, hard: 65_536 } },
+    ports: [
+      `${published(options['amqp-port'] + index)}:5672`,
+      `${published(options['management-port'] + index)}:15672`,
+    ],
+    volumes: [`${host}:/var/lib/rabbitmq`, ...mountedFiles.map((file) => `./${file}:/etc/rabbitmq/${file}:ro,z`)],
+    healthcheck: {
+      // The listener opens after the import of the definitions.
+      test: ['CMD', 'rabbitmq-diagnostics', '-q', 'check_port_listener', '5672'],
+      ...{ interval: '15s', timeout: '30s', retries: 4, start_period: '5m' },
+    },
+  });
+  const services = Object.fromEntries(hosts.map((host, index) => [host, service(host, index)]));
+  return header + yamlText({ services, volumes: Object.fromEntries(hosts.map((host) => [host, {}])) });
+}
+
+function brokerSettings(options: ComposeOptions): string {
+  const nodes = hostsOf(options).map(nodeOn);
+  const lines = [
+    `cluster_name = ${options.name}`,
+    'cluster_formation.peer_discovery_backend = classic_config',
+    ...nodes.map((node, index) => `cluster_formation.classic_config.nodes.${index + 1} = ${node}`),
+    '# Queues are imported when all nodes have joined, so that they get their replicas.',
+    `cluster_formation.target_cluster_size_hint = ${nodes.length}`,
+    ...(nodes.length > 2 && isBefore(options, '4.3.0') ? ['cluster_partition_handling = pause_minority'] : []),
+    'load_definitions = /etc/rabbitmq/definitions.json',
+  ];
+  return `${header}${lines.join('\n')}\n`;
+}
+
+function clientSettings(options: ComposeOptions, directory: string): string {
+  const { name, 'bind-address': bound } = options;
+  const address = { '0.0.0.0': '127.0.0.1', '::': '::1' }[bound] ?? bound;
+  const nodes = hostsOf(options).map(nodeOn);
+  const entries = nodes.map(
+    (node, index) => `
+[clusters.${name}.node."${node}"]
+api = { url = "http://${formatEndpoint({ address, port: options['management-port'] + index })}" }
+`,
+  );
+  return `${header}default = "${name}"
+
+[clusters.${name}]
+nodes = ${JSON.stringify(nodes)}
+api = { username = "${options.admin}", password_file = ${JSON.stringify(join(directory, 'password'))} }
+ssh = { exec = ["docker", "exec", "-i", "{host}"] }
+${entries.join('')}`;
+}
+
+const hostsOf = ({ name, nodes }: NewCluster): readonly string[] =>
+  Array.from({ length: Number(nodes) }, (_, index) => `${name}${index + 1}`);
+
+const nodeOn = (host: string): string => `rabbit@${host}`;
+
+/** Writes all files or none. The broker's user must read the mounted files, so only the directory keeps them private. */
+async function writeProject(directory: string, files: Readonly<Record<string, string>>): Promise<void> {
+  if (!makePrivateDirectory(directory) && (await readdir(directory)).length > 0)
+    throw new FileError(`${directory} is not empty`, { hint: 'Name a new or empty directory.', exitCode: 73 });
+  await chmod(directory, 0o700);
+  try {
+    for (const [name, text] of Object.entries(files)) {
+      await writeFile(join(directory, name), text, { flag: 'wx', mode: 0o600 });
+      if (mountedFiles.includes(name) && name !== 'erlang.cookie') await chmod(join(directory, name), 0o644);
+    }
+  } catch (error) {
+    // With EEXIST, the files belong to another process.
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST')
+      await Promise.all(Object.keys(files).map((name) => rm(join(directory, name), { force: true })));
+    throw error;
+  }
+}
