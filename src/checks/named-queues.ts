@@ -1,6 +1,6 @@
 import { commandToType } from '../advice.js';
 import type { ManagementApi } from '../api/management-api.js';
-import { getQueue, type Queue, queueItems } from '../api/queues.js';
+import { type Queue, queueItems } from '../api/queues.js';
 import { type CliError, NotFound, NotPermitted } from '../errors.js';
 import { askEach } from './each-node.js';
 import { type HealthFinding, type Outcome, outcome } from './finding.js';
@@ -23,21 +23,17 @@ export async function checkNamedQueues({ nodes }: Snapshot, wanted: NamedQueues)
     const queues = await findQueues(node.api, wanted);
     return [...missingQueues(queues, wanted), ...missingConsumers(queues, wanted)];
   });
-  return outcome([...found, ...unchecked.flatMap(({ error }) => unlisted(error, wanted))]);
+  return outcome(
+    [...found, ...unchecked.flatMap(({ error }) => unlisted(error, wanted))],
+    unchecked.map(() => ({ check: 'consumers', reason: 'the queues could not be listed' })),
+  );
 }
 
 async function findQueues(api: ManagementApi, { vhost, names, minConsumers }: NamedQueues): Promise<readonly Queue[]> {
   const wanted = new Set<string | undefined>(names);
   const found: Queue[] = [];
-  try {
-    for await (const batch of queueItems(api, vhost, [minConsumers === undefined ? 'name' : 'consumers']))
-      found.push(...batch.filter(({ name }) => wanted.has(name)));
-    // 4.3 gives an empty list to a user without access to the virtual host, and refuses only a request for one queue.
-    if (found.length === 0) found.push(await getQueue(api, vhost, names[0] ?? ''));
-  } catch (error) {
-    // The queue or its virtual host does not exist.
-    if (!(error instanceof NotFound)) throw error;
-  }
+  for await (const batch of queueItems(api, vhost, [minConsumers === undefined ? 'name' : 'consumers']))
+    found.push(...batch.filter(({ name }) => wanted.has(name)));
   return found;
 }
 
@@ -76,11 +72,19 @@ function missingConsumers(queues: readonly Queue[], { vhost, minConsumers }: Nam
   return findings.filter(({ names = [] }) => names.length > 0);
 }
 
-function unlisted(error: CliError, { vhost }: NamedQueues): readonly HealthFinding[] {
-  const advice =
-    error instanceof NotPermitted
-      ? `The user needs access to the virtual host. An administrator can grant it without any rights: ${commandToType('set_permissions', ['USER', '^$', '^$', '^$'], { vhost, username: 'ADMIN' })}`
-      : 'Try again, with a longer --timeout if the node is busy.';
-  const message = `cannot list the queues in ${vhost}: ${error.message}`;
-  return (['queues', 'consumers'] as const).map((check) => ({ check, level: 'warning', message, advice }));
+function unlisted(error: CliError, { vhost, names }: NamedQueues): readonly HealthFinding[] {
+  const grant = `The user needs access to the virtual host. An administrator can grant it without any rights: ${commandToType('set_permissions', ['USER', '^$', '^$', '^$'], { vhost, username: 'ADMIN' })}`;
+  // 4.3 also answers 404 to a user without access.
+  if (error instanceof NotFound)
+    return [
+      {
+        ...{ check: 'queues', level: 'critical', names: names.map((name) => queueName(vhost, name)) },
+        message: `the virtual host ${vhost} does not exist, or the user has no access to it`,
+        advice: `Check -p against this list: ${commandToType('list_vhosts')}\n${grant}`,
+      },
+    ];
+  const advice = error instanceof NotPermitted ? grant : 'Try again, with a longer --timeout if the node is busy.';
+  return [
+    { check: 'queues', level: 'warning', message: `cannot list the queues in ${vhost}: ${error.message}`, advice },
+  ];
 }

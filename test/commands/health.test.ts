@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { ApiUnavailable } from '../../src/api/errors.js';
 import { parseQueueNames } from '../../src/cli/flags/health.js';
 import command from '../../src/commands/health.js';
-import { ConfigError, NotPermitted, UsageError } from '../../src/errors.js';
+import { ConfigError, NotFound, NotPermitted, UsageError } from '../../src/errors.js';
 import { unknownLine } from '../../src/health/nagios-line.js';
 import { failed, nodeOf, row } from '../checks/clusters.js';
 import { run } from '../cli/world.js';
@@ -179,14 +179,9 @@ test.each([
   [[{ name: 'a', consumers: 1 }], 2, 'consumers: a has 1 of 2'],
   [[{ name: 'b', consumers: 2 }], 2, 'queues: a does not exist'],
   [[{ name: 'a' }], 1, 'reports no count for a'],
+  [new NotFound('Not Found'), 2, 'does not exist, or the user has no access'],
   [new NotPermitted('refused'), 1, 'cannot list the queues in /: refused'],
 ])('a named queue passes only if the server confirms it: %j', async (answer, code, says) => {
   const ran = await health({ 'GET queues/%2F': answer }, { flags: { queues: ['a'], 'min-consumers': 2 } });
   expect(ran).toEqual({ code, stdout: expect.stringContaining(says) });
-});
-
-test('a queue that the user may not see is not reported as missing', async () => {
-  const answers = { 'GET queues/%2F': [], 'GET queues/%2F/a': new NotPermitted('refused') };
-  const ran = await health(answers, { flags: { queues: ['a'] } });
-  expect(ran).toEqual({ code: 1, stdout: expect.stringContaining('The user needs access') });
 });

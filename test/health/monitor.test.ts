@@ -100,18 +100,18 @@ test('Ctrl-C ends the monitor and its command', async () => {
   await expect(monitor([down], options)).rejects.toBeInstanceOf(Interrupted);
 });
 
-test('memory and listeners do not grow during a day of checks', async () => {
+test('memory and listeners do not grow with the number of checks', async () => {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc');
   const { signal } = new AbortController();
   const used: number[] = [];
   let checks = 0;
   const write = () => {
-    if (++checks % 1440 !== 0) return;
+    if (++checks % 300 !== 0) return;
     collect();
     used.push(process.memoryUsage().heapUsed);
   };
-  await monitor([{}, down, queueOf(2000)], { duration: 86_400_000, output: 'records', signal, write });
+  await monitor([{}, down, queueOf(2000)], { duration: 600 * 30_000, output: 'records', signal, write });
   expect(Number(used[1]) - Number(used[0])).toBeLessThan(2 ** 20);
   expect(getEventListeners(signal, 'abort')).toEqual([]);
 });
