@@ -43,6 +43,16 @@ export async function requireVisibility(api: ManagementApi, vhost: string | unde
   );
 }
 
+/** As `requireVisibility`, but a closed virtual host only warns: it may also be absent, which --idempotently accepts. */
+export async function warnIfClosed(api: ManagementApi, vhost: string, note: (line: string) => void): Promise<void> {
+  try {
+    await requireVisibility(api, vhost);
+  } catch (error) {
+    if (!(error instanceof NotPermitted)) throw error;
+    note(error.message);
+  }
+}
+
 /** Call this before trusting an empty list of a listed virtual host. Throws AccessRefused if its objects are hidden. */
 export async function requireOpenVhost(api: ManagementApi, vhost: string): Promise<void> {
   const { name: username, tags } = await getCurrentUser(api);

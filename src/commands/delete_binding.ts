@@ -21,7 +21,7 @@ import {
   requireSourceAndDestination,
 } from '../cli/flags/topology.js';
 import { rabbitctlOnly, withDefault } from '../cli/input.js';
-import { requireVisibility } from '../cluster/visibility.js';
+import { warnIfClosed } from '../cluster/visibility.js';
 import { DataError, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 import { AmqpTable, type Properties } from '../format/term.js';
@@ -96,7 +96,7 @@ export default class DeleteBinding extends BaseCommand<typeof DeleteBinding> {
       if (flags['dry-run'] || (await isFound(unbind(api, ends, found.properties_key)))) return nothing;
     }
     if (!flags.idempotently) throw noSuchBindingError(flags['routing-key'] ?? '', sameKey, existing);
-    if (existing.length === 0) await requireVisibility(api, vhost);
+    if (existing.length === 0) await warnIfClosed(api, vhost, this.context.note);
     return nothing;
   }
 }

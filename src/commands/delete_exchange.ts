@@ -8,7 +8,7 @@ import { ifExists } from '../cli/flags/scripts.js';
 import { idempotently, pattern } from '../cli/flags/topology.js';
 import { optional, rabbitctlOnly, text, vhost } from '../cli/input.js';
 import type { Cluster } from '../cluster/cluster.js';
-import { requireVisibility } from '../cluster/visibility.js';
+import { warnIfClosed } from '../cluster/visibility.js';
 import { DataError, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -48,7 +48,7 @@ export default class DeleteExchange extends BaseCommand<typeof DeleteExchange> {
   async run(): Promise<Result> {
     const { cluster, args, flags, note, confirm } = this.context;
     if (args.name !== undefined) {
-      await deleteOne(cluster, flags, args.name);
+      await deleteOne(cluster, flags, args.name, this.context.note);
       return nothing;
     }
     const { api } = cluster;
@@ -70,10 +70,15 @@ interface DeleteExchangeFlags {
   readonly 'dry-run': boolean;
 }
 
-async function deleteOne({ api }: Cluster, { vhost, ...flags }: DeleteExchangeFlags, name: string): Promise<void> {
+async function deleteOne(
+  { api }: Cluster,
+  { vhost, ...flags }: DeleteExchangeFlags,
+  name: string,
+  note: (line: string) => void,
+): Promise<void> {
   const request = flags['dry-run'] ? getExchange(api, vhost, name) : deleteExchange(api, vhost, name);
   if (await isFound(request)) return;
-  if (flags.idempotently) return requireVisibility(api, vhost);
+  if (flags.idempotently) return warnIfClosed(api, vhost, note);
   // Rule out a wrong path prefix, for which RabbitMQ returns the same 404.
   await whoAmI(api);
   throw new DataError(`There is no exchange "${name}" in virtual host "${vhost}"`);

@@ -164,12 +164,12 @@ describe('--all-vhosts', () => {
 });
 
 it.each(['delete_exchange e', 'delete_binding --source e --destination q'])(
-  '%s --idempotently does not take a closed virtual host for an empty one',
+  '%s --idempotently warns about a virtual host that may be closed',
   async (line) => {
     const answers = { 'GET whoami': { name: 'app', tags: ['management'] }, 'GET vhosts': [{ name: 'open' }] };
     expect(await overHttp(answers, `${line} -p open --idempotently`)).toMatchObject({ code: 0, stderr: '' });
     expect(await overHttp(answers, `${line} -p closed --idempotently`)).toMatchObject({
-      code: 77,
+      code: 0,
       stderr: expect.stringContaining('no access to virtual host "closed"'),
     });
   },
