@@ -1,4 +1,4 @@
-import type { Items } from '../items.js';
+import { type Items, mapBatches } from '../items.js';
 import { streamItems } from './items.js';
 import { type ManagementApi, path } from './management-api.js';
 import { columnList } from './shapes.js';
@@ -47,4 +47,12 @@ export interface Consumer {
 export function consumerItems(api: ManagementApi, vhost?: string, columns?: readonly string[]): Items<Consumer> {
   const target = vhost === undefined ? path`consumers` : path`consumers/${vhost}`;
   return streamItems(api, target, { columns: columnList(columns) });
+}
+
+/** Like `consumerItems`, without the subscriptions of the stream protocol. They have a generated tag and no channel. */
+export function queueConsumerItems(api: ManagementApi, vhost: string, columns: readonly string[]): Items<Consumer> {
+  const isSubscription = ({ consumer_tag = '', channel_details }: Consumer) =>
+    /^stream\.subid-\d+$/.test(consumer_tag) && typeof channel_details?.number !== 'number';
+  const all = consumerItems(api, vhost, [...new Set([...columns, 'consumer_tag', 'channel_details'])]);
+  return mapBatches(all, (batch) => batch.filter((consumer) => !isSubscription(consumer)));
 }

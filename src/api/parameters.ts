@@ -17,6 +17,15 @@ export async function listParameters(api: ManagementApi): Promise<readonly Param
   return expectList(api, await api.request('GET', path`parameters`));
 }
 
+/** The value of a parameter; undefined if it or its virtual host does not exist. */
+export async function getParameter(
+  api: ManagementApi,
+  { component, vhost, name }: Required<Omit<Parameter, 'value'>>,
+): Promise<unknown> {
+  const request = api.request('GET', path`parameters/${component}/${vhost}/${name}`);
+  return (await isFound(request)) ? asRecord(await request).value : undefined;
+}
+
 /**
  * Creates or replaces a parameter. Throws DataError with the server's reason, or NotFound if the virtual host does not
  * exist.

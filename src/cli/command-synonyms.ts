@@ -156,7 +156,7 @@ const phrases: Readonly<Record<string, string>> = {
   'shovels list': 'shovel_status',
   'shovels list_all': 'shovel_status',
   'list shovels': 'shovel_status',
-  'shovels declare_amqp091': 'set_parameter shovel',
+  'shovels declare_amqp091': 'declare_shovel',
   'shovels declare_amqp10': 'set_parameter shovel',
   'users permissions': 'list_permissions',
   'users limits': 'list_user_limits',

@@ -100,8 +100,8 @@ function argumentCountProblem(command: CommandClass, words: readonly string[]): 
     return `not enough arguments: ${missing.join(', ')} ${missing.length === 1 ? 'is' : 'are'} missing`;
   const surplus = words.slice(names.length).map((word) => JSON.stringify(word));
   if (surplus.length === 0) return undefined;
-  // The surplus may be the rest of an unquoted password.
-  return takesSecret(command) ? 'too many arguments' : `too many arguments: ${surplus.join(' ')}`;
+  // The surplus may be the rest of an unquoted password, or of a URI that has one.
+  return takesSecret(command) || words.some((word) => /amqps?:/i.test(word)) ? 'too many arguments' : `too many arguments: ${surplus.join(' ')}`;
 }
 
 function buildForwardedArgs(

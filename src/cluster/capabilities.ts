@@ -121,6 +121,9 @@ export const features = {
   restart_shovel_of_any_node: { since: '3.10.0' },
   shovel_status_of_cluster: { since: '3.13.2' },
   protocols_of_starting_shovel: { since: '3.13.3' },
+  // rabbit_amqp1_0:list also returns AMQP 0-9-1 connections, which crash on the request that follows. From 3.8.16
+  // (Ranch 2) to 3.10.8 it finds no connection at all; since 3.12.5 it has a registry.
+  amqp10_list_closes_connections: { until: '3.12.5', not: ['3.8.16', '3.10.8'] },
   // list_policies_that_match as JSON: [["max-length",5]] in 4.0.5, {"max-length":5} in 4.3.6.
   definitions_are_objects_in_json: { since: '4.3.0' },
   // unsupported_policies: rabbit_classic_queue dropped queue-leader-locator in 4.0; rabbit_quorum_queue and

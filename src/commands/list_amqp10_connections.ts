@@ -1,4 +1,7 @@
-import { BaseCommand } from '../cli/base-command.js';
+import { evaluateOnAnyNode } from '../cli/evaluate.js';
+import { hasFeature } from '../cluster/capabilities.js';
+import { readList } from '../format/read-list.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { columnsOf, verbose } from '../cli/input.js';
 import { pickColumns } from '../cli/rows-over-http.js';
 import { onlyOnNodeColumns } from '../cluster/columns/http-column.js';
@@ -34,7 +37,37 @@ export default class ListAmqp10Connections extends BaseCommand<typeof ListAmqp10
     pickColumns(columns, this.args.columns);
   }
 
+  override banner(): Banner {
+    return 'Listing AMQP 1.0 connections ...';
+  }
+
   async run(): Promise<Result> {
-    throw new NotOverHttp('HTTP does not provide the AMQP 1.0 connection details that the node tool prints');
+    const { args, flags, settings, note } = this.context;
+    const httpError = new NotOverHttp('HTTP does not provide the AMQP 1.0 connection details that the node tool prints');
+    if (settings.apiOnly.value) throw httpError;
+    const evaluate = (expression: string) => evaluateOnAnyNode(this.context, { expression, httpError });
+    // The node tool asks every member, so the version of one node does not decide.
+    const versions = (await evaluate(pluginVersions)).match(/\d+\.\d+\.\d+/g) ?? [];
+    if (!versions.some((version) => hasFeature(version, 'amqp10_list_closes_connections'))) throw httpError;
+    note(`Asking the node's own rabbitmqctl: ${httpError.message}`);
+    const names = flags.verbose ? Object.keys(columns) : [...new Set(args.columns)];
+    const { rows } = readList(await evaluate(listSafely(names)), 'erlang');
+    return { kind: 'rows', columns: names, rows, streamed: true };
   }
 }
+
+/** The RabbitMQ versions of the members that have the plugin's code. */
+const pluginVersions = `
+  [rpc:call(Node, rabbit_misc, version, [])
+   || Node <- [node() | nodes()], is_list(rpc:call(Node, code, which, [rabbit_amqp1_0]))]`;
+
+/** Asks only the connections that run the AMQP 1.0 reader. `names` are keys of `columns`. */
+const listSafely = (names: readonly string[]): string => `
+  [[{Key, proplists:get_value(Key, [{pid, list_to_binary(rabbit_misc:pid_to_string(Pid))} | Info])} || Key <- [${names}]]
+   || Node <- [node() | nodes()], is_list(rpc:call(Node, code, which, [rabbit_amqp1_0])),
+      rabbit:is_running(Node),
+      Pid <- rpc:call(Node, rabbit_amqp1_0, list, []),
+      {current_stacktrace, Stack} <- [rpc:call(Node, erlang, process_info, [Pid, current_stacktrace])],
+      lists:keymember(rabbit_amqp1_0_reader, 1, Stack),
+      Info <- [rpc:call(Node, rabbit_amqp1_0_reader, info, [Pid, lists:usort([node, ${names}]) -- [pid]])],
+      Info =/= []]`;

@@ -1,4 +1,4 @@
-import { consumerItems } from '../api/channels.js';
+import { queueConsumerItems } from '../api/channels.js';
 import { prefetchOrEmpty } from '../api/items.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { allVhosts } from '../cli/flags/scripts.js';
@@ -32,7 +32,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
     // rabbitmqctl prints the columns in a fixed order, regardless of the order requested.
     const names = Object.keys(consumerColumns).filter((name) => args.columns.includes(name));
     return rowsOverHttp(this.context, consumerColumns, names, (fields) =>
-      warnIfFiltered(cluster.api, note, prefetchOrEmpty(cluster.api, consumerItems(cluster.api, flags.vhost, fields))),
+      warnIfFiltered(cluster.api, note, prefetchOrEmpty(cluster.api, queueConsumerItems(cluster.api, flags.vhost, fields))),
     );
   }
 }

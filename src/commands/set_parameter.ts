@@ -1,4 +1,9 @@
-import { parseJson } from '../api/json.js';
+import { erlangBinary, evaluateOnAnyNode } from '../cli/evaluate.js';
+import { jsonText } from '../cli/json-text.js';
+import { fallbackReason } from '../cli/node-tool.js';
+import { hasPassword, hidePasswords, parseParameterValue, withoutPasswords } from '../cluster/links/passwords.js';
+import { DataError } from '../errors.js';
+import { readText } from '../text-lines.js';
 import { mapNotFound } from '../api/not-found.js';
 import { putParameter } from '../api/parameters.js';
 import { noSuchVhost, withRefusalExitCode } from '../api/rabbitmqctl-errors.js';
@@ -14,27 +19,52 @@ export default class SetParameter extends BaseCommand<typeof SetParameter> {
   static override args = {
     component_name: text('component: shovel, federation-upstream, …'),
     name: text('name of the parameter'),
-    value: json('its value, as JSON'),
+    value: json('its value, as JSON; - reads it from stdin'),
   };
   static override flags = { vhost };
   static override examples = [
     'rabbitctl set_parameter federation-upstream west \'{"uri":"amqps://west.example.com"}\'',
+    'rabbitctl set_parameter shovel west - < shovel.json',
   ];
 
   override banner(): Banner {
     const { args, flags } = this;
-    return `Setting runtime parameter "${args.name}" for component "${args.component_name}" to "${args.value.text}" in vhost "${flags.vhost}" ...`;
+    const value = args.value.text === '-' ? 'the value on stdin' : `"${hidePasswords(args.value.text)}"`;
+    return `Setting runtime parameter "${args.name}" for component "${args.component_name}" to ${value} in vhost "${flags.vhost}" ...`;
   }
 
   async run(): Promise<Result> {
+    const { cluster, settings, flags, stdin, note } = this.context;
     const { component_name: component, name, value: typed } = this.args;
-    const { vhost } = this.flags;
-    const value = typed.parse((text) => parseJson(text, true));
-    const put = fallBackIfForbidden(
-      this.cluster.api,
-      putParameter(this.cluster.api, { component, vhost, name, value }),
-    );
-    await withRefusalExitCode(mapNotFound(put, noSuchVhost(vhost)));
+    const given = typed.text === '-' ? jsonText(await readText(stdin(), { name: 'stdin' }), 'stdin') : typed;
+    const parameter = { component, vhost: flags.vhost, name, value: parseParameterValue(given) };
+    try {
+      const put = withoutPasswords(given.text, putParameter(cluster.api, parameter));
+      await withRefusalExitCode(mapNotFound(fallBackIfForbidden(cluster.api, put), noSuchVhost(flags.vhost)));
+    } catch (error) {
+      const reason = fallbackReason(error, SetParameter, settings.apiOnly.value);
+      if (reason === undefined || (given === typed && !hasPassword(given.text))) throw error;
+      note(`Asking the node's own rabbitmqctl: ${reason}`);
+      await withoutPasswords(given.text, this.#setThroughStdin(given.text, error));
+    }
     return nothing;
+  }
+
+  /** The node tool's set_parameter takes the value only in argv, which ps shows and sudo logs. This calls the same function. */
+  async #setThroughStdin(value: string, httpError: unknown): Promise<void> {
+    const { args, flags } = this;
+    const words = [flags.vhost, args.component_name, args.name, value, 'rmq-cli'].map(erlangBinary);
+    const expression = `
+      case catch (rabbit_vhost:exists(${words[0]}) andalso rabbit_runtime_parameters:parse_set(${words.join(', ')})) of
+        ok -> ok;
+        false -> no_such_vhost;
+        {error_string, Reason} -> {refused, base64:encode(unicode:characters_to_binary(Reason))};
+        _ -> crashed
+      end`;
+    const answer = await evaluateOnAnyNode(this.context, { expression, isSecret: true, httpError });
+    if (/^ok$/m.test(answer)) return;
+    if (/^no_such_vhost$/m.test(answer)) throw noSuchVhost(flags.vhost)();
+    const reason = Buffer.from(/\{refused,\s*<<"(.*)">>/s.exec(answer)?.[1] ?? '', 'base64').toString().trim();
+    throw new DataError(reason || `the node cannot use this value for component "${args.component_name}"`, { exitCode: 69 });
   }
 }

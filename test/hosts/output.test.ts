@@ -76,9 +76,7 @@ function describeOutput(lab: () => Lab, version: string): void {
       test(`${line}: HTTP and the node tool agree`, async () => {
         const compare = async () => {
           const [overHttp, byTool] = [await answer(line, ['--api-only']), await answer(line, withoutHttp())];
-          // Only HTTP includes the consumers of the stream protocol.
-          const isAmqp = (row: { consumer_tag: string }) => !row.consumer_tag.startsWith('stream.');
-          return differences(line.startsWith('list_consumers') ? overHttp.filter(isAmqp) : overHttp, byTool);
+          return differences(overHttp, byTool);
         };
         // The statistics of HTTP are a few seconds old.
         await expect.poll(compare, { timeout: 90_000, interval: 1000 }).toEqual([]);

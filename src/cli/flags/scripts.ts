@@ -21,6 +21,7 @@ const present = {
   user: /^User .* already exists|^\W*(error\W+)?user_already_exists\b/s,
   declared:
     /^(inequivalent arg |cannot obtain exclusive access |(queue|exchange) ".*" already exists with different properties)/s,
+  link: /^(shovel|upstream) ".*" already exists with different settings/s,
   member: /^\W*(error\W+)?already_(a_)?member\b/,
   superStream: /^(\W*reference_already_exists\W+(c")?)?there is already an exchange named /,
 } as const;

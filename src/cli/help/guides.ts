@@ -88,6 +88,8 @@ const rabbitctlPages: Readonly<Record<string, string>> = {
   'generate systemd-override': generated,
   health: 'docs/health.md',
   'check-config': 'docs/trial.md',
+  declare_shovel: 'docs/shovels-and-federation.md',
+  declare_upstream: 'docs/shovels-and-federation.md',
   doctor: 'docs/doctor.md',
   'on-node': 'docs/ssh.md',
   completion: 'docs/completion.md',

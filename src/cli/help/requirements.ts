@@ -51,7 +51,7 @@ const administratorCommands = words(`
 
 const policymakerCommands = words(`
   set_policy clear_policy set_parameter clear_parameter list_parameters set_global_parameter clear_global_parameter
-  list_global_parameters clear_vhost_limits delete_shovel`);
+  list_global_parameters clear_vhost_limits delete_shovel declare_shovel declare_upstream`);
 
 const monitoringCommands = words(`
   cluster_status status await_online_nodes memory_breakdown listeners log_location list_node_auth_attempt_stats
@@ -72,8 +72,8 @@ const plugins: Readonly<Record<string, readonly string[]>> = {
   rabbitmq_consistent_hash_exchange: ['consistent_hash_exchange_ring_state'],
   rabbitmq_mqtt: ['decommission_mqtt_node', 'list_mqtt_connections'],
   rabbitmq_web_mqtt: ['list_web_mqtt_connections'],
-  rabbitmq_shovel: ['delete_shovel', 'restart_shovel', 'shovel_status'],
-  rabbitmq_federation: ['federation_status', 'restart_federation_link'],
+  rabbitmq_shovel: ['declare_shovel', 'delete_shovel', 'restart_shovel', 'shovel_status'],
+  rabbitmq_federation: ['declare_upstream', 'federation_status', 'restart_federation_link'],
   rabbitmq_amqp1_0: ['list_amqp10_connections'],
   rabbitmq_stomp: ['list_stomp_connections'],
   rabbitmq_trust_store: ['list_trust_store_certificates', 'refresh_trust_store'],

@@ -1,0 +1,90 @@
+import { parseJson } from '../../api/json.js';
+import type { JsonCommandArgument } from '../../api/json-argument.js';
+import { DataError } from '../../errors.js';
+
+// The URIs of shovels and upstreams contain passwords. Banners, JSON errors and the server's refusals would repeat them.
+
+/** Returns a parameter's JSON text with `***` for each password. Text without a password stays unchanged. */
+export function hidePasswords(json: string): string {
+  // In invalid JSON, nothing tells where a password ends.
+  if (!isJson(json)) return /@|:\\?\/|password|secret|token/i.test(json) ? '***' : json;
+  let key = '';
+  return json.replace(/("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?/g, (token, literal: string, colon?: string) => {
+    const text: string = JSON.parse(literal);
+    const hidden = colon === undefined ? hideInValue(text, key) : hideInValue(text, '');
+    if (colon !== undefined) key = text;
+    return hidden === text ? token : `${JSON.stringify(hidden)}${colon ?? ''}`;
+  });
+}
+
+export const hasPassword = (json: string): boolean => hidePasswords(json) !== json;
+
+/** Parses a parameter's value. Throws DataError (69), which quotes the text only if it has no password. */
+export function parseParameterValue(value: JsonCommandArgument): unknown {
+  try {
+    return value.parse((text) => parseJson(text, true));
+  } catch (error) {
+    if (!(error instanceof DataError) || !hasPassword(value.text)) throw error;
+    throw new DataError(error.message.replace(/unexpected ".*" at/s, 'unexpected input at'), {
+      hint: 'The value is not shown, because it may contain a password.',
+      exitCode: error.exitCode,
+    });
+  }
+}
+
+/** Awaits a request that sends `json`, and removes its passwords from the error and the error's causes. */
+export async function withoutPasswords<T>(json: string, request: Promise<T>): Promise<T> {
+  try {
+    return await request;
+  } catch (thrown) {
+    if (!hasPassword(json)) throw thrown;
+    for (let error = thrown; error instanceof Error; error = error.cause) {
+      const message = hideInRefusal(error.message);
+      Object.assign(error, { stack: error.stack?.replace(error.message, () => message), message });
+    }
+    throw thrown;
+  }
+}
+
+/**
+ * The server repeats a URI as raw text, as an Erlang string, as a list of bytes, and in pieces within a stack trace. A
+ * search for the password would miss most of these forms, so this removes the parts that can hold one.
+ */
+function hideInRefusal(reason: string): string {
+  return reason
+    .replace(
+      /^".*?" not a valid URI: \W*(\w+).*?(?=\n\S|(?!.))/gms,
+      (_, problem: string) => `a URI is not valid: ${problem.replaceAll('_', ' ')}`,
+    )
+    .replace(/(<<|\[)\d+(,\s*\d+)+/g, '$1***')
+    .replace(/((?:password|secret|token)[\w-]*">>\s*(?:,|=>)\s*<<)"[^"\\]*(?:\\.[^"\\]*)*"/gi, '$1"***"')
+    .replace(/"([^"\\]*(?:\\.[^"\\]*)*)"|\b[a-z]+:\/\/.*/gi, (whole, quoted?: string) =>
+      quoted === undefined ? hideInUri(whole) : `"${hideInUri(quoted)}"`,
+    );
+}
+
+function hideInValue(text: string, key: string): string {
+  if (/password|secret|token/i.test(key)) return '***';
+  return /ur[il]/i.test(key) || text.includes('://') ? hideInUri(text) : text;
+}
+
+/** A password may contain any character, so it extends to the last `@`. `?password=` unlocks a TLS key. */
+export function hideInUri(uri: string): string {
+  const afterScheme = /^[^:]*:\/\//.exec(uri)?.[0].length ?? 0;
+  const start = uri.indexOf(':', afterScheme) + 1;
+  const end = uri.lastIndexOf('@');
+  const query = /[?&]password=/i.exec(uri);
+  const shown = query === null ? uri : `${uri.slice(0, query.index)}${query[0]}***`;
+  if (start === 0 || end <= start) return shown;
+  if (query !== null && query.index < end) return `${uri.slice(0, Math.min(start, query.index))}***`;
+  return `${shown.slice(0, start)}***${shown.slice(end)}`;
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,69 @@
+import { commandToType } from '../advice.js';
+import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { checkLinkFlags, checkLogin, count, inUnitsOf, type LinkEnd, linkFlags, passwordFileOption, uriOption, urisWithPasswords } from '../cli/flags/links.js';
+import { checkNewName } from '../cli/flags/topology.js';
+import { duration, flag, option, text } from '../cli/input.js';
+import { declareLink } from '../cluster/links/declare-link.js';
+import { UsageError } from '../errors.js';
+import { nothing, type Result } from '../format/result.js';
+
+export default class DeclareUpstream extends BaseCommand<typeof DeclareUpstream> {
+  static override readonly section = 'parameters';
+  static override summary = 'Declares a federation upstream, from which exchanges and queues can receive messages';
+  static override args = { name: text('name of the upstream') };
+  static override flags = {
+    uri: uriOption('upstream broker'),
+    'upstream-password-file': passwordFileOption('uri'),
+    exchange: option("upstream exchange; default: the federated exchange's name"),
+    queue: option("upstream queue; default: the federated queue's name"),
+    'max-hops': count('number of exchange links that a message may cross; default 1', 32_767),
+    expires: duration("how long the upstream keeps an exchange link's queue after the link is lost", undefined),
+    'message-ttl': duration("how long a message may wait in an exchange link's queue", undefined),
+    'trust-user-id': flag('keep the user_id of messages'),
+    ...linkFlags,
+  };
+  static override examples = [
+    'rabbitctl declare_upstream west --uri amqps://link@west.example.com/shop --upstream-password-file west.txt',
+  ];
+
+  override validate(): void {
+    checkNewName(this.args.name);
+    checkLinkFlags(this.flags);
+    checkLogin(this.#end());
+  }
+
+  override banner(): Banner {
+    return `Declaring federation upstream "${this.args.name}" in vhost "${this.flags.vhost}" ...`;
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, args, flags, stdin, note } = this.context;
+    const [uri] = await urisWithPasswords([this.#end()], stdin);
+    const settings = {
+      uri,
+      exchange: flags.exchange,
+      queue: flags.queue,
+      'max-hops': flags['max-hops'],
+      expires: inUnitsOf(1, flags.expires),
+      'message-ttl': inUnitsOf(1, flags['message-ttl']),
+      'trust-user-id': flags['trust-user-id'],
+      'prefetch-count': flags.prefetch,
+      'ack-mode': flags['ack-mode'],
+      'reconnect-delay': inUnitsOf(1000, flags['reconnect-delay']),
+    };
+    const isStored = await declareLink(cluster.api, { kind: 'upstream', vhost: flags.vhost, name: args.name, settings }, flags.replace);
+    if (isStored && !flags.quiet && !flags.silent) {
+      const definition = JSON.stringify({ 'federation-upstream': args.name });
+      const applyTo = flags.queue === undefined ? 'exchanges' : 'queues';
+      const setPolicy = commandToType('set_policy', ['NAME', 'PATTERN', definition], { vhost: flags.vhost, 'apply-to': applyTo });
+      note(`Messages flow when a policy uses the upstream. To set one: ${setPolicy}`);
+    }
+    return nothing;
+  }
+
+  #end(): LinkEnd {
+    const { uri, 'upstream-password-file': passwordFile } = this.flags;
+    if (uri === undefined) throw new UsageError('--uri must be given', { hint: 'Example: --uri amqps://USER@HOST/VHOST' });
+    return { role: 'upstream', uris: uri, passwordFile };
+  }
+}
