@@ -7,9 +7,10 @@ import { exitCodeOf } from './execute.js';
 import { openEngine } from './open-engine.js';
 import { openRunNodes } from './open-run-nodes.js';
 import type { NodePlan } from './plan.js';
-import type { NodeAfterAbort, Rollback } from './procedure.js';
+import { type Abort, hasTurns, type NodeAfterAbort, type Procedure, type Rollback } from './procedure.js';
 import { procedureOf } from './procedures.js';
 import { findResumableRun, lockMachine, nothingChanged } from './resume-run.js';
+import { isPlanMissing } from './run-lock.js';
 
 /**
  * Aborts a run: returns half-done nodes to service as they were, leaves finished nodes alone and releases the lock.
@@ -26,19 +27,13 @@ export async function abortRun(
     const { run, plan } = await findResumableRun(console, kind, takeOver, changed);
     const engine = openEngine(console, run, plan, await openRunNodes(console.cluster, plan.options));
     try {
-      const { planRollback, rollsBackInReverse } = procedureOf(kind);
-      const nodes = rollsBackInReverse === true ? plan.nodes.toReversed() : plan.nodes;
-      const rollbacks = await Promise.all(
-        nodes.map((node) =>
-          planRollback(engine, node).catch((error) => skipUnreachableNode(engine, node, error, takeOver)),
-        ),
-      );
-      if (!(await console.confirm(abortQuestion(rollbacks)))) {
+      const abort = await planAbort(engine, takeOver);
+      if (!(await console.confirm([...abort.lines, 'Abort this run?'].join('\n')))) {
         console.print('Nothing was changed: the run is still open.\n');
         return exitCodeOf({ outcome: 'paused' }, false);
       }
       await engine.lock.take(plan);
-      return await rollBackAndRelease(engine, rollbacks);
+      return await rollBackAndRelease(engine, abort);
     } finally {
       engine.close();
     }
@@ -47,11 +42,23 @@ export async function abortRun(
   }
 }
 
-async function rollBackAndRelease(engine: Engine, rollbacks: readonly Rollback[]): Promise<number> {
-  const { plan, stopwatch } = engine;
-  try {
+async function planAbort(engine: Engine, takeOver: boolean): Promise<Abort> {
+  const procedure = procedureOf(engine.plan.options.kind);
+  if (hasTurns(procedure)) return planNodeRollbacks(engine, procedure, takeOver);
+  if (isPlanMissing(engine.plan)) return { lines: [], go: async () => ({ message: 'it had changed nothing' }) };
+  return procedure.planAbort(engine);
+}
+
+async function planNodeRollbacks(engine: Engine, procedure: Procedure, takeOver: boolean): Promise<Abort> {
+  const { plan } = engine;
+  const { planRollback, rollsBackInReverse, stateAfterAbort } = procedure;
+  const rollbacks = await Promise.all(
+    (rollsBackInReverse === true ? plan.nodes.toReversed() : plan.nodes).map((node) =>
+      planRollback(engine, node).catch((error) => skipUnreachableNode(engine, node, error, takeOver)),
+    ),
+  );
+  const go = async () => {
     for (const rollback of rollbacks) await rollback.go();
-    const { stateAfterAbort } = procedureOf(plan.options.kind);
     const ends = await Promise.all(
       plan.nodes.map(async (node) => ({
         name: node.name,
@@ -61,13 +68,23 @@ async function rollBackAndRelease(engine: Engine, rollbacks: readonly Rollback[]
         })),
       })),
     );
+    const outOfService = ends.filter(({ inService }) => !inService).map(({ name }) => name);
+    return {
+      message: outOfService.length === 0 ? 'every node is in service' : `not in service: ${outOfService.join(', ')}`,
+      nodes: Object.fromEntries(ends.map(({ name, standing }) => [name, standing])),
+    };
+  };
+  return { lines: [...rollbacks.flatMap(({ words }) => words ?? []), 'Nodes that are done stay as they are.'], go };
+}
+
+async function rollBackAndRelease(engine: Engine, abort: Abort): Promise<number> {
+  try {
+    const { nodes = {}, ...words } = await abort.go();
     engine.emit({ event: 'state', state: 'release' });
     await release(engine);
-    const { seconds, waited } = stopwatch;
-    const nodes = Object.fromEntries(ends.map(({ name, standing }) => [name, standing]));
-    const outOfService = ends.filter(({ inService }) => !inService).map(({ name }) => name);
-    const message = `the run was aborted; ${outOfService.length === 0 ? 'every node is in service' : `not in service: ${outOfService.join(', ')}`}`;
-    engine.emit({ event: 'ended', outcome: 'aborted', message, nodes, seconds, waited });
+    const { seconds, waited } = engine.stopwatch;
+    const message = `the run was aborted; ${words.message}`;
+    engine.emit({ event: 'ended', outcome: 'aborted', ...words, message, nodes, seconds, waited });
     return exitCodeOf({ outcome: 'aborted' }, false);
   } catch (error) {
     await engine.lock.pause().catch(() => engine.lock.drop());
@@ -93,9 +110,4 @@ function skipUnreachableNode(engine: Engine, { name }: NodePlan, error: unknown,
   throw new Unavailable(`${name} could not be checked: ${error.message}`, {
     ...{ node: name, cause: error, hint: error.hint === undefined ? abortHint : `${error.hint}\n${abortHint}` },
   });
-}
-
-function abortQuestion(rollbacks: readonly Rollback[]): string {
-  const lines = rollbacks.flatMap(({ words }) => words ?? []);
-  return [...lines, 'Nodes that are done stay as they are.', 'Abort this run?'].join('\n');
 }

@@ -2,10 +2,12 @@ import { CliError, Interrupted, Locked } from '../../errors.js';
 import { memberNamed } from '../member.js';
 import type { FaultTolerance } from '../membership/fault-tolerance.js';
 import { runTextsOf } from '../progress/run-texts.js';
+import { runClusterState } from './cluster-state.js';
 import type { Engine } from './engine.js';
 import type { NodeProgress, RunOutcome } from './event.js';
 import { Paused } from './paused.js';
 import type { NodePlan } from './plan.js';
+import { hasTurns, type TakeTurn } from './procedure.js';
 import { procedureOf } from './procedures.js';
 
 /** How a run ended. */
@@ -44,15 +46,21 @@ export async function execute(engine: Engine, resumed: boolean): Promise<RunResu
 async function runProcedure(engine: Engine, progress: Map<string, NodeProgress>, resumed: boolean): Promise<RunResult> {
   try {
     const { plan } = engine;
-    const { inOrder, before, after } = procedureOf(plan.options.kind);
+    const procedure = procedureOf(plan.options.kind);
+    if (!hasTurns(procedure)) {
+      const words = await procedure.run(engine);
+      await runClusterState(engine, 'release', () => engine.lock.release());
+      return { outcome: 'done', ...(words ?? runTextsOf(plan.options.kind).done(plan)) };
+    }
+    const { inOrder, before, takeTurn, after } = procedure;
     const nodes = resumed && inOrder !== undefined ? await inOrder(engine, progress) : plan.nodes;
     // Handle out-of-service nodes first: they must not wait for the preparation of the others.
     const outOfService =
       resumed && inOrder !== undefined ? nodes.filter(({ name }) => progress.get(name) === 'half-way') : [];
-    await runTurns(engine, outOfService, progress);
+    await runTurns(engine, takeTurn, outOfService, progress);
     await before(engine);
     const others = nodes.filter((node) => !outOfService.includes(node));
-    await runTurns(engine, others, progress);
+    await runTurns(engine, takeTurn, others, progress);
     await after(engine);
     const { closing } = engine;
     return {
@@ -66,11 +74,11 @@ async function runProcedure(engine: Engine, progress: Map<string, NodeProgress>,
 
 async function runTurns(
   engine: Engine,
+  takeTurn: TakeTurn,
   nodes: readonly NodePlan[],
   progress: Map<string, NodeProgress>,
 ): Promise<void> {
-  const { emit, plan } = engine;
-  const { takeTurn } = procedureOf(plan.options.kind);
+  const { emit } = engine;
   const doneBefore = [...progress.values()].filter((value) => value === 'done').length;
   for (const node of nodes) {
     if (progress.get(node.name) === 'done') {

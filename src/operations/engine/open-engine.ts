@@ -42,7 +42,9 @@ export function openEngine(console: RunConsole, run: string, plan: Plan, { membe
     ...(target !== undefined && { target }),
     up: plan.nodes.filter(({ wasUp }) => wasUp).map(({ name }) => name),
   };
-  const lock = new RunLock(members, record, clock);
+  // Without node turns no node goes down, and one address, such as a load balancer's, is enough.
+  const lockMembers = plan.nodes.length > 0 ? members : members.map(({ name }) => ({ name, node: cluster }));
+  const lock = new RunLock(lockMembers, record, clock);
   return {
     ...{ run, plan, cluster, members, outsiders, clock, signal, person, emit },
     stopwatch,

@@ -45,7 +45,7 @@ export interface Plan {
   readonly baseline?: Baseline;
   /** For start-cluster: the nodes wait for each other, so they start in parallel. */
   readonly together?: boolean;
-  /** For create-cluster: the steps that remain after all nodes have joined. */
+  /** The steps of a run without node turns. For create-cluster: those that remain after all nodes have joined. */
   readonly toDo?: readonly ClusterState[];
   /** For membership changes: the resulting members and fault tolerance. */
   readonly afterwards?: FaultTolerance;

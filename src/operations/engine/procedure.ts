@@ -2,7 +2,7 @@ import type { NodeView } from '../../checks/views.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member, RunNodes } from '../member.js';
 import type { Verdict } from '../preflight/verdict.js';
-import type { NodeStatus } from '../progress/status-text.js';
+import type { NodeStatus, RunStatus } from '../progress/status-text.js';
 import type { Engine } from './engine.js';
 import type { NodeProgress } from './event.js';
 import type { NodePlan, Plan } from './plan.js';
@@ -37,6 +37,36 @@ export interface Procedure {
   /** Returns a node's state after an abort. */
   readonly stateAfterAbort: (engine: Engine, node: NodePlan) => Promise<NodeAfterAbort>;
 }
+
+/**
+ * A procedure without node turns, which needs only HTTP. Its plan has no `nodes` and lists its states in `toDo`; an
+ * empty list means that there is nothing to do. The engine releases the lock after `run` and after an abort.
+ */
+export interface ClusterProcedure extends Pick<Procedure, 'plan' | 'choose'> {
+  /**
+   * Performs the remaining steps, each with `runClusterState`. A resumed run may have no journal, so progress must be
+   * read from the cluster. Resolves to the closing words, or undefined for those of `runTextsOf`.
+   */
+  readonly run: (engine: Engine) => Promise<ClosingWords | undefined>;
+  /** Describes the progress for `status`. */
+  readonly progress: (cluster: Cluster, plan: Plan, run: string) => Promise<Pick<RunStatus, 'details'>>;
+  /** Plans `abort`. Changes nothing. */
+  readonly planAbort: (engine: Engine) => Promise<Abort>;
+}
+
+export interface ClosingWords {
+  readonly message: string;
+  readonly hint?: string;
+}
+
+export interface Abort {
+  /** What the abort will do, shown before the question. */
+  readonly lines: readonly string[];
+  /** Performs it. The message describes the resulting state of the cluster. */
+  readonly go: () => Promise<ClosingWords & { readonly nodes?: Readonly<Record<string, NodeProgress>> }>;
+}
+
+export const hasTurns = (procedure: Procedure | ClusterProcedure): procedure is Procedure => 'takeTurn' in procedure;
 
 export type TakeTurn = (
   engine: Engine,

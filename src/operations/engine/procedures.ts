@@ -9,9 +9,9 @@ import { restore } from '../restore/procedure.js';
 import { rolling } from '../rolling/procedure.js';
 import { startCluster } from '../start-cluster/procedure.js';
 import { stopCluster } from '../stop-cluster/procedure.js';
-import type { Procedure } from './procedure.js';
+import type { ClusterProcedure, Procedure } from './procedure.js';
 
-const procedures: Readonly<Record<RunKind, Procedure>> = {
+const procedures: Readonly<Record<RunKind, Procedure | ClusterProcedure>> = {
   upgrade: rolling,
   restart: rolling,
   backup,
@@ -27,4 +27,4 @@ const procedures: Readonly<Record<RunKind, Procedure>> = {
 };
 
 /** Returns the procedure for a kind of run. */
-export const procedureOf = (kind: RunKind): Procedure => procedures[kind];
+export const procedureOf = (kind: RunKind): Procedure | ClusterProcedure => procedures[kind];

@@ -14,7 +14,6 @@ import {
 import { commandOf } from '../../cluster/lock/run-kind.js';
 import type { StateName } from '../../cluster/lock/state-name.js';
 import { CliError, Locked } from '../../errors.js';
-import type { Member } from '../member.js';
 import type { RunConsole } from './engine.js';
 import type { Plan } from './plan.js';
 
@@ -24,9 +23,15 @@ export type ClusterLock = Pick<
   'read' | 'take' | 'announce' | 'noteUp' | 'check' | 'pause' | 'release' | 'drop'
 >;
 
+/** A member, and the API through which it is asked for the lock. */
+interface LockMember {
+  readonly name: string;
+  readonly node: { readonly api: ManagementApi };
+}
+
 /** The cluster's side of the lock: a global parameter that every operator's tool sees. */
 export class RunLock {
-  readonly #members: readonly Member[];
+  readonly #members: readonly LockMember[];
   readonly #names: readonly string[];
   readonly #clock: Clock;
   #record: LockRecord;
@@ -34,7 +39,7 @@ export class RunLock {
   /** Heartbeats and announcements must not overtake each other. */
   #writing: Promise<void> = Promise.resolve();
 
-  constructor(members: readonly Member[], record: Omit<LockRecord, 'beat' | 'heartbeat' | 'paused'>, clock: Clock) {
+  constructor(members: readonly LockMember[], record: Omit<LockRecord, 'beat' | 'heartbeat' | 'paused'>, clock: Clock) {
     this.#members = members;
     this.#names = members.map(({ name }) => name);
     this.#clock = clock;
@@ -198,4 +203,4 @@ export async function readStoredPlan({ cluster }: RunConsole, held: LockRecord):
 }
 
 /** The process that wrote the lock died before it wrote the plan. */
-export const isPlanMissing = ({ nodes }: Plan): boolean => nodes.length === 0;
+export const isPlanMissing = ({ nodes, toDo }: Plan): boolean => nodes.length === 0 && toDo === undefined;

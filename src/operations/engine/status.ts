@@ -10,9 +10,10 @@ import type { RunConsole } from './engine.js';
 import { type RecordedRun, recordedRuns, unfinishedRun } from './journal.js';
 import { openRunNodes } from './open-run-nodes.js';
 import type { Plan } from './plan.js';
+import { hasTurns } from './procedure.js';
 import { procedureOf } from './procedures.js';
 import { readClusterLock } from './read-lock.js';
-import { lockedBy, readStoredPlan } from './run-lock.js';
+import { isPlanMissing, lockedBy, readStoredPlan } from './run-lock.js';
 
 /**
  * Prints the status of this cluster's run, regardless of its owner, from the journal, the lock and the nodes. Changes
@@ -57,14 +58,21 @@ async function buildStatus(
   claim: Claim,
 ): Promise<RunStatus> {
   const { cluster } = console;
-  const { kind } = plan.options;
+  const procedure = procedureOf(plan.options.kind);
+  const summary = summariseRun(console, plan, held, recorded, claim);
+  if (!hasTurns(procedure)) {
+    return {
+      ...summary,
+      nodes: [],
+      ...(!isPlanMissing(plan) && (await procedure.progress(cluster, plan, summary.run))),
+    };
+  }
   const parties = await openRunNodes(cluster, plan.options);
   const { drained, seenBy } = await firstAnswer(parties.members, async (member) => {
     const views = await viewFrom(member);
     return { drained: await drainedNodes(member, views), seenBy: views };
   }).then((answer) => answer ?? { drained: undefined, seenBy: undefined });
-  const { nodeStatus } = procedureOf(kind);
-  const summary = summariseRun(console, plan, held, recorded, claim);
+  const { nodeStatus } = procedure;
   const nodes = plan.nodes.map(async (node): Promise<NodeStatus> => {
     const { name } = node;
     const member = memberNamed(parties, name);

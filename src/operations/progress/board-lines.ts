@@ -42,7 +42,8 @@ function titleOf({ started, rows, run }: Board, now: number): string {
   if (started === undefined) return `aborting run ${run}`;
   const done = rows.filter(({ standing }) => standing === 'done').length;
   const time = stopwatch(now - Date.parse(started.time));
-  return [runTitle(started), `${done} of ${rows.length} done`, time, `run ${run}`].join(' · ');
+  const count = rows.length > 0 ? [`${done} of ${rows.length} done`] : [];
+  return [runTitle(started), ...count, time, `run ${run}`].join(' · ');
 }
 
 function rowLine(row: NodeRow, ended: RunOutcome | undefined, now: number): Line {

@@ -37,8 +37,10 @@ export interface EventText {
 function eventText(event: RunEvent, before?: readonly Package[]): EventText {
   switch (event.event) {
     case 'started': {
-      const nodes = `${counted(event.nodes.length, 'node')}, in this order: ${event.nodes.join(', ')}`;
-      return plainText(`${event.resumed ? 'resumed: ' : ''}${runTitle(event)}, run ${event.run}; ${nodes}`);
+      const nodes = `; ${counted(event.nodes.length, 'node')}, in this order: ${event.nodes.join(', ')}`;
+      return plainText(
+        `${event.resumed ? 'resumed: ' : ''}${runTitle(event)}, run ${event.run}${event.nodes.length > 0 ? nodes : ''}`,
+      );
     }
     case 'verdict':
       return { text: `${event.level}: ${event.check}: ${event.message}`, tone: tones[event.level] };

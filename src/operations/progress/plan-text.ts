@@ -21,9 +21,10 @@ export function planText(plan: Plan, verdicts: readonly Verdict[]): string {
   const subject =
     targetsOneNode(kind) && only !== undefined ? only.name : `${counted(plan.nodes.length, 'node')}, ${pace}`;
   const named = runTitle({ kind, cluster: plan.cluster, target });
-  const title = kind === 'restore' ? named : `${named}: ${subject}`;
+  const isClusterWide = kind === 'restore' || only === undefined;
+  const title = isClusterWide ? named : `${named}: ${subject}`;
   // Membership changes and definitions affect all nodes.
-  const others = changesMembers(kind) || kind === 'restore' ? 0 : plan.members.length - plan.nodes.length;
+  const others = changesMembers(kind) || isClusterWide ? 0 : plan.members.length - plan.nodes.length;
   const paragraphs = [
     others > 0 ? `${title}; ${counted(others, 'other member')} not affected` : title,
     nodesText(plan),

@@ -34,6 +34,8 @@ export interface RunStatus {
   readonly message?: string;
   readonly hint?: string;
   readonly nodes: readonly NodeStatus[];
+  /** The progress of a run without node turns, as lines of text. */
+  readonly details?: readonly string[];
 }
 
 /** A field is undefined if it could not be fetched; `problem` says why. */
@@ -58,7 +60,7 @@ export const statusJson = (status: RunStatus): Json => plainJson({ version: 1, .
 export function statusText(status: RunStatus, commands: RunCommands): string {
   const paragraphs = [
     [headline(status), ...owner(status), ...stateLines(status)],
-    table(status),
+    status.details ?? table(status),
     ...status.nodes.flatMap(rollbackText),
     nextText(status, commands),
   ];
@@ -133,9 +135,9 @@ function nextText(status: RunStatus, { resume, abort }: RunCommands): readonly s
     return [`To bring back ${halfWay.map(({ name }) => name).join(', ')}:  ${abort} --take-over`];
   }
   const takeOverFlag = claim === 'take-over' ? ' --take-over' : '';
-  // A plan without nodes cannot be resumed.
+  // A run that never stored its plan cannot be resumed.
   return [
-    ...(nodes.length === 0 ? [] : [`To resume:  ${resume}${takeOverFlag}`]),
+    ...(nodes.length === 0 && status.details === undefined ? [] : [`To resume:  ${resume}${takeOverFlag}`]),
     `To abort:   ${abort}${takeOverFlag}`,
   ];
 }

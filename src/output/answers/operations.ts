@@ -100,7 +100,7 @@ const plan = single('json', {
 const status = single('json', {
   version: integer,
   ...each(text, 'run kind cluster target started standing claim node state message hint'),
-  ...{ owner: lockOwner, heartbeat_age: number },
+  ...{ owner: lockOwner, heartbeat_age: number, details: orElse(texts, []) },
   nodes: objects({
     ...each(text, 'name standing running installed service problem'),
     drained: boolean,
