@@ -31,7 +31,12 @@ export async function connect(
   const machine =
     proc.machine ?? (await thisMachine(flags.longnames ?? readVariable(env, 'RABBITMQ_USE_LONGNAME') === 'true'));
   const settings = resolveSettings({
-    flags: { ...flags, nodes: namedNodes(command, input.flags) },
+    // A node tool would list the shards one by one.
+    flags: {
+      ...flags,
+      nodes: namedNodes(command, input.flags),
+      ...(input.flags['group-shards'] === true && { 'api-only': true }),
+    },
     env,
     config,
     machine,

@@ -34,7 +34,9 @@ export async function evaluateOnAnyNode(
         throw new CheckFailed(`rabbitmqctl eval failed on ${node.name} with code ${exitCode}`, {
           exitCode,
           // A stack trace would contain the expression.
-          hint: isSecret ? 'Its output is not shown, because it may contain a password. See the log of the node.' : text('stderr'),
+          hint: isSecret
+            ? 'Its output is not shown, because it may contain a password. See the log of the node.'
+            : text('stderr'),
         });
       if (!text('stdout').endsWith(stopped)) return text('stdout');
       failures.push([node.name, new CheckFailed(`${node.name} has its application stopped`, { exitCode: 64 })]);

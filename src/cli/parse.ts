@@ -101,7 +101,9 @@ function argumentCountProblem(command: CommandClass, words: readonly string[]): 
   const surplus = words.slice(names.length).map((word) => JSON.stringify(word));
   if (surplus.length === 0) return undefined;
   // The surplus may be the rest of an unquoted password, or of a URI that has one.
-  return takesSecret(command) || words.some((word) => /amqps?:/i.test(word)) ? 'too many arguments' : `too many arguments: ${surplus.join(' ')}`;
+  return takesSecret(command) || words.some((word) => /amqps?:/i.test(word))
+    ? 'too many arguments'
+    : `too many arguments: ${surplus.join(' ')}`;
 }
 
 function buildForwardedArgs(

@@ -1,6 +1,15 @@
 import { commandToType } from '../advice.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { checkLinkFlags, checkLogin, inUnitsOf, type LinkEnd, linkFlags, passwordFileOption, uriOption, urisWithPasswords } from '../cli/flags/links.js';
+import {
+  checkLinkFlags,
+  checkLogin,
+  inUnitsOf,
+  type LinkEnd,
+  linkFlags,
+  passwordFileOption,
+  uriOption,
+  urisWithPasswords,
+} from '../cli/flags/links.js';
 import { checkNewName } from '../cli/flags/topology.js';
 import { flag, option, parsedOption, text } from '../cli/input.js';
 import { declareLink } from '../cluster/links/declare-link.js';
@@ -22,7 +31,11 @@ export default class DeclareShovel extends BaseCommand<typeof DeclareShovel> {
     'destination-queue': option('queue to put messages into'),
     'destination-exchange': option('exchange to publish to; it drops messages that it cannot route'),
     'destination-routing-key': option("routing key for --destination-exchange; default: each message's own"),
-    'delete-after': parsedOption('delete the shovel after this many messages, or after the initial queue-length', parseDeleteAfter, ['never', 'queue-length']),
+    'delete-after': parsedOption(
+      'delete the shovel after this many messages, or after the initial queue-length',
+      parseDeleteAfter,
+      ['never', 'queue-length'],
+    ),
     'add-forward-headers': flag('record the route of each message in its header x-shovelled'),
     ...linkFlags,
   };
@@ -40,7 +53,8 @@ export default class DeclareShovel extends BaseCommand<typeof DeclareShovel> {
       if ((queue === undefined) === (exchange === undefined))
         throw new UsageError(`a shovel needs either --${role}-queue or --${role}-exchange`);
       // With an unset shell variable, the shovel would publish to no queue and lose every message.
-      if (queue === '' || exchange === '') throw new UsageError(`--${role}-${queue === '' ? 'queue' : 'exchange'} is empty`);
+      if (queue === '' || exchange === '')
+        throw new UsageError(`--${role}-${queue === '' ? 'queue' : 'exchange'} is empty`);
       if (queue !== undefined) checkNewName(queue);
       if (exchange === undefined && flags[`${role}-routing-key`] !== undefined)
         throw new UsageError(`--${role}-routing-key needs --${role}-exchange`);
@@ -62,7 +76,10 @@ export default class DeclareShovel extends BaseCommand<typeof DeclareShovel> {
 
   async run(): Promise<Result> {
     const { cluster, args, flags, stdin, note } = this.context;
-    const [source, destination] = await urisWithPasswords(roles.map((role) => this.#end(role)), stdin);
+    const [source, destination] = await urisWithPasswords(
+      roles.map((role) => this.#end(role)),
+      stdin,
+    );
     const settings = {
       'src-protocol': 'amqp091',
       'src-uri': source,
@@ -80,9 +97,15 @@ export default class DeclareShovel extends BaseCommand<typeof DeclareShovel> {
       'ack-mode': flags['ack-mode'],
       'reconnect-delay': inUnitsOf(1000, flags['reconnect-delay']),
     };
-    const isStored = await declareLink(cluster.api, { kind: 'shovel', vhost: flags.vhost, name: args.name, settings }, flags.replace);
+    const isStored = await declareLink(
+      cluster.api,
+      { kind: 'shovel', vhost: flags.vhost, name: args.name, settings },
+      flags.replace,
+    );
     if (isStored && !flags.quiet && !flags.silent)
-      note(`The shovel connects in the background. To see its state: ${commandToType('shovel_status', [], { 'all-nodes': true })}`);
+      note(
+        `The shovel connects in the background. To see its state: ${commandToType('shovel_status', [], { 'all-nodes': true })}`,
+      );
     return nothing;
   }
 
@@ -97,7 +120,9 @@ export default class DeclareShovel extends BaseCommand<typeof DeclareShovel> {
     const [source, destination] = roles.map((role) =>
       JSON.stringify([this.#end(role).uris, flags[`${role}-queue`], flags[`${role}-exchange`]]),
     );
-    return source === destination && [undefined, flags['source-routing-key']].includes(flags['destination-routing-key']);
+    return (
+      source === destination && [undefined, flags['source-routing-key']].includes(flags['destination-routing-key'])
+    );
   }
 }
 

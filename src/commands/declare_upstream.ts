@@ -1,7 +1,16 @@
 import { commandToType } from '../advice.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
-import { checkLinkFlags, checkLogin, count, inUnitsOf, type LinkEnd, linkFlags, passwordFileOption, uriOption, urisWithPasswords } from '../cli/flags/links.js';
-import { checkNewName } from '../cli/flags/topology.js';
+import {
+  checkLinkFlags,
+  checkLogin,
+  inUnitsOf,
+  type LinkEnd,
+  linkFlags,
+  passwordFileOption,
+  uriOption,
+  urisWithPasswords,
+} from '../cli/flags/links.js';
+import { checkNewName, count } from '../cli/flags/topology.js';
 import { duration, flag, option, text } from '../cli/input.js';
 import { declareLink } from '../cluster/links/declare-link.js';
 import { UsageError } from '../errors.js';
@@ -51,11 +60,18 @@ export default class DeclareUpstream extends BaseCommand<typeof DeclareUpstream>
       'ack-mode': flags['ack-mode'],
       'reconnect-delay': inUnitsOf(1000, flags['reconnect-delay']),
     };
-    const isStored = await declareLink(cluster.api, { kind: 'upstream', vhost: flags.vhost, name: args.name, settings }, flags.replace);
+    const isStored = await declareLink(
+      cluster.api,
+      { kind: 'upstream', vhost: flags.vhost, name: args.name, settings },
+      flags.replace,
+    );
     if (isStored && !flags.quiet && !flags.silent) {
       const definition = JSON.stringify({ 'federation-upstream': args.name });
       const applyTo = flags.queue === undefined ? 'exchanges' : 'queues';
-      const setPolicy = commandToType('set_policy', ['NAME', 'PATTERN', definition], { vhost: flags.vhost, 'apply-to': applyTo });
+      const setPolicy = commandToType('set_policy', ['NAME', 'PATTERN', definition], {
+        vhost: flags.vhost,
+        'apply-to': applyTo,
+      });
       note(`Messages flow when a policy uses the upstream. To set one: ${setPolicy}`);
     }
     return nothing;
@@ -63,7 +79,8 @@ export default class DeclareUpstream extends BaseCommand<typeof DeclareUpstream>
 
   #end(): LinkEnd {
     const { uri, 'upstream-password-file': passwordFile } = this.flags;
-    if (uri === undefined) throw new UsageError('--uri must be given', { hint: 'Example: --uri amqps://USER@HOST/VHOST' });
+    if (uri === undefined)
+      throw new UsageError('--uri must be given', { hint: 'Example: --uri amqps://USER@HOST/VHOST' });
     return { role: 'upstream', uris: uri, passwordFile };
   }
 }

@@ -1,11 +1,11 @@
-import { evaluateOnAnyNode } from '../cli/evaluate.js';
-import { hasFeature } from '../cluster/capabilities.js';
-import { readList } from '../format/read-list.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { evaluateOnAnyNode } from '../cli/evaluate.js';
 import { columnsOf, verbose } from '../cli/input.js';
 import { pickColumns } from '../cli/rows-over-http.js';
+import { hasFeature } from '../cluster/capabilities.js';
 import { onlyOnNodeColumns } from '../cluster/columns/http-column.js';
 import { NotOverHttp } from '../errors.js';
+import { readList } from '../format/read-list.js';
 import type { Result } from '../format/result.js';
 
 const columns = {
@@ -29,6 +29,7 @@ export default class ListAmqp10Connections extends BaseCommand<typeof ListAmqp10
   static override summary = 'Lists AMQP 1.0 connections on RabbitMQ 3; on 4.0 or later use list_connections';
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
+  static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(columns), ['pid']) };
   static override flags = { verbose };
   static override examples = ['rabbitctl list_amqp10_connections'];
@@ -43,7 +44,9 @@ export default class ListAmqp10Connections extends BaseCommand<typeof ListAmqp10
 
   async run(): Promise<Result> {
     const { args, flags, settings, note } = this.context;
-    const httpError = new NotOverHttp('HTTP does not provide the AMQP 1.0 connection details that the node tool prints');
+    const httpError = new NotOverHttp(
+      'HTTP does not provide the AMQP 1.0 connection details that the node tool prints',
+    );
     if (settings.apiOnly.value) throw httpError;
     const evaluate = (expression: string) => evaluateOnAnyNode(this.context, { expression, httpError });
     // The node tool asks every member, so the version of one node does not decide.
@@ -61,13 +64,17 @@ const pluginVersions = `
   [rpc:call(Node, rabbit_misc, version, [])
    || Node <- [node() | nodes()], is_list(rpc:call(Node, code, which, [rabbit_amqp1_0]))]`;
 
-/** Asks only the connections that run the AMQP 1.0 reader. `names` are keys of `columns`. */
+/**
+ * Asks only the connections that run the AMQP 1.0 reader. In 3.8, that reader crashes if it is asked for its pid or user.
+ * `names` are keys of `columns`.
+ */
 const listSafely = (names: readonly string[]): string => `
-  [[{Key, proplists:get_value(Key, [{pid, list_to_binary(rabbit_misc:pid_to_string(Pid))} | Info])} || Key <- [${names}]]
+  [[{Key, proplists:get_value(Key, [{pid, list_to_binary(rabbit_misc:pid_to_string(Pid))} | Info], '')} || Key <- [${names}]]
    || Node <- [node() | nodes()], is_list(rpc:call(Node, code, which, [rabbit_amqp1_0])),
       rabbit:is_running(Node),
+      Fatal <- [[pid] ++ [user || lists:prefix("3.8.", rpc:call(Node, rabbit_misc, version, []))]],
       Pid <- rpc:call(Node, rabbit_amqp1_0, list, []),
       {current_stacktrace, Stack} <- [rpc:call(Node, erlang, process_info, [Pid, current_stacktrace])],
       lists:keymember(rabbit_amqp1_0_reader, 1, Stack),
-      Info <- [rpc:call(Node, rabbit_amqp1_0_reader, info, [Pid, lists:usort([node, ${names}]) -- [pid]])],
+      Info <- [rpc:call(Node, rabbit_amqp1_0_reader, info, [Pid, lists:usort([node, ${names}]) -- Fatal])],
       Info =/= []]`;

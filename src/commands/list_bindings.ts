@@ -2,9 +2,11 @@ import { bindingItems } from '../api/bindings.js';
 import { prefetchOrEmpty } from '../api/items.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { allVhosts } from '../cli/flags/scripts.js';
+import { groupShards } from '../cli/flags/topology.js';
 import { columnsOf, vhost } from '../cli/input.js';
 import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
 import { bindingColumns } from '../cluster/columns/exchanges-and-bindings.js';
+import { groupBindings, withShardsGrouped } from '../cluster/shards.js';
 import type { Result } from '../format/result.js';
 
 export default class ListBindings extends ListCommand<typeof ListBindings> {
@@ -13,7 +15,7 @@ export default class ListBindings extends ListCommand<typeof ListBindings> {
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(bindingColumns), Object.keys(bindingColumns)) };
-  static override flags = { vhost, ...allVhosts };
+  static override flags = { vhost, ...groupShards, ...allVhosts };
   static override examples = ['rabbitctl list_bindings -p shop source_name destination_name routing_key'];
 
   override validate(): void {
@@ -25,8 +27,11 @@ export default class ListBindings extends ListCommand<typeof ListBindings> {
   }
 
   async run(): Promise<Result> {
-    return rowsOverHttp(this.context, bindingColumns, this.args.columns, (fields) =>
-      prefetchOrEmpty(this.cluster.api, bindingItems(this.cluster.api, this.flags.vhost, fields)),
-    );
+    const { api } = this.cluster;
+    const { vhost, 'group-shards': isGrouped } = this.flags;
+    return rowsOverHttp(this.context, bindingColumns, this.args.columns, async (fields) => {
+      const bindings = await prefetchOrEmpty(api, bindingItems(api, vhost, isGrouped ? undefined : fields));
+      return isGrouped ? withShardsGrouped(api, vhost, bindings, groupBindings) : bindings;
+    });
   }
 }

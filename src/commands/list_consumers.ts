@@ -2,10 +2,12 @@ import { queueConsumerItems } from '../api/channels.js';
 import { prefetchOrEmpty } from '../api/items.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { allVhosts } from '../cli/flags/scripts.js';
+import { groupShards } from '../cli/flags/topology.js';
 import { rejectGroupingFormatter } from '../cli/http-gaps.js';
 import { columnsOf, vhost } from '../cli/input.js';
 import { pickColumns, rowsOverHttp } from '../cli/rows-over-http.js';
 import { consumerColumns, defaultConsumerColumns } from '../cluster/columns/channels-and-consumers.js';
+import { groupConsumers, withShardsGrouped } from '../cluster/shards.js';
 import { warnIfFiltered } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
 
@@ -15,7 +17,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
   static override readonly tool = 'rabbitmqctl';
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(consumerColumns), defaultConsumerColumns) };
-  static override flags = { vhost, ...allVhosts };
+  static override flags = { vhost, ...groupShards, ...allVhosts };
   static override examples = ['rabbitctl list_consumers -p shop queue_name consumer_tag active'];
 
   override validate(): void {
@@ -31,8 +33,14 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
     rejectGroupingFormatter('consumers', flags.formatter, settings);
     // rabbitmqctl prints the columns in a fixed order, regardless of the order requested.
     const names = Object.keys(consumerColumns).filter((name) => args.columns.includes(name));
-    return rowsOverHttp(this.context, consumerColumns, names, (fields) =>
-      warnIfFiltered(cluster.api, note, prefetchOrEmpty(cluster.api, queueConsumerItems(cluster.api, flags.vhost, fields))),
-    );
+    return rowsOverHttp(this.context, consumerColumns, names, async (fields) => {
+      const { api } = cluster;
+      const consumers = await warnIfFiltered(
+        api,
+        note,
+        prefetchOrEmpty(api, queueConsumerItems(api, flags.vhost, fields)),
+      );
+      return flags['group-shards'] ? withShardsGrouped(api, flags.vhost, consumers, groupConsumers) : consumers;
+    });
   }
 }

@@ -2,6 +2,7 @@ import { listNodes } from '../api/nodes.js';
 import type { Queue } from '../api/queues.js';
 import { type Banner, ListCommand } from '../cli/base-command.js';
 import { allVhosts } from '../cli/flags/scripts.js';
+import { groupShards } from '../cli/flags/topology.js';
 import { handleMissingColumns } from '../cli/http-gaps.js';
 import { columnsOf, flag, vhost } from '../cli/input.js';
 import { withFailureHint } from '../cli/node-tool.js';
@@ -11,6 +12,7 @@ import type { Cluster } from '../cluster/cluster.js';
 import { hasExactArguments, httpFields, queueColumns } from '../cluster/columns/queues.js';
 import { quorumQueueHintFor } from '../cluster/mirroring.js';
 import { queuesWithTotals, requireStatistics } from '../cluster/queue-statistics.js';
+import { groupQueues, withShardsGrouped } from '../cluster/shards.js';
 import type { Result } from '../format/result.js';
 import { collectItems, mapBatches } from '../items.js';
 
@@ -26,6 +28,7 @@ export default class ListQueues extends ListCommand<typeof ListQueues> {
     online: flag('only queues whose leader runs on a node that is up'),
     offline: flag('only queues whose leader runs on a node that is down'),
     local: flag('only queues whose leader runs on the target node'),
+    ...groupShards,
     ...allVhosts,
   };
   static override examples = [
@@ -72,8 +75,13 @@ export default class ListQueues extends ListCommand<typeof ListQueues> {
         (name) => queueColumns[name]?.since !== undefined && !hasFeature(rabbitmq, queueColumns[name].since),
       ),
     );
-    const rows = (batch: readonly Queue[]) =>
-      batch.filter(matchesLeader).map((queue) => columns.map((column) => column.term(queue, rabbitmq)));
+    const row = (queue: Queue) => columns.map((column) => column.term(queue, rabbitmq));
+    if (flags['group-shards']) {
+      const selected = mapBatches(queues, (batch) => batch.filter(matchesLeader));
+      const grouped = await withShardsGrouped(cluster.api, flags.vhost, selected, groupQueues);
+      return { kind: 'rows', columns: names, rows: grouped.map(row), streamed: true };
+    }
+    const rows = (batch: readonly Queue[]) => batch.filter(matchesLeader).map(row);
     if (!names.includes('arguments') || flags.output !== undefined)
       return { kind: 'rows', columns: names, rows: mapBatches(queues, rows), streamed: true };
     const all = await collectItems(queues);

@@ -1,16 +1,16 @@
-import { erlangBinary, evaluateOnAnyNode } from '../cli/evaluate.js';
-import { jsonText } from '../cli/json-text.js';
-import { fallbackReason } from '../cli/node-tool.js';
-import { hasPassword, hidePasswords, parseParameterValue, withoutPasswords } from '../cluster/links/passwords.js';
-import { DataError } from '../errors.js';
-import { readText } from '../text-lines.js';
 import { mapNotFound } from '../api/not-found.js';
 import { putParameter } from '../api/parameters.js';
 import { noSuchVhost, withRefusalExitCode } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { erlangBinary, evaluateOnAnyNode } from '../cli/evaluate.js';
 import { json, text, vhost } from '../cli/input.js';
+import { jsonText } from '../cli/json-text.js';
+import { fallbackReason } from '../cli/node-tool.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
+import { hasPassword, hidePasswords, parseParameterValue, withoutPasswords } from '../cluster/links/passwords.js';
+import { DataError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import { readText } from '../text-lines.js';
 
 export default class SetParameter extends BaseCommand<typeof SetParameter> {
   static override readonly section = 'parameters';
@@ -64,7 +64,11 @@ export default class SetParameter extends BaseCommand<typeof SetParameter> {
     const answer = await evaluateOnAnyNode(this.context, { expression, isSecret: true, httpError });
     if (/^ok$/m.test(answer)) return;
     if (/^no_such_vhost$/m.test(answer)) throw noSuchVhost(flags.vhost)();
-    const reason = Buffer.from(/\{refused,\s*<<"(.*)">>/s.exec(answer)?.[1] ?? '', 'base64').toString().trim();
-    throw new DataError(reason || `the node cannot use this value for component "${args.component_name}"`, { exitCode: 69 });
+    const reason = Buffer.from(/\{refused,\s*<<"(.*)">>/s.exec(answer)?.[1] ?? '', 'base64')
+      .toString()
+      .trim();
+    throw new DataError(reason || `the node cannot use this value for component "${args.component_name}"`, {
+      exitCode: 69,
+    });
   }
 }

@@ -94,7 +94,8 @@ it('tracking: offsets and writers are rows of one list', async () => {
 });
 
 it('groups, and AMQP 1.0 of old versions, only the node tool lists', async () => {
-  for (const command of [listGroups, listGroupConsumers, listAmqp10])
+  expect((await runCommand(listAmqp10, { apiOnly: true })).error).toBeInstanceOf(NotOverHttp);
+  for (const command of [listGroups, listGroupConsumers])
     expect((await runCommand(command)).error).toBeInstanceOf(NotOverHttp);
   const nameless = { args: { columns: [] }, flags: { stream: 'events' } };
   expect(() => instanceOf(listGroupConsumers, nameless).validate()).toThrow(UsageError);

@@ -62,7 +62,7 @@ const notInStory: Readonly<Record<string, readonly string[]>> = {
     streams_shrink streams_transfer_leadership`),
   'they need a plugin that is not enabled on the test hosts': words(`
     add_signing_key add_super_stream add_uaa_key clear_auth_backend_cache consistent_hash_exchange_ring_state
-    declare_shovel declare_upstream
+    declare_shovel declare_upstream declare-sharded-queue delete-sharded-queue
     delete_shovel delete_super_stream federation_status list_mqtt_connections list_stomp_connections
     list_stream_connections list_stream_consumer_groups list_stream_consumers list_stream_group_consumers
     list_stream_publishers list_trust_store_certificates list_web_mqtt_connections refresh_trust_store

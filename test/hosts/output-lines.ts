@@ -33,8 +33,8 @@ export const outputLines: readonly OutputLine[] = [
   ...lines('both', 'list_stream_tracking events~é', '4.3.0'),
   ...lines('both', `${pluginLists}; ${streamLists}`, '4.0.0'),
   ...lines('tool', `quorum_status quorum; environment; ${pluginLists}`, '3.0.0', '4.0.0'),
-  // In 3.8.9, list_amqp10_connections ends the AMQP 0-9-1 connections.
-  ...lines('tool', `list_amqp10_connections; ${streamLists}`, '3.10.0', '4.0.0'),
+  ...lines('tool', 'list_amqp10_connections', '3.0.0', '4.0.0'),
+  ...lines('tool', streamLists, '3.10.0', '4.0.0'),
   ...lines(
     'tool',
     `list_unresponsive_queues; list_ciphers; list_hashes; tls_versions; certificates; cipher_suites
@@ -63,7 +63,8 @@ export const outputLines: readonly OutputLine[] = [
     `health; doctor; watch --for 1s; settings; version --client; autocomplete list_q; hash_password secret
     encode "a" phrase; encrypt_conf_value a phrase; generate haproxy; completion bash; get_messages quorum
     delete_exchange --pattern ring --dry-run; delete_binding --source ring --pattern . --dry-run
-    export_definitions -; rebalance-leaders plan; rebalance-leaders --yes; rolling-restart status`,
+    export_definitions -; rebalance-leaders plan; rebalance-leaders --yes; rolling-restart status
+    list_queues --group-shards; declare-sharded-queue plan split --shards 2; delete-sharded-queue plan split --if-exists`,
   ),
 ];
 

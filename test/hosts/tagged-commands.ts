@@ -154,6 +154,8 @@ export const writes: Lines = {
   post_upgrade: {},
   'enable_feature_flag quorum_queue': {},
   'set_cluster_name NODE': {},
+  'declare_shovel w --source-queue w --destination-exchange amq.fanout': { before: [gone('parameters/shovel/%2F/w')] },
+  'declare_upstream w --uri amqp://': { before: [gone('parameters/federation-upstream/%2F/w')] },
   'delete_shovel w': { before: [shovel], listed: 'shovels' },
   'restart_shovel w': {
     before: [shovel],

@@ -37,7 +37,7 @@ const tail = `
 - \`await_online_nodes 0\` exits with 65; the tool of 4.0.5 crashes with 70.
 - \`set_parameter\` prints \`***\` for passwords in its banner and its errors, and reads the value \`-\` from stdin.
 - Before 3.8.16 and from 3.10.9 to 3.12.4, the tool's \`list_amqp10_connections\` makes the broker close all AMQP 0-9-1
-  connections. On those versions rabbitctl asks only the AMQP 1.0 connections.
+  connections. On those versions rabbitctl asks only the AMQP 1.0 connections. Before 3.8.16, \`user\` stays empty.
 - \`list_consumers\` over HTTP includes AMQP consumers of streams, which the tool omits. Neither lists consumers that use the
   stream protocol: \`list_stream_consumers\` does.
 - Options may be spelled with underscores (\`--apply_to\`).

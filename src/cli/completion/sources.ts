@@ -151,6 +151,7 @@ const nameSourcesByCommand: Readonly<Record<string, CompletionSource>> = {
   clear_operator_policy: names('operator-policy'),
   set_operator_policy: names('operator-policy'),
   delete_exchange: names('exchange'),
+  'delete-sharded-queue': names('exchange'),
   delete_super_stream: names('exchange'),
   list_policies_that_match: names('queue'),
 };

@@ -2,16 +2,9 @@ import { hideInUri } from '../../cluster/links/passwords.js';
 import { readSecretFile } from '../../config/secrets.js';
 import { DataError, UsageError } from '../../errors.js';
 import { decodeLines } from '../../text-lines.js';
-import { duration, flag, oneOf, option, parsedOption, parseInteger, vhost } from '../input.js';
+import { duration, flag, oneOf, option, parsedOption, vhost } from '../input.js';
 import { ifNotExists } from './scripts.js';
-
-/** An option for a whole number from 1 to `max`. */
-export const count = (description: string, max: number) =>
-  parsedOption(description, (word, name) => {
-    const number = parseInteger(word, name);
-    if (number >= 1 && number <= max) return number;
-    throw new UsageError(`--${name} takes a number from 1 to ${max}, not "${word}"`);
-  });
+import { count } from './topology.js';
 
 /** The options that shovels and upstreams share. */
 export const linkFlags = {
@@ -79,8 +72,15 @@ export function checkLogin({ role, uris, passwordFile }: LinkEnd): void {
   for (const uri of uris) {
     const [, user, host, , query = ''] = uriPattern.exec(uri) ?? [];
     if (passwordFile !== undefined && user === undefined)
-      throw new UsageError(`--${role}-password-file needs a user in the ${role} URI`, { hint: 'Write amqp://USER@HOST.' });
-    if (passwordFile === undefined && user !== undefined && host !== undefined && !/auth_mechanism=external/i.test(query))
+      throw new UsageError(`--${role}-password-file needs a user in the ${role} URI`, {
+        hint: 'Write amqp://USER@HOST.',
+      });
+    if (
+      passwordFile === undefined &&
+      user !== undefined &&
+      host !== undefined &&
+      !/auth_mechanism=external/i.test(query)
+    )
       throw new UsageError(`the user in the ${role} URI has no password`, {
         hint: `Add --${role}-password-file FILE, or - for stdin.`,
       });

@@ -86,6 +86,19 @@ export const replaceNodeFlags = {
   ...removeNodeFlags,
 } as const;
 
+export const shardedQueueArguments = {
+  name: words('name of the sharded queue; or plan NAME; or status, resume, abort, history [RUN]'),
+} as const;
+
+export const shardedQueueFlags = {
+  'state-timeout': {
+    ...rollingFlags['state-timeout'],
+    description: 'timeouts in seconds per state: await-empty-shards=3600',
+  },
+  'take-over': rollingFlags['take-over'],
+  'detailed-exit-codes': rollingFlags['detailed-exit-codes'],
+} as const;
+
 /** Options of `drain-node`. */
 export const drainNodeFlags = {
   'allow-unavailable-queues': rollingFlags['allow-unavailable-queues'],

@@ -1,10 +1,22 @@
 import { DataError, UsageError } from '../../errors.js';
-import { flag, type OptionFlag, oneOf, option, parsedOption, rabbitctlOnly, vhost } from '../input.js';
+import { flag, type OptionFlag, oneOf, option, parsedOption, parseInteger, rabbitctlOnly, vhost } from '../input.js';
 import { type JsonText, jsonText } from '../json-text.js';
 
 /** JSON given by an option, parsed when it is used. */
 export const jsonOption = (description: string): OptionFlag<JsonText | undefined> =>
   parsedOption(description, jsonText);
+
+/** An option for a whole number from 1 to `max`. */
+export const count = (description: string, max: number) =>
+  parsedOption(description, (word, name) => {
+    const number = parseInteger(word, name);
+    if (number >= 1 && number <= max) return number;
+    throw new UsageError(`--${name} takes a number from 1 to ${max}, not "${word}"`);
+  });
+
+export const groupShards = {
+  'group-shards': rabbitctlOnly(flag('show the shards of a sharded queue as one queue; implies --api-only')),
+} as const;
 
 /** Options for declaring queues and exchanges. */
 export const declareFlags = {

@@ -90,6 +90,8 @@ const rabbitctlPages: Readonly<Record<string, string>> = {
   'check-config': 'docs/trial.md',
   declare_shovel: 'docs/shovels-and-federation.md',
   declare_upstream: 'docs/shovels-and-federation.md',
+  'declare-sharded-queue': 'docs/sharded-queues.md',
+  'delete-sharded-queue': 'docs/sharded-queues.md',
   doctor: 'docs/doctor.md',
   'on-node': 'docs/ssh.md',
   completion: 'docs/completion.md',

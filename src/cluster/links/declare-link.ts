@@ -32,7 +32,9 @@ export async function declareLink(api: ManagementApi, link: Link, replace: boole
   const existing = await getParameter(api, { component, vhost, name });
   if (existing !== undefined) {
     const old = asRecord(existing);
-    const changed = Object.keys({ ...old, ...value }).filter((key) => !sameArguments(old[key] ?? null, value[key] ?? null));
+    const changed = Object.keys({ ...old, ...value }).filter(
+      (key) => !sameArguments(old[key] ?? null, value[key] ?? null),
+    );
     if (changed.length === 0) return false;
     if (!replace)
       throw new DataError(`${kind} "${name}" already exists with different settings: ${changed.join(', ')}`, {

@@ -1,5 +1,7 @@
 /** The kind of a run, as stored in the journal and the lock. Equals the command name, except for `upgrade` and `restart`. */
-export type RunKind = 'upgrade' | 'restart' | 'backup' | 'restore' | NodeKind | StopKind;
+export type RunKind = 'upgrade' | 'restart' | 'backup' | 'restore' | NodeKind | StopKind | ShardingKind;
+
+export type ShardingKind = 'declare-sharded-queue' | 'delete-sharded-queue';
 
 /** Kinds that act on the nodes named on the command line. */
 export type NodeKind = 'restart-node' | 'drain-node' | 'add-node' | 'remove-node' | 'replace-node' | 'create-cluster';
@@ -14,6 +16,8 @@ export const commandOf: Readonly<Record<RunKind, string>> = {
   backup: 'backup',
   restore: 'restore',
   'restart-node': 'restart-node',
+  'declare-sharded-queue': 'declare-sharded-queue',
+  'delete-sharded-queue': 'delete-sharded-queue',
   'drain-node': 'drain-node',
   'add-node': 'add-node',
   'remove-node': 'remove-node',

@@ -1,6 +1,7 @@
 import type { ClusterState } from '../../cluster/lock/state-name.js';
 import type { Package, PackageChange } from '../../ssh/packages/package-manager.js';
 import type { FaultTolerance } from '../membership/fault-tolerance.js';
+import type { ShardLayout } from '../sharded-queue/layout.js';
 import type { Baseline } from './baseline.js';
 import type { NodeProgress } from './event.js';
 import type { RunOptions } from './run-options.js';
@@ -43,6 +44,7 @@ export interface Plan {
   /** Every member's name. */
   readonly members: readonly string[];
   readonly baseline?: Baseline;
+  readonly sharded?: ShardLayout;
   /** For start-cluster: the nodes wait for each other, so they start in parallel. */
   readonly together?: boolean;
   /** The steps of a run without node turns. For create-cluster: those that remain after all nodes have joined. */

@@ -7,6 +7,8 @@ import { removeNode } from '../remove-node/procedure.js';
 import { replaceNode } from '../replace-node/procedure.js';
 import { restore } from '../restore/procedure.js';
 import { rolling } from '../rolling/procedure.js';
+import { declareShardedQueue } from '../sharded-queue/declare.js';
+import { deleteShardedQueue } from '../sharded-queue/delete.js';
 import { startCluster } from '../start-cluster/procedure.js';
 import { stopCluster } from '../stop-cluster/procedure.js';
 import type { ClusterProcedure, Procedure } from './procedure.js';
@@ -17,6 +19,8 @@ const procedures: Readonly<Record<RunKind, Procedure | ClusterProcedure>> = {
   backup,
   restore,
   'restart-node': rolling,
+  'declare-sharded-queue': declareShardedQueue,
+  'delete-sharded-queue': deleteShardedQueue,
   'drain-node': drainNode,
   'add-node': addNode,
   'remove-node': removeNode,

@@ -1,6 +1,7 @@
 import type { RunKind } from '../../cluster/lock/run-kind.js';
 import type { StateName } from '../../cluster/lock/state-name.js';
 import type { CommandTemplates } from '../../ssh/packages/command.js';
+import type { ShardingOptions } from '../sharded-queue/layout.js';
 
 /** Blockers that the operator may override. Each has an `--allow-…` option and is written to the journal. */
 export const overrides = {
@@ -18,6 +19,7 @@ export const overrides = {
   'ram-nodes': 'continue even if the cluster has RAM nodes',
   'data-loss': 'continue even if queues on the joining node will be deleted',
   'queue-loss': 'continue even if queues that exist only on the leaving node will be lost',
+  'message-loss': 'continue even if messages will be deleted',
   'unreached-node': 'continue even if the node is unreachable and may still be running',
   'version-skew': 'continue even if a node runs a different RabbitMQ series than expected',
   'missing-queues': 'continue even if queues that existed before the run are missing',
@@ -66,6 +68,7 @@ export interface RunOptions {
   readonly restores?: readonly RestorePart[];
   readonly overrides: readonly Override[];
   readonly featureFlags: 'ask' | 'enable' | 'leave';
+  readonly sharding?: ShardingOptions;
   /** Name of the new cluster. */
   readonly clusterName?: string;
   /** Local definitions file to import into the new cluster. */

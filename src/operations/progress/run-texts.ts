@@ -4,6 +4,7 @@ import { counted } from '../../format/prose.js';
 import type { Plan } from '../engine/plan.js';
 import type { RunOptions } from '../engine/run-options.js';
 import type { MembershipSummary } from '../membership/fault-tolerance.js';
+import { shardingTexts } from '../sharded-queue/texts.js';
 import { missingReplicasText } from './membership-text.js';
 
 /** The description, prompt and result messages of a kind of run. */
@@ -67,6 +68,7 @@ const textsByKind: Readonly<Record<RunKind, RunTexts>> = {
     question: (plan) => `Restart ${nameOf(plan)} of ${plan.cluster}?`,
     done: (plan) => ({ message: `${nameOf(plan)} was restarted, and its replicas have caught up` }),
   },
+  ...shardingTexts,
   'drain-node': {
     course: () =>
       'The node is checked and drained: its clients are disconnected and leaders move to the other nodes. It keeps running and stays drained until you revive it.',

@@ -81,6 +81,11 @@ const options = object({
   ...each(boolean, 'hold cold_backup with_secrets sync_mirrors sync_cookie with_replicas khepri trial'),
   ...each(object({ argv: texts, where: text }), 'hook_before hook_after'),
   timeouts: mapOf(number),
+  sharding: object({
+    ...each(text, 'vhost name queue_arguments exchange_arguments'),
+    conditional: boolean,
+    shards: integer,
+  }),
   commands: object({ ...each(texts, 'install stop start version stage'), where: text }),
 });
 
@@ -91,6 +96,11 @@ const plan = single('json', {
     ...each(integer, 'leaders disk_free_limit'),
     ...each(boolean, 'held data_elsewhere was_up'),
     ...{ changes, packages },
+  }),
+  sharded: object({
+    ...each(text, 'vhost name exchange'),
+    shards: objects(each(text, 'name node definition')),
+    bindings: objects(each(text, 'shard weight')),
   }),
   ...each(integer, 'already_done replicas_missing'),
   ...each(orElse(texts, []), 'members to_do details'),
@@ -127,7 +137,7 @@ const variants: Variants['variants'] = {
 
 /** The arguments of every operation begin with the action, if they name one. */
 const wordsOf = ({ args }: CommandInput): readonly unknown[] =>
-  [args.node ?? args.directory ?? [args.action, args.run]].flat();
+  [args.node ?? args.name ?? args.directory ?? [args.action, args.run]].flat();
 
 function select(input: CommandInput): string {
   const [action, run] = wordsOf(input);
@@ -151,7 +161,7 @@ export const operationAnswers: Answers = {
   ...each(
     { variants, select },
     `rolling-upgrade rolling-restart restart-node drain-node add-node remove-node replace-node create-cluster
-    stop-cluster start-cluster restore`,
+    stop-cluster start-cluster restore declare-sharded-queue delete-sharded-queue`,
   ),
   backup: {
     variants: {

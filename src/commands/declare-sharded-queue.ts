@@ -1,0 +1,47 @@
+import { BaseCommand } from '../cli/base-command.js';
+import { shardedQueueArguments, shardedQueueFlags } from '../cli/flags/operations.js';
+import { ifNotExists } from '../cli/flags/scripts.js';
+import { checkNewName, count, jsonOption } from '../cli/flags/topology.js';
+import { oneOf, option, vhost, withDefault } from '../cli/input.js';
+import { shardName } from '../cluster/shards.js';
+import type { Result } from '../format/result.js';
+import { checkOptions } from '../operations/operation-flags.js';
+import { parseShardingInput } from '../operations/sharded-queue/input.js';
+
+export default class DeclareShardedQueue extends BaseCommand<typeof DeclareShardedQueue> {
+  static override readonly section = 'whole_cluster';
+  static override summary = 'Declares queues spread over the nodes, and an exchange that divides messages among them';
+  static override args = shardedQueueArguments;
+  static override flags = {
+    vhost,
+    shards: count('number of shards; a higher number than before adds shards', 256),
+    'queue-type': oneOf('type of the shards', ['quorum', 'classic'], 'quorum'),
+    arguments: jsonOption('arguments of each shard, as JSON'),
+    'hash-header': option('choose the shard by this header instead of the routing key'),
+    'hash-property': withDefault(
+      oneOf('choose the shard by this property', ['message_id', 'correlation_id', 'timestamp'], 'message_id'),
+      undefined,
+    ),
+    ...ifNotExists(),
+    ...shardedQueueFlags,
+  };
+  static override stopsGracefully = true;
+  static override timeout = 30;
+  static override readonly formatter = 'table';
+  static override examples = [
+    'rabbitctl declare-sharded-queue plan orders --shards 3',
+    'rabbitctl declare-sharded-queue orders -p shop --shards 6 --hash-header customer',
+  ];
+
+  override validate(): void {
+    const { action, name, options } = parseShardingInput('declare-sharded-queue', this.args.name, this.flags);
+    checkOptions(action, { 'state-timeout': this.flags['state-timeout'] }, options);
+    if (name !== undefined) checkNewName(shardName(name, this.flags.shards ?? 1));
+  }
+
+  async run(): Promise<Result> {
+    const { action, run, options } = parseShardingInput('declare-sharded-queue', this.args.name, this.flags);
+    const { operation, withArguments } = await import('../operations/operation.js');
+    return operation('declare-sharded-queue', withArguments(this.context, { action, run }), options);
+  }
+}

@@ -1,0 +1,172 @@
+import { commandToType } from '../../advice.js';
+import type { Binding } from '../../api/bindings.js';
+import { printJson } from '../../api/json.js';
+import { isFound } from '../../api/not-found.js';
+import type { Queue } from '../../api/queues.js';
+import { deleteExchange } from '../../api/topology.js';
+import { hashExchangeType } from '../../cluster/shards.js';
+import { CheckFailed, Defect, TimedOut } from '../../errors.js';
+import { runClusterState } from '../engine/cluster-state.js';
+import type { Engine } from '../engine/engine.js';
+import type { ClusterProcedure } from '../engine/procedure.js';
+import { type RunFinding, toVerdicts } from '../preflight/verdict.js';
+import type { ShardingOptions, ShardLayout } from './layout.js';
+import {
+  awaitEmptyShards,
+  contentOf,
+  createBindings,
+  createExchange,
+  createShards,
+  deleteShards,
+  isEmpty,
+  layoutOf,
+  readShards,
+  readTopology,
+  shardingProgress,
+  type Topology,
+} from './topology.js';
+
+/** The exchange goes first, so that publishers get an error. An exchange without shards would confirm and drop messages. */
+const steps = [
+  ['delete-exchange', removeExchange],
+  ['await-empty-shards', awaitConsumers],
+  ['delete-shards', removeShards],
+] as const;
+
+/** Deletes a sharded queue once its consumers have emptied it. */
+export const deleteShardedQueue: ClusterProcedure = {
+  async plan({ api, name: cluster }, { members }, options) {
+    const wanted = options.sharding;
+    if (wanted === undefined) throw new Defect('the options name no sharded queue');
+    const unchanged = { cluster, options, members: members.map(({ name }) => name), nodes: [] };
+    const found = await readTopology(api, wanted);
+    if (found.shards.length === 0 || (found.exchange?.type ?? hashExchangeType) !== hashExchangeType) {
+      const message = `vhost "${wanted.vhost}" has no sharded queue ${wanted.name}\nCheck the name and -p, or add --if-exists.`;
+      return {
+        plan: unchanged,
+        verdicts: wanted.conditional ? [] : [{ check: 'existing', level: 'blocker', message }],
+      };
+    }
+    const statistics = new Map(
+      (await readShards(api, wanted, ['node', 'consumers'])).map((queue) => [queue.name, queue]),
+    );
+    const shards = found.shards.map((shard) => ({ ...statistics.get(shard.name), ...shard }));
+    const details = [
+      `In vhost "${wanted.vhost}":`,
+      ...(found.exchange === undefined ? [] : [`  - exchange ${wanted.name}`]),
+      ...shards.map((shard) => `  - queue ${contentOf(shard)}`),
+    ];
+    const bindings = found.otherBindings.map(
+      (binding): RunFinding => ({ level: 'blocker', message: `${bindingProblem(binding)}\n${unbindHint(binding)}` }),
+    );
+    return {
+      plan: {
+        ...unchanged,
+        details,
+        sharded: recordLayout(wanted, { ...found, shards }),
+        toDo: steps.map(([state]) => state),
+      },
+      verdicts: [
+        ...toVerdicts(
+          'messages',
+          shards.flatMap((shard) => checkContent(shard, options.overrides.includes('message-loss'))),
+          'every shard is empty',
+        ),
+        ...toVerdicts('bindings', bindings, 'no other object is bound to it'),
+      ],
+    };
+  },
+  async run(engine) {
+    for (const [state, perform] of steps) await runClusterState(engine, state, (timeout) => perform(engine, timeout));
+    return undefined;
+  },
+  progress: shardingProgress,
+  planAbort: async (engine) => ({
+    lines: [`The deleted parts of ${layoutOf(engine.plan).name} will be declared again. Deleted shards return empty.`],
+    async go() {
+      for (const create of [createShards, createExchange, createBindings]) await create(engine);
+      return { message: `every part of ${layoutOf(engine.plan).name} exists again` };
+    },
+  }),
+};
+
+function recordLayout({ vhost, name }: ShardingOptions, { exchange, shards, bindings }: Topology): ShardLayout {
+  const common = ({ durable, auto_delete, arguments: table }: Queue) => ({ durable, auto_delete, arguments: table });
+  return {
+    ...{ vhost, name },
+    ...(exchange && { exchange: printJson({ ...common(exchange), type: exchange.type, internal: exchange.internal }) }),
+    shards: shards.map((shard) => ({ name: shard.name, node: shard.node ?? '', definition: printJson(common(shard)) })),
+    bindings: shards.flatMap(({ name: shard }) =>
+      bindings
+        .filter(({ destination }) => destination === shard)
+        .map(({ routing_key: weight = '1' }) => ({ shard, weight })),
+    ),
+  };
+}
+
+function checkContent(shard: Queue, mayLose: boolean): readonly RunFinding[] {
+  const warning = (message: string) => [{ level: 'warning', message } as const];
+  if (isEmpty(shard)) return shard.consumers ? warning(`the consumers of ${shard.name} will be cancelled`) : [];
+  if (mayLose) return warning(`${contentOf(shard)}; its messages will be lost`);
+  if (shard.consumers) return warning(`${contentOf(shard)}; the run waits for its consumers`);
+  return [{ level: 'blocker', override: 'message-loss', message: `${contentOf(shard)} and has no consumer` }];
+}
+
+const bindingProblem = ({ source, destination }: Binding): string =>
+  `exchange ${source} routes messages to ${destination}, and the deletion would cut this route`;
+
+const unbindHint = ({
+  vhost,
+  source,
+  destination,
+  destination_type,
+  routing_key,
+  arguments: table = {},
+}: Binding): string =>
+  `Delete the binding first: ${commandToType('delete_binding', [], {
+    vhost,
+    source,
+    destination,
+    'destination-type': destination_type === 'queue' ? 'queue' : 'exchange',
+    'routing-key': routing_key,
+    arguments: Object.keys(table).length > 0 ? printJson(table) : undefined,
+  })}`;
+
+const mayLoseMessages = ({ plan }: Engine): boolean => plan.options.overrides.includes('message-loss');
+
+/** Repeats the preflight's check of the routes, because clients can add some while a run waits or is paused. */
+async function readCheckedTopology({ cluster, plan }: Engine): Promise<Topology> {
+  const layout = layoutOf(plan);
+  const found = await readTopology(cluster.api, layout);
+  const unplanned = found.bindings.filter(({ destination }) => !layout.shards.some(({ name }) => name === destination));
+  const [binding] = [...found.otherBindings, ...unplanned];
+  if (binding !== undefined) throw new CheckFailed(bindingProblem(binding), { hint: unbindHint(binding) });
+  return found;
+}
+
+async function removeExchange(engine: Engine): Promise<void> {
+  const { vhost, name } = layoutOf(engine.plan);
+  const { exchange } = await readCheckedTopology(engine);
+  if (exchange?.type === hashExchangeType) await isFound(deleteExchange(engine.cluster.api, vhost, name));
+}
+
+async function awaitConsumers(engine: Engine, timeout: number): Promise<void> {
+  if (mayLoseMessages(engine)) return;
+  await awaitEmptyShards(engine, 'await-empty-shards', timeout).catch((cause: unknown) => {
+    if (!(cause instanceof TimedOut)) throw cause;
+    const discard = commandToType('delete-sharded-queue', ['resume'], { 'allow-message-loss': true });
+    throw new TimedOut(cause.message, {
+      hint: `Consume the messages, then resume. To discard them: ${discard}`,
+      cause,
+    });
+  });
+}
+
+async function removeShards(engine: Engine): Promise<void> {
+  const { exchange } = await readCheckedTopology(engine);
+  if (exchange?.type === hashExchangeType)
+    throw new CheckFailed(`a client has declared exchange ${exchange.name} again`, {
+      hint: 'Stop that client, then resume.',
+    });
+  await deleteShards(engine, mayLoseMessages(engine));
+}

@@ -1,0 +1,197 @@
+import { type Binding, bind, listBindings } from '../../api/bindings.js';
+import { parseJson } from '../../api/json.js';
+import type { ManagementApi } from '../../api/management-api.js';
+import { getMessages } from '../../api/messages.js';
+import { listNodes } from '../../api/nodes.js';
+import { isFound, mapNotFound } from '../../api/not-found.js';
+import { deleteQueue, listQueues, type Queue } from '../../api/queues.js';
+import { noSuchVhost } from '../../api/rabbitmqctl-errors.js';
+import {
+  declareExchange,
+  declareQueue,
+  type Exchange,
+  type ExchangeDefinition,
+  exchangeItems,
+  type QueueDefinition,
+} from '../../api/topology.js';
+import type { ClusterState } from '../../cluster/lock/state-name.js';
+import { isServing, parseShardName } from '../../cluster/shards.js';
+import { CheckFailed, Defect } from '../../errors.js';
+import { counted } from '../../format/prose.js';
+import { collectItems } from '../../items.js';
+import type { Engine } from '../engine/engine.js';
+import type { Plan } from '../engine/plan.js';
+import type { ClusterProcedure } from '../engine/procedure.js';
+import { waitUntil } from '../engine/wait-until.js';
+import type { ShardLayout } from './layout.js';
+
+// Reads and changes the objects of a sharded queue. Each change looks at the cluster first, so it can be repeated.
+
+type Place = Pick<ShardLayout, 'vhost' | 'name'>;
+type NamedQueue = Queue & { readonly name: string };
+
+export interface Topology {
+  /** The exchange of that name, whatever its type. */
+  readonly exchange: Exchange | undefined;
+  readonly shards: readonly NamedQueue[];
+  /** From the exchange to its shards. */
+  readonly bindings: readonly Binding[];
+  /** Between the exchange or a shard and another object. */
+  readonly otherBindings: readonly Binding[];
+}
+
+/** Throws DataError if the virtual host does not exist. */
+export async function readTopology(api: ManagementApi, place: Place): Promise<Topology> {
+  const { vhost, name } = place;
+  const reads = Promise.all([
+    collectItems(exchangeItems(api, vhost)),
+    readShards(api, place),
+    listBindings(api, vhost),
+  ]);
+  const [exchanges, shards, all] = await mapNotFound(reads, noSuchVhost(vhost));
+  const toShard = ({ destination, destination_type }: Binding) =>
+    destination_type === 'queue' && parseShardName(destination)?.name === name;
+  const toExchange = ({ destination, destination_type }: Binding) =>
+    destination_type === 'exchange' && destination === name;
+  return {
+    exchange: exchanges.find((exchange) => exchange.name === name),
+    shards,
+    bindings: all.filter((binding) => binding.source === name && toShard(binding)),
+    otherBindings: all.filter((binding) =>
+      binding.source === name ? !toShard(binding) : binding.source !== '' && (toShard(binding) || toExchange(binding)),
+    ),
+  };
+}
+
+/** These columns bypass the statistics. */
+const currentColumns = ['type', 'durable', 'auto_delete', 'arguments', 'messages', 'state'];
+
+/** Returns the shards in the order of their numbers. */
+export async function readShards(
+  api: ManagementApi,
+  { vhost, name }: Place,
+  columns = currentColumns,
+): Promise<readonly NamedQueue[]> {
+  const numberOf = (queue: Queue) => parseShardName(queue.name)?.number ?? 0;
+  return (await listQueues(api, vhost, columns))
+    .filter((queue): queue is NamedQueue => parseShardName(queue.name)?.name === name)
+    .toSorted((one, other) => numberOf(one) - numberOf(other));
+}
+
+/** Returns the names of the nodes that can take a shard, sorted. */
+export async function nodesInService(api: ManagementApi): Promise<readonly string[]> {
+  const nodes = await listNodes(api, ['name', 'running', 'being_drained']);
+  return nodes
+    .flatMap(({ name, running, being_drained }) => (running && !being_drained && name ? [name] : []))
+    .toSorted();
+}
+
+export function layoutOf({ sharded }: Plan): ShardLayout {
+  if (sharded === undefined) throw new Defect('the plan describes no sharded queue');
+  return sharded;
+}
+
+export async function createShards({ cluster: { api }, plan, signal }: Engine): Promise<void> {
+  const layout = layoutOf(plan);
+  const [existing, nodes] = await Promise.all([readShards(api, layout), nodesInService(api)]);
+  for (const { name, node, definition } of layout.shards) {
+    signal.throwIfAborted();
+    if (existing.some((shard) => shard.name === name)) continue;
+    // The server passes the declaration on to `node`. If that node has failed, the answering node takes the shard.
+    const body = { ...(parseJson(definition, true) as QueueDefinition), ...(nodes.includes(node) && { node }) };
+    await declareQueue(api, layout.vhost, name, body);
+  }
+}
+
+export async function createExchange({ cluster, plan }: Engine): Promise<void> {
+  const { vhost, name, exchange } = layoutOf(plan);
+  if (exchange !== undefined)
+    await declareExchange(cluster.api, vhost, name, parseJson(exchange, true) as ExchangeDefinition);
+}
+
+/** Binds in order and never twice, because both affect which keys a shard gets. */
+export async function createBindings({ cluster: { api }, plan }: Engine): Promise<void> {
+  const layout = layoutOf(plan);
+  const { bindings } = await readTopology(api, layout);
+  for (const { shard, weight } of layout.bindings) {
+    if (bindings.some(({ destination, routing_key }) => destination === shard && routing_key === weight)) continue;
+    const ends = { vhost: layout.vhost, source: layout.name, destination: shard, destination_type: 'queue' } as const;
+    await bind(api, ends, { routing_key: weight, arguments: {} });
+  }
+}
+
+/** Returns the shards of the plan that exist. */
+export async function plannedShards({
+  cluster,
+  plan,
+}: Pick<Engine, 'cluster' | 'plan'>): Promise<readonly NamedQueue[]> {
+  const layout = layoutOf(plan);
+  return (await readShards(cluster.api, layout)).filter(({ name }) =>
+    layout.shards.some((shard) => shard.name === name),
+  );
+}
+
+/** A queue that is down reports no messages, although it may hold some. */
+export const isEmpty = ({ messages, state }: Queue): boolean => messages === 0 && isServing(state);
+
+export const contentOf = ({ name, messages, state }: Queue): string =>
+  messages === undefined || !isServing(state)
+    ? `${name} reports no message count (state: ${state ?? 'unknown'})`
+    : `${name} holds ${counted(messages, 'message')}`;
+
+/** A quorum queue updates its counts every 5 s. This covers two updates. */
+const settleMs = 11_000;
+
+/** Waits until the shards of the plan hold no ready or unacknowledged message. `timeout` is in seconds. Throws TimedOut. */
+export async function awaitEmptyShards(engine: Engine, state: ClusterState, timeout: number): Promise<void> {
+  const { clock, signal, stopwatch } = engine;
+  let emptySince: number | undefined;
+  const ask = async () => {
+    const since = emptySince ?? clock.now();
+    emptySince = undefined;
+    const shards = await plannedShards(engine);
+    if (!shards.every(isEmpty))
+      return shards
+        .filter((shard) => !isEmpty(shard))
+        .slice(0, 5)
+        .map(contentOf)
+        .join(', ');
+    emptySince = since;
+    const isCertain = shards.every(({ type }) => type === 'classic') || clock.now() - since >= settleMs;
+    return isCertain || 'the shards look empty; waiting for quorum queues to update their counts';
+  };
+  const report = (reason: string) => engine.emit({ event: 'waiting', state, reason });
+  await stopwatch.waiting(() => waitUntil(ask, { clock, signal, timeout, report }));
+}
+
+/** Deletes the shards of the plan. Unless `withMessages` is true, throws a CliError at the first that holds a message. */
+export async function deleteShards(engine: Engine, withMessages: boolean): Promise<void> {
+  const { api } = engine.cluster;
+  const { vhost } = layoutOf(engine.plan);
+  for (const shard of await plannedShards(engine)) {
+    engine.signal.throwIfAborted();
+    if (!withMessages && (!isEmpty(shard) || (await hasUncountedMessage(api, vhost, shard))))
+      throw new CheckFailed(`${shard.name} is no longer known to be empty, and was not deleted`);
+    await isFound(deleteQueue(api, vhost, shard.name, { ifEmpty: !withMessages && shard.type === 'classic' }));
+  }
+}
+
+/** Quorum queues refuse if-empty, so this fetches a message and requeues it. A single active consumer rules out fetching. */
+async function hasUncountedMessage(api: ManagementApi, vhost: string, shard: NamedQueue): Promise<boolean> {
+  if (shard.type !== 'quorum' || shard.arguments?.['x-single-active-consumer'] === true) return false;
+  return (await getMessages(api, vhost, shard.name, { count: 1, ackmode: 'ack_requeue_true', truncate: 1 })).length > 0;
+}
+
+export const shardingProgress: ClusterProcedure['progress'] = async ({ api }, { sharded }) => {
+  if (sharded === undefined) return { details: [] };
+  const { exchange, shards, bindings } = await readTopology(api, sharded);
+  const isBound = ({ name }: Queue) => bindings.some(({ destination }) => destination === name);
+  const absent = sharded.shards.filter(({ name }) => !shards.some((shard) => shard.name === name));
+  return {
+    details: [
+      `exchange ${sharded.name} ${exchange === undefined ? 'does not exist' : 'exists'} in vhost "${sharded.vhost}"`,
+      ...shards.map((shard) => `${contentOf(shard)} and is ${isBound(shard) ? 'bound' : 'not bound'}`),
+      ...absent.map(({ name }) => `${name} does not exist`),
+    ],
+  };
+};

@@ -1,0 +1,112 @@
+import { describe, expect, it } from 'vitest';
+import { parseUris, urisWithPasswords } from '../../src/cli/flags/links.js';
+import { jsonText } from '../../src/cli/json-text.js';
+import { hidePasswords } from '../../src/cluster/links/passwords.js';
+import { groupQueues, parseShardName, shardName } from '../../src/cluster/shards.js';
+import declareShovel from '../../src/commands/declare_shovel.js';
+import declareUpstream from '../../src/commands/declare_upstream.js';
+import declareSharded from '../../src/commands/declare-sharded-queue.js';
+import deleteSharded from '../../src/commands/delete-sharded-queue.js';
+import setParameter from '../../src/commands/set_parameter.js';
+import { DataError } from '../../src/errors.js';
+import { errorText } from '../../src/format/error-text.js';
+import { run } from '../cli/world.js';
+import { random } from '../operations/simulation/random.js';
+import { instanceOf, runCommand } from './fakes.js';
+
+const dice = random(25);
+const pieces = [...'a1:@/?#%&"\\ ,$é€{}', '://', '.shard-1', '?password='];
+const texts = Array.from(
+  { length: 300 },
+  () => `SEC${Array.from({ length: dice.whole(0, 8) }, () => dice.pick(pieces)).join('')}RET`,
+);
+
+describe('for any password', () => {
+  it('the banner hides it, also in JSON that is cut off', () => {
+    for (const text of texts) {
+      const json = JSON.stringify({ uri: [`amqp://u:${text}@h/v`], password: text, key: `amqps://h?password=${text}` });
+      for (const form of [json, json.replaceAll('/', '\\/'), json.slice(0, dice.whole(0, json.length))])
+        expect(hidePasswords(form)).not.toMatch(/SEC|RET/);
+    }
+  });
+
+  it('a URI carries it unchanged', async () => {
+    for (const text of texts) {
+      const end = { role: 'upstream', uris: parseUris('amqps://u@[::1]:5671/%2F', 'uri'), passwordFile: '-' } as const;
+      const [uri] = await urisWithPasswords([end], async function* () {
+        yield Buffer.from(`${text}\r\n`);
+      });
+      const { password, host } = new URL(String(uri));
+      expect([decodeURIComponent(password), host]).toEqual([text, '[::1]:5671']);
+    }
+  });
+
+  it('an option refuses it', () => {
+    for (const text of texts) expect(() => parseUris(`amqp://u:${text}@h`, 'uri')).toThrow('--uri contains a password');
+  });
+});
+
+it('the banner keeps everything but the password', () => {
+  const json = '{ "uri": ["amqp://u@h:5672", "amqp://u:pw@h/v"], "queue": "a:b@c", "n": 1.0 }';
+  expect(hidePasswords(json)).toBe(json.replace('pw', '***'));
+});
+
+it('an error about invalid JSON does not quote a password', async () => {
+  const { error } = await runCommand(setParameter, {
+    args: { value: jsonText('-', 'value') },
+    stdin: Buffer.from('{"uri":"amqp://u:SEC"RET@h"}'),
+  });
+  expect(error?.message).toBe('stdin is not valid JSON: unexpected input at character 22');
+  expect(errorText(error, { json: false, colour: false, stack: true })).not.toMatch(/SEC|RET/);
+});
+
+it.each([
+  ['shovel', 'rabbitmq_shovel', declareShovel],
+  ['federation-upstream', 'rabbitmq_federation', declareUpstream],
+])('%s: names the disabled plugin %s', async (component, plugin, command) => {
+  const answers = {
+    [`PUT parameters/${component}/%2F/x`]: new DataError(`Validation failed\n\ncomponent ${component} not found`),
+  };
+  const { error } = await runCommand(command, { args: { name: 'x' }, flags: { uri: ['amqp://'] }, answers });
+  expect(error?.hint).toContain(`plugins enable --all-nodes ${plugin} `);
+});
+
+it.each([
+  ['declare_shovel s --source-queue a', 'either --destination-queue or'],
+  ['declare_shovel s --source-queue a --destination-queue a', 'circle'],
+  ['declare_shovel s --source-queue a --destination-queue=', 'destination-queue'],
+  ['declare_shovel s --source-exchange a --destination-queue a', 'needs --source-routing-key'],
+  ['declare_upstream u --uri amqp://u@h', 'has no password'],
+  ['declare_upstream u --uri amqp://h --upstream-password-file -', 'needs a user'],
+  ['declare_upstream u --uri amqp://h/', 'empty name'],
+  ['declare_upstream u amqp://u:SECRET@h', 'too many arguments\n'],
+  ['declare-sharded-queue q', '--shards must be given'],
+  ['declare-sharded-queue q --shards 257', 'from 1 to 256'],
+  ['delete-sharded-queue resume q', 'too many arguments'],
+])('refuses %s', async (line, problem) => {
+  expect(await run(line.split(' '))).toMatchObject({ code: 64, stderr: expect.stringContaining(problem) });
+});
+
+describe('shards', () => {
+  it('a plan needs a name', () => {
+    for (const command of [declareSharded, deleteSharded])
+      expect(() => instanceOf(command, { args: { name: ['plan'] }, flags: {} }).validate()).toThrow('missing name');
+  });
+
+  it('any name can be read back', () => {
+    for (const [index, name] of texts.entries())
+      expect(parseShardName(shardName(name, index + 1))).toEqual({ name, number: index + 1 });
+  });
+
+  it('a group shows a shard that is down, and no incomplete sum', () => {
+    const plain = { name: 'q', messages: 1 };
+    const shards = [
+      { name: 'q.shard-1', state: 'running', messages: 2, memory: 3, node: 'a', durable: true },
+      { name: 'q.shard-2', state: 'down', memory: 4, node: 'b', durable: true },
+    ];
+    expect(groupQueues([plain, ...shards], (queue) => parseShardName(queue)?.name)).toEqual([
+      plain,
+      { name: 'q', state: 'down', memory: 7, durable: true },
+    ]);
+  });
+});
