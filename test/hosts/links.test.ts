@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
 import { runsTier } from '../tiers.js';
+import { writeConfig } from './config-file.js';
 import { pluginBench, publishKey, takeAll } from './plugin-bench.js';
 
 const password = 'SEC p@ss:/?#%"\\$&+é€ RET';
@@ -29,7 +30,11 @@ for (const suite of runsTier('all') ? ['bullseye', 'bookworm', 'trixie', 'forky'
       await until(`a route for ${key}`, () => publishKey(bench, exchange, key));
       expect(await until(`a message in ${queue}`, async () => (await takeAll(bench, queue))[0])).toBe(key);
     };
-    const withoutHttp = () => `-n ${bench.host.node} --url http://${bench.host.address}:1`;
+    const withoutHttp = () => {
+      const file = join(bench.operator.home, 'without-http.toml');
+      writeConfig(file, lab(), { hosts: [bench.host], api: { url: 'http://{host}:1' } });
+      return `--config ${file}`;
+    };
 
     beforeAll(async () => {
       await bench.ask('PUT', 'users/mover', { password, tags: '' });

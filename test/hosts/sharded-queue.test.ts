@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
 import { runsTier } from '../tiers.js';
+import { ensureCluster } from './states.js';
 import { Operator } from './operator.js';
 import { pluginBench, publishKey, takeAll } from './plugin-bench.js';
 
@@ -15,6 +16,10 @@ const keys = Array.from({ length: 30 }, (_, index) => `key-${index}`).toSorted()
 
 for (const suite of runsTier('all') ? ['bullseye', 'bookworm', 'trixie', 'forky'] : ['trixie'])
   withLab(suite, 'sharded queues', (lab) => {
+    beforeAll(async () => {
+      const [first, second] = lab().hosts;
+      if (runsTier('all') && first && second) await ensureCluster(first, second);
+    });
     const bench = pluginBench(lab, () => ['rabbitmq_consistent_hash_exchange'], ['split']);
     let operator: Operator;
     let beforeAnswer: ((request: string) => unknown) | undefined;
