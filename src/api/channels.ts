@@ -49,10 +49,10 @@ export function consumerItems(api: ManagementApi, vhost?: string, columns?: read
   return streamItems(api, target, { columns: columnList(columns) });
 }
 
-/** Like `consumerItems`, without the subscriptions of the stream protocol. They have a generated tag and no channel. */
+/** Like `consumerItems`, without the subscriptions of the stream protocol. They have a generated tag and channel 0 or none. */
 export function queueConsumerItems(api: ManagementApi, vhost: string, columns: readonly string[]): Items<Consumer> {
   const isSubscription = ({ consumer_tag = '', channel_details }: Consumer) =>
-    /^stream\.subid-\d+$/.test(consumer_tag) && typeof channel_details?.number !== 'number';
+    /^stream\.subid-\d+$/.test(consumer_tag) && !channel_details?.number;
   const all = consumerItems(api, vhost, [...new Set([...columns, 'consumer_tag', 'channel_details'])]);
   return mapBatches(all, (batch) => batch.filter((consumer) => !isSubscription(consumer)));
 }

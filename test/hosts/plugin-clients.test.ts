@@ -51,7 +51,7 @@ for (const suite of ['bookworm', 'trixie', 'forky'])
       await channel.consume('plain', () => {}, { consumerTag: 'stream.subid-77' });
       await until('HTTP to list both', async () => {
         const all = JSON.stringify(await bench.ask('GET', 'consumers'));
-        return ['events é', 'subid-77', '"number"'].every((part) => all.includes(part));
+        return ['events é', 'subid-77', '"number":1'].every((part) => all.includes(part));
       });
       const { stdout } = await bench.operator.run('list_consumers', '-s', 'queue_name', '--api-only');
       expect(stdout).toContain('plain');
