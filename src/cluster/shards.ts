@@ -56,7 +56,12 @@ export function groupQueues(queues: readonly Queue[], ownerOf: OwnerOf): readonl
         shards.map((shard) => shard[field]),
       ),
     ]);
-    return { ...Object.fromEntries(entries), name: key };
+    // HTTP reports only the node of a classic queue.
+    const members = combine(
+      'members',
+      shards.map((shard) => shard.members ?? shard.node),
+    );
+    return { ...Object.fromEntries(entries), members, name: key };
   });
 }
 

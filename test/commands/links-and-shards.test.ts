@@ -106,7 +106,7 @@ describe('shards', () => {
     ];
     expect(groupQueues([plain, ...shards], (queue) => parseShardName(queue)?.name)).toEqual([
       plain,
-      { name: 'q', state: 'down', memory: 7, durable: true },
+      { name: 'q', state: 'down', memory: 7, members: ['a', 'b'], durable: true },
     ]);
   });
 });

@@ -7,9 +7,9 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
 import { runsTier } from '../tiers.js';
-import { ensureCluster } from './states.js';
 import { Operator } from './operator.js';
 import { pluginBench, publishKey, takeAll } from './plugin-bench.js';
+import { ensureCluster } from './states.js';
 
 const [declare, remove] = ['declare-sharded-queue', 'delete-sharded-queue'];
 const keys = Array.from({ length: 30 }, (_, index) => `key-${index}`).toSorted();

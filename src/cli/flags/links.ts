@@ -30,6 +30,7 @@ export const passwordFileOption = (uriName: string) =>
 export const inUnitsOf = (unitMs: number, ms: number | undefined): number | undefined =>
   ms === undefined ? undefined : Math.ceil(ms / unitMs);
 
+/** Throws UsageError for options that contradict each other. */
 export function checkLinkFlags(flags: { readonly replace: boolean; readonly 'if-not-exists': boolean }): void {
   if (flags.replace && flags['if-not-exists'])
     throw new UsageError('--replace and --if-not-exists cannot be used together', { hint: 'Omit one of them.' });
