@@ -12,6 +12,7 @@ import { Defect } from '../../errors.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
 import type { Abort, ClusterProcedure } from '../engine/procedure.js';
+import { withTimeLimit } from '../engine/wait-until.js';
 import { type RunFinding, toVerdicts } from '../preflight/verdict.js';
 import type { ShardingOptions, ShardLayout } from './layout.js';
 import {
@@ -76,7 +77,8 @@ export const declareShardedQueue: ClusterProcedure = {
     };
   },
   async run(engine) {
-    for (const [state, perform] of steps) await runClusterState(engine, state, () => perform(engine));
+    for (const [state, perform] of steps)
+      await runClusterState(engine, state, (timeout) => withTimeLimit(engine.clock, timeout, perform(engine)));
     await warnOfMisplacedShards(engine);
     return undefined;
   },

@@ -9,6 +9,7 @@ import { CheckFailed, Defect, TimedOut } from '../../errors.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
 import type { ClusterProcedure } from '../engine/procedure.js';
+import { withTimeLimit } from '../engine/wait-until.js';
 import { type RunFinding, toVerdicts } from '../preflight/verdict.js';
 import type { ShardingOptions, ShardLayout } from './layout.js';
 import {
@@ -77,7 +78,12 @@ export const deleteShardedQueue: ClusterProcedure = {
     };
   },
   async run(engine) {
-    for (const [state, perform] of steps) await runClusterState(engine, state, (timeout) => perform(engine, timeout));
+    for (const [state, perform] of steps)
+      await runClusterState(engine, state, (timeout) =>
+        state === 'await-empty-shards'
+          ? perform(engine, timeout)
+          : withTimeLimit(engine.clock, timeout, perform(engine)),
+      );
     return undefined;
   },
   progress: shardingProgress,
@@ -115,22 +121,22 @@ function checkContent(shard: Queue, mayLose: boolean): readonly RunFinding[] {
 const bindingProblem = ({ source, destination }: Binding): string =>
   `exchange ${source} routes messages to ${destination}, and the deletion would cut this route`;
 
-const unbindHint = ({
-  vhost,
-  source,
-  destination,
-  destination_type,
-  routing_key,
-  arguments: table = {},
-}: Binding): string =>
-  `Delete the binding first: ${commandToType('delete_binding', [], {
-    vhost,
-    source,
-    destination,
-    'destination-type': destination_type === 'queue' ? 'queue' : 'exchange',
-    'routing-key': routing_key,
-    arguments: Object.keys(table).length > 0 ? printJson(table) : undefined,
-  })}`;
+function unbindHint(binding: Binding): string {
+  const { vhost, source, destination, routing_key: key } = binding;
+  const table = Object.keys(binding.arguments ?? {}).length > 0 ? printJson(binding.arguments) : undefined;
+  const command =
+    binding.destination_type === 'queue'
+      ? commandToType('delete_binding', [], { vhost, source, destination, 'routing-key': key, arguments: table })
+      : commandToType('delete_binding', [], {
+          vhost,
+          source,
+          destination,
+          'destination-type': 'exchange',
+          'routing-key': key,
+          arguments: table,
+        });
+  return `Delete the binding first: ${command}`;
+}
 
 const mayLoseMessages = ({ plan }: Engine): boolean => plan.options.overrides.includes('message-loss');
 
