@@ -7,16 +7,20 @@ import { removeNode } from '../remove-node/procedure.js';
 import { replaceNode } from '../replace-node/procedure.js';
 import { restore } from '../restore/procedure.js';
 import { rolling } from '../rolling/procedure.js';
+import { declareShardedQueue } from '../sharded-queue/declare.js';
+import { deleteShardedQueue } from '../sharded-queue/delete.js';
 import { startCluster } from '../start-cluster/procedure.js';
 import { stopCluster } from '../stop-cluster/procedure.js';
-import type { Procedure } from './procedure.js';
+import type { ClusterProcedure, Procedure } from './procedure.js';
 
-const procedures: Readonly<Record<RunKind, Procedure>> = {
+const procedures: Readonly<Record<RunKind, Procedure | ClusterProcedure>> = {
   upgrade: rolling,
   restart: rolling,
   backup,
   restore,
   'restart-node': rolling,
+  'declare-sharded-queue': declareShardedQueue,
+  'delete-sharded-queue': deleteShardedQueue,
   'drain-node': drainNode,
   'add-node': addNode,
   'remove-node': removeNode,
@@ -27,4 +31,4 @@ const procedures: Readonly<Record<RunKind, Procedure>> = {
 };
 
 /** Returns the procedure for a kind of run. */
-export const procedureOf = (kind: RunKind): Procedure => procedures[kind];
+export const procedureOf = (kind: RunKind): Procedure | ClusterProcedure => procedures[kind];
