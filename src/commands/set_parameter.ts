@@ -1,13 +1,19 @@
 import { mapNotFound } from '../api/not-found.js';
 import { putParameter } from '../api/parameters.js';
 import { noSuchVhost, withRefusalExitCode } from '../api/rabbitmqctl-errors.js';
-import { type Banner, BaseCommand } from '../cli/base-command.js';
+import { BaseCommand } from '../cli/base-command.js';
 import { erlangBinary, evaluateOnAnyNode } from '../cli/evaluate.js';
 import { json, text, vhost } from '../cli/input.js';
 import { jsonText } from '../cli/json-text.js';
 import { fallbackReason } from '../cli/node-tool.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
-import { hasPassword, hidePasswords, parseParameterValue, withoutPasswords } from '../cluster/links/passwords.js';
+import {
+  hasPassword,
+  hideInToolOutput,
+  hidePasswords,
+  parseParameterValue,
+  withoutPasswords,
+} from '../cluster/links/passwords.js';
 import { DataError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 import { readText } from '../text-lines.js';
@@ -27,7 +33,7 @@ export default class SetParameter extends BaseCommand<typeof SetParameter> {
     'rabbitctl set_parameter shovel west - < shovel.json',
   ];
 
-  override banner(): Banner {
+  override banner(): string {
     const { args, flags } = this;
     const value = args.value.text === '-' ? 'the value on stdin' : `"${hidePasswords(args.value.text)}"`;
     return `Setting runtime parameter "${args.name}" for component "${args.component_name}" to ${value} in vhost "${flags.vhost}" ...`;
@@ -43,11 +49,20 @@ export default class SetParameter extends BaseCommand<typeof SetParameter> {
       await withRefusalExitCode(mapNotFound(fallBackIfForbidden(cluster.api, put), noSuchVhost(flags.vhost)));
     } catch (error) {
       const reason = fallbackReason(error, SetParameter, settings.apiOnly.value);
-      if (reason === undefined || (given === typed && !hasPassword(given.text))) throw error;
+      if (reason === undefined || given === typed) throw error;
       note(`Asking the node's own rabbitmqctl: ${reason}`);
       await withoutPasswords(given.text, this.#setThroughStdin(given.text, error));
     }
     return nothing;
+  }
+
+  /** A typed value stays an argument: `eval` needs wider sudo rights, and not every installation lets it read stdin. */
+  override fallback(): Result {
+    if (!hasPassword(this.args.value.text)) return this.nodeTool();
+    this.context.note(
+      "Warning: ps and the sudo log on the node's machine can show the password. To avoid this, write - and pass the value on stdin.",
+    );
+    return hideInToolOutput(this.nodeTool(), this.banner());
   }
 
   /** The node tool's set_parameter takes the value only in argv, which ps shows and sudo logs. This calls the same function. */

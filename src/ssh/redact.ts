@@ -11,6 +11,7 @@ const publicArgumentCounts: Readonly<Record<string, number>> = {
   add_user: 1,
   change_password: 1,
   authenticate_user: 1,
+  set_parameter: 2,
   hash_password: 0,
   encode: 0,
   decode: 0,

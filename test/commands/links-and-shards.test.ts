@@ -1,18 +1,20 @@
 import { describe, expect, it } from 'vitest';
 import { parseUris, urisWithPasswords } from '../../src/cli/flags/links.js';
 import { jsonText } from '../../src/cli/json-text.js';
-import { hidePasswords } from '../../src/cluster/links/passwords.js';
+import { hideInToolOutput, hidePasswords } from '../../src/cluster/links/passwords.js';
 import { groupQueues, parseShardName, shardName } from '../../src/cluster/shards.js';
 import declareShovel from '../../src/commands/declare_shovel.js';
 import declareUpstream from '../../src/commands/declare_upstream.js';
 import declareSharded from '../../src/commands/declare-sharded-queue.js';
 import deleteSharded from '../../src/commands/delete-sharded-queue.js';
 import setParameter from '../../src/commands/set_parameter.js';
-import { DataError } from '../../src/errors.js';
+import { DataError, NotOverHttp } from '../../src/errors.js';
 import { errorText } from '../../src/format/error-text.js';
+import { deleteShardedQueue } from '../../src/operations/sharded-queue/delete.js';
+import { redactedLine } from '../../src/ssh/redact.js';
 import { run } from '../cli/world.js';
 import { random } from '../operations/simulation/random.js';
-import { instanceOf, runCommand } from './fakes.js';
+import { fakeApi, instanceOf, runCommand } from './fakes.js';
 
 const dice = random(25);
 const pieces = [...'a1:@/?#%&"\\ ,$é€{}', '://', '.shard-1', '?password='];
@@ -60,6 +62,61 @@ it('an error about invalid JSON does not quote a password', async () => {
   expect(errorText(error, { json: false, colour: false, stack: true })).not.toMatch(/SEC|RET/);
 });
 
+describe('set_parameter without HTTP', () => {
+  const json = '{"uri":"u:SEC/RET@h"}';
+
+  it.each([
+    [json, []],
+    ['-', ['eval']],
+  ])('uses eval only for stdin: %s', async (value, commands) => {
+    const refusal = new NotOverHttp('no HTTP');
+    const { passed, error } = await runCommand(setParameter, {
+      args: { component_name: 'shovel', name: 'x', value: jsonText(value, 'value') },
+      answers: { 'PUT parameters/shovel/%2F/x': refusal },
+      stdin: Buffer.from(json),
+    });
+    expect(passed.map((call) => call?.command)).toEqual(commands);
+    expect(error === refusal).toBe(value === json);
+  });
+
+  it.each([
+    [`Setting runtime parameter "x" for component "shovel" to "\n${json}" in vhost "/" ...\n`, 'BANNER\n'],
+    ['Error:\nValidation failed\n\n"u:SEC/RET@h" not a valid URI: {no_scheme,\n  ["SEC"]}\n', 'no scheme\n'],
+    [`requires the 'rabbit' app to be running\nArguments given:\n\tset_parameter ${json}`, 'app to be running'],
+    ['Error:\n{:badarg, [{:erlang, :list_to_integer, [~c"SEC"]}]}', 'not shown'],
+    ['Error:\n{:no_such_vhost, "v"}', '{:no_such_vhost, "v"}'],
+  ])('hides the password in the output %j', async (output, kept) => {
+    let shown = '';
+    const tool = hideInToolOutput(
+      {
+        kind: 'passed',
+        async start(sink) {
+          for (const byte of Buffer.from(output)) await sink('stderr', Buffer.of(byte));
+          return 69;
+        },
+      },
+      'BANNER',
+    );
+    const code = await tool.start((_, chunk) => {
+      shown += chunk;
+    });
+    expect([code, shown]).toEqual([69, expect.stringContaining(kept)]);
+    expect(shown).not.toMatch(/SEC|RET/);
+  });
+
+  it('stays a node tool for -o json, and hides the arguments in a hint', async () => {
+    const start = () => Promise.reject(new DataError('stopped', { hint: `Arguments given: ${json}` }));
+    const asTable = () => ({ kind: 'passed', start }) as const;
+    const tool = hideInToolOutput({ kind: 'passed', start, asTable }, '');
+    expect(tool.asTable).toBe(asTable);
+    await expect(tool.start(() => {})).rejects.toMatchObject({ hint: expect.not.stringContaining('SEC') });
+  });
+
+  it('--debug hides the value', () => {
+    expect(redactedLine(['rabbitmqctl', 'set_parameter', 'shovel', 'x', json])).toMatch(/shovel x \*\*\*$/);
+  });
+});
+
 it.each([
   ['shovel', 'rabbitmq_shovel', declareShovel],
   ['federation-upstream', 'rabbitmq_federation', declareUpstream],
@@ -91,6 +148,37 @@ describe('shards', () => {
   it('a plan needs a name', () => {
     for (const command of [declareSharded, deleteSharded])
       expect(() => instanceOf(command, { args: { name: ['plan'] }, flags: {} }).validate()).toThrow('missing name');
+  });
+
+  const dead = { 'x-dead-letter-exchange': 'q' };
+  it.each([
+    ['queues', { name: 'a', arguments: dead }, 'blocker'],
+    [
+      'queues',
+      { name: 'a', arguments: { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'q.shard-1' } },
+      'blocker',
+    ],
+    ['queues', { name: 'q.shard-2', arguments: dead, state: 'running', messages: 1 }, 'blocker'],
+    ['queues', { name: 'q.shard-2', arguments: dead, state: 'running', messages: 0 }, 'ok'],
+    ['queues', { name: 'a', arguments: { 'x-dead-letter-exchange': 'other' } }, 'ok'],
+    ['exchanges', { name: 'a', arguments: { 'alternate-exchange': 'q' } }, 'blocker'],
+    ['policies', { name: 'a', definition: { 'alternate-exchange': 'q' } }, 'blocker'],
+    ['policies', { name: 'a', definition: { 'dead-letter-exchange': 'q' } }, 'blocker'],
+  ])('a deletion checks the references of %s: %j', async (kind, object, level) => {
+    const answers: Record<string, object[]> = {
+      'GET queues/v': [{ name: 'q.shard-1' }],
+      'GET exchanges/v': [{ name: 'q', type: 'x-consistent-hash' }],
+      'GET bindings/v': [],
+      'GET policies/v': [],
+    };
+    answers[`GET ${kind}/v`]?.push(object);
+    const levelWith = async (...overrides: string[]) => {
+      const options = { sharding: { vhost: 'v', name: 'q' }, overrides };
+      const call = [{ api: fakeApi(answers) }, { members: [] }, options] as unknown;
+      const { verdicts } = await deleteShardedQueue.plan(...(call as Parameters<typeof deleteShardedQueue.plan>));
+      return verdicts.find(({ check }) => check === 'references')?.level;
+    };
+    expect([await levelWith(), await levelWith('message-loss')]).toEqual([level, level === 'ok' ? 'ok' : 'warning']);
   });
 
   it('any name can be read back', () => {

@@ -102,7 +102,8 @@ for (const suite of runsTier('all') ? ['bullseye', 'bookworm', 'trixie', 'forky'
           { 'src-uri': uris[0], 'dest-uri': uris[1], url: uris, password: 'SECRET' },
           { 'src-uri': uris[2], 'dest-uri': uris[3] },
         ]) {
-          const { code, stderr } = await run(set(), '', JSON.stringify(value));
+          expect((await run(set(), '', JSON.stringify(value))).stderr).toContain('Validation failed');
+          const { code, stderr } = await run(`${set()} -`, JSON.stringify(value));
           expect({ code, stderr }).toEqual({ code: 69, stderr: expect.stringContaining('Validation failed') });
           expect(stderr).not.toMatch(/rabbitmqctl .*(set_parameter|base64)/);
         }

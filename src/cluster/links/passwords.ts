@@ -1,6 +1,7 @@
 import { parseJson } from '../../api/json.js';
 import type { JsonCommandArgument } from '../../api/json-argument.js';
-import { DataError } from '../../errors.js';
+import { CliError, DataError } from '../../errors.js';
+import type { PassThroughResult } from '../../format/result.js';
 
 // The URIs of shovels and upstreams contain passwords. Banners, JSON errors and the server's refusals would repeat them.
 
@@ -46,6 +47,34 @@ export async function withoutPasswords<T>(json: string, request: Promise<T>): Pr
   }
 }
 
+/** Holds back the output of the node tool's set_parameter until it ends, and prints it without passwords. */
+export function hideInToolOutput(tool: PassThroughResult, banner: string): PassThroughResult {
+  return {
+    ...tool,
+    async start(sink) {
+      const output = { stdout: [] as Uint8Array[], stderr: [] as Uint8Array[] };
+      const code = await tool
+        .start((stream, chunk) => void output[stream].push(chunk))
+        .catch((error: unknown) => {
+          // With --retry, the tool's message about a stopped application arrives as a hint.
+          if (error instanceof CliError) Object.assign(error, { hint: error.hint?.replace(argumentDump, omission) });
+          throw error;
+        });
+      for (const stream of ['stdout', 'stderr'] as const) {
+        const text = Buffer.concat(output[stream]).toString();
+        const parts = text.split(/Setting runtime parameter ".*" in vhost ".*?" \.\.\./s);
+        const shown = parts.map((part) => hideInRefusal(part.replace(argumentDump, omission))).join(banner);
+        if (shown !== '') await sink(stream, Buffer.from(shown));
+      }
+      return code;
+    },
+  };
+}
+
+/** Usage errors and crashes repeat the arguments, in any encoding and cut off at any place. */
+const argumentDump = /(Arguments given:|Stack trace:|\*\* \(|^\{:(?!no_such_vhost)|^\{\{|SUDO_COMMAND).*/ms;
+const omission = 'The rest of the output is not shown, because it may contain a password.\n';
+
 /**
  * The server repeats a URI as raw text, as an Erlang string, as a list of bytes, and in pieces within a stack trace. A
  * search for the password would miss most of these forms, so this removes the parts that can hold one.
@@ -53,7 +82,7 @@ export async function withoutPasswords<T>(json: string, request: Promise<T>): Pr
 function hideInRefusal(reason: string): string {
   return reason
     .replace(
-      /^".*?" not a valid URI: \W*(\w+).*?(?=\n\S|(?!.))/gms,
+      /^".*?" not a valid URI: \W*(\w+).*?(?=\n\S|\n?(?!.))/gms,
       (_, problem: string) => `a URI is not valid: ${problem.replaceAll('_', ' ')}`,
     )
     .replace(/(<<|\[)\d+(,\s*\d+)+/g, '$1***')

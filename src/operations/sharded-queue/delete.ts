@@ -21,6 +21,7 @@ import {
   deleteShards,
   isEmpty,
   layoutOf,
+  readReferences,
   readShards,
   readTopology,
   shardingProgress,
@@ -60,6 +61,8 @@ export const deleteShardedQueue: ClusterProcedure = {
     const bindings = found.otherBindings.map(
       (binding): RunFinding => ({ level: 'blocker', message: `${bindingProblem(binding)}\n${unbindHint(binding)}` }),
     );
+    const mayLose = options.overrides.includes('message-loss');
+    const references = checkReferences(await readReferences(api, wanted), mayLose);
     return {
       plan: {
         ...unchanged,
@@ -70,10 +73,11 @@ export const deleteShardedQueue: ClusterProcedure = {
       verdicts: [
         ...toVerdicts(
           'messages',
-          shards.flatMap((shard) => checkContent(shard, options.overrides.includes('message-loss'))),
+          shards.flatMap((shard) => checkContent(shard, mayLose)),
           'every shard is empty',
         ),
         ...toVerdicts('bindings', bindings, 'no other object is bound to it'),
+        ...toVerdicts('references', references, 'no object uses it as a dead-letter or alternate exchange'),
       ],
     };
   },
@@ -118,6 +122,18 @@ function checkContent(shard: Queue, mayLose: boolean): readonly RunFinding[] {
   return [{ level: 'blocker', override: 'message-loss', message: `${contentOf(shard)} and has no consumer` }];
 }
 
+function checkReferences(references: readonly string[], mayLose: boolean): readonly RunFinding[] {
+  if (references.length === 0) return [];
+  const message = referenceProblem(references);
+  if (mayLose) return [{ level: 'warning', message }];
+  return [{ level: 'blocker', override: 'message-loss', message: `${message}\nChange or delete these objects first.` }];
+}
+
+function referenceProblem(references: readonly string[]): string {
+  const more = references.length > 5 ? [`${references.length - 5} more`] : [];
+  return `RabbitMQ would drop messages after the deletion: ${[...references.slice(0, 5), ...more].join('; ')}`;
+}
+
 const bindingProblem = ({ source, destination }: Binding): string =>
   `exchange ${source} routes messages to ${destination}, and the deletion would cut this route`;
 
@@ -138,15 +154,23 @@ function unbindHint(binding: Binding): string {
   return `Delete the binding first: ${command}`;
 }
 
+const resumeWithLoss = (): string => commandToType('delete-sharded-queue', ['resume'], { 'allow-message-loss': true });
+
 const mayLoseMessages = ({ plan }: Engine): boolean => plan.options.overrides.includes('message-loss');
 
 /** Repeats the preflight's check of the routes, because clients can add some while a run waits or is paused. */
-async function readCheckedTopology({ cluster, plan }: Engine): Promise<Topology> {
+async function readCheckedTopology(engine: Engine): Promise<Topology> {
+  const { cluster, plan } = engine;
   const layout = layoutOf(plan);
   const found = await readTopology(cluster.api, layout);
   const unplanned = found.bindings.filter(({ destination }) => !layout.shards.some(({ name }) => name === destination));
   const [binding] = [...found.otherBindings, ...unplanned];
   if (binding !== undefined) throw new CheckFailed(bindingProblem(binding), { hint: unbindHint(binding) });
+  const references = mayLoseMessages(engine) ? [] : await readReferences(cluster.api, layout);
+  if (references.length > 0)
+    throw new CheckFailed(referenceProblem(references), {
+      hint: `Change or delete these objects, then resume. To lose their messages and those in the shards: ${resumeWithLoss()}`,
+    });
   return found;
 }
 
@@ -160,9 +184,8 @@ async function awaitConsumers(engine: Engine, timeout: number): Promise<void> {
   if (mayLoseMessages(engine)) return;
   await awaitEmptyShards(engine, 'await-empty-shards', timeout).catch((cause: unknown) => {
     if (!(cause instanceof TimedOut)) throw cause;
-    const discard = commandToType('delete-sharded-queue', ['resume'], { 'allow-message-loss': true });
     throw new TimedOut(cause.message, {
-      hint: `Consume the messages, then resume. To discard them: ${discard}`,
+      hint: `Consume the messages, then resume. To discard them: ${resumeWithLoss()}`,
       cause,
     });
   });

@@ -4,6 +4,7 @@ import type { ManagementApi } from '../../api/management-api.js';
 import { getMessages } from '../../api/messages.js';
 import { listNodes } from '../../api/nodes.js';
 import { isFound, mapNotFound } from '../../api/not-found.js';
+import { listPolicies } from '../../api/policies.js';
 import { deleteQueue, listQueues, type Queue } from '../../api/queues.js';
 import { noSuchVhost } from '../../api/rabbitmqctl-errors.js';
 import {
@@ -61,6 +62,34 @@ export async function readTopology(api: ManagementApi, place: Place): Promise<To
       binding.source === name ? !toShard(binding) : binding.source !== '' && (toShard(binding) || toExchange(binding)),
     ),
   };
+}
+
+/**
+ * Describes the objects that send dead letters or unroutable messages to the sharded queue. No binding shows these
+ * routes. A policy counts even if it matches nothing now. An empty shard has no messages to send.
+ */
+export async function readReferences(api: ManagementApi, { vhost, name }: Place): Promise<readonly string[]> {
+  const [queues, exchanges, policies] = await Promise.all([
+    listQueues(api, vhost, currentColumns),
+    collectItems(exchangeItems(api, vhost, ['name', 'arguments'])),
+    listPolicies(api, vhost),
+  ]);
+  const isShard = (queue: unknown) => parseShardName(String(queue))?.name === name;
+  const describe = (owner: string, settings: Queue['arguments'] = {}, prefix = '') => {
+    const [exchange, key] = ['exchange', 'routing-key'].map((part) => settings[`${prefix}dead-letter-${part}`]);
+    if (exchange === name) return [`${owner} has ${name} as its dead-letter exchange`];
+    if (!exchange && isShard(key)) return [`${owner} sends dead letters to ${key}`];
+    return settings['alternate-exchange'] === name ? [`${owner} has ${name} as its alternate exchange`] : [];
+  };
+  return [
+    ...queues
+      .filter((queue) => !(isShard(queue.name) && isEmpty(queue)))
+      .flatMap((queue) => describe(`queue ${queue.name}`, queue.arguments, 'x-')),
+    ...exchanges
+      .filter((exchange) => exchange.name !== name)
+      .flatMap((exchange) => describe(`exchange ${exchange.name}`, exchange.arguments)),
+    ...policies.flatMap((policy) => describe(`policy ${policy.name}`, policy.definition)),
+  ];
 }
 
 /** These columns bypass the statistics. */
