@@ -37,7 +37,7 @@ cd / || exit
 RABBITCTL_ASKS=1; export RABBITCTL_ASKS
 unset LC_ALL LC_MESSAGES LANGUAGE SUDO_COMMAND
 LANG=C.UTF-8; export LANG
-path=/usr/lib/rabbitmq/bin/$tool
+path=/usr/lib/rabbitmq/bin/$tool packaged=1
 if [ ! -x "$path" ] || is_rabbitctl "$path"; then
   PATH=$PATH:/usr/local/sbin:/usr/local/bin:/opt/rabbitmq/sbin:/opt/homebrew/sbin:/usr/local/opt/rabbitmq/sbin; export PATH
   [ -d /usr/lib/rabbitmq/bin ] && cannot tool-missing
@@ -47,9 +47,9 @@ if [ ! -x "$path" ] || is_rabbitctl "$path"; then
   done
   unset IFS; set +f
   [ -n "$path" ] || cannot rabbitmq-missing
-  start "$path" "$@"
+  mode=plain packaged=
 fi
-plugins=$(readlink -f "$(dirname "$(readlink -f "$path")")/../plugins")
+plugins=; [ -z "$packaged" ] || plugins=$(readlink -f "$(dirname "$(readlink -f "$path")")/../plugins")
 [ -z "$PLUGINS_DIR" ] && [ -d "$plugins" ] || plugins=
 first=; [ "$1" != --longnames ] || { first=$1; shift; }
 node= long=
@@ -62,7 +62,7 @@ if [ "$tool$1" = rabbitmqctl--node ] && grep -q maybe_noinput "$path"; then
 fi
 set -- $first "$@"
 if [ -n "$plugins" ] && [ -z "$node" ]; then set -- --plugins-dir "$plugins" "$@"; fi
-if [ -n "$node" ]; then
+if [ -n "$node" ] && [ -n "$packaged" ]; then
   conf=/etc/rabbitmq/rabbitmq-env.conf host=$(hostname -s)
   [ -n "$long" ] && grep -qs '^[^#]*USE_LONGNAME=.*true' $conf && long= host=$(hostname -f 2>/dev/null)
   grep -qsx "[^#]*NODENAME=[\\"']*$node[\\"']*" $conf && node=

@@ -48,6 +48,8 @@ describe('what the tool reads from stdin', () => {
     readonly conf?: string;
     readonly setenv?: boolean;
     readonly sudo?: boolean;
+    /** The tool is found in PATH, as in the official image. */
+    readonly inPath?: boolean;
   }
 
   /** What the tool says it was called with, by which variables, and what it read. */
@@ -60,10 +62,10 @@ describe('what the tool reads from stdin', () => {
       run(argv, options) {
         const here = argv.map((word) =>
           word
-            .replaceAll('/usr/lib/rabbitmq/bin', `${directory}/${release}`)
+            .replaceAll('/usr/lib/rabbitmq/bin', `${directory}/${machine.inPath ? 'absent' : release}`)
             .replaceAll('/etc/rabbitmq/', `${directory}/etc/`),
         );
-        const env = { PATH: `${directory}/bin:/usr/bin:/bin`, SETENV: setenv ? 'yes' : '' };
+        const env = { PATH: `${directory}/bin:${directory}/${release}:/usr/bin:/bin`, SETENV: setenv ? 'yes' : '' };
         return localHost().run(here, { ...options, env });
       },
     };
@@ -102,6 +104,12 @@ describe('what the tool reads from stdin', () => {
       expect(await run(short, words)).toBe(`--node ${short} ${line}|||nothing`);
     },
   );
+
+  it('is read by a 4.x tool that no package installed, without sudo', async () => {
+    const machine = { inPath: true, setenv: false };
+    expect(await run('rabbit@mq1', ['add_user', 'bob'], machine)).toBe('add_user bob||rabbit@mq1|s3cret');
+    expect(await run(long, ['list_users'], machine)).toBe(`--longnames --node ${long} list_users|||nothing`);
+  });
 
   it('is read by every tool before 4.0, with its options', async () => {
     const machine = { release: 3 } as const;
