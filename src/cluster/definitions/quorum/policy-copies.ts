@@ -1,0 +1,141 @@
+// One key that quorum queues do not know switches a whole policy off for them. A copy without such keys keeps the rest
+// in force. The copies change nothing for classic queues, so they can be written long before the conversion.
+import { isDeepStrictEqual } from 'node:util';
+import { printJson } from '../../../api/json.js';
+import type { PolicyKind } from '../../../api/policies.js';
+import { patternMatches } from '../../policy-matching.js';
+import { candidatesFor, type FullPolicy, fitsType, hasClearWinner, type PolicyUser } from './policy-choice.js';
+import { isAtLeast, type Settings } from './settings.js';
+
+/** A new policy. Its name is not in use, so deleting it undoes it. */
+export interface PolicyCopy extends FullPolicy {
+  readonly kind: PolicyKind;
+  /** The policy that it stands in for. Absent if it only holds moved arguments. */
+  readonly original?: string;
+  /** The converted queues that get it. */
+  readonly queues: readonly string[];
+}
+
+/** The policy keys that a queue must have after its conversion. */
+export interface PolicyNeed {
+  readonly queue: string;
+  readonly original: FullPolicy | undefined;
+  readonly definition: Settings;
+  /** True if the definition includes moved arguments, which other queues of the original must not get. */
+  readonly isIndividual: boolean;
+}
+
+export interface PolicyContext {
+  readonly kind: PolicyKind;
+  readonly policies: readonly FullPolicy[];
+  /** The existing quorum queues and streams, which must keep the policy that they have. */
+  readonly bystanders: readonly PolicyUser[];
+  readonly version: string;
+}
+
+export interface PolicyPlan {
+  readonly copies: readonly PolicyCopy[];
+  /** The policy of each converted queue that has one, by the queue's name. */
+  readonly assigned: ReadonlyMap<string, FullPolicy>;
+}
+
+/** A policy needs a key. This one has no effect, and every version accepts it in both kinds of policy. */
+export const noLimit: Settings = { 'max-length': Number.MAX_SAFE_INTEGER };
+
+/** Returns the policies to add so that each queue gets its definition, and no other queue changes. */
+export function planCopies(needs: readonly PolicyNeed[], context: PolicyContext): PolicyPlan {
+  const copies: PolicyCopy[] = [];
+  const assigned = new Map<string, FullPolicy>();
+  const { kind, version } = context;
+  for (const group of groupsInOrder(needs)) {
+    const [{ original, definition: wanted, isIndividual }] = group;
+    const definition = Object.keys(wanted).length === 0 ? noLimit : wanted;
+    const policies = [...context.policies, ...copies];
+    const candidates = new Map(group.map(({ queue }) => [queue, candidatesFor(policies, asQuorum(queue), version)]));
+    const isServed = ([queue, found]: [string, readonly FullPolicy[]]) =>
+      found[0] === undefined
+        ? definition === noLimit
+        : isDeepStrictEqual(found[0].definition, definition) &&
+          (hasClearWinner(found, queue) || (found[0] === original && original.priority !== found[1]?.priority));
+    if ([...candidates].every(isServed)) {
+      for (const [queue, [policy]] of candidates) if (policy !== undefined) assigned.set(queue, policy);
+      continue;
+    }
+    const priority = priorityFor(original, [...new Set([...candidates.values()].flat())], version);
+    const applyTo = isAtLeast(version, '3.12.0') ? 'quorum_queues' : 'queues';
+    const draft = { name: '', pattern: original?.pattern ?? '', 'apply-to': applyTo, priority, definition };
+    const others = [
+      ...context.bystanders,
+      ...needs.filter(({ queue }) => !candidates.has(queue)).map(({ queue }) => asQuorum(queue)),
+    ];
+    const outranks = new Set(needs.filter((need) => comesLater(need, original)).map(({ queue }) => queue));
+    const keepsPattern =
+      original !== undefined &&
+      !isIndividual &&
+      (applyTo === 'quorum_queues' || priority < original.priority) &&
+      !others.some((queue) => !outranks.has(queue.name) && wouldCapture(draft, queue, policies, version));
+    const queues = [...candidates.keys()];
+    for (const part of keepsPattern ? [{ pattern: draft.pattern, queues }] : exactPatterns(queues)) {
+      const name = freeName(`${original?.name ?? 'arguments'}-quorum`, [...context.policies, ...copies]);
+      const copy = { ...draft, ...part, name, kind, ...(original && { original: original.name }) };
+      copies.push(copy);
+      for (const queue of part.queues) assigned.set(queue, copy);
+    }
+  }
+  return { copies, assigned };
+}
+
+const asQuorum = (name: string): PolicyUser => ({ name, type: 'quorum' });
+const rankOf = (policy: FullPolicy | undefined): number => policy?.priority ?? -Number.MAX_VALUE;
+
+/** True if the need is planned after the shared copy of `original`, and can then outrank that copy. */
+const comesLater = (need: PolicyNeed, original: FullPolicy | undefined): boolean =>
+  rankOf(need.original) > rankOf(original) || (need.original === original && need.isIndividual);
+
+/** Groups the queues that can share a policy. The lowest priority comes first, so each copy knows those below it. */
+function groupsInOrder(needs: readonly PolicyNeed[]): readonly (readonly [PolicyNeed, ...PolicyNeed[]])[] {
+  const groups = new Map<string, [PolicyNeed, ...PolicyNeed[]]>();
+  for (const need of needs) {
+    const key = printJson([need.original?.name, need.isIndividual, need.definition]);
+    if (groups.get(key)?.push(need) === undefined) groups.set(key, [need]);
+  }
+  return [...groups.values()].toSorted(
+    ([a], [b]) => rankOf(a.original) - rankOf(b.original) || Number(a.isIndividual) - Number(b.isIndividual),
+  );
+}
+
+/**
+ * Returns a priority above the rivals. Before 3.12 a copy also matches classic queues, so it stays below an original
+ * that quorum queues ignore. If no whole number lies between the two, it takes a fraction, which the broker accepts.
+ */
+function priorityFor(original: FullPolicy | undefined, rivals: readonly FullPolicy[], version: string): number {
+  const highest = Math.max(...rivals.map(({ priority }) => priority));
+  const own = original?.priority ?? 0;
+  const staysBelow = original !== undefined && !isAtLeast(version, '3.12.0') && !fitsType(original, 'quorum', version);
+  if (!staysBelow || highest >= own) return Math.max(own, Math.floor(highest) + 1);
+  return highest < own - 1 ? own - 1 : (highest + own) / 2;
+}
+
+function wouldCapture(copy: FullPolicy, queue: PolicyUser, policies: readonly FullPolicy[], version: string): boolean {
+  if (candidatesFor([copy], queue, version).length === 0) return false;
+  return !candidatesFor(policies, queue, version).some(
+    ({ priority, pattern }) => priority > copy.priority && patternMatches(pattern, queue.name) === true,
+  );
+}
+
+/** A compiled pattern may have 64 KiB, which is enough for this many names of 255 bytes. */
+const namesPerPattern = 100;
+
+function exactPatterns(names: readonly string[]): readonly Pick<PolicyCopy, 'pattern' | 'queues'>[] {
+  return Array.from({ length: Math.ceil(names.length / namesPerPattern) }, (_, index) => {
+    const queues = names.slice(index * namesPerPattern, (index + 1) * namesPerPattern);
+    return { pattern: `^(?:${queues.map((name) => name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')).join('|')})$`, queues };
+  });
+}
+
+function freeName(wanted: string, policies: readonly FullPolicy[]): string {
+  const taken = new Set(policies.map(({ name }) => name));
+  let name = wanted;
+  for (let number = 2; taken.has(name); number++) name = `${wanted}-${number}`;
+  return name;
+}
