@@ -25,7 +25,7 @@ const findingOf = (node: string, { protocol, port }: ConfiguredPort): HealthFind
  * Fetches the configuration as Erlang terms. It contains secrets, so only ports are extracted. HTTP provides it since
  * 3.10.13.
  */
-async function environmentOf({ node, name }: AnsweringNode): Promise<string> {
+export async function environmentOf({ node, name }: Pick<AnsweringNode, 'node' | 'name'>): Promise<string> {
   try {
     return await getEffectiveConfiguration(node.api);
   } catch (error) {

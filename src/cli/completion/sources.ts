@@ -55,6 +55,7 @@ const flagSources: Readonly<Record<string, CompletionSource>> = {
   'preferred-leader-node': names('node'),
   cluster: names('cluster'),
   vhost: names('vhost'),
+  policy: names('policy'),
   user: names('user'),
   username: names('user'),
   exchange: names('exchange'),

@@ -83,6 +83,7 @@ const rabbitctlPages: Readonly<Record<string, string>> = {
   'rebalance-leaders': backups,
   watch: 'docs/watch.md',
   'generate haproxy': generated,
+  'migrate-queues plan': 'docs/quorum-conversion.md',
   'generate nginx': generated,
   'generate prometheus': generated,
   'generate systemd-override': generated,

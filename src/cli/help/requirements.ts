@@ -83,7 +83,10 @@ const plugins: Readonly<Record<string, readonly string[]>> = {
 /** Lists a whole-cluster command's requirements, one per line, in order of use. */
 function wholeClusterRequirements(name: string): readonly string[] {
   const [first = ''] = name.split(/[ :]/);
-  const needs = first === 'generate' ? monitoringRequirements : requirementsByCommand[first];
+  const needs =
+    first === 'generate'
+      ? monitoringRequirements
+      : (requirementsByCommand[name.replace(':', ' ')] ?? requirementsByCommand[first]);
   if (needs === undefined) throw new Error(`${name}: add its requirements to help/requirements.ts`);
   return needs;
 }
@@ -154,6 +157,11 @@ const requirementsByCommand: Readonly<Record<string, readonly string[]>> = {
   health: [
     `${http('monitoring', everyNode)}; administrator shows more`,
     'SSH to every node, with sudo, for clocks and for checks that old versions lack over HTTP; otherwise these are skipped',
+  ],
+  'migrate-queues plan': [
+    adminHttp,
+    'before 3.10.13: SSH to every node, with sudo, to read its settings; otherwise that check is skipped',
+    'with --measure: the plugin rabbitmq_shovel',
   ],
   watch: monitoringRequirements,
   doctor: ['HTTP, SSH and sudo, where available: it reports which of them fail'],

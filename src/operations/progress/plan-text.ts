@@ -97,7 +97,7 @@ function changesOf({ nodes }: Plan): string {
 }
 
 /** Lists the blockers, each with its override if it has one, then the warnings, then the count of passed checks. */
-function verdictsText(verdicts: readonly Verdict[]): string {
+export function verdictsText(verdicts: readonly Verdict[]): string {
   const withLevel = (level: Verdict['level']) => verdicts.filter((verdict) => verdict.level === level);
   const blockers = blockersIn(verdicts);
   const warnings = groupByMessage(withLevel('warning'), verdictKey);

@@ -77,6 +77,32 @@ const importPreview = single('json', {
   ...each(obstacles, 'refused skipped uncertain'),
 });
 
+const effectivePolicy = object({ ...each(text, 'policy operator_policy'), definition: table });
+
+const migrationPlan = single('json', {
+  ...{ version: integer, cluster: text, rabbitmq: text, blocked: boolean },
+  speed: object({ source: text, ...each(number, 'messages_per_second bytes_per_second seconds_per_queue') }),
+  vhosts: objects({
+    ...each(text, 'name into sets_default_queue_type'),
+    ...{ ...each(integer, 'messages bytes disk_bytes'), seconds: number },
+    queues: objects({
+      ...each(text, 'name outcome stays_because'),
+      ...{ mirrored: boolean, ...each(integer, 'messages bytes'), ...each(table, 'old_arguments arguments') },
+      changes: objects({ ...each(text, 'effect source key reason'), value: anyValue }),
+      ...each(effectivePolicy, 'before after'),
+    }),
+    switched_off: objects({ ...each(text, 'kind name'), keys: texts }),
+    copies: objects({
+      ...each(text, 'kind name original pattern apply_to'),
+      priority: number,
+      definition: table,
+      queues: texts,
+    }),
+    clients: objects(each(text, 'declaration outcome way advice')),
+  }),
+  verdicts: objects(each(text, 'check level node message override')),
+});
+
 /** A document in a format that another program defines. */
 const document: Answer = { kind: 'object', source: 'json', shape: table };
 const plainText = named('text', text, 'text');
@@ -85,6 +111,7 @@ const plainText = named('text', text, 'text');
 export const reportAnswers: Answers = {
   health,
   'check-config': single('json', { node: text, boots: boolean, message: text, warnings: texts }),
+  'migrate-queues:plan': migrationPlan,
   watch,
   doctor: single('json', {
     version: integer,

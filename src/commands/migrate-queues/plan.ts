@@ -1,0 +1,28 @@
+import { BaseCommand } from '../../cli/base-command.js';
+import { checkSelection, selectionFlags } from '../../cli/flags/queue-selection.js';
+import { flag, rabbitctlOnly } from '../../cli/input.js';
+import type { Result } from '../../format/result.js';
+
+export default class MigrateQueuesPlan extends BaseCommand<typeof MigrateQueuesPlan> {
+  static override readonly section = 'whole_cluster';
+  static override summary = 'Shows how mirrored and classic queues would become quorum queues, and what is in the way';
+  static override stopsGracefully = true;
+  static override flags = {
+    ...selectionFlags,
+    measure: rabbitctlOnly(flag('measure the speed of this cluster with test messages in a temporary virtual host')),
+  };
+  static override examples = [
+    'rabbitctl -C prod migrate-queues plan',
+    "rabbitctl -C prod migrate-queues plan -p shop --pattern '^orders' --measure",
+    'rabbitctl -C prod migrate-queues plan -p shop --into shop-quorum -o json',
+  ];
+
+  override validate(): void {
+    checkSelection(this.flags);
+  }
+
+  // Loads the implementation lazily.
+  async run(): Promise<Result> {
+    return (await import('../../operations/migrate-queues/plan/report.js')).showMigrationPlan(this.context);
+  }
+}

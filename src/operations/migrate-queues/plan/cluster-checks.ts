@@ -1,0 +1,147 @@
+import { commandToType } from '../../../advice.js';
+import type { ClusterNode } from '../../../api/nodes.js';
+import { isAtLeast } from '../../../cluster/definitions/quorum/settings.js';
+import { counted } from '../../../format/prose.js';
+import { type RunFinding, toVerdicts, type Verdict } from '../../preflight/verdict.js';
+import { measuringBytes, measuringPrefix } from './speed.js';
+import type { MigrationSurvey } from './survey.js';
+import { convertedQueues, type Selection, sizeText, type VhostPlan } from './vhost-plan.js';
+
+/** Checks that the nodes can carry out the plans. */
+export function clusterVerdicts(
+  survey: MigrationSurvey,
+  plans: readonly VhostPlan[],
+  { into }: Selection,
+): readonly Verdict[] {
+  const seen = survey.nodes.every(({ disk_free }) => typeof disk_free === 'number');
+  const diskBytes = plans.reduce((sum, plan) => sum + plan.diskBytes, 0);
+  return [
+    ...toVerdicts('nodes', [...unfitNodes(survey), ...nodeWarnings(survey)], 'all nodes run without alarms', seen),
+    ...toVerdicts('flags', missingFlag(survey), 'quorum queues are enabled'),
+    ...toVerdicts(
+      'plugins',
+      [...missingPlugin(survey, 'rabbitmq_shovel'), ...federation(survey, into)],
+      'the plugins are enabled',
+      seen,
+    ),
+    ...toVerdicts('authorisation', authorisation(survey, into), 'permissions can keep clients out'),
+    ...toVerdicts('disk', smallDisks(survey, diskBytes), 'every disk has enough free space', seen),
+    ...toVerdicts('memory', smallMemory(survey, bytesInMemory(survey, plans)), 'the messages fit into memory', seen),
+    ...leftovers(survey),
+  ];
+}
+
+/** False if a measurement would fail or could raise an alarm. */
+export const canMeasure = (survey: MigrationSurvey): boolean =>
+  [
+    ...[unfitNodes(survey), missingFlag(survey), missingPlugin(survey, 'rabbitmq_shovel')],
+    ...[smallDisks(survey, 2 * measuringBytes), smallMemory(survey, 2 * measuringBytes)],
+  ].flat().length === 0;
+
+const unfitNodes = ({ nodes }: MigrationSurvey): readonly RunFinding[] =>
+  nodes.flatMap((node) => {
+    const problem = problemOf(node);
+    if (problem === undefined) return [];
+    return [
+      { level: 'blocker', node: node.name ?? '', message: `${problem}\nFor the remedy: ${commandToType('health')}` },
+    ];
+  });
+
+function problemOf({
+  running,
+  being_drained,
+  partitions = [],
+  mem_alarm,
+  disk_free_alarm,
+}: ClusterNode): string | undefined {
+  if (running === false) return 'is not running, so new quorum queues would lack a replica';
+  if (being_drained === true) return 'is in maintenance mode';
+  if (partitions.length > 0) return `is cut off from ${partitions.join(', ')}`;
+  return mem_alarm || disk_free_alarm
+    ? `has a ${mem_alarm ? 'memory' : 'disk'} alarm, which blocks shovels`
+    : undefined;
+}
+
+function nodeWarnings({ nodes, hasStatistics }: MigrationSurvey): readonly RunFinding[] {
+  return [
+    nodes.length < 3 &&
+      `the cluster has ${counted(nodes.length, 'node')}: a quorum queue needs 3 to survive the loss of one`,
+    !hasStatistics && 'statistics are disabled, so alarms, plugins, disks, memory and consumers were not checked',
+  ].flatMap((message) => (message === false ? [] : [{ level: 'warning', message }]));
+}
+
+function missingFlag({ disabledFlags }: MigrationSurvey): readonly RunFinding[] {
+  const message = `the feature flag quorum_queue is disabled\nEnable it: ${commandToType('enable_feature_flag', ['quorum_queue'])}`;
+  return disabledFlags.includes('quorum_queue') ? [{ level: 'blocker', message }] : [];
+}
+
+/** `enabled_plugins` lacks a plugin that another one brought in, so the running applications count too. */
+function missingPlugin({ nodes }: MigrationSurvey, plugin: string, alternative = plugin): readonly RunFinding[] {
+  const message = `${plugin} is not enabled\nEnable it: ${commandToType('plugins enable', [plugin], { 'all-nodes': true })}`;
+  return nodes.flatMap(({ name = '', enabled_plugins = [], applications = [] }) => {
+    const present = [...enabled_plugins, ...applications.map((application) => application.name)];
+    const isMissing = present.length > 0 && !present.includes(plugin) && !present.includes(alternative);
+    return isMissing ? [{ level: 'blocker', node: name, message }] : [];
+  });
+}
+
+/** Whether a quorum queue can pull from a classic queue through federation (release notes of 3.8.18). */
+export const federatesQuorumQueues = (version: string): boolean => isAtLeast(version, '3.8.18');
+
+function federation(survey: MigrationSurvey, into: string | undefined): readonly RunFinding[] {
+  if (into === undefined) return [];
+  if (federatesQuorumQueues(survey.version))
+    return missingPlugin(survey, 'rabbitmq_federation', 'rabbitmq_queue_federation');
+  const message = `RabbitMQ ${survey.version} cannot federate quorum queues: consumers in ${into} get the old queues' messages only when you finish the migration`;
+  return [{ level: 'warning', message }];
+}
+
+const authorisation = ({ settings }: MigrationSurvey, into: string | undefined): readonly RunFinding[] =>
+  settings.flatMap(({ node, problem, externalAuthorisation: external = [] }): readonly RunFinding[] => {
+    if (problem !== undefined) {
+      const message = `its settings could not be read: ${problem}\nIf LDAP, HTTP or OAuth 2 authorises clients, stop these clients yourself.`;
+      return [{ level: 'warning', node, message }];
+    }
+    if (external.length === 0) return [];
+    const found = `authorises clients through ${external.join(', ')}, so removing permissions does not keep them out`;
+    return into === undefined
+      ? [{ level: 'blocker', node, message: `${found}\nMove the queues to a new virtual host with --into.` }]
+      : [
+          {
+            level: 'warning',
+            node,
+            message: `${found}\nGive them access to ${into} there, and end their access to the old virtual host before you finish.`,
+          },
+        ];
+  });
+
+const smallDisks = ({ nodes }: MigrationSurvey, bytes: number): readonly RunFinding[] =>
+  nodes.flatMap(({ name = '', disk_free: free, disk_free_limit: limit = 0 }) => {
+    if (typeof free !== 'number' || free - limit >= bytes) return [];
+    const message = `the move needs ${sizeText(bytes)} of disk, and ${sizeText(Math.max(0, free - limit))} are free above disk_free_limit: free up space, or let consumers shorten the queues`;
+    return [{ level: 'blocker', node: name, message, override: 'small-disk' }];
+  });
+
+/** A quorum queue has an index entry for each message. Before 3.10 it also holds the bodies, unless it has a limit. */
+const bytesInMemory = ({ version }: MigrationSurvey, plans: readonly VhostPlan[]): number =>
+  plans.flatMap(convertedQueues).reduce((sum, queue) => {
+    const hasLimit = Object.keys({ ...queue.arguments, ...queue.after.definition }).some((key) =>
+      key.includes('max-in-memory-'),
+    );
+    return sum + 32 * queue.messages + (hasLimit || isAtLeast(version, '3.10.0') ? 0 : queue.bytes);
+  }, 0);
+
+const smallMemory = ({ nodes }: MigrationSurvey, bytes: number): readonly RunFinding[] =>
+  nodes.flatMap(({ name = '', mem_used: used = 0, mem_limit: limit }) => {
+    if (typeof limit !== 'number' || limit - used >= bytes) return [];
+    const message = `the quorum queues need ${sizeText(bytes)} of memory, and ${sizeText(Math.max(0, limit - used))} are free below the watermark: let consumers shorten the queues`;
+    return [{ level: 'blocker', node: name, message, override: 'low-capacity' }];
+  });
+
+const leftovers = ({ vhostNames }: MigrationSurvey): readonly Verdict[] =>
+  vhostNames
+    .filter((name) => name.startsWith(measuringPrefix))
+    .map((name) => ({
+      ...{ check: 'speed', level: 'warning' },
+      message: `virtual host ${name} holds the test messages of another measurement\nIf that has ended, delete it: ${commandToType('delete_vhost', [name])}`,
+    }));

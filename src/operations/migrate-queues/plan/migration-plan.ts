@@ -1,0 +1,79 @@
+import type { Cluster } from '../../../cluster/cluster.js';
+import type { Override } from '../../engine/run-options.js';
+import type { Verdict } from '../../preflight/verdict.js';
+import { canMeasure, clusterVerdicts } from './cluster-checks.js';
+import { measureSpeed, referenceSpeed, type Speed } from './speed.js';
+import { type MigrationSurvey, takeMigrationSurvey } from './survey.js';
+import { vhostVerdicts } from './vhost-checks.js';
+import { planVhost, type Selection, type VhostPlan } from './vhost-plan.js';
+
+export interface MigrationPlan {
+  readonly survey: MigrationSurvey;
+  readonly selection: Selection;
+  readonly speed: Speed;
+  /** The virtual host of --vhost, or else all that have selected queues. */
+  readonly vhosts: readonly VhostPlan[];
+  /** The preflight of a run. A blocker stops it. */
+  readonly verdicts: readonly Verdict[];
+}
+
+export interface PlanOptions {
+  /** Measures the speed first, unless the cluster is not fit for it. Otherwise planning only reads. */
+  readonly measure?: { readonly signal: AbortSignal } | undefined;
+  /** Turns the blockers with these overrides into warnings. */
+  readonly overrides?: readonly Override[];
+}
+
+/** Surveys the cluster and plans a migration: the report of `plan`, and the preflight of `run`. Throws API errors. */
+export async function planMigration(
+  cluster: Cluster,
+  selection: Selection,
+  { measure, overrides }: PlanOptions = {},
+): Promise<MigrationPlan> {
+  const survey = await takeMigrationSurvey(cluster, selection.vhost);
+  const speed = measure && canMeasure(survey) ? await measureSpeed(cluster.api, measure.signal) : referenceSpeed;
+  const plan = planFromSurvey(survey, selection, speed, overrides);
+  if (measure === undefined || speed.source === 'measured') return plan;
+  const message =
+    'the speed was not measured: that needs healthy nodes with the shovel plugin, quorum queues, and free disk and memory';
+  return { ...plan, verdicts: [...plan.verdicts, { check: 'speed', level: 'warning', message }] };
+}
+
+/** The pure part of `planMigration`. */
+export function planFromSurvey(
+  survey: MigrationSurvey,
+  selection: Selection,
+  speed: Speed,
+  overrides: readonly Override[] = [],
+): MigrationPlan {
+  const planned = survey.vhosts
+    .map((vhost) => ({ vhost, plan: planVhost(survey, vhost, selection, speed) }))
+    .filter(({ plan }) => selection.vhost !== undefined || plan.queues.length > 0);
+  const withWork = planned.filter(({ plan }) => plan.queues.some(({ outcome }) => outcome !== 'stays'));
+  const found = [
+    ...(withWork.length === 0
+      ? []
+      : clusterVerdicts(
+          survey,
+          withWork.map(({ plan }) => plan),
+          selection,
+        )),
+    ...withWork.flatMap(({ vhost, plan }) => vhostVerdicts(survey, vhost, plan)),
+    ...unknownPolicy(survey, selection),
+  ];
+  const failed = new Set(found.filter(({ level }) => level !== 'ok').map(({ check }) => check));
+  const verdicts = found
+    .filter(({ check, level }) => level !== 'ok' || !failed.has(check))
+    .map(
+      (verdict): Verdict =>
+        verdict.override && overrides.includes(verdict.override) ? { ...verdict, level: 'warning' } : verdict,
+    );
+  return { survey, selection, speed, vhosts: planned.map(({ plan }) => plan), verdicts };
+}
+
+/** A misspelt name must not look like a finished migration. */
+function unknownPolicy({ vhosts }: MigrationSurvey, { policy }: Selection): readonly Verdict[] {
+  const all = vhosts.flatMap(({ policies, operatorPolicies }) => [...policies, ...operatorPolicies]);
+  if (policy === undefined || all.some(({ name }) => name === policy)) return [];
+  return [{ check: 'selection', level: 'blocker', message: `policy ${policy} does not exist: correct --policy` }];
+}

@@ -1,0 +1,154 @@
+import { commandToType } from '../../../advice.js';
+import { printJson } from '../../../api/json.js';
+import type { Cluster } from '../../../cluster/cluster.js';
+import { noLimit, type PolicyCopy } from '../../../cluster/definitions/quorum/policy-copies.js';
+import type { ClientAdvice } from '../../../cluster/definitions/quorum/redeclaration.js';
+import { counted, folded } from '../../../format/prose.js';
+import type { Result } from '../../../format/result.js';
+import { duration } from '../../../format/time-text.js';
+import { verdictsText } from '../../progress/plan-text.js';
+import { type MigrationPlan, planMigration } from './migration-plan.js';
+import type { Speed } from './speed.js';
+import { changeSubject } from './vhost-checks.js';
+import { convertedQueues, type PlannedQueue, type Selection, sizeText, type VhostPlan } from './vhost-plan.js';
+
+interface PlanInput {
+  readonly flags: Selection & { readonly measure: boolean };
+  readonly cluster: Cluster;
+  readonly signal: AbortSignal;
+  readonly outputFormat: 'text' | 'json' | 'erlang';
+  note(line: string): void;
+}
+
+/** Prints the plan. The exit code is 69 if it has a blocker. */
+export async function showMigrationPlan(input: PlanInput): Promise<Result> {
+  const { flags, cluster, signal, outputFormat } = input;
+  if (flags.measure) input.note('Measuring the speed with test messages in a temporary virtual host ...');
+  const plan = await planMigration(cluster, flags, { measure: flags.measure ? { signal } : undefined });
+  const text = outputFormat === 'json' ? printJson(migrationJson(plan)) : folded(migrationText(plan));
+  return {
+    kind: 'passed',
+    verbatim: true,
+    start: async (sink) => {
+      await sink('stdout', Buffer.from(`${text}\n`));
+      return isBlocked(plan) ? 69 : 0;
+    },
+  };
+}
+
+const isBlocked = ({ verdicts }: MigrationPlan): boolean => verdicts.some(({ level }) => level === 'blocker');
+
+export function migrationJson(plan: MigrationPlan): object {
+  const { survey, speed, vhosts, verdicts } = plan;
+  return {
+    version: 1,
+    cluster: survey.cluster,
+    rabbitmq: survey.version,
+    blocked: isBlocked(plan),
+    speed,
+    vhosts,
+    verdicts,
+  };
+}
+
+export function migrationText(plan: MigrationPlan): string {
+  const { survey, selection, vhosts, verdicts } = plan;
+  const withWork = vhosts.filter((vhost) => convertedQueues(vhost).length > 0);
+  const { pattern, policy, into, drop } = selection;
+  const commands = withWork.map(
+    ({ name }) =>
+      `  ${commandToType('migrate-queues run', [], { vhost: name, pattern, policy, into, drop: drop?.join(',') })}`,
+  );
+  const next = withWork.length === 0 ? 'Nothing to convert.' : ['To start:', ...commands].join('\n');
+  return [
+    `Migration to quorum queues on ${survey.cluster}, RabbitMQ ${survey.version}`,
+    ...vhosts.map((vhost) => vhostLines(vhost).join('\n')),
+    withWork.length === 0 ? '' : speedText(plan.speed),
+    verdictsText(verdicts),
+    isBlocked(plan) ? '' : next,
+  ]
+    .filter((part) => part !== '')
+    .join('\n\n');
+}
+
+/** Describes the plan for one virtual host: queues, policies, clients, disk and time. */
+export function vhostLines(plan: VhostPlan): readonly string[] {
+  const { name, into, queues, setsDefaultQueueType: type } = plan;
+  const count = convertedQueues(plan).length;
+  const title = `Virtual host ${name}, ${into === undefined ? 'in place' : `into ${into}`}: converts ${count} of ${counted(queues.length, 'selected classic queue')}`;
+  if (count === 0) return [title, ...section('Queues', queueLines(queues))];
+  return [
+    title,
+    ...section('Queues', queueLines(queues)),
+    ...section('Policies', [
+      ...plan.switchedOff.map(
+        ({ kind, name, keys }) =>
+          `${kindNames[kind]} ${name} does not apply to quorum queues, because of ${keys.join(', ') || 'its apply-to'}`,
+      ),
+      ...plan.copies.flatMap(copyLines),
+    ]),
+    ...section('Clients that declare a converted queue', [
+      ...plan.clients.flatMap(clientLines),
+      ...(type === undefined ? [] : [`For this, the default queue type of ${into ?? name} becomes ${type}.`]),
+    ]),
+    ...section('Needs', [
+      `${sizeText(plan.diskBytes)} of disk on each node, to move ${counted(plan.messages, 'message')} (${sizeText(plan.bytes)})`,
+      `about ${duration(plan.seconds)}${into === undefined ? ', during which clients are kept out' : ' to move these messages; clients move one by one before that'}`,
+    ]),
+  ];
+}
+
+const section = (title: string, lines: readonly string[]): readonly string[] =>
+  lines.length === 0 ? [] : [`  ${title}`, ...lines.map((line) => `    ${line}`)];
+
+/** Queues with the same changes stand together, above one list of these changes. */
+function queueLines(queues: readonly PlannedQueue[]): readonly string[] {
+  const groups = new Map<string, string[]>();
+  for (const { name, mirrored, outcome, staysBecause, messages, bytes, changes } of queues) {
+    const fate = { converted: 'quorum', blocked: 'blocked', stays: `stays classic, because ${staysBecause}` }[outcome];
+    const backlog = messages === 0 ? 'empty' : `${counted(messages, 'message')}, ${sizeText(bytes)}`;
+    const line = `${name} (${mirrored ? 'mirrored' : 'classic'}, ${backlog}) → ${fate}`;
+    const notes = changes.map((change) => `  ${change.effect}: ${changeSubject(change)}: ${change.reason}`).join('\n');
+    if (groups.get(notes)?.push(line) === undefined) groups.set(notes, [line]);
+  }
+  const changed = [...groups].filter(([notes]) => notes !== '');
+  return [
+    ...changed.flatMap(([notes, lines]) => [
+      ...lines,
+      ...(lines.length > 1 ? [`  for these ${lines.length} queues:`] : []),
+      ...notes.split('\n'),
+    ]),
+    ...(groups.get('') ?? []),
+  ];
+}
+
+const kindNames = { policies: 'policy', 'operator-policies': 'operator policy' } as const;
+
+const copyLines = ({ kind, name, pattern, priority, definition, queues }: PolicyCopy): readonly string[] => [
+  `new ${kindNames[kind]} ${name} for ${counted(queues.length, 'queue')}: priority ${priority}, pattern ${pattern}`,
+  `  ${printJson(definition)}${definition === noLimit ? ', which only keeps lower policies away' : ''}`,
+];
+
+function clientLines({ declaration, outcome, way, advice }: ClientAdvice): readonly string[] {
+  const how = {
+    passive: 'passively, or not at all',
+    quorum: 'with x-queue-type=quorum',
+    'no type': 'without a type',
+    classic: 'with x-queue-type=classic',
+    'old arguments': 'with x-queue-mode or x-max-priority',
+  }[declaration];
+  const result = {
+    accepted: 'accepted',
+    refused: 'refused (406)',
+    unknown: 'depends on a setting that could not be read',
+  }[outcome];
+  return [`${how}: ${result}`, ...(advice === undefined ? [] : [`  Their way: ${way}. ${advice}`])];
+}
+
+/** Says which figures the prediction uses. */
+export function speedText({ source, messagesPerSecond, bytesPerSecond, secondsPerQueue }: Speed): string {
+  const figures = `${messagesPerSecond} messages/s, ${sizeText(bytesPerSecond)}/s, ${secondsPerQueue.toFixed(2)} s a queue`;
+  return source === 'measured'
+    ? `Times use the speed measured on this cluster: ${figures}.`
+    : `Times use the reference speed of a small test machine: ${figures}.\nTo measure this cluster with test messages: ${commandToType('migrate-queues plan', [], { measure: true })}`;
+}

@@ -1,0 +1,130 @@
+import { randomBytes } from 'node:crypto';
+import { commandToType } from '../../../advice.js';
+import { bind } from '../../../api/bindings.js';
+import { type ManagementApi, path } from '../../../api/management-api.js';
+import { publish } from '../../../api/messages.js';
+import { isFound } from '../../../api/not-found.js';
+import { putParameter } from '../../../api/parameters.js';
+import { deleteQueue } from '../../../api/queues.js';
+import { declareExchange, declareQueue } from '../../../api/topology.js';
+import { deleteVhost, putVhost } from '../../../api/vhosts.js';
+import { systemClock as clock } from '../../../clock.js';
+import { CheckFailed } from '../../../errors.js';
+import { waitUntil } from '../../engine/wait-until.js';
+
+/** The cost of one move by a shovel into a quorum queue. The three parts add up. */
+export interface Speed {
+  /** `measured` on this cluster just now, or the `reference` figures. */
+  readonly source: 'measured' | 'reference';
+  readonly messagesPerSecond: number;
+  readonly bytesPerSecond: number;
+  /** Declaring, binding and deleting a queue. */
+  readonly secondsPerQueue: number;
+}
+
+/** Rounded results of `measureSpeed` on a small machine; see docs/quorum-conversion.md. */
+export const referenceSpeed: Speed = {
+  source: 'reference',
+  messagesPerSecond: 3000,
+  bytesPerSecond: 30 * 2 ** 20,
+  secondsPerQueue: 0.2,
+};
+
+export interface Backlog {
+  readonly messages: number;
+  readonly bytes: number;
+}
+
+/** Predicts the seconds to convert queues whose messages move `hops` times: twice in place, once into a new virtual host. */
+export const predictSeconds = (queues: readonly Backlog[], hops: number, speed: Speed): number =>
+  queues.reduce((sum, { messages, bytes }) => {
+    const move = speed.secondsPerQueue + messages / speed.messagesPerSecond + bytes / speed.bytesPerSecond;
+    return sum + speed.secondsPerQueue + (messages === 0 ? 0 : hops * move);
+  }, 0);
+
+export const measuringPrefix = 'rabbitctl-measure-';
+const small = { name: 'small', count: 4000, size: 16 };
+const large = { name: 'large', count: 250, size: 64 * 1024 };
+
+/** The most that a measurement stores on a node: each message is in three queues. */
+export const measuringBytes = 3 * large.count * large.size;
+
+/**
+ * Moves test messages in a temporary virtual host, and deletes it again, also after a failure. Its shovels end by
+ * themselves, so a killed measurement leaves no load. Throws API errors and TimedOut.
+ */
+export async function measureSpeed(api: ManagementApi, signal: AbortSignal): Promise<Speed> {
+  const vhost = `${measuringPrefix}${randomBytes(4).toString('hex')}`;
+  const bench = { api, vhost, signal };
+  try {
+    await putVhost(api, vhost, { description: 'Test messages of migrate-queues; safe to delete' });
+    const perMessage = (await secondsPerHop(bench, small)) / small.count;
+    const largeSeconds = await secondsPerHop(bench, large);
+    // On a busy cluster the two samples can contradict each other.
+    const bodySeconds = Math.max(largeSeconds - perMessage * large.count, largeSeconds / 2);
+    const started = clock.now();
+    await declareTarget(bench, 'empty', 'quorum');
+    await deleteQueue(api, vhost, 'empty');
+    return {
+      source: 'measured',
+      messagesPerSecond: Math.round(1 / perMessage),
+      bytesPerSecond: Math.round((large.count * large.size) / bodySeconds),
+      secondsPerQueue: (clock.now() - started) / 1000,
+    };
+  } finally {
+    await isFound(deleteVhost(api, vhost)).catch((cause: Error) => {
+      const hint = `It holds only test messages. Delete it: ${commandToType('delete_vhost', [vhost])}`;
+      throw new CheckFailed(`virtual host ${vhost} could not be deleted: ${cause.message}`, { hint, cause });
+    });
+  }
+}
+
+interface Bench {
+  readonly api: ManagementApi;
+  readonly vhost: string;
+  readonly signal: AbortSignal;
+}
+
+/** Returns the mean of the two moves of a run: classic to quorum, and quorum to quorum. */
+async function secondsPerHop(bench: Bench, { name, count, size }: typeof small): Promise<number> {
+  const { api, vhost } = bench;
+  const [loop, old, staged, final] = [`${name}-loop`, `${name}-old`, `${name}-staged`, `${name}-final`];
+  await declareTarget(bench, old, 'classic');
+  await declareTarget(bench, loop, 'classic', old);
+  await declareTarget(bench, staged, 'quorum');
+  await declareTarget(bench, final, 'quorum');
+  // HTTP publishes too slowly. A few messages circle through `loop` and leave a copy in `old` at each turn.
+  const message = { exchange: '', routing_key: loop, payload: randomBytes(size), properties: { delivery_mode: 2 } };
+  await Promise.all(Array.from({ length: 8 }, () => publish(api, vhost, message)));
+  await shovel(bench, loop, old, count + 50, 'on-publish');
+  const started = clock.now();
+  await shovel(bench, old, staged, count, 'on-confirm');
+  await shovel(bench, staged, final, count, 'on-confirm');
+  return (clock.now() - started) / 2000;
+}
+
+async function declareTarget({ api, vhost }: Bench, queue: string, type: string, exchange = queue): Promise<void> {
+  const lasting = { durable: true, auto_delete: false };
+  await declareQueue(api, vhost, queue, { ...lasting, arguments: { 'x-queue-type': type } });
+  await declareExchange(api, vhost, exchange, { ...lasting, type: 'fanout', internal: false, arguments: {} });
+  await bind(
+    api,
+    { vhost, source: exchange, destination: queue, destination_type: 'queue' },
+    { routing_key: '', arguments: {} },
+  );
+}
+
+/** A shovel with a fixed count deletes its parameter only after it has moved that many messages. */
+async function shovel({ api, vhost, signal }: Bench, queue: string, exchange: string, count: number, ackMode: string) {
+  const uri = `amqp:///${vhost}`;
+  const value = {
+    ...{ 'src-uri': uri, 'src-queue': queue, 'src-delete-after': count },
+    ...{ 'dest-uri': uri, 'dest-exchange': exchange, 'ack-mode': ackMode },
+  };
+  await putParameter(api, { component: 'shovel', vhost, name: queue, value });
+  const isRunning = () => isFound(api.request('GET', path`parameters/shovel/${vhost}/${queue}`));
+  await waitUntil(async () => !(await isRunning()) || `a shovel has not moved its ${count} test messages`, {
+    ...{ clock, signal, timeout: 120, every: 50 },
+    report: () => {},
+  });
+}

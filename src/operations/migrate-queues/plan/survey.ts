@@ -1,0 +1,159 @@
+import { type Channel, type Consumer, channelItems, consumerItems } from '../../../api/channels.js';
+import { type ClientConnection, listClientConnections } from '../../../api/connections.js';
+import { listFeatureFlags } from '../../../api/feature-flags.js';
+import { type LimitValues, listVhostLimits } from '../../../api/limits.js';
+import type { ManagementApi } from '../../../api/management-api.js';
+import { type ClusterNode, listNodes } from '../../../api/nodes.js';
+import { hasStatisticsDisabled } from '../../../api/overview.js';
+import { listVhostPermissions, type Permission } from '../../../api/permissions.js';
+import { listPolicies } from '../../../api/policies.js';
+import { listQueues, type Queue } from '../../../api/queues.js';
+import { checkVhost, listVhosts, type Vhost } from '../../../api/vhosts.js';
+import { whoAmI } from '../../../api/who-am-i.js';
+import { askEach } from '../../../checks/each-node.js';
+import { environmentOf } from '../../../checks/listeners.js';
+import { settingsOfTerms } from '../../../checks/tables/config-settings.js';
+import type { Cluster } from '../../../cluster/cluster.js';
+import type { VhostObjects } from '../../../cluster/definitions/quorum/convert.js';
+import { collectItems } from '../../../items.js';
+
+/** The facts that a migration is planned from. */
+export interface MigrationSurvey {
+  readonly cluster: string;
+  readonly version: string;
+  /** The user that rabbitctl logs in as. */
+  readonly user: string;
+  /** Without statistics, sizes, consumers, disks and plugins are unknown. */
+  readonly hasStatistics: boolean;
+  readonly nodes: readonly ClusterNode[];
+  readonly settings: readonly NodeSettings[];
+  readonly disabledFlags: readonly string[];
+  /** All virtual hosts of the cluster. */
+  readonly vhostNames: readonly string[];
+  readonly vhosts: readonly VhostSurvey[];
+}
+
+/** A running node's settings, or the `problem` that hid them. */
+export interface NodeSettings {
+  readonly node: string;
+  readonly problem?: string;
+  /** The backends that grant access without the permissions of RabbitMQ's own database. */
+  readonly externalAuthorisation?: readonly string[];
+  readonly relaxedCheck?: boolean;
+}
+
+export interface VhostSurvey extends VhostObjects {
+  readonly name: string;
+  readonly defaultQueueType: string | undefined;
+  readonly permissions: readonly Permission[];
+  readonly limits: LimitValues;
+  readonly connections: readonly ClientConnection[];
+  readonly channels: readonly Channel[];
+  readonly consumers: readonly Consumer[];
+}
+
+/** Surveys one virtual host, or all. Only reads. Throws API errors, and DataError if the virtual host does not exist. */
+export async function takeMigrationSurvey(cluster: Cluster, only: string | undefined): Promise<MigrationSurvey> {
+  const { api } = cluster;
+  if (only !== undefined) await checkVhost(api, only);
+  const hasStatistics = !(await hasStatisticsDisabled(api));
+  const [{ rabbitmq }, user, nodes, flags, all, limits, connections, channels] = await Promise.all([
+    cluster.version(),
+    whoAmI(api),
+    listNodes(api, hasStatistics ? nodeColumns : ['name', 'running']),
+    listFeatureFlags(api),
+    listVhosts(api),
+    listVhostLimits(api),
+    listClientConnections(api),
+    hasStatistics ? collectItems(channelItems(api, ['name', 'vhost', 'global_prefetch_count'])) : [],
+  ]);
+  const settings = await readSettings(cluster, nodes);
+  const vhosts: VhostSurvey[] = [];
+  for (const vhost of all.filter(({ name }) => only === undefined || name === only)) {
+    const isOwn = (item: { readonly vhost?: string }) => item.vhost === vhost.name;
+    vhosts.push({
+      ...(await surveyVhost(api, vhost, hasStatistics)),
+      limits: limits.find(isOwn)?.value ?? {},
+      connections: connections.filter(isOwn),
+      channels: channels.filter(isOwn),
+    });
+  }
+  return {
+    ...{ cluster: cluster.name, version: rabbitmq, user, hasStatistics, nodes, settings, vhosts },
+    disabledFlags: flags.filter(({ state }) => state !== 'enabled').map(({ name = '' }) => name),
+    vhostNames: all.map(({ name = '' }) => name),
+  };
+}
+
+const nodeColumns = [
+  ...['name', 'running', 'being_drained', 'partitions', 'enabled_plugins', 'applications'],
+  ...['mem_used', 'mem_limit', 'mem_alarm', 'disk_free', 'disk_free_limit', 'disk_free_alarm'],
+];
+
+async function surveyVhost(api: ManagementApi, vhost: Vhost, hasStatistics: boolean) {
+  const { name = '' } = vhost;
+  const [queues, policies, operatorPolicies, permissions, consumers] = await Promise.all([
+    readQueues(api, name, hasStatistics),
+    listPolicies(api, name),
+    listPolicies(api, name, 'operator-policies'),
+    listVhostPermissions(api, name),
+    hasStatistics ? collectItems(consumerItems(api, name)) : [],
+  ]);
+  const type = String(vhost.metadata?.default_queue_type ?? vhost.default_queue_type);
+  // Some versions send the word for a virtual host without a default.
+  const defaultQueueType = type === 'undefined' ? undefined : type;
+  return { name, defaultQueueType, queues, policies, operatorPolicies, permissions, consumers };
+}
+
+/** Definitions and counts are current. The statistics, which are seconds old, add sizes, mirrors and policy names. */
+async function readQueues(api: ManagementApi, vhost: string, hasStatistics: boolean): Promise<readonly Queue[]> {
+  const slow = ['messages', 'message_bytes', 'policy', 'operator_policy', 'slave_nodes', 'synchronised_slave_nodes'];
+  const [queues, statistics] = await Promise.all([
+    listQueues(api, vhost, ['type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy', 'messages', 'state']),
+    hasStatistics ? listQueues(api, vhost, slow) : [],
+  ]);
+  const byName = new Map(statistics.map((queue) => [queue.name, queue]));
+  return queues.map((queue) => {
+    const known = byName.get(queue.name);
+    const messages = queue.messages ?? known?.messages ?? 0;
+    const size = Number(known?.message_bytes) / Number(known?.messages);
+    const bytes = messages === 0 ? 0 : Math.round(messages * size);
+    return {
+      // 4.x omits a policy that a queue does not have.
+      ...(known?.message_bytes !== undefined && { policy: null, operator_policy: null }),
+      ...known,
+      ...queue,
+      messages,
+      message_bytes: Number.isFinite(bytes) ? bytes : undefined,
+    };
+  });
+}
+
+async function readSettings(cluster: Cluster, nodes: readonly ClusterNode[]): Promise<readonly NodeSettings[]> {
+  const stopped = nodes.filter(({ running }) => running === false).map(({ name }) => name);
+  const { found } = await askEach(
+    (await cluster.members()).filter(({ name }) => !stopped.includes(name)),
+    async (node) => [parseSettings(node.name, await environmentOf({ node, name: node.name }))],
+    ({ name }, { message }): NodeSettings => ({ node: name, problem: message }),
+  );
+  return found;
+}
+
+/** Extracts the settings from a node's environment, which holds secrets and is not kept. */
+export function parseSettings(node: string, environment: string): NodeSettings {
+  const settings = settingsOfTerms(environment);
+  const read = (wanted: string) => settings.find(({ name }) => name === wanted)?.value ?? '';
+  // In {A, B}, A authenticates and only B authorises.
+  const authorisers = (value: string): readonly string[] => value.replace(/\{\s*\w+\s*,/g, '').match(/\w+/g) ?? [];
+  const backends = authorisers(read('rabbit.auth_backends')).flatMap((backend) =>
+    backend === 'rabbit_auth_backend_cache'
+      ? [backend, ...authorisers(read('rabbitmq_auth_backend_cache.cached_backend'))]
+      : [backend],
+  );
+  if (backends.length === 0) return { node, problem: 'its environment does not show auth_backends' };
+  return {
+    node,
+    externalAuthorisation: backends.filter((backend) => !backend.startsWith('rabbit_auth_backend_internal')),
+    relaxedCheck: read('rabbit.quorum_relaxed_checks_on_redeclaration') === 'true',
+  };
+}

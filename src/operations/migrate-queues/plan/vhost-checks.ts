@@ -1,0 +1,241 @@
+import { commandToType } from '../../../advice.js';
+import { printJson } from '../../../api/json.js';
+import type { Queue } from '../../../api/queues.js';
+import { joinNames } from '../../../checks/message-parts.js';
+import { hasStaleMirror } from '../../../checks/mirrors.js';
+import { typeOfQueue } from '../../../cluster/definitions/quorum/convert.js';
+import { currentPolicy, withDefaults } from '../../../cluster/definitions/quorum/policy-choice.js';
+import {
+  type Change,
+  droppableFeatures,
+  featureOf,
+  isAtLeast,
+  type Settings,
+} from '../../../cluster/definitions/quorum/settings.js';
+import { duration } from '../../../format/time-text.js';
+import { type RunFinding, toVerdicts, type Verdict } from '../../preflight/verdict.js';
+import type { MigrationSurvey, VhostSurvey } from './survey.js';
+import { convertedQueues, type VhostPlan } from './vhost-plan.js';
+
+/** Checks that the plan for one virtual host loses no message, and reports what its clients will notice. */
+export function vhostVerdicts(survey: MigrationSurvey, vhost: VhostSurvey, plan: VhostPlan): readonly Verdict[] {
+  const verdicts = [
+    ...toVerdicts('conversion', conversion(survey, plan), 'quorum queues have all features in use'),
+    ...toVerdicts('queues', queueStates(vhost, plan), 'the queues are running'),
+    ...toVerdicts('limits', [...limits(vhost, plan), ...expiry(survey, vhost, plan)], 'no limit or TTL is in the way'),
+    ...toVerdicts('access', access(survey, vhost, plan), 'rabbitctl has the access that it needs'),
+    ...toVerdicts('clients', clients(vhost, plan), 'clients can go on as they are', survey.hasStatistics),
+  ];
+  return verdicts.map((verdict) => ({ ...verdict, message: `in ${vhost.name}, ${verdict.message}` }));
+}
+
+/** One finding about all `objects`, or none if there are none. */
+function about(
+  level: RunFinding['level'],
+  objects: readonly { readonly name?: string }[],
+  problem: string,
+  advice?: string,
+): readonly RunFinding[] {
+  const names = joinNames([...new Set(objects.map(({ name = '' }) => name))]);
+  return finding(objects.length > 0, level, `${problem}: ${names}${advice === undefined ? '' : `\n${advice}`}`);
+}
+
+const finding = (applies: boolean, level: RunFinding['level'], message: string): readonly RunFinding[] =>
+  applies ? [{ level, message }] : [];
+
+/** `argument x-message-ttl=5000`, `policy key ha-mode="all"`. */
+export function changeSubject({ source, key, value }: Change): string {
+  if (value === undefined) return `${source} ${key}`;
+  const label = {
+    argument: 'argument',
+    policy: 'policy key',
+    'operator policy': 'operator policy key',
+    'queue type': 'default',
+  }[source];
+  return `${label} ${key}=${printJson(value)}`;
+}
+
+function conversion({ version }: MigrationSurvey, { queues }: VhostPlan): readonly RunFinding[] {
+  const groups = new Map<string, { change: Change; queues: { name: string }[] }>();
+  for (const queue of queues) {
+    for (const change of queue.changes.filter(({ effect }) => effect === 'blocks' || effect === 'differs')) {
+      const key = `${change.key} ${change.reason}`;
+      if (groups.get(key)?.queues.push(queue) === undefined) groups.set(key, { change, queues: [queue] });
+    }
+  }
+  const changes = [...groups.values()].flatMap(({ change: { effect, key, value, reason }, queues: affected }) => {
+    if (effect === 'differs') return about('warning', affected, `${reason} (${key})`);
+    const feature = droppableFeatures.find((name) => value !== undefined && name === featureOf(key));
+    const advice = feature && `Leave these queues out with --pattern, or give the feature up with --drop ${feature}.`;
+    return about('blocker', affected, `${reason} (${key})`, advice);
+  });
+  const staying = queues.filter(({ outcome, mirrored }) => outcome === 'stays' && mirrored);
+  return [
+    ...changes,
+    ...about('warning', staying, 'mirrored queues stay classic, and will have no replicas on RabbitMQ 4'),
+    ...finding(
+      !isAtLeast(version, '3.10.0'),
+      'warning',
+      'messages with the property expiration will not expire: quorum queues ignore it before 3.10.0',
+    ),
+  ];
+}
+
+function queueStates(vhost: VhostSurvey, plan: VhostPlan): readonly RunFinding[] {
+  const names = new Set(convertedQueues(plan).map(({ name }) => name));
+  const converted = vhost.queues.filter(({ name = '' }) => names.has(name));
+  const down = converted.filter(({ state = '' }) => ['down', 'crashed', 'stopped'].includes(state));
+  // The HTTP API strips line breaks from a new name, and a URL cannot hold the dots.
+  const unaddressable = converted.filter(({ name = '' }) => /^\.\.?$|[\r\n]/.test(name));
+  const consumed = new Set(vhost.consumers.map(({ queue }) => queue?.name));
+  const temporary = vhost.queues.filter(
+    ({ name, exclusive, auto_delete }) => exclusive || (auto_delete && consumed.has(name)),
+  );
+  return [
+    ...about('blocker', down, 'queues are not running', `For the cause: ${commandToType('health')}`),
+    ...about('blocker', unaddressable, 'HTTP cannot address the names of queues', 'Leave them out with --pattern.'),
+    ...about(
+      'warning',
+      converted.filter(hasStaleMirror),
+      'mirrors are not synchronised, so a node failure during the move can lose messages',
+      `Synchronise each queue: ${commandToType('sync_queue', ['NAME'], { vhost: vhost.name })}`,
+    ),
+    ...about(
+      'warning',
+      temporary,
+      'exclusive and auto-delete queues vanish with their messages when their clients are disconnected',
+    ),
+    ...about(
+      'warning',
+      converted.filter(({ message_bytes }) => message_bytes === undefined),
+      'disk and time are underestimated, because the statistics have no message sizes for',
+    ),
+  ];
+}
+
+/** The smaller of argument and policy counts. */
+const limitOf = (key: string, args: Settings = {}, policy: Settings = {}): number =>
+  Math.min(...[args[`x-${key}`], policy[key]].map((value) => Number(value ?? Number.POSITIVE_INFINITY)));
+
+function limits(vhost: VhostSurvey, plan: VhostPlan): readonly RunFinding[] {
+  const converted = convertedQueues(plan);
+  const limit = (key: string, queue: (typeof converted)[number]) =>
+    limitOf(key, queue.arguments, queue.after.definition);
+  const overfull = converted.filter(
+    (queue) => queue.messages > limit('max-length', queue) || queue.bytes > limit('max-length-bytes', queue),
+  );
+  const withTtl = converted.filter((queue) => queue.messages > 0 && Number.isFinite(limit('message-ttl', queue)));
+  const change = `Change the limit: ${commandToType('set_vhost_limits', ['DEFINITION'], { vhost: vhost.name })}`;
+  const [connections, queues] = [
+    Number(vhost.limits['max-connections'] ?? -1),
+    Number(vhost.limits['max-queues'] ?? -1),
+  ];
+  return [
+    ...about(
+      'blocker',
+      overfull,
+      'queues hold more than the length limit of their quorum queue',
+      'Let consumers shorten them, or raise the limit.',
+    ),
+    ...about('warning', withTtl, 'the message TTL starts again when messages move'),
+    ...finding(
+      connections >= 0 && connections < 2,
+      'blocker',
+      `max-connections is ${connections}, which keeps the shovels out\n${change}`,
+    ),
+    ...finding(
+      plan.into === undefined && queues >= 0 && queues <= vhost.queues.length,
+      'blocker',
+      `max-queues is ${queues}, which leaves no room for a temporary queue\n${change}`,
+    ),
+  ];
+}
+
+/** An unused queue expires with its messages. While clients are out, that threatens the unselected queues too. */
+function expiry({ version }: MigrationSurvey, vhost: VhostSurvey, plan: VhostPlan): readonly RunFinding[] {
+  const expiresAfter = queueExpiry(vhost, version);
+  if (plan.into !== undefined) {
+    const expiring = vhost.queues.filter((queue) => Number.isFinite(expiresAfter(queue)));
+    return about('warning', expiring, `queues expire while they are unused, here and in ${plan.into}`);
+  }
+  const seconds = Math.max(60, 3 * plan.seconds);
+  const lasting = vhost.queues.filter(({ exclusive, auto_delete }) => !exclusive && !auto_delete);
+  const soon = lasting.filter((queue) => expiresAfter(queue) < seconds * 1000);
+  const names = new Set(convertedQueues(plan).map(({ name }) => name));
+  const endangered = new Set(soon.filter(({ name = '', messages = 0 }) => names.has(name) || messages > 0));
+  const others = lasting.filter((queue) => !endangered.has(queue) && Number.isFinite(expiresAfter(queue)));
+  return [
+    ...about(
+      'blocker',
+      [...endangered],
+      `queues expire in less than ${duration(seconds)}, and could be deleted while clients are out`,
+      'Raise expires, or move the queues to a new virtual host with --into.',
+    ),
+    ...about('warning', others, 'queues expire with their messages if clients stay out for longer than their expires'),
+  ];
+}
+
+function queueExpiry(vhost: VhostSurvey, version: string): (queue: Queue) => number {
+  const kinds = [vhost.policies.map(withDefaults), vhost.operatorPolicies.map(withDefaults)];
+  return (queue) => {
+    const user = { name: queue.name ?? '', type: typeOfQueue(queue) };
+    const reported = [queue.policy, queue.operator_policy];
+    const found = kinds.map(
+      (policies, at) => currentPolicy(policies, { ...user, reported: reported[at] }, version).policy,
+    );
+    return Math.min(...found.map((policy) => limitOf('expires', queue.arguments, policy?.definition)));
+  };
+}
+
+function access({ user, vhostNames }: MigrationSurvey, vhost: VhostSurvey, { into }: VhostPlan): readonly RunFinding[] {
+  const own = vhost.permissions.find((permission) => permission.user === user);
+  const hasAll = [own?.configure, own?.write, own?.read].every((pattern) => /^\^?\.\*\$?$/.test(pattern ?? ''));
+  const grant = commandToType('set_permissions', [user, '.*', '.*', '.*'], { vhost: vhost.name });
+  // The name of a connection inside a node is a process id.
+  const sharing = vhost.connections.filter(
+    (connection) => connection.user === user && !connection.name?.startsWith('<'),
+  );
+  return [
+    ...finding(!hasAll, 'blocker', `user ${user} lacks full permissions\nGrant them: ${grant}`),
+    ...about(
+      into === undefined ? 'blocker' : 'warning',
+      sharing,
+      `clients log in as ${user}, like rabbitctl, and cannot be kept out`,
+      'Give rabbitctl an administrator of its own, with --username.',
+    ),
+    ...finding(
+      into !== undefined && vhostNames.includes(into),
+      'blocker',
+      `the queues cannot move to ${into}, which exists already: give --into a new name`,
+    ),
+  ];
+}
+
+function clients({ consumers, channels }: VhostSurvey, plan: VhostPlan): readonly RunFinding[] {
+  const names = new Set(convertedQueues(plan).map(({ name }) => name));
+  const affected = consumers.filter(({ queue }) => names.has(queue?.name ?? ''));
+  const global = new Set(
+    channels.filter((channel) => Number(channel.global_prefetch_count) > 0).map(({ name }) => name),
+  );
+  const queuesOf = (found: typeof affected) => found.map(({ queue = {} }) => queue);
+  const untyped = plan.clients.find(({ declaration }) => declaration === 'no type');
+  return [
+    ...about(
+      'blocker',
+      queuesOf(affected.filter((consumer) => global.has(consumer.channel_details?.name))),
+      'consumers use global prefetch, for which a quorum queue closes their connection',
+      'Change them to a prefetch for each consumer (global=false).',
+    ),
+    ...about(
+      'warning',
+      queuesOf(affected.filter(({ exclusive }) => exclusive)),
+      'consumers are exclusive, which quorum queues do not enforce',
+      'Use x-single-active-consumer instead.',
+    ),
+    ...finding(
+      untyped?.advice !== undefined,
+      'warning',
+      `clients that declare a converted queue without a type ${untyped?.outcome === 'unknown' ? 'may' : 'will'} get error 406\n${untyped?.advice}`,
+    ),
+  ];
+}

@@ -1,0 +1,106 @@
+import {
+  convertVhost,
+  type QueueConversion,
+  typeOfQueue,
+  type VhostConversion,
+} from '../../../cluster/definitions/quorum/convert.js';
+import {
+  adviseClients,
+  type ClientAdvice,
+  defaultQueueTypeToSet,
+} from '../../../cluster/definitions/quorum/redeclaration.js';
+import { type Backlog, predictSeconds, type Speed } from './speed.js';
+import type { MigrationSurvey, VhostSurvey } from './survey.js';
+
+/** The options that `plan` and `run` share (`selectionFlags`). A queue must match all that are given. */
+export interface Selection {
+  readonly vhost?: string | undefined;
+  /** A regular expression for queue names. */
+  readonly pattern?: string | undefined;
+  /** The name of the queues' policy or operator policy. */
+  readonly policy?: string | undefined;
+  /** The new virtual host. Without it, the queues are converted in place. */
+  readonly into?: string | undefined;
+  /** The features that the user gives up. */
+  readonly drop?: readonly string[] | undefined;
+}
+
+export type PlannedQueue = QueueConversion & Backlog;
+
+/** The plan for one virtual host. Its backlog counts the converted queues. */
+export interface VhostPlan extends VhostConversion, Backlog {
+  readonly name: string;
+  readonly into: string | undefined;
+  readonly queues: readonly PlannedQueue[];
+  /** The default queue type that the run gives to the virtual host with the converted queues, if any. */
+  readonly setsDefaultQueueType: 'quorum' | 'classic' | undefined;
+  readonly clients: readonly ClientAdvice[];
+  /** Needed on each node, above its free disk limit. */
+  readonly diskBytes: number;
+  /** In place: the predicted window without clients. Otherwise the time to move today's backlog. */
+  readonly seconds: number;
+}
+
+/** Converts the selected queues of one virtual host on paper, and predicts disk, time and the effect on clients. */
+export function planVhost(survey: MigrationSurvey, vhost: VhostSurvey, selection: Selection, speed: Speed): VhostPlan {
+  const { version } = survey;
+  const { into, policy, drop } = selection;
+  const pattern = new RegExp(selection.pattern ?? '');
+  const selects = (name: string, policies: readonly string[]) =>
+    pattern.test(name) && (policy === undefined || policies.includes(policy));
+  const conversion = convertVhost(vhost, { version, drop, selects });
+  const byName = new Map(vhost.queues.map((queue) => [queue.name, queue]));
+  const queues = conversion.queues.map((queue) => {
+    const { messages = 0, message_bytes: bytes = 0 } = byName.get(queue.name) ?? {};
+    return { ...queue, messages, bytes: Number(bytes) };
+  });
+  const converted = convertedQueues({ queues });
+  const names = new Set(converted.map(({ name }) => name));
+  const leavesDurableClassic = vhost.queues.some(
+    (queue) =>
+      typeOfQueue(queue) === 'classic' &&
+      queue.durable &&
+      !queue.auto_delete &&
+      !queue.exclusive &&
+      !names.has(queue.name ?? ''),
+  );
+  const isNewVhost = into !== undefined;
+  const now = {
+    version,
+    relaxedCheck: hasRelaxedNodes(survey),
+    defaultQueueType: isNewVhost ? undefined : vhost.defaultQueueType,
+  };
+  const setsDefaultQueueType =
+    converted.length === 0 ? undefined : defaultQueueTypeToSet(now, { isNewVhost, leavesDurableClassic });
+  const messages = converted.reduce((sum, queue) => sum + queue.messages, 0);
+  const bytes = converted.reduce((sum, queue) => sum + queue.bytes, 0);
+  const hops = isNewVhost ? 1 : 2;
+  const stored = hops * (bytes + messages * bytesPerEntry);
+  return {
+    ...conversion,
+    ...{ name: vhost.name, into, queues, messages, bytes, setsDefaultQueueType },
+    clients: adviseClients({ ...now, defaultQueueType: setsDefaultQueueType ?? now.defaultQueueType }),
+    diskBytes: stored + Math.min(stored, writeAheadLogBytes),
+    seconds: predictSeconds(converted, hops, speed),
+  };
+}
+
+export const convertedQueues = ({ queues }: Pick<VhostPlan, 'queues'>): readonly PlannedQueue[] =>
+  queues.filter(({ outcome }) => outcome === 'converted');
+
+/** An allowance for the properties and the log entry of a message; the broker counts only bodies. */
+const bytesPerEntry = 512;
+/** The default of raft.wal_max_size_bytes. The log holds a second copy until it is flushed. */
+const writeAheadLogBytes = 512 * 2 ** 20;
+
+function hasRelaxedNodes({ settings }: MigrationSurvey): boolean | undefined {
+  const values = settings.map(({ relaxedCheck }) => relaxedCheck);
+  if (values.includes(false)) return false;
+  return values.length === 0 || values.includes(undefined) ? undefined : true;
+}
+
+/** `1.5 MiB`. */
+export function sizeText(bytes: number): string {
+  const power = Math.min(4, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  return power === 0 ? `${bytes} B` : `${(bytes / 1024 ** power).toFixed(1)} ${'KMGT'[power - 1]}iB`;
+}
