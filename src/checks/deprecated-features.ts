@@ -1,6 +1,7 @@
 import { commandToType } from '../advice.js';
 import { listUsedDeprecatedFeatures } from '../api/feature-flags.js';
 import { findRefusals } from '../cluster/definitions/refusals.js';
+import { migrationAdvice } from '../cluster/mirroring.js';
 import { CheckFailed } from '../errors.js';
 import { runAsRoot } from '../ssh/sudo.js';
 import { firstNode } from './each-node.js';
@@ -31,7 +32,9 @@ export async function reportedFeatures({ node }: NamedNode): Promise<readonly He
   return used?.flatMap(({ name, desc, doc_url: page }) => {
     const advice =
       [desc, page].filter(Boolean).join('\n') || commandToType('list_deprecated_features', [], { used: true });
-    return name === undefined ? [] : [inUse(name, advice)];
+    return name === undefined
+      ? []
+      : [inUse(name, name === 'classic_queue_mirroring' ? `${advice}\n${migrationAdvice()}` : advice)];
   });
 }
 

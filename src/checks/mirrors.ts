@@ -1,6 +1,7 @@
 import { commandToType } from '../advice.js';
 import { listQueues, type Queue } from '../api/queues.js';
 import { asRecord } from '../api/shapes.js';
+import { migrationAdvice } from '../cluster/mirroring.js';
 import type { HealthFinding } from './finding.js';
 import { joinNames } from './message-parts.js';
 import { type NamedNode, runsAtLeast } from './node-queries.js';
@@ -10,7 +11,7 @@ import { type CriticalQueue, criticalQueues } from './quorum.js';
 export const staleMirrorsFinding = (names: readonly string[]): HealthFinding => ({
   ...{ check: 'mirrors', level: 'warning', names },
   message: `mirrored queues have mirrors that are not synchronised: ${joinNames(names)}`,
-  advice: `Wait until consumers have emptied them, or synchronise each queue, which blocks it meanwhile: ${commandToType('sync_queue', ['NAME'])}`,
+  advice: `Wait until consumers have emptied them, or synchronise each queue, which blocks it meanwhile: ${commandToType('sync_queue', ['NAME'])}\n${migrationAdvice()}`,
 });
 
 /** Classic queues whose mirrors are not synchronised; none from 4.0 on, which has no mirrors. */

@@ -129,8 +129,13 @@ export class Run {
   }
 
   async #print(result: Result, instance: BaseCommand): Promise<number> {
-    const { plan, cluster } = this.#invocation;
+    const { plan, cluster, input, terminal } = this.#invocation;
     if (result.kind !== 'passed') await this.#banner(instance);
+    // JSON would say "ok", as if the change were made.
+    if (result.kind === 'nothing' && input.flags['dry-run'] && plan.outputFormat === 'json') {
+      if (input.flags.output !== undefined) terminal.note('--dry-run: nothing was changed.');
+      return 0;
+    }
     // The command has succeeded; a failed lookup of the node name or OTP release must not make it fail.
     if (result.kind === 'nothing') {
       const node = plan.namesNode ? await cluster.answering().catch(() => undefined) : undefined;

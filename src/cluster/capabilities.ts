@@ -99,6 +99,10 @@ export const features = {
   import_names_node_log: { since: '4.0.0' },
   // rabbit_mgmt_wm_user_limits, set_user_limits_command.ex: in 3.8.10, not in 3.8.9.
   user_limits: { since: '3.8.10' },
+  // 3.8.9 stores an imported operator policy in a form on which matching it to a quorum queue crashes; 3.10.8 does not.
+  import_of_operator_policies: { since: '3.9.0' },
+  // rabbit_mgmt_wm_definitions exports like the node tool since 4.2.9 and 4.3.3.
+  internal_exchanges_in_export: { until: '4.2.9' },
   // information_unit.ex: units such as mib; absent in 3.8.9 and 3.10.8.
   binary_units: { since: '3.13.0' },
   // import_definitions_command.ex: --skip-if-unchanged; refused in 3.8.9, there in 3.10.8.

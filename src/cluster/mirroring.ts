@@ -54,7 +54,11 @@ const mirroringKeys = [
 
 /** A hint on the replacement for mirrored queues, for errors on RabbitMQ 4. */
 const quorumQueueHint = (): string =>
-  `RabbitMQ 4 has no mirrored queues. Use a quorum queue: ${declareQuorumCommand('NAME')}`;
+  `RabbitMQ 4 has no mirrored queues. Use a quorum queue: ${declareQuorumCommand('NAME')}\n${migrationAdvice()}`;
+
+/** Names the command that replaces mirrored queues. */
+export const migrationAdvice = (): string =>
+  `To convert existing queues to quorum queues: ${commandToType('migrate-queues plan')}`;
 
 /** Returns a command line that declares a replicated queue. */
 export const declareQuorumCommand = (name: string): string =>

@@ -3,9 +3,24 @@ import { dirname } from 'node:path';
 import { exportDefinitions } from '../api/definitions.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { decodeBase64Output, redirectToFile, writeFileAtomically } from '../cli/export-file.js';
-import { oneOf, text } from '../cli/input.js';
-import { DataError, NotOverHttp } from '../errors.js';
+import { selectionFlags, someOf } from '../cli/flags/queue-selection.js';
+import { oneOf, parsedOption, rabbitctlOnly, text } from '../cli/input.js';
+import type { Transformation } from '../cluster/definitions/transform.js';
+import { DataError, NotOverHttp, Unavailable, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+
+const transformations: readonly Transformation[] = [
+  'convert_to_quorum_queues',
+  'prepare_for_quorum_queue_migration',
+  'strip_cmq_keys_from_policies',
+  'drop_empty_policies',
+  'obfuscate_usernames',
+  'exclude_users',
+  'exclude_permissions',
+  'exclude_runtime_parameters',
+  'exclude_policies',
+  'no_op',
+];
 
 export default class ExportDefinitions extends BaseCommand<typeof ExportDefinitions> {
   static override readonly section = 'definitions';
@@ -13,13 +28,28 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
   static override readonly tool = 'rabbitmqctl';
   static override repeatable = true;
   static override args = { file: text('file to write on this machine; - is stdout') };
-  static override flags = { format: oneOf('format of the file', ['json', 'erlang'], 'json', parseFormat) };
+  static override flags = {
+    format: oneOf('format of the file', ['json', 'erlang'], 'json', parseFormat),
+    transform: someOf('transformations to apply in this order', transformations),
+    'target-version': rabbitctlOnly(
+      parsedOption(
+        "with --transform: the version that will import the file; default: the cluster's, at least 4.0.0",
+        parseVersion,
+      ),
+    ),
+    drop: selectionFlags.drop,
+  };
   static override examples = [
     'rabbitctl export_definitions backup.json',
     'rabbitctl export_definitions - | jq .queues',
+    'rabbitctl export_definitions new-cluster.json --transform convert_to_quorum_queues --target-version 4.2.0',
   ];
 
   override validate(): void {
+    const { transform, format, drop, 'target-version': version } = this.flags;
+    if (transform === undefined && (drop ?? version) !== undefined)
+      throw new UsageError('--target-version and --drop need --transform');
+    if (transform !== undefined && format === 'erlang') throw new UsageError('--transform needs --format json');
     const directory = dirname(this.args.file);
     if (this.args.file !== '-' && !existsSync(directory)) throw new DataError(`Directory ${directory} does not exist`);
   }
@@ -31,6 +61,10 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
   // The node tool would write to the node's disk, so it writes to stdout and rabbitctl writes the file.
   override fallback(): Result {
     const { args, flags, outputFormat, bannerPrinted } = this.context;
+    if (flags.transform !== undefined) {
+      const error = new Unavailable('--transform needs the HTTP API; the node tool has no transformations');
+      return { kind: 'passed', start: () => Promise.reject(error) };
+    }
     const inErlang = flags.format === 'erlang' && args.file !== '-';
     const toolResult = inErlang
       ? decodeBase64Output(this.nodeTool({ command: 'eval', forward: [exportExpression] }))
@@ -42,9 +76,18 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
   }
 
   async run(): Promise<Result> {
-    const { cluster, args, flags, signal } = this.context;
+    const { cluster, args, flags, signal, note } = this.context;
     if (flags.format === 'erlang') throw new NotOverHttp('HTTP exports JSON only');
-    const chunks = exportDefinitions(cluster.api, undefined, { signal });
+    let chunks = exportDefinitions(cluster.api, undefined, { signal });
+    if (flags.transform !== undefined) {
+      const { transformExport } = await import('../cluster/definitions/transform.js');
+      chunks = transformExport(chunks, {
+        names: flags.transform,
+        targetVersion: flags['target-version'],
+        drop: flags.drop,
+        note,
+      });
+    }
     if (args.file === '-') return { kind: 'bytes', chunks };
     await writeFileAtomically(args.file, chunks);
     return nothing;
@@ -63,4 +106,9 @@ function bannerOf(file: string, format: 'json' | 'erlang'): string | undefined {
 function parseFormat(word: string): 'json' | 'erlang' {
   if (word === 'json' || word === 'erlang') return word;
   throw new DataError(`--format takes json or erlang, not "${word}"`);
+}
+
+function parseVersion(word: string, name: string): string {
+  if (/^\d+\.\d+(\.\d+)?$/.test(word)) return word;
+  throw new UsageError(`--${name} takes a version such as 4.2.0, not "${word}"`);
 }

@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
-import { commandToType } from '../advice.js';
 import { noSuchVhost } from '../api/rabbitmqctl-errors.js';
 import { type Banner, BaseCommand } from '../cli/base-command.js';
 import { deserialiseError, openDefinitions } from '../cli/definitions-file.js';
 import { flag, oneOf, option, optional, rabbitctlOnly, text } from '../cli/input.js';
 import { hasFeature } from '../cluster/capabilities.js';
+import { checkBodyLimit, importOnNodeCommand, tooLargeError } from '../cluster/definitions/body-limit.js';
 import { importWithoutGrants } from '../cluster/definitions/import.js';
 import { explainFailedImport, verifyImport } from '../cluster/definitions/import-outcome.js';
 import { JsonSyntaxError } from '../cluster/definitions/json-scanner.js';
@@ -70,6 +70,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     const { rabbitmq } = await version();
     const { api } = cluster;
     if (flags['dry-run'] && placed !== undefined) {
+      await checkBodyLimit(api, source, rabbitmq, note);
       const { dryRunImport } = await import('../cluster/definitions/dry-import.js');
       return dryRunImport(api, placed, {
         signal,
@@ -159,8 +160,7 @@ function parseFormat(word: string): 'json' | 'erlang' {
 function throwIfUnread(cause: unknown, syntaxFault: string | undefined): void {
   if (!(cause instanceof DataError)) return;
   if (/^(failed_to_parse_json|not_json)/.test(cause.message)) throw deserialiseError(syntaxFault);
-  if (/size limit/i.test(cause.message))
-    throw new DataError('the definitions are too large for the server', { exitCode: 69, hint: sizeLimitHint(), cause });
+  if (/size limit/i.test(cause.message)) throw tooLargeError(undefined, cause);
 }
 
 /** Turns the Erlang terms of a refusal into a sentence, with rabbitmqctl's exit code. */
@@ -186,12 +186,3 @@ const sentences: readonly (readonly [RegExp, string])[] = [
   [/^\{?invalid_regexp.*/s, 'a permission has an invalid regular expression'],
   [/^\{?(function_clause|badarg|tags_not_present).*/s, 'the server could not process an object ($1)'],
 ];
-
-const sizeLimitHint = (): string =>
-  [
-    'The limit is management.http.max_body_size in rabbitmq.conf of the node, in bytes: 20 MB by default.',
-    `The node tool has no limit. Copy the file to a node. Then: ${importOnNodeCommand()}`,
-  ].join('\n');
-
-const importOnNodeCommand = () =>
-  commandToType('on-node', ['rabbitmqctl', 'import_definitions', 'FILE'], { node: 'NODE' });

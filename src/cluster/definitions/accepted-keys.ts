@@ -19,12 +19,12 @@ const from = (least: number, most?: number): ValueRule => ({
   accepts: (value) => isInteger(value) && Number(value) >= least && (most === undefined || Number(value) <= most),
   expected: `a whole number ${most === undefined ? `of at least ${least}` : `from ${least} to ${most}`}`,
 });
-const oneOf = (...values: readonly unknown[]): ValueRule => ({
+export const oneOf = (...values: readonly unknown[]): ValueRule => ({
   accepts: (value) => values.includes(value),
   expected: `one of ${values.join(', ')}`,
 });
-const text: ValueRule = { accepts: (value) => typeof value === 'string', expected: 'a string' };
-const boolean: ValueRule = { accepts: (value) => typeof value === 'boolean', expected: 'true or false' };
+export const text: ValueRule = { accepts: (value) => typeof value === 'string', expected: 'a string' };
+export const boolean: ValueRule = { accepts: (value) => typeof value === 'boolean', expected: 'true or false' };
 const age: ValueRule = {
   accepts: (value) => typeof value === 'string' && /^\d+[YMDhms]$/.test(value),
   expected: 'a number with the unit Y, M, D, h, m or s, such as "7D"',

@@ -15,13 +15,12 @@ interface PolicyContext {
   readonly cluster: Pick<Cluster, 'api'>;
   readonly args: { readonly name: string };
   readonly flags: { readonly vhost: string };
-  readonly outputFormat: string;
   readonly note: (line: string) => void;
 }
 
 /** Checks a policy without setting it. Throws DataError with the exit code that setting it would have. */
 export async function dryRunPolicy(
-  { cluster: { api }, args: { name }, flags: { vhost }, outputFormat, note }: PolicyContext,
+  { cluster: { api }, args: { name }, flags: { vhost }, note }: PolicyContext,
   kind: 'policies' | 'operator_policies',
   policy: PolicyDefinition,
 ): Promise<Result> {
@@ -39,6 +38,5 @@ export async function dryRunPolicy(
     if (!allowsFallback(error)) throw error;
     note(`Warning: ${subject} was not checked: ${(error as Error).message}`);
   }
-  // A JSON formatter would print "ok" for `nothing`, as if the policy were set.
-  return outputFormat === 'json' ? { kind: 'passed', start: async () => 0 } : nothing;
+  return nothing;
 }

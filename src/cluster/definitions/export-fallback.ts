@@ -1,6 +1,10 @@
-import type { ManagementApi, RequestOptions } from '../../api/management-api.js';
+import { type ManagementApi, path, type RequestOptions } from '../../api/management-api.js';
+import { getOverview, identityColumns } from '../../api/overview.js';
+import { asRecord } from '../../api/shapes.js';
+import { hasFeature } from '../capabilities.js';
 import type { Node } from '../cluster.js';
 import { isServerError } from '../fallback.js';
+import type { Fields } from './object-kinds.js';
 
 export interface ExportFallback {
   /** Nodes for the fallback, in order of preference. Undefined with --api-only. */
@@ -10,7 +14,8 @@ export interface ExportFallback {
 
 /**
  * Wraps an API to fall back to a node tool if exporting definitions fails with HTTP 5xx, as it always does with a
- * non-ASCII cluster name. All reads of a cluster's definitions go through here.
+ * non-ASCII cluster name, and to add the internal exchanges that an export omits.
+ * All reads of a cluster's definitions go through here.
  */
 export function withExportFallback(api: ManagementApi, { nodes, warn }: ExportFallback): ManagementApi {
   const warned = new Set<string>();
@@ -40,7 +45,10 @@ async function* streamExport(
   options: RequestOptions = {},
 ): AsyncGenerator<Uint8Array, void> {
   try {
-    yield* overHttp;
+    const { rabbitmq_version: version = '' } = await getOverview(api, identityColumns);
+    yield* hasFeature(version, 'internal_exchanges_in_export')
+      ? overHttp
+      : withInternalExchanges(api, overHttp, warn, options);
   } catch (error) {
     // A 5xx response fails before any chunk is yielded.
     if (!isServerError(error)) throw error;
@@ -48,6 +56,35 @@ async function* streamExport(
     const explained = await explainFailedExport(api, error);
     if (nodes === undefined) throw explained;
     warn(`Asking the node's own rabbitmqctl: ${explained.message}`);
-    yield await exportViaNodeTool(await nodes(), explained, options);
+    yield* withInternalExchanges(api, [await exportViaNodeTool(await nodes(), explained, options)], warn, options);
   }
 }
+
+/** Without these exchanges, the bindings that an export has for them cannot be imported. */
+async function* withInternalExchanges(
+  api: ManagementApi,
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  warn: ExportFallback['warn'],
+  options: RequestOptions,
+): AsyncGenerator<Uint8Array, void> {
+  const internal: Fields[] = [];
+  const query = { disable_stats: true, columns: 'vhost,name,type,durable,auto_delete,internal,arguments' };
+  try {
+    for await (const batch of api.items(path`exchanges`, { ...options, query }))
+      internal.push(...batch.map(asRecord).filter(isDeclaredInternal));
+  } catch (error) {
+    if (!isServerError(error)) throw error;
+    warn(`Warning: the definitions lack internal exchanges, which could not be listed: ${error.message}`);
+  }
+  if (internal.length === 0) return yield* chunks;
+  const { rewriteList } = await import('./rewrite-list.js');
+  const identity = ({ vhost, name }: Fields) => `${vhost}\0${name}`;
+  yield* rewriteList(chunks, 'exchanges', (exported) => {
+    const present = new Set(exported.map(identity));
+    return [...exported, ...internal.filter((exchange) => !present.has(identity(exchange)))];
+  });
+}
+
+/** The server and federation links create their own internal exchanges. */
+const isDeclaredInternal = ({ internal, name, type }: Fields): boolean =>
+  internal === true && !String(name).startsWith('amq.') && type !== 'x-federation-upstream';

@@ -1,5 +1,5 @@
 // Reads the state of a cluster that decides the outcome of an import.
-import { listDeprecatedFeatures } from '../../api/feature-flags.js';
+import { listDeprecatedFeatures, listFeatureFlags } from '../../api/feature-flags.js';
 import type { ManagementApi, RequestOptions } from '../../api/management-api.js';
 import { listNodes } from '../../api/nodes.js';
 import { getOverview } from '../../api/overview.js';
@@ -45,10 +45,11 @@ export async function fetchImportTarget(
 
 /** Fetches the facts for the table of refusals. A fact stays unknown if the server does not show it to this user. */
 export async function fetchBroker(api: ManagementApi, version: string): Promise<Broker> {
-  const [overview, nodes, features] = await Promise.all([
+  const [overview, nodes, features, flags] = await Promise.all([
     orUnknown(getOverview(api, ['exchange_types'])),
     orUnknown(listNodes(api, ['name', 'enabled_plugins'])),
     orUnknown(listDeprecatedFeatures(api)),
+    orUnknown(listFeatureFlags(api)),
   ]);
   const types = asRecord(overview).exchange_types;
   const plugins = nodes?.flatMap((node) => node.enabled_plugins ?? []);
@@ -58,13 +59,14 @@ export async function fetchBroker(api: ManagementApi, version: string): Promise<
     version,
     plugins: plugins?.length ? plugins : undefined,
     exchangeTypes: Array.isArray(types) ? [...types.map((type) => String(asRecord(type).name)), ...hidden] : undefined,
+    disabledFlags: flags?.filter(({ state }) => state !== 'enabled').map(({ name = '' }) => name),
     permitted: new Map(
       features?.flatMap(({ name = '', state }) => (state ? [[name, state === 'permitted'] as const] : [])),
     ),
   };
 }
 
-const orUnknown = <Fact>(request: Promise<Fact>): Promise<Fact | undefined> =>
+export const orUnknown = <Fact>(request: Promise<Fact>): Promise<Fact | undefined> =>
   request.catch((error: unknown) => {
     if (error instanceof CliError && !(error instanceof Interrupted)) return undefined;
     throw error;

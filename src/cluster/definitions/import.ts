@@ -1,13 +1,18 @@
 import { importDefinitions } from '../../api/definitions.js';
 import type { ManagementApi, RequestOptions } from '../../api/management-api.js';
 import { isFound } from '../../api/not-found.js';
+import { getOverview, identityColumns } from '../../api/overview.js';
 import { deletePermission } from '../../api/permissions.js';
+import { type PolicyDefinition, putPolicy } from '../../api/policies.js';
 import { listVhosts } from '../../api/vhosts.js';
 import { whoAmI } from '../../api/who-am-i.js';
-import { CliError } from '../../errors.js';
+import { CliError, NotPermitted } from '../../errors.js';
 import { visible } from '../../format/visible.js';
 import { utf8Chunks } from '../../text-input.js';
+import { hasFeature } from '../capabilities.js';
 import type { DefinedObjects } from './defined-objects.js';
+import { isOperatorPolicy, operatorPolicyOf } from './document.js';
+import { rewriteList } from './rewrite-list.js';
 import type { DefinitionsSource } from './source.js';
 
 export interface ImportOptions extends Pick<RequestOptions, 'signal' | 'deadline'> {
@@ -28,12 +33,12 @@ export async function importWithoutGrants(
   api: ManagementApi,
   { source, objects, vhost, warn, ...options }: ImportOptions,
 ): Promise<void> {
-  const chunks = () => utf8Chunks(source.chunks(), source);
+  const send = () => sendDefinitions(api, { source, objects, vhost, ...options });
   // An import into one virtual host creates none.
-  if (vhost !== undefined) return importDefinitions(api, chunks, options, vhost);
+  if (vhost !== undefined) return send();
   // Fetch these first: the import may change rabbitctl's own password.
   const [before, user] = await Promise.all([vhostNames(api), whoAmI(api)]);
-  const imported = importDefinitions(api, chunks, options);
+  const imported = send();
   // Revoke after a failure too: a rejected object stops the import halfway, and virtual hosts are created first.
   const failed = await imported.then(
     () => false,
@@ -46,6 +51,32 @@ export async function importWithoutGrants(
     if (!failed) warn(`${user} may have full permissions in virtual hosts created by this import: ${error.message}`);
   }
   return imported;
+}
+
+/** Where an import would store operator policies in a broken form, sets them one by one after the other objects. */
+async function sendDefinitions(
+  api: ManagementApi,
+  { source, objects, vhost, ...options }: Omit<ImportOptions, 'warn'>,
+): Promise<void> {
+  const chunks = () => utf8Chunks(source.chunks(), source);
+  const policies = [...(objects?.ofKind('parameters') ?? [])].map(({ record }) => record).filter(isOperatorPolicy);
+  const version = policies.length === 0 ? undefined : (await getOverview(api, identityColumns)).rabbitmq_version;
+  if (version === undefined || hasFeature(version, 'import_of_operator_policies'))
+    return importDefinitions(api, chunks, options, vhost);
+  const others = () => rewriteList(chunks(), 'parameters', (all) => all.filter((one) => !isOperatorPolicy(one)));
+  await importDefinitions(api, others, options, vhost);
+  for (const { vhost: own = '', name = '', ...policy } of policies.map(operatorPolicyOf)) {
+    await putPolicy(api, vhost ?? own, name, policy as PolicyDefinition, 'operator-policies').catch(
+      (cause: unknown) => {
+        if (!(cause instanceof NotPermitted)) throw cause;
+        const hint = 'The import may have changed your login. Import the file again with a login from the file.';
+        throw new NotPermitted(`the definitions were imported, but operator policy ${name} was not: ${cause.message}`, {
+          hint,
+          cause,
+        });
+      },
+    );
+  }
 }
 
 interface RevokeOptions {

@@ -10,6 +10,7 @@ export interface Broker {
   readonly version: string;
   readonly plugins?: readonly string[] | undefined;
   readonly exchangeTypes?: readonly string[] | undefined;
+  readonly disabledFlags?: readonly string[] | undefined;
   /** Whether each deprecated feature is permitted. A feature that is absent has the default of the version. */
   readonly permitted?: ReadonlyMap<string, boolean> | undefined;
 }
@@ -21,7 +22,7 @@ export const isInRange = (version: string, { since, until }: VersionRange): bool
   (since === undefined || compareVersions(version, since) >= 0) &&
   (until === undefined || compareVersions(version, until) < 0);
 
-const wrongValue = (key: string, value: unknown, rule: ValueRule | undefined): string | false =>
+export const wrongValue = (key: string, value: unknown, rule: ValueRule | undefined): string | false =>
   rule !== undefined && !rule.accepts(value) && `${key} must be ${rule.expected}`;
 
 /** Finds required fields that are missing or have the wrong type. */
@@ -107,7 +108,7 @@ const bundledPlugin =
   /^rabbitmq_(amqp1_0|auth_|(consistent_hash|event|jms_topic|random|recent_history)_exchange|(exchange_|queue_)?federation|management|mqtt|peer_discovery|prometheus|sharding|shovel|stomp|stream|top|tracing|trust_store|web_)/;
 
 /** A later version or a third-party plugin may know names that the table lacks. */
-function unlessExtended({ version, plugins }: Broker, problem: string): Problems[number] {
+export function unlessExtended({ version, plugins }: Broker, problem: string): Problems[number] {
   const isKnown =
     isInRange(version, { until: firstUnknownVersion }) && plugins?.every((name) => bundledPlugin.test(name));
   return isKnown ? problem : { uncertain: problem };

@@ -1,7 +1,11 @@
 // What each RabbitMQ version refuses in definitions. test/hosts/definition-refusals.test.ts tests the table against
 // real brokers.
+
+import { commandToType } from '../../advice.js';
 import { asRecord } from '../../api/shapes.js';
+import { migrationAdvice } from '../mirroring.js';
 import type { VersionRange } from './accepted-keys.js';
+import { checkLink } from './link-refusals.js';
 import { type Fields, type ObjectKind, objectKinds } from './object-kinds.js';
 import * as checks from './refusal-checks.js';
 
@@ -38,7 +42,11 @@ export function findRefusals(kind: CheckedKind, object: Fields, broker: Broker):
     for (const problem of find(object, broker, kind)) {
       if (problem === false) continue;
       const effect = skipped !== undefined && checks.isInRange(broker.version, skipped) ? 'skipped' : 'refused';
-      const common = { rule, remedy, ...(feature !== undefined && { feature }) };
+      const common = {
+        rule,
+        remedy: typeof remedy === 'string' ? remedy : remedy(),
+        ...(feature !== undefined && { feature }),
+      };
       if (typeof problem === 'string') found.push({ ...common, effect, problem });
       else found.push({ ...common, effect: 'uncertain', problem: problem.uncertain });
     }
@@ -60,7 +68,8 @@ export const missingReferenceEffect = (kind: ObjectKind, version: string): Refus
 interface Rule extends VersionRange {
   readonly kinds: readonly CheckedKind[];
   readonly find: (object: Fields, broker: Broker, kind: CheckedKind) => checks.Problems;
-  readonly remedy?: string;
+  /** A function if it advises a command, whose options are known only at run time. */
+  readonly remedy?: string | (() => string);
   /** The versions whose import skips the object instead of failing. */
   readonly skipped?: VersionRange;
   readonly feature?: string;
@@ -97,6 +106,7 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
   policy: { kinds: policies, find: checks.checkPolicy },
   'policy-keys': { kinds: policies, find: checks.checkPolicyKeys, remedy: 'Correct or remove the key.' },
   plugins: { kinds: ['policies', 'parameters'], find: checks.checkPlugins, remedy: 'Enable the plugin on every node.' },
+  'link-values': { kinds: ['parameters'], find: checkLink },
   'mirroring-values': { kinds: policies, until: '4.0.0', find: checks.checkMirroring },
   mirroring: {
     kinds: policies,
@@ -105,7 +115,7 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
       const keys = checks.mirroringKeysOf(policy);
       return [keys.length > 0 && `RabbitMQ 4 has no mirrored queues (${keys.join(', ')})`];
     },
-    remedy: 'Remove the ha-* keys, or the whole policy if it has no other keys.',
+    remedy: () => `Remove the ha-* keys, or the whole policy if it has no other keys. ${migrationAdvice()}`,
   },
   'unlimited-deliveries': {
     kinds: policies,
@@ -145,6 +155,15 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
     remedy: 'Correct the type, or enable its plugin on every node.',
   },
   'queue-type': { kinds: ['queues'], find: checks.checkQueueType },
+  'queue-type-flag': {
+    kinds: ['queues'],
+    skipped: { since: '3.9.0' },
+    find: (queue, { disabledFlags = [] }) => {
+      const flag = `${checks.queueTypeOf(queue)}_queue`;
+      return [disabledFlags.includes(flag) && `the feature flag ${flag} is disabled`];
+    },
+    remedy: () => `Enable it: ${commandToType('enable_feature_flag', ['FLAG'])}`,
+  },
   'queue-arguments': { kinds: ['queues'], find: checks.checkQueueArguments, remedy: 'Correct or remove the argument.' },
   'replicated-queue': {
     kinds: ['queues'],
@@ -175,18 +194,6 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
     skipped: everyVersion,
     find: ({ durable, exclusive }) => [durable === false && exclusive !== true && 'transient queues are not permitted'],
     remedy: 'Make it durable, or set deprecated_features.permit.transient_nonexcl_queues = true.',
-  },
-  // 3.8.9 stores the definition in a form on which its policy matching crashes. 3.10.8 does not crash.
-  'imported-operator-policy': {
-    kinds: ['parameters'],
-    until: '3.9.0',
-    find: ({ component }) => [
-      component === 'operator_policy' && {
-        uncertain:
-          'in 3.8, it can make this import and later policy changes fail if the virtual host has quorum queues',
-      },
-    ],
-    remedy: 'Remove it from the file and use set_operator_policy.',
   },
   'default-exchange': {
     kinds: ['bindings'],

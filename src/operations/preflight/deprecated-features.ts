@@ -7,6 +7,7 @@ import { settingsOf } from '../../checks/tables/config-settings.js';
 import { deniedSince, unreportedFeatures } from '../../checks/tables/features.js';
 import { entersSpan } from '../../checks/tables/upgrade-path.js';
 import { compareVersions } from '../../cluster/capabilities.js';
+import { migrationAdvice } from '../../cluster/mirroring.js';
 import { comparePackageVersions } from '../../ssh/packages/package-version.js';
 import type { MemberSurvey, Survey } from '../engine/survey.js';
 import { answeringMembers, type Check, type RunFinding, toVerdicts } from './verdict.js';
@@ -63,7 +64,7 @@ async function reportedFinding(
 
 const denied = (name: string, to: string, detail: string): RunFinding => ({
   ...{ level: 'blocker', override: 'deprecated-features' },
-  message: `${name} is in use, and ${to} denies it (${deniedSince[name]?.source}). ${detail}`,
+  message: `${name} is in use, and ${to} denies it (${deniedSince[name]?.source}). ${detail}${name === 'classic_queue_mirroring' ? `\n${migrationAdvice()}` : ''}`,
 });
 
 const remedy = (name: string): string =>

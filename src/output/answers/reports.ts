@@ -84,7 +84,7 @@ const migrationPlan = single('json', {
   speed: object({ source: text, ...each(number, 'messages_per_second bytes_per_second seconds_per_queue') }),
   vhosts: objects({
     ...each(text, 'name into sets_default_queue_type'),
-    ...{ ...each(integer, 'messages bytes disk_bytes'), seconds: number },
+    ...{ ...each(integer, 'messages bytes disk_bytes'), seconds: number, leaves_durable_classic: boolean },
     queues: objects({
       ...each(text, 'name outcome stays_because'),
       ...{ mirrored: boolean, ...each(integer, 'messages bytes'), ...each(table, 'old_arguments arguments') },

@@ -69,10 +69,12 @@ export interface VhostConversion {
   readonly queues: readonly QueueConversion[];
   /**
    * The policies to add before the first queue is converted; the originals stay. Up to 3.8.9 a new quorum queue has the
-   * original until any policy of its virtual host is written, so write a copy again after declaring the queues.
+   * original until a policy of its virtual host changes: call `reassignPolicies` after declaring the queues.
    */
   readonly copies: readonly PolicyCopy[];
   readonly switchedOff: readonly SwitchedOffPolicy[];
+  /** True if a queue stays classic to which a default queue type would apply. */
+  readonly leavesDurableClassic: boolean;
 }
 
 /** Works out how the classic queues of one virtual host become quorum queues. Pure; the result is plain data. */
@@ -112,6 +114,7 @@ export function convertVhost(objects: VhostObjects, options: ConversionOptions):
     }),
     copies: [...user.copies, ...operator.copies],
     switchedOff: [...user.switchedOff, ...operator.switchedOff],
+    leavesDurableClassic: objects.queues.filter(isDurableClassic).length > converted.length,
   };
 }
 
@@ -131,6 +134,9 @@ export function policyMismatches(
 /** `classic`, `quorum` or `stream`. Some versions name the module, and definitions may only have the argument. */
 export const typeOfQueue = (queue: Queue): string =>
   String(queue.type ?? queue.arguments?.['x-queue-type'] ?? 'classic').replace(/^rabbit_(.*)_queue$/, '$1');
+
+const isDurableClassic = (queue: Queue): boolean =>
+  typeOfQueue(queue) === 'classic' && queue.durable !== false && !queue.auto_delete && !queue.exclusive;
 
 function draftQueue(source: Queue, policies: Record<PolicyKind, readonly FullPolicy[]>, target: ConversionTarget) {
   const { name = '', arguments: oldArguments = {} } = source;
@@ -170,7 +176,11 @@ function draftPolicy(
   const { version } = target;
   const name = queue.name ?? '';
   const reported = source === 'policy' ? queue.policy : queue.operator_policy;
-  const { policy: current, certain } = currentPolicy(policies, { name, type: 'classic', reported }, version);
+  const { policy: current, certain } = currentPolicy(
+    policies,
+    { name, type: 'classic', reported },
+    target.sourceVersion ?? version,
+  );
   const converted = convertSettings(current?.definition ?? {}, source, target);
   const changes = [...converted.changes];
   const candidates = candidatesFor(policies, { name, type: 'quorum' }, version);

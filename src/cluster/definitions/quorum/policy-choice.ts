@@ -1,5 +1,6 @@
 // Which policy the broker gives to a queue, now and as a quorum queue.
-import type { Policy } from '../../../api/policies.js';
+import type { ManagementApi } from '../../../api/management-api.js';
+import { deletePolicy, type Policy, putPolicy } from '../../../api/policies.js';
 import { patternMatches, supportsPolicyKeys } from '../../policy-matching.js';
 import { foreignKeys, isAtLeast } from './settings.js';
 
@@ -57,3 +58,14 @@ export const withDefaults = (policy: Policy): FullPolicy => ({
   priority: Number(policy.priority ?? 0),
   definition: policy.definition ?? {},
 });
+
+/**
+ * Up to 3.8.9 the broker ignores the type of a queue that it is declaring. This makes it choose the policies again, by
+ * adding and deleting one that matches nothing: it ignores a write that changes no value. Throws API errors.
+ */
+export async function reassignPolicies(api: ManagementApi, vhost: string, version: string): Promise<void> {
+  if (isAtLeast(version, '3.8.10')) return;
+  const name = 'rabbitctl-reassign';
+  await putPolicy(api, vhost, name, { pattern: '^$', 'apply-to': 'queues', definition: { 'max-length': 1 } });
+  await deletePolicy(api, vhost, name);
+}

@@ -133,7 +133,7 @@ function exactPatterns(names: readonly string[]): readonly Pick<PolicyCopy, 'pat
   });
 }
 
-function freeName(wanted: string, policies: readonly FullPolicy[]): string {
+export function freeName(wanted: string, policies: readonly FullPolicy[]): string {
   const taken = new Set(policies.map(({ name }) => name));
   let name = wanted;
   for (let number = 2; taken.has(name); number++) name = `${wanted}-${number}`;

@@ -22,6 +22,8 @@ export const droppableFeatures = ['max-priority', 'message-ttl', 'expires', 'ove
 export interface ConversionTarget {
   /** The RabbitMQ version that runs the quorum queues. */
   readonly version: string;
+  /** The version that runs the classic queues, if it is another one. */
+  readonly sourceVersion?: string;
   /** The `droppableFeatures` that the user gives up where this version lacks them. */
   readonly drop?: readonly string[] | undefined;
 }

@@ -6,6 +6,7 @@ import type { ClientAdvice } from '../../../cluster/definitions/quorum/redeclara
 import { counted, folded } from '../../../format/prose.js';
 import type { Result } from '../../../format/result.js';
 import { duration } from '../../../format/time-text.js';
+import { visibleJson, visibleLines } from '../../../format/visible.js';
 import { verdictsText } from '../../progress/plan-text.js';
 import { type MigrationPlan, planMigration } from './migration-plan.js';
 import type { Speed } from './speed.js';
@@ -25,7 +26,8 @@ export async function showMigrationPlan(input: PlanInput): Promise<Result> {
   const { flags, cluster, signal, outputFormat } = input;
   if (flags.measure) input.note('Measuring the speed with test messages in a temporary virtual host ...');
   const plan = await planMigration(cluster, flags, { measure: flags.measure ? { signal } : undefined });
-  const text = outputFormat === 'json' ? printJson(migrationJson(plan)) : folded(migrationText(plan));
+  const text =
+    outputFormat === 'json' ? visibleJson(printJson(migrationJson(plan))) : folded(visibleLines(migrationText(plan)));
   return {
     kind: 'passed',
     verbatim: true,

@@ -1,7 +1,6 @@
 import {
   convertVhost,
   type QueueConversion,
-  typeOfQueue,
   type VhostConversion,
 } from '../../../cluster/definitions/quorum/convert.js';
 import {
@@ -55,15 +54,7 @@ export function planVhost(survey: MigrationSurvey, vhost: VhostSurvey, selection
     return { ...queue, messages, bytes: Number(bytes) };
   });
   const converted = convertedQueues({ queues });
-  const names = new Set(converted.map(({ name }) => name));
-  const leavesDurableClassic = vhost.queues.some(
-    (queue) =>
-      typeOfQueue(queue) === 'classic' &&
-      queue.durable &&
-      !queue.auto_delete &&
-      !queue.exclusive &&
-      !names.has(queue.name ?? ''),
-  );
+  const { leavesDurableClassic } = conversion;
   const isNewVhost = into !== undefined;
   const now = {
     version,
