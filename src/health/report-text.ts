@@ -1,4 +1,5 @@
 import type { HealthFinding, NotChecked } from '../checks/finding.js';
+import { migrationAdvice } from '../cluster/mirroring.js';
 import { type Paint, painter } from '../format/colours.js';
 import { type Grouped, groupByMessage } from '../format/grouped.js';
 import { counted, paragraph } from '../format/prose.js';
@@ -45,7 +46,10 @@ function findingSections({ findings }: HealthReport, paint: Paint): readonly (re
 function undetectableLines(report: HealthReport, paint: Paint): readonly string[] {
   const names = undetectableFeatures(report).join(', ');
   if (names === '') return [];
-  return [paint(paragraph(`The broker cannot tell whether these deprecated features are in use: ${names}`), 'faint')];
+  return [
+    paragraph(`The broker cannot tell whether these deprecated features are in use: ${names}`),
+    ...(names.includes('classic_queue_mirroring') ? ['RabbitMQ 4 has no mirrored queues.', migrationAdvice()] : []),
+  ].map((line) => paint(line, 'faint'));
 }
 
 function heading({ cluster, level, nodes, findings }: HealthReport, paint: Paint): string {

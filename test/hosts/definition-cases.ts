@@ -85,3 +85,48 @@ export const keyCases: readonly Case[] = [
     ...(value ? [queue({ 'x-queue-type': types?.[0] ?? 'quorum', [key]: -1.5 })] : []),
   ]),
 ];
+
+const here = 'amqp:///refusals';
+const shovel = (value: Fields): Case => [
+  'parameters',
+  { component: 'shovel', value: { 'src-uri': here, 'dest-uri': here, 'src-queue': 'from', ...value } },
+];
+const upstream = (value: Fields): Case => [
+  'parameters',
+  { component: 'federation-upstream', value: { uri: here, ...value } },
+];
+
+/** These need the shovel and federation plugins. No policy uses the upstreams, so they never connect. */
+export const linkCases: readonly Case[] = [
+  ...[{}, { 'src-uri': undefined }, { 'src-uri': [here] }, { 'src-queue': undefined }, { 'src-exchange': 'x' }].map(
+    shovel,
+  ),
+  ...[{ 'dest-queue': 'q', 'dest-exchange': 'x' }, { 'ack-mode': 'never' }, { 'src-qeue': 'q' }].map(shovel),
+  ...[{ 'src-delete-after': '5' }, { 'src-delete-after': 5, 'ack-mode': 'no-ack' }, { 'reconnect-delay': '5' }].map(
+    shovel,
+  ),
+  ...[
+    { 'src-predeclared': true },
+    { 'src-queue-args': {} },
+    { 'src-consumer-args': {} },
+    { 'dest-protocol': 'mqtt' },
+  ].map(shovel),
+  ...[{ delivery_mode: 2 }, { colour: 'red' }].map((value) => shovel({ 'dest-publish-properties': value })),
+  shovel({ 'src-protocol': 'amqp10' }),
+  ...[undefined, 5, 'localhost', 'http://localhost', 'amqp://', 'amqp://localhost/a/b', 'amqp://localhost:port'].map(
+    (uri) => upstream({ uri }),
+  ),
+  ...['amqp://u:p@localhost:5672/%2F?heartbeat=5', 'amqp://[::1]/', 'amqp://localhost//'].map((uri) =>
+    upstream({ uri }),
+  ),
+  ...[{ 'max-hops': '1' }, { 'trust-user-id': 'yes' }, { 'ha-policy': 'all' }, { 'queue-type': 'quorum' }].map(
+    upstream,
+  ),
+  ...[
+    { 'channel-use-mode': 'single' },
+    { 'resource-cleanup-mode': 'never', 'consumer-tag': 't', 'bind-nowait': true },
+  ].map(upstream),
+  ...[[{ upstream: 'a' }], [{}], { upstream: 'a' }].map(
+    (value): Case => ['parameters', { component: 'federation-upstream-set', value }],
+  ),
+];

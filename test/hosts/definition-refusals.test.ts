@@ -11,9 +11,9 @@ import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
 import { runsTier } from '../tiers.js';
 import { type AsAdministrator, asAdministrator } from './as-administrator.js';
-import { type Case, keyCases, objectOf, ruleCases } from './definition-cases.js';
+import { type Case, keyCases, linkCases, objectOf, ruleCases } from './definition-cases.js';
 import { Operator } from './operator.js';
-import { ensureAlone } from './states.js';
+import { ensureAlone, outputOf } from './states.js';
 
 const vhost = 'refusals';
 
@@ -119,6 +119,56 @@ function dryRunAndImport(lab: () => Lab, withCommands: boolean): void {
     await http('PUT', `vhost-limits/${name}/max-queues`, { value: 1 });
     const file = saved({ queues: [queue(name, 'one'), queue(name, 'two')] });
     expect([(await importing(file, '--dry-run')).code, (await importing(file)).code]).toEqual([69, 69]);
+  });
+
+  test.runIf(runsTier('all'))(
+    'a backup has internal exchanges, and restores an operator policy beside a quorum queue',
+    async () => {
+      const name = `${vhost}-restored`;
+      const queues = [objectOf(['queues', { arguments: { 'x-queue-type': 'quorum' } }], name, 'orders')];
+      const exchanges = [objectOf(['exchanges', { internal: true }], name, 'inner')];
+      await http('POST', 'definitions', { vhosts: [{ name }], queues, exchanges });
+      await http('PUT', `operator-policies/${name}/cap`, { pattern: '', definition: { 'max-length': 5 } });
+      // The cases above leave objects that no import accepts.
+      await http('DELETE', `vhosts/${vhost}`);
+      await http('PUT', `vhosts/${vhost}`, {});
+      const backup = join(operator.home, 'backup');
+      outputOf('backup', await operator.run('backup', backup, '--yes'));
+      await http('DELETE', `exchanges/${name}/inner`);
+      await http('DELETE', `operator-policies/${name}/cap`);
+      expect((await operator.run('diff-definitions', backup)).stdout).toContain('inner');
+      outputOf('restore', await operator.run('restore', backup, '--definitions', '--yes'));
+      expect(await http('GET', `exchanges/${name}/inner`)).toMatchObject({ internal: true });
+      expect(await http('GET', `operator-policies/${name}`)).toMatchObject([{ definition: { 'max-length': 5 } }]);
+      await http('PUT', `policies/${name}/later`, { pattern: '', definition: { 'max-length': 9 } });
+    },
+  );
+
+  test.runIf(runsTier('all'))('the values of shovels and upstreams are predicted', async ({ onTestFinished }) => {
+    const plugins = async (action: string) =>
+      outputOf(action, await operator.run('plugins', action, 'rabbitmq_shovel', 'rabbitmq_federation'));
+    await plugins('enable');
+    onTestFinished(async () => {
+      await http('DELETE', `vhosts/${vhost}`);
+      await plugins('disable');
+    });
+    await expect
+      .poll(async () => JSON.stringify(await http('GET', 'nodes?columns=enabled_plugins')), { timeout: 60_000 })
+      .toContain('shovel');
+    expect(await wrongPredictions(linkCases, 'link')).toEqual([]);
+  });
+
+  test.runIf(runsTier('all')).each([9, 11, 18])('both treat a file of %i MB alike', async (megabytes) => {
+    const file = saved({ queues: [], padding: 'x'.repeat(megabytes * 1e6) });
+    const { code } = await importing(file, '--dry-run');
+    expect(await importing(file)).toMatchObject({ code });
+  });
+
+  test.each([
+    ['set_policy', 'tried', '^none$', '{"expires":1}'],
+    ['delete_exchange', 'amq.direct'],
+  ])('the dry run of %s reports no result', async (...words) => {
+    expect(await operator.run(...words, '--dry-run', '-o', 'json')).toMatchObject({ code: 0, stdout: '' });
   });
 
   test.each([

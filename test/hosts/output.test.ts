@@ -132,7 +132,7 @@ function describeOutput(lab: () => Lab, version: string): void {
     );
     expect(await answer(`diff-definitions ${file}`, [], [1])).toMatchObject({ equal: false });
     expect(await answer(`import_definitions ${file} --dry-run`)).toMatchObject({ added: [{ name: 'new' }] });
-    // 3.8.9 fails to import an operator policy if the virtual host has a quorum queue.
+    await answer('migrate-queues plan', [], [0, 69]);
     await answer('clear_operator_policy cap');
     // An import restarts a federation link, which then renames its exchanges.
     await answer('clear_policy federate');

@@ -12,8 +12,8 @@ import { fetchDefinitions, type ReadDefinitionsOptions } from './read-definition
 import type { Broker } from './refusals.js';
 
 /**
- * Fetches the cluster's definitions. The exports of 4.3 and of the node tool omit internal exchanges, so this looks
- * them up in the virtual hosts where the file may need one. Propagates export errors.
+ * Fetches the cluster's definitions. An export may omit internal exchanges, such as those of federation links, so this
+ * looks them up in the virtual hosts where the file may need one. Propagates export errors.
  */
 export async function fetchImportTarget(
   api: ManagementApi,

@@ -42,7 +42,7 @@ const transformations = {
   convert_to_quorum_queues: convertExport,
   prepare_for_quorum_queue_migration: prepareForMigration,
   strip_cmq_keys_from_policies: (document, target) =>
-    changeDefinitions(convertMirroredQueues(document, target), (definition) => withoutKeys(definition, /^ha-/)),
+    convertMirroredQueues(document, target, (definition) => withoutKeys(definition, /^ha-/)),
   drop_empty_policies: (document) => changePolicies(document, (policies) => policies.filter(hasKeys)),
   obfuscate_usernames: obfuscateUsernames,
   exclude_users: (document) => ({ ...document, users: [] }),
@@ -52,22 +52,19 @@ const transformations = {
   no_op: (document) => document,
 } satisfies Record<string, (document: Fields, target: ExportTarget) => Fields>;
 
-const changeDefinitions = (document: Fields, change: (definition: Fields) => Fields): Fields =>
-  changePolicies(document, (policies) =>
-    policies.map((policy) => ({ ...policy, definition: change(policy.definition ?? {}) })),
-  );
-
 function prepareForMigration(document: Fields, target: ExportTarget): Fields {
   const plainOverflow = (settings: Fields, key: string) =>
     settings[key] === 'reject-publish-dlx' ? { ...settings, [key]: 'reject-publish' } : settings;
-  const converted = convertMirroredQueues(document, { ...target, drop: [...(target.drop ?? []), 'overflow'] });
+  const converted = convertMirroredQueues(
+    document,
+    { ...target, drop: [...(target.drop ?? []), 'overflow'] },
+    (definition) => plainOverflow(withoutKeys(definition, /^(ha-|queue-(mode|master-locator)$)/), 'overflow'),
+  );
   const queues = listOf(converted, 'queues').map((queue) => ({
     ...queue,
     arguments: plainOverflow(withoutKeys(queue.arguments, /^x-ha-/), 'x-overflow'),
   }));
-  return changeDefinitions({ ...converted, queues }, (definition) =>
-    plainOverflow(withoutKeys(definition, /^(ha-|queue-(mode|master-locator)$)/), 'overflow'),
-  );
+  return { ...converted, queues };
 }
 
 /** Users get numbers and no password. Permissions follow, also if an earlier transformation removed the users. */

@@ -11,7 +11,10 @@ it('every rule that predicts an outcome has a case for real brokers', () => {
   const met = ['3.8.9', '4.3.6'].flatMap((version) =>
     ruleCases.flatMap((row) => refusalsOf(row, { version, exchangeTypes: ['direct'] }).map(({ rule }) => rule)),
   );
-  expect(Object.keys(refusalRules).filter((rule) => !met.includes(rule))).toEqual(['default-exchange']);
+  expect(Object.keys(refusalRules).filter((rule) => !met.includes(rule))).toEqual([
+    'queue-type-flag',
+    'default-exchange',
+  ]);
 });
 
 it.each([
@@ -48,4 +51,20 @@ it('a binding to a queue that the server skips is refused', () => {
   });
   const { refused } = findObstacles(read({ vhosts: [{ name: '/' }] }), file, { version: '4.0.5' });
   expect([...refused]).toMatchObject([{ refusals: [{ problem: 'queue "amq.q" does not exist' }] }]);
+});
+
+it.each([
+  ['3.8.9', 'quorum', ['refused']],
+  ['3.10.8', 'stream', ['skipped']],
+  ['3.10.8', 'classic', []],
+])('without feature flags, %s treats a %s queue as %j', (version, type, effects) => {
+  const broker = { version, disabledFlags: ['quorum_queue', 'stream_queue'] };
+  expect(effectsOf(['queues', { arguments: { 'x-queue-type': type } }], broker)).toEqual(effects);
+});
+
+it('never quotes a URI', () => {
+  const row: Case = ['parameters', { component: 'federation-upstream', value: { uri: 'http://ann:secret@mq' } }];
+  const refusals = refusalsOf(row, { version: '4.0.5', plugins: ['rabbitmq_federation'] });
+  expect(refusals).toMatchObject([{ rule: 'link-values' }]);
+  expect(JSON.stringify(refusals)).not.toContain('secret');
 });

@@ -8,7 +8,7 @@ import { type ConversionOptions, convertVhost, type QueueConversion } from './co
 import { withDefaults } from './policy-choice.js';
 import { freeName, noLimit } from './policy-copies.js';
 import { defaultQueueTypeToSet } from './redeclaration.js';
-import { type Change, droppableFeatures, isAtLeast } from './settings.js';
+import { type Change, droppableFeatures, foreignKeys, isAtLeast } from './settings.js';
 
 export interface ExportTarget extends ConversionOptions {
   readonly warn: (line: string) => void;
@@ -44,13 +44,32 @@ export function convertExport(document: Fields, target: ExportTarget): Fields {
   return { ...withCopies, vhosts };
 }
 
-/** Converts the queues that a policy mirrors, and leaves the policies alone. A queue with a blocker stays classic. */
-export function convertMirroredQueues(document: Fields, target: ExportTarget): Fields {
+/** Converts the queues that a policy mirrors, and applies `change` to the keys of every policy. Blocked queues stay. */
+export function convertMirroredQueues(
+  document: Fields,
+  target: ExportTarget,
+  change: (definition: Fields) => Fields,
+): Fields {
   const mirrored = convertVhosts(document, target).flatMap(({ queues }) =>
     queues.filter(({ before }) => 'ha-mode' in before.definition),
   );
   for (const line of describeChanges(mirrored, 'blocks')) target.warn(`still classic, because ${line}`);
-  return replaceQueues(document, mirrored, target);
+  const losses = mirrored.flatMap((queue) => {
+    const definition = change(queue.before.definition);
+    const foreign = foreignKeys(definition, target.version);
+    const lost = Object.keys(definition).filter((key) => !foreign.includes(key));
+    if (queue.outcome !== 'converted' || foreign.length === 0 || lost.length === 0) return [];
+    return [
+      [
+        `quorum queues lose the policy keys ${lost.join(', ')}, because the policy has ${foreign.join(', ')}`,
+        queue,
+      ] as const,
+    ];
+  });
+  for (const line of groupByReason(losses)) target.warn(line);
+  return changePolicies(replaceQueues(document, mirrored, target), (policies) =>
+    policies.map((policy) => ({ ...policy, definition: change(policy.definition ?? {}) })),
+  );
 }
 
 type PlacedQueue = QueueConversion & { readonly vhost: string };

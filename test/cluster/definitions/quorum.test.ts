@@ -1,0 +1,106 @@
+import { expect, it } from 'vitest';
+import type { Policy } from '../../../src/api/policies.js';
+import type { Queue } from '../../../src/api/queues.js';
+import { convertVhost, policyMismatches } from '../../../src/cluster/definitions/quorum/convert.js';
+import { currentPolicy, withDefaults } from '../../../src/cluster/definitions/quorum/policy-choice.js';
+import { convertSettings } from '../../../src/cluster/definitions/quorum/settings.js';
+import { random } from '../../operations/simulation/random.js';
+
+const convert = (version: string, queues: Queue[], policies: Policy[] = [], drop: string[] = []) =>
+  convertVhost({ queues, policies, operatorPolicies: [] }, { version, drop });
+const ha = { name: 'ha', pattern: '^orders', priority: 1, definition: { 'ha-mode': 'all', 'max-length': 5 } };
+
+it.each([
+  ['3.8.9', 'x-message-ttl', 5, 'blocks'],
+  ['3.10.8', 'x-message-ttl', 5, undefined],
+  ['3.8.9', 'x-overflow', 'drop-head', 'dropped'],
+  ['4.3.6', 'x-overflow', 'reject-publish-dlx', 'blocks'],
+  ['3.13.7', 'x-max-priority', 5, 'blocks'],
+  ['4.0.5', 'x-max-priority', 5, 'differs'],
+  ['3.8.9', 'x-queue-mode', 'lazy', 'moved'],
+  ['3.10.8', 'x-queue-mode', 'lazy', 'dropped'],
+  ['3.8.9', 'message-ttl', 5, undefined],
+])('on %s the argument %s=%s: %s', (version, key, value, effect) => {
+  expect(convertSettings({ [key]: value }, 'argument', { version }).changes[0]?.effect).toBe(effect);
+});
+
+it('a feature that is given up no longer blocks', () => {
+  const queues = [{ name: 'q', arguments: { 'x-overflow': 'reject-publish-dlx' } }];
+  expect(convert('3.10.8', queues).queues).toMatchObject([{ outcome: 'blocked' }]);
+  expect(convert('3.10.8', queues, [], ['overflow']).queues[0]?.arguments).toEqual({
+    'x-overflow': 'reject-publish',
+    'x-queue-type': 'quorum',
+  });
+});
+
+it.each([{ exclusive: true }, { auto_delete: true }, { durable: false }, { name: 'amq.gen-1' }])(
+  '%j stays classic',
+  (fields) => {
+    expect(convert('4.0.5', [{ name: 'q', ...fields }]).queues).toMatchObject([{ outcome: 'stays' }]);
+  },
+);
+
+it.each([
+  ['3.10.8', [], { priority: 0, 'apply-to': 'queues' }],
+  ['3.10.8', [{ name: 'low', definition: { 'max-length': 1 } }], { priority: 0.5 }],
+  ['3.13.7', [], { priority: 1, 'apply-to': 'quorum_queues' }],
+])('on %s beside %j a copy has %j, and a second plan reuses it', (version, others, fields) => {
+  const { copies, switchedOff } = convert(version, [{ name: 'orders' }], [ha, ...others]);
+  expect(switchedOff).toEqual([{ kind: 'policies', name: 'ha', keys: ['ha-mode'] }]);
+  expect(copies).toMatchObject([{ name: 'ha-quorum', pattern: '^orders', ...fields }]);
+  expect(convert(version, [{ name: 'orders.2' }], [ha, ...others, ...copies]).copies).toEqual([]);
+});
+
+it('trusts the broker for a pattern that only it can evaluate, and blocks without its word', () => {
+  const policies = [{ ...ha, pattern: '(?i)ORDERS' }];
+  const { queues } = convert('3.10.8', [{ name: 'orders', policy: 'ha' }, { name: 'unreported' }], policies);
+  expect(queues.map(({ outcome }) => outcome)).toEqual(['converted', 'blocked']);
+});
+
+it('for any policies, converted queues keep their limit and no other queue changes', () => {
+  for (let seed = 0; seed < 1500; seed++) {
+    const dice = random(seed);
+    const version = dice.pick(['3.8.9', '3.10.8', '3.13.7']);
+    const policies = [0, 1, 2, 3, 4]
+      .filter(() => dice.chance(0.6))
+      .map((priority) => {
+        const limit = { 'max-length': priority + 1 };
+        const definition = dice.pick([
+          limit,
+          { 'ha-mode': 'all' },
+          { ...limit, 'ha-mode': 'all' },
+          { ...limit, 'queue-mode': 'lazy' },
+        ]);
+        return withDefaults({
+          name: `p${priority}`,
+          priority,
+          pattern: dice.pick(['', '^a', 'b', 'c$', '^ab']),
+          definition,
+        });
+      });
+    const queues = ['a', 'ab', 'abc', 'b', 'b.c', 'c'].map((name) => ({
+      ...{ name, type: dice.chance(0.2) ? 'quorum' : 'classic' },
+      arguments: dice.pick([{}, {}, { 'x-queue-mode': 'lazy' }, { 'x-queue-master-locator': 'random' }]),
+    }));
+    const result = convertVhost(
+      { queues, policies, operatorPolicies: [] },
+      { version, selects: () => dice.chance(0.8) },
+    );
+    const all = [...policies, ...result.copies];
+    for (const queue of queues) {
+      const before = currentPolicy(policies, queue, version).policy;
+      const meanwhile = currentPolicy(all, queue, version);
+      const planned = result.queues.find(({ name }) => name === queue.name);
+      const label = `seed ${seed}, queue ${queue.name}`;
+      expect(meanwhile.certain, label).toBe(true);
+      if (planned === undefined) {
+        expect(meanwhile.policy, label).toBe(before);
+        continue;
+      }
+      expect(meanwhile.policy?.definition ?? {}, label).toMatchObject(before?.definition ?? {});
+      const { policy, certain } = currentPolicy(all, { ...queue, type: 'quorum' }, version);
+      expect([planned.outcome, certain, policy?.name], label).toEqual(['converted', true, planned.after.policy]);
+      expect(policyMismatches(planned, before?.definition ?? {}, version), label).not.toContain('max-length');
+    }
+  }
+});

@@ -1,0 +1,119 @@
+import { expect, it } from 'vitest';
+import type { Queue } from '../../src/api/queues.js';
+import plan from '../../src/commands/migrate-queues/plan.js';
+import { Unavailable } from '../../src/errors.js';
+import { planFromSurvey } from '../../src/operations/migrate-queues/plan/migration-plan.js';
+import { migrationText } from '../../src/operations/migrate-queues/plan/report.js';
+import { measureSpeed, referenceSpeed } from '../../src/operations/migrate-queues/plan/speed.js';
+import {
+  type MigrationSurvey,
+  parseSettings,
+  type VhostSurvey,
+} from '../../src/operations/migrate-queues/plan/survey.js';
+import type { Selection } from '../../src/operations/migrate-queues/plan/vhost-plan.js';
+import { fakeApi, instanceOf } from './fakes.js';
+
+const orders: Queue = { name: 'orders', durable: true, messages: 10, message_bytes: 1000 };
+const node = {
+  name: 'rabbit@mq1',
+  enabled_plugins: ['rabbitmq_shovel', 'rabbitmq_federation'],
+  disk_free: 1e9,
+  mem_limit: 1e9,
+};
+
+function planned(vhost: Partial<VhostSurvey> = {}, cluster: Partial<MigrationSurvey> = {}, selection: Selection = {}) {
+  const shop: VhostSurvey = {
+    ...{ name: 'shop', defaultQueueType: undefined, queues: [orders, { ...orders, name: 'other' }] },
+    policies: [{ name: 'ha', pattern: '^orders', definition: { 'ha-mode': 'all' } }],
+    permissions: [{ user: 'ops', configure: '.*', write: '.*', read: '.*' }],
+    ...{ operatorPolicies: [], limits: {}, connections: [], channels: [], consumers: [] },
+    ...vhost,
+  };
+  const survey = {
+    ...{ cluster: 'prod', version: '3.13.7', user: 'ops', hasStatistics: true, nodes: [node, node, node] },
+    ...{ settings: [], disabledFlags: [], vhostNames: ['shop', 'taken'], vhosts: [shop] },
+  };
+  return planFromSurvey({ ...survey, ...cluster }, selection, referenceSpeed);
+}
+const withArguments = (args: Queue['arguments'] = {}) => ({ queues: [{ ...orders, arguments: args }] });
+
+it('a healthy cluster passes every check, and the text says which speed it uses', () => {
+  expect(planned().verdicts.filter(({ level }) => level !== 'ok')).toEqual([]);
+  expect(migrationText(planned())).toMatch(/orders \(mirrored, 10 messages.*reference speed.*migrate-queues run/s);
+});
+
+it.each<[string, ...Parameters<typeof planned>]>([
+  ['conversion', withArguments({ 'x-max-priority': 5 })],
+  ['limits', withArguments({ 'x-max-length': 9 })],
+  ['limits', withArguments({ 'x-expires': 1000 })],
+  [
+    'limits',
+    { policies: [{ name: 'short', pattern: 'other', definition: { expires: 1000 } }] },
+    {},
+    { pattern: 'orders' },
+  ],
+  ['limits', { limits: { 'max-connections': 0 } }],
+  ['limits', { limits: { 'max-queues': 2 } }],
+  ['queues', { queues: [{ ...orders, state: 'down' }] }],
+  ['access', { permissions: [] }],
+  ['access', { connections: [{ name: 'a -> b', user: 'ops' }] }],
+  ['access', {}, {}, { vhost: 'shop', into: 'taken' }],
+  [
+    'clients',
+    {
+      channels: [{ name: 'c', global_prefetch_count: 5 }],
+      consumers: [{ queue: { name: 'orders' }, channel_details: { name: 'c' } }],
+    },
+  ],
+  ['nodes', {}, { nodes: [{ ...node, mem_alarm: true }] }],
+  ['plugins', {}, { nodes: [{ ...node, enabled_plugins: ['rabbitmq_management'] }] }],
+  ['disk', {}, { nodes: [{ ...node, disk_free: 4000 }] }],
+  ['memory', {}, { version: '3.8.9', nodes: [{ ...node, mem_limit: 2000 }] }],
+  ['flags', {}, { disabledFlags: ['quorum_queue'] }],
+  ['authorisation', {}, { settings: [{ node: 'rabbit@mq1', externalAuthorisation: ['rabbit_auth_backend_ldap'] }] }],
+  ['selection', {}, {}, { policy: 'misspelt' }],
+])('the check %s blocks (%#)', (check, ...given) => {
+  expect(planned(...given).verdicts.filter(({ level }) => level === 'blocker')).toMatchObject([{ check }]);
+});
+
+it.each([{ pattern: '^ord' }, { policy: 'ha' }])(
+  '%j selects one queue, so the default queue type stays',
+  (selection) => {
+    expect(planned({}, {}, selection).vhosts).toMatchObject([
+      { queues: [{ name: 'orders' }], setsDefaultQueueType: undefined },
+    ]);
+  },
+);
+
+it.each([
+  ['3.8.9', 'new', 'refused', 'upgrade first'],
+  ['3.10.8', undefined, 'refused', 'new virtual host'],
+  ['3.10.8', 'new', 'accepted', 'new virtual host'],
+  ['3.13.7', undefined, 'accepted', 'in place'],
+])('on %s with --into %s a client without a type is %s: %s', (version, into, outcome, way) => {
+  expect(planned({}, { version }, { into }).vhosts[0]?.clients).toContainEqual(
+    expect.objectContaining({ declaration: 'no type', outcome, way }),
+  );
+});
+
+it.each([
+  ['[{rabbit_auth_backend_ldap,rabbit_auth_backend_internal}]', []],
+  ['[rabbit_auth_backend_internal,rabbit_auth_backend_oauth2]', ['rabbit_auth_backend_oauth2']],
+])('of %s, these authorise externally: %j', (backends, expected) => {
+  expect(parseSettings('n', `[{rabbit,[{auth_backends,${backends}}]}]`).externalAuthorisation).toEqual(expected);
+});
+
+it('a failed measurement deletes its virtual host', async () => {
+  const seen: string[] = [];
+  const request = async (method: string, path: string) => {
+    seen.push(`${method} ${path}`);
+    if (path.startsWith('parameters')) throw new Unavailable('lost');
+    return {};
+  };
+  await expect(measureSpeed({ ...fakeApi({}), request }, new AbortController().signal)).rejects.toThrow('lost');
+  expect(seen.at(-1)).toBe(seen[0]?.replace('PUT', 'DELETE'));
+});
+
+it.each([{ into: 'new' }, { vhost: 'shop', into: 'shop' }])('refuses %j', (flags) => {
+  expect(() => instanceOf(plan, { flags }).validate()).toThrow('--into needs');
+});
