@@ -41,6 +41,7 @@ export const sweepFiles = [
   'upgrade-hosts/apt.test.ts',
   'upgrade-hosts/lab-',
   'upgrade-hosts/matrix-',
+  'upgrade-hosts/migrated-release.test.ts',
   'upgrade-hosts/mirrored-release.test.ts',
   'upgrade-hosts/not-starting.test.ts',
   'upgrade-hosts/operations-',

@@ -70,6 +70,9 @@ const notInStory: Readonly<Record<string, readonly string[]>> = {
     add-node create-cluster replace-node rolling-upgrade start-node stop-node force_boot force_reset force_standalone_khepri_boot
     forget_cluster_node shutdown stop`),
   'they need no node, and test/commands/output-schema.test.ts runs them': ['output-schema'],
+  'test/hosts/migrate-queues.test.ts runs them': words('run finish status resume abort history').map(
+    (name) => `migrate-queues ${name}`,
+  ),
   'test/cli/shells.test.ts runs them in each shell': ['completion'],
   'they run until interrupted, or need a live connection name or a file on the node': words(`
     close_connection eval_file consume_event_stream log_tail_stream observer remote_shell`),

@@ -115,3 +115,21 @@ export const startFlags = {
   'allow-unreached-node': rabbitctlOnly(flag('start the other nodes even if a machine is unreachable')),
   'allow-missing-queues': rollingFlags['allow-missing-queues'],
 } as const;
+
+const moveFlags = {
+  'state-timeout': rollingFlags['state-timeout'],
+  'allow-missing-messages': rabbitctlOnly(
+    flag('continue even if messages expire, or exceed a length limit, while they move'),
+  ),
+} as const;
+
+/** Options of `migrate-queues run` and `finish`. */
+export const migrationFlags = {
+  ...moveFlags,
+  'allow-small-disk': rollingFlags['allow-small-disk'],
+  'allow-low-capacity': rabbitctlOnly(flag('continue even if the messages may not fit into memory')),
+  'detailed-exit-codes': rollingFlags['detailed-exit-codes'],
+} as const;
+
+/** Options of `migrate-queues resume` and `abort`. */
+export const openMigrationFlags = { ...moveFlags, 'take-over': rollingFlags['take-over'] } as const;

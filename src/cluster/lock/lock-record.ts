@@ -62,6 +62,7 @@ interface RunPosition {
  * half-done.
  */
 export function mayStartDuringRun({ kind, node, state = '' }: RunPosition, name: string): boolean {
+  if (kind === 'migrate-queues') return true;
   if (mayBeStopped(kind) || kind === 'restore') return false;
   return node === undefined ? !changesMembers(kind) && statesNeedingAllNodes.has(state) : node !== name;
 }

@@ -1,5 +1,5 @@
 /** The kind of a run, as stored in the journal and the lock. Equals the command name, except for `upgrade` and `restart`. */
-export type RunKind = 'upgrade' | 'restart' | 'backup' | 'restore' | NodeKind | StopKind;
+export type RunKind = 'upgrade' | 'restart' | 'backup' | 'restore' | 'migrate-queues' | NodeKind | StopKind;
 
 /** Kinds that act on the nodes named on the command line. */
 export type NodeKind = 'restart-node' | 'drain-node' | 'add-node' | 'remove-node' | 'replace-node' | 'create-cluster';
@@ -13,6 +13,7 @@ export const commandOf: Readonly<Record<RunKind, string>> = {
   restart: 'rolling-restart',
   backup: 'backup',
   restore: 'restore',
+  'migrate-queues': 'migrate-queues',
   'restart-node': 'restart-node',
   'drain-node': 'drain-node',
   'add-node': 'add-node',

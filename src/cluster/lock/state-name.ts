@@ -36,8 +36,22 @@ export const membershipStates = [
 /** States of a node that is restored from a backup (docs/backup.md). */
 export const restoreStates = ['import', 'put-files', 'put-data'] as const;
 
+/** States of a migration to quorum queues (docs/migrate-queues.md). */
+const migrationStates = [
+  'prepare',
+  'lock-out',
+  'move-out',
+  'replace',
+  'move-in',
+  'let-in',
+  'clean-up',
+  'copy',
+  'federate',
+] as const;
+
 /** States that occur once, before the first node or after the last. */
 export const clusterStates = [
+  ...migrationStates,
   'stage',
   'trial',
   'export',
@@ -93,6 +107,15 @@ export const defaultTimeouts: Readonly<Record<StateName, number>> = {
   import: 600,
   'put-files': 300,
   'put-data': 7200,
+  prepare: 60,
+  'lock-out': 120,
+  'move-out': 300,
+  replace: 120,
+  'move-in': 300,
+  'let-in': 120,
+  'clean-up': 60,
+  copy: 60,
+  federate: 60,
   stage: 1800,
   trial: 900,
   export: 600,

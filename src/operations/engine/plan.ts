@@ -51,6 +51,8 @@ export interface Plan {
   readonly afterwards?: FaultTolerance;
   /** Number of quorum queues and streams without a replica on the joining node. */
   readonly replicasMissing?: number;
+  /** For migrate-queues: the confirmed work, as JSON text that keeps large numbers exact. */
+  readonly task?: string;
   /** Extra lines shown before the confirmation prompt. */
   readonly details?: readonly string[];
 }

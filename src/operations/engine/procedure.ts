@@ -49,10 +49,14 @@ export interface ClusterProcedure extends Pick<Procedure, 'plan' | 'choose'> {
    */
   readonly run: (engine: Engine) => Promise<ClosingWords | undefined>;
   /** Describes the progress for `status`. */
-  readonly progress: (cluster: Cluster, plan: Plan, run: string) => Promise<Pick<RunStatus, 'details'>>;
+  readonly progress: (cluster: Cluster, plan: Plan, run: string) => Promise<RunProgress>;
+  /** Describes work that is open although no run is. */
+  readonly withoutRun?: (cluster: Cluster) => Promise<RunProgress>;
   /** Plans `abort`. Changes nothing. */
   readonly planAbort: (engine: Engine) => Promise<Abort>;
 }
+
+export type RunProgress = Pick<RunStatus, 'details' | 'queues'>;
 
 export interface ClosingWords {
   readonly message: string;

@@ -3,6 +3,7 @@ import { addNode } from '../add-node/procedure.js';
 import { backup } from '../backup/procedure.js';
 import { createCluster } from '../create-cluster/procedure.js';
 import { drainNode } from '../drain-node/procedure.js';
+import { migrateQueues } from '../migrate-queues/procedure.js';
 import { removeNode } from '../remove-node/procedure.js';
 import { replaceNode } from '../replace-node/procedure.js';
 import { restore } from '../restore/procedure.js';
@@ -16,6 +17,7 @@ const procedures: Readonly<Record<RunKind, Procedure | ClusterProcedure>> = {
   restart: rolling,
   backup,
   restore,
+  'migrate-queues': migrateQueues,
   'restart-node': rolling,
   'drain-node': drainNode,
   'add-node': addNode,

@@ -189,7 +189,7 @@ export type PlanParameter = Omit<Plan, 'baseline'> & { readonly run?: string };
  * Reads the plan from the cluster, for a process without the journal. If the owner died right after taking the lock, it
  * wrote no plan and changed nothing: the result then has no nodes, and only the lock needs removing.
  */
-export async function readStoredPlan({ cluster }: RunConsole, held: LockRecord): Promise<Plan> {
+export async function readStoredPlan({ cluster }: Pick<RunConsole, 'cluster'>, held: LockRecord): Promise<Plan> {
   const plan = asRecord(await getGlobalParameter(cluster.api, planParameter)) as unknown as Partial<PlanParameter>;
   const isOfRun = plan.run === undefined || plan.run === held.run;
   if (isOfRun && Array.isArray(plan.nodes) && plan.options !== undefined) return plan as Plan;

@@ -21,6 +21,7 @@ export const overrides = {
   'unreached-node': 'continue even if the node is unreachable and may still be running',
   'version-skew': 'continue even if a node runs a different RabbitMQ series than expected',
   'missing-queues': 'continue even if queues that existed before the run are missing',
+  'missing-messages': 'continue even if messages expire, or exceed a length limit, while they move',
 } as const;
 
 export type Override = keyof typeof overrides;
@@ -66,6 +67,11 @@ export interface RunOptions {
   readonly restores?: readonly RestorePart[];
   readonly overrides: readonly Override[];
   readonly featureFlags: 'ask' | 'enable' | 'leave';
+  /** For migrate-queues: the selected queues, or how a migration to a new virtual host ends. */
+  readonly migration?: Readonly<Partial<Record<'vhost' | 'pattern' | 'policy' | 'into', string | undefined>>> & {
+    readonly drop?: readonly string[] | undefined;
+    readonly end?: 'finish' | 'return' | undefined;
+  };
   /** Name of the new cluster. */
   readonly clusterName?: string;
   /** Local definitions file to import into the new cluster. */

@@ -21,7 +21,10 @@ import { isPlanMissing, lockedBy, readStoredPlan } from './run-lock.js';
  */
 export async function showStatus(console: RunConsole, kind: RunKind, json: boolean): Promise<number> {
   const { status, other } = await statusOf(console, kind);
-  if (json) console.printJson(status === undefined ? { version: 1, run: null } : statusJson(status));
+  const procedure = procedureOf(kind);
+  const open = status !== undefined || hasTurns(procedure) ? undefined : await procedure.withoutRun?.(console.cluster);
+  if (json) console.printJson(status === undefined ? { version: 1, run: null, ...open } : statusJson(status));
+  else if (open?.details?.length) console.print(`${open.details.join('\n')}\n`);
   else if (other !== undefined)
     console.print(`${lockedBy(other).message}\nIts status: ${commandToType(commandOf[other.kind], ['status'])}\n`);
   else if (status === undefined) console.print(`No ${commandOf[kind]} of ${console.cluster.name} is in progress.\n`);
@@ -61,6 +64,8 @@ async function buildStatus(
   const procedure = procedureOf(plan.options.kind);
   const summary = summariseRun(console, plan, held, recorded, claim);
   if (!hasTurns(procedure)) {
+    if (claim === 'gone' && procedure.withoutRun)
+      return { ...summary, nodes: [], ...(await procedure.withoutRun(cluster)) };
     return {
       ...summary,
       nodes: [],

@@ -61,6 +61,13 @@ const textsByKind: Readonly<Record<RunKind, RunTexts>> = {
       }),
     }),
   },
+  'migrate-queues': {
+    course: () => 'If the run stops, any machine can resume or abort it.',
+    question: ({ toDo }) =>
+      toDo?.includes('lock-out') ? 'Disconnect the clients and move the messages?' : 'Create the new virtual host?',
+    nothing: () => 'no selected queue can become a quorum queue',
+    done: () => ({ message: 'the migration was already complete' }),
+  },
   'restart-node': {
     ...rolling('Restart'),
     course: (options) => `The node is ${turnText(options)} ${endText(options)}`,

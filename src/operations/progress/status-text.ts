@@ -36,6 +36,17 @@ export interface RunStatus {
   readonly nodes: readonly NodeStatus[];
   /** The progress of a run without node turns, as lines of text. */
   readonly details?: readonly string[];
+  readonly queues?: readonly QueueStatus[];
+}
+
+/** A queue that holds messages of `queue` during a migration. */
+export interface QueueStatus {
+  readonly queue: string;
+  readonly vhost: string;
+  readonly name: string;
+  readonly type: string;
+  /** Null if the queue does not answer. */
+  readonly messages: number | null;
 }
 
 /** A field is undefined if it could not be fetched; `problem` says why. */

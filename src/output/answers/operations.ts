@@ -97,7 +97,7 @@ const plan = single('json', {
   ...{ together: orElse(boolean, false), afterwards, verdicts: objects(verdict) },
 });
 
-const status = single('json', {
+const statusFields = {
   version: integer,
   ...each(text, 'run kind cluster target started standing claim node state message hint'),
   ...{ owner: lockOwner, heartbeat_age: number, details: orElse(texts, []) },
@@ -106,14 +106,14 @@ const status = single('json', {
     drained: boolean,
     way_back: listOf(texts),
   }),
-});
+};
 
 const states = objects({ ...each(text, 'state began'), ...each(number, 'seconds waited') });
 
-const variants: Variants['variants'] = {
+const variants = {
   run: { kind: 'run', source: 'json', shape: event },
   plan,
-  status,
+  status: single('json', statusFields),
   history: rows('json', {
     ...each(optionalText, 'run started kind cluster target outcome reason'),
     ...each(integer, 'done nodes seconds'),
@@ -123,7 +123,7 @@ const variants: Variants['variants'] = {
     sittings: objects({ started: text, ended: object({ ...stamp, ...ended }), seconds: number }),
     nodes: objects({ name: text, done: boolean, states, before: packages, after: packages }),
   }),
-};
+} satisfies Variants['variants'];
 
 /** The arguments of every operation begin with the action, if they name one. */
 const wordsOf = ({ args }: CommandInput): readonly unknown[] =>
@@ -163,6 +163,15 @@ export const operationAnswers: Answers = {
       const usesEngine = input.flags.cold === true || /^(status|resume|abort|history)$/.test(String(wordsOf(input)[0]));
       return usesEngine ? select(input) : `${select(input)} without --cold`;
     },
+  },
+  ...each(variants.run, 'migrate-queues:run migrate-queues:finish migrate-queues:resume migrate-queues:abort'),
+  'migrate-queues:status': single('json', {
+    ...statusFields,
+    queues: objects({ ...each(text, 'queue vhost name type'), messages: integer }),
+  }),
+  'migrate-queues:history': {
+    variants: { default: variants.history, RUN: variants['history RUN'] },
+    select: ({ args }) => (args.run === undefined ? 'default' : 'RUN'),
   },
   'rebalance-leaders': {
     variants: {

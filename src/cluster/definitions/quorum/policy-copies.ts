@@ -126,7 +126,7 @@ function wouldCapture(copy: FullPolicy, queue: PolicyUser, policies: readonly Fu
 /** A compiled pattern may have 64 KiB, which is enough for this many names of 255 bytes. */
 const namesPerPattern = 100;
 
-function exactPatterns(names: readonly string[]): readonly Pick<PolicyCopy, 'pattern' | 'queues'>[] {
+export function exactPatterns(names: readonly string[]): readonly Pick<PolicyCopy, 'pattern' | 'queues'>[] {
   return Array.from({ length: Math.ceil(names.length / namesPerPattern) }, (_, index) => {
     const queues = names.slice(index * namesPerPattern, (index + 1) * namesPerPattern);
     return { pattern: `^(?:${queues.map((name) => name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')).join('|')})$`, queues };

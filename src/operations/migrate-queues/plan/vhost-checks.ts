@@ -5,24 +5,24 @@ import { joinNames } from '../../../checks/message-parts.js';
 import { hasStaleMirror } from '../../../checks/mirrors.js';
 import { typeOfQueue } from '../../../cluster/definitions/quorum/convert.js';
 import { currentPolicy, withDefaults } from '../../../cluster/definitions/quorum/policy-choice.js';
-import {
-  type Change,
-  droppableFeatures,
-  featureOf,
-  isAtLeast,
-  type Settings,
-} from '../../../cluster/definitions/quorum/settings.js';
+import { type Change, droppableFeatures, featureOf, isAtLeast } from '../../../cluster/definitions/quorum/settings.js';
 import { duration } from '../../../format/time-text.js';
 import { type RunFinding, toVerdicts, type Verdict } from '../../preflight/verdict.js';
+import { limitOf } from '../record.js';
 import type { MigrationSurvey, VhostSurvey } from './survey.js';
 import { convertedQueues, type VhostPlan } from './vhost-plan.js';
+import { windowBlockers } from './window-checks.js';
 
 /** Checks that the plan for one virtual host loses no message, and reports what its clients will notice. */
 export function vhostVerdicts(survey: MigrationSurvey, vhost: VhostSurvey, plan: VhostPlan): readonly Verdict[] {
   const verdicts = [
     ...toVerdicts('conversion', conversion(survey, plan), 'quorum queues have all features in use'),
     ...toVerdicts('queues', queueStates(vhost, plan), 'the queues are running'),
-    ...toVerdicts('limits', [...limits(vhost, plan), ...expiry(survey, vhost, plan)], 'no limit or TTL is in the way'),
+    ...toVerdicts(
+      'limits',
+      [...limits(vhost, plan), ...expiry(survey, vhost, plan), ...windowBlockers(vhost, plan, survey.version)],
+      'no limit or TTL is in the way',
+    ),
     ...toVerdicts('access', access(survey, vhost, plan), 'rabbitctl has the access that it needs'),
     ...toVerdicts('clients', clients(vhost, plan), 'clients can go on as they are', survey.hasStatistics),
   ];
@@ -113,10 +113,6 @@ function queueStates(vhost: VhostSurvey, plan: VhostPlan): readonly RunFinding[]
   ];
 }
 
-/** The smaller of argument and policy counts. */
-const limitOf = (key: string, args: Settings = {}, policy: Settings = {}): number =>
-  Math.min(...[args[`x-${key}`], policy[key]].map((value) => Number(value ?? Number.POSITIVE_INFINITY)));
-
 function limits(vhost: VhostSurvey, plan: VhostPlan): readonly RunFinding[] {
   const converted = convertedQueues(plan);
   const limit = (key: string, queue: (typeof converted)[number]) =>
@@ -126,10 +122,7 @@ function limits(vhost: VhostSurvey, plan: VhostPlan): readonly RunFinding[] {
   );
   const withTtl = converted.filter((queue) => queue.messages > 0 && Number.isFinite(limit('message-ttl', queue)));
   const change = `Change the limit: ${commandToType('set_vhost_limits', ['DEFINITION'], { vhost: vhost.name })}`;
-  const [connections, queues] = [
-    Number(vhost.limits['max-connections'] ?? -1),
-    Number(vhost.limits['max-queues'] ?? -1),
-  ];
+  const connections = Number(vhost.limits['max-connections'] ?? -1);
   return [
     ...about(
       'blocker',
@@ -142,11 +135,6 @@ function limits(vhost: VhostSurvey, plan: VhostPlan): readonly RunFinding[] {
       connections >= 0 && connections < 2,
       'blocker',
       `max-connections is ${connections}, which keeps the shovels out\n${change}`,
-    ),
-    ...finding(
-      plan.into === undefined && queues >= 0 && queues <= vhost.queues.length,
-      'blocker',
-      `max-queues is ${queues}, which leaves no room for a temporary queue\n${change}`,
     ),
   ];
 }

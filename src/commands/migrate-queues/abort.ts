@@ -1,0 +1,31 @@
+import { BaseCommand } from '../../cli/base-command.js';
+import { migrationFlags, openMigrationFlags } from '../../cli/flags/operations.js';
+import { option, rabbitctlOnly } from '../../cli/input.js';
+import type { Result } from '../../format/result.js';
+import { timeoutsOf } from '../../operations/operation-flags.js';
+
+export default class MigrateQueuesAbort extends BaseCommand<typeof MigrateQueuesAbort> {
+  static override readonly section = 'whole_cluster';
+  static override summary = 'Ends a migration early: returns the messages and lets clients in';
+  static override flags = {
+    vhost: rabbitctlOnly(option('after run --into: the old virtual host to go back to', 'p')),
+    ...migrationFlags,
+    ...openMigrationFlags,
+  };
+  static override stopsGracefully = true;
+  // Per request.
+  static override timeout = 60;
+  static override examples = [
+    'rabbitctl -C prod migrate-queues abort',
+    'rabbitctl -C prod migrate-queues abort -p shop',
+  ];
+
+  override validate(): void {
+    timeoutsOf(this.flags['state-timeout']);
+  }
+
+  async run(): Promise<Result> {
+    const { migrationCommand } = await import('../../operations/migrate-queues/subcommands.js');
+    return migrationCommand('abort', this.context);
+  }
+}

@@ -1,0 +1,24 @@
+import { BaseCommand } from '../../cli/base-command.js';
+import { migrationFlags } from '../../cli/flags/operations.js';
+import { vhost } from '../../cli/input.js';
+import type { Result } from '../../format/result.js';
+import { timeoutsOf } from '../../operations/operation-flags.js';
+
+export default class MigrateQueuesFinish extends BaseCommand<typeof MigrateQueuesFinish> {
+  static override readonly section = 'whole_cluster';
+  static override summary = 'Closes the old virtual host after run --into, and moves its remaining messages';
+  static override flags = { vhost, ...migrationFlags };
+  static override stopsGracefully = true;
+  // Per request.
+  static override timeout = 60;
+  static override examples = ['rabbitctl -C prod migrate-queues finish -p shop'];
+
+  override validate(): void {
+    timeoutsOf(this.flags['state-timeout']);
+  }
+
+  async run(): Promise<Result> {
+    const { migrationCommand } = await import('../../operations/migrate-queues/subcommands.js');
+    return migrationCommand('finish', this.context);
+  }
+}

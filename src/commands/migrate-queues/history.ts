@@ -1,0 +1,16 @@
+import { BaseCommand } from '../../cli/base-command.js';
+import { optional, text } from '../../cli/input.js';
+import type { Result } from '../../format/result.js';
+
+export default class MigrateQueuesHistory extends BaseCommand<typeof MigrateQueuesHistory> {
+  static override readonly section = 'whole_cluster';
+  static override summary = 'Lists the runs that this machine recorded, or the steps of one run';
+  static override args = { run: optional(text('a run id')) };
+  static override readonly formatter = 'table';
+  static override examples = ['rabbitctl -C prod migrate-queues history'];
+
+  async run(): Promise<Result> {
+    const { migrationCommand } = await import('../../operations/migrate-queues/subcommands.js');
+    return migrationCommand('history', this.context, this.args.run);
+  }
+}

@@ -1,0 +1,26 @@
+import { BaseCommand } from '../../cli/base-command.js';
+import { openMigrationFlags } from '../../cli/flags/operations.js';
+import type { Result } from '../../format/result.js';
+import { timeoutsOf } from '../../operations/operation-flags.js';
+
+export default class MigrateQueuesResume extends BaseCommand<typeof MigrateQueuesResume> {
+  static override readonly section = 'whole_cluster';
+  static override summary = 'Continues a paused or killed migration';
+  static override flags = openMigrationFlags;
+  static override stopsGracefully = true;
+  // Per request.
+  static override timeout = 60;
+  static override examples = [
+    'rabbitctl -C prod migrate-queues resume',
+    'rabbitctl -C prod migrate-queues resume --take-over',
+  ];
+
+  override validate(): void {
+    timeoutsOf(this.flags['state-timeout']);
+  }
+
+  async run(): Promise<Result> {
+    const { migrationCommand } = await import('../../operations/migrate-queues/subcommands.js');
+    return migrationCommand('resume', this.context);
+  }
+}

@@ -1,0 +1,29 @@
+import { BaseCommand } from '../../cli/base-command.js';
+import { migrationFlags } from '../../cli/flags/operations.js';
+import { checkSelection, selectionFlags } from '../../cli/flags/queue-selection.js';
+import { vhost } from '../../cli/input.js';
+import type { Result } from '../../format/result.js';
+import { timeoutsOf } from '../../operations/operation-flags.js';
+
+export default class MigrateQueuesRun extends BaseCommand<typeof MigrateQueuesRun> {
+  static override readonly section = 'whole_cluster';
+  static override summary = 'Converts the classic queues of one virtual host to quorum queues, with their messages';
+  static override flags = { ...selectionFlags, vhost, ...migrationFlags };
+  static override stopsGracefully = true;
+  // Per request.
+  static override timeout = 60;
+  static override examples = [
+    'rabbitctl -C prod migrate-queues run -p shop',
+    'rabbitctl -C prod migrate-queues run -p shop --into shop-quorum',
+  ];
+
+  override validate(): void {
+    checkSelection(this.flags);
+    timeoutsOf(this.flags['state-timeout']);
+  }
+
+  async run(): Promise<Result> {
+    const { migrationCommand } = await import('../../operations/migrate-queues/subcommands.js');
+    return migrationCommand('run', this.context);
+  }
+}

@@ -1,0 +1,185 @@
+import { commandToType } from '../../advice.js';
+import { listVhostLimits, putVhostLimits } from '../../api/limits.js';
+import { isFound } from '../../api/not-found.js';
+import { deleteParameter, putParameter } from '../../api/parameters.js';
+import { listVhostPermissions, listVhostTopicPermissions, putTopicPermission } from '../../api/permissions.js';
+import { listPolicies, type Policy } from '../../api/policies.js';
+import type { Queue } from '../../api/queues.js';
+import { declareExchange, declareQueue, exchangeItems, listExchangeNames } from '../../api/topology.js';
+import { getVhost, putVhost } from '../../api/vhosts.js';
+import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
+import { exactPatterns, noLimit } from '../../cluster/definitions/quorum/policy-copies.js';
+import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/settings.js';
+import { counted } from '../../format/prose.js';
+import { collectItems } from '../../items.js';
+import type { ClosingWords } from '../engine/procedure.js';
+import { grant, returnPermissions, setConnectionLimit } from './access.js';
+import { policyKinds, priorityAbove, removeTemporaryPolicies, writePolicy } from './holding.js';
+import type { MigrationRun } from './migration-run.js';
+import { localUri } from './move.js';
+import { federatesQuorumQueues } from './plan/cluster-checks.js';
+import { type Migration, temporaryPrefix } from './record.js';
+import { addBinding, compareWithPlan, explicitBindings, grouped, missingBindings } from './replace.js';
+
+export const besideStates = ['copy', 'federate', 'let-in'] as const;
+
+/** Builds the new virtual host and leaves the old one unchanged. The record stays in the cluster for `finish`. */
+export async function buildBeside(run: MigrationRun, into: string): Promise<ClosingWords> {
+  const { vhost, queues } = run.record;
+  await run.once('copy', () => copyDefinitions(run, into));
+  await run.once('federate', () => federate(run, into));
+  await run.once('let-in', () => copyAccess(run, into));
+  await returnPermissions(run);
+  const order = federatesQuorumQueues(run.version)
+    ? `Move the consumers to ${into}, then the publishers. Consumers there also get the messages of ${vhost}.`
+    : `Move the clients to ${into}. Consumers there get the messages of ${vhost} only when you finish.`;
+  return {
+    message: `virtual host ${into} is ready, with ${counted(queues.length, 'converted queue')}`,
+    hint: [order, ...nextCommands(run.record)].join('\n'),
+  };
+}
+
+export const nextCommands = ({ vhost }: Migration): readonly string[] => [
+  `To finish:   ${commandToType('migrate-queues finish', [], { vhost })}`,
+  `To go back:  ${commandToType('migrate-queues abort', [], { vhost })}`,
+];
+
+async function copyDefinitions(run: MigrationRun, into: string): Promise<void> {
+  const { api, record } = run;
+  const { vhost, copies, defaultQueueType: type } = record;
+  await run.save();
+  const { description = '', tags = [] } = await getVhost(api, vhost);
+  await putVhost(api, into, {
+    ...{ description, ...(tags.length > 0 && { tags: String(tags) }) },
+    ...(type !== undefined && { default_queue_type: type, defaultqueuetype: type }),
+  });
+  const present = await run.queues();
+  const converted = new Map(record.queues.map((queue) => [queue.name, queue.arguments]));
+  const others = [...present.values()].filter(({ name = '' }) => !converted.has(name));
+  const lasting = [...present.values()].filter((queue) => queue.durable && !queue.auto_delete && isDeclarable(queue));
+  const declared = lasting.map((queue) => ({
+    ...queue,
+    arguments: converted.get(queue.name ?? '') ?? { ...queue.arguments },
+  }));
+  await copyTopology(run, [vhost, into], declared, { whole: true });
+  for (const kind of policyKinds) {
+    const originals = (await listPolicies(api, vhost, kind)).filter(
+      (policy) => kind !== 'policies' || !isSuperseded(policy, record, others),
+    );
+    for (const policy of [...originals, ...copies.filter((copy) => copy.kind === kind)]) {
+      // An upgraded node keeps the keys for mirroring, but refuses them in a new policy.
+      const kept = isAtLeast(run.version, '4.0.0') ? without(/^ha-/, policy.definition) : { ...policy.definition };
+      await writePolicy(run, into, { ...policy, definition: Object.keys(kept).length > 0 ? kept : noLimit }, kind);
+    }
+  }
+  await run.wait(() =>
+    compareWithPlan(
+      run,
+      into,
+      record.queues.filter(({ name }) => present.has(name)),
+    ),
+  );
+}
+
+/** True for a mirroring policy that only converted queues had, and that means nothing to exchanges. */
+const isSuperseded = ({ name, definition = {} }: Policy, { queues }: Migration, others: readonly Queue[]): boolean =>
+  'ha-mode' in definition &&
+  !Object.keys(definition).some((key) => /^(alternate-exchange|federation-|shards-)/.test(key)) &&
+  queues.some(({ before }) => before.policy === name) &&
+  !others.some(({ policy, exclusive }) => policy === name && !exclusive);
+
+const without = (keys: RegExp, settings: Settings = {}): Settings =>
+  Object.fromEntries(Object.entries(settings).filter(([key]) => !keys.test(key)));
+
+/** False for an object that belongs to a connection, the server or a plugin, or whose name HTTP cannot carry. */
+export const isDeclarable = ({ name = '', exclusive, arguments: args }: Queue): boolean =>
+  !exclusive && !/^amq\.|^\.{0,2}$|[\r\n]/.test(name) && args?.['x-internal-purpose'] === undefined;
+
+/** Declares queues in another virtual host with their bindings and exchanges; with `whole`, all other exchanges too. */
+export async function copyTopology(
+  run: MigrationRun,
+  [from, to]: readonly [string, string],
+  queues: readonly Queue[],
+  { whole = false } = {},
+): Promise<void> {
+  const { api } = run;
+  const names = new Set(queues.map(({ name }) => name));
+  const bindings = (await explicitBindings(run, from)).filter((binding) =>
+    binding.destination_type === 'queue' ? names.has(binding.destination) : whole,
+  );
+  const sources = new Set(bindings.map(({ source }) => source));
+  const exchanges = new Set(await listExchangeNames(api, to));
+  const wanted = (await collectItems(exchangeItems(api, from)))
+    .filter(isDeclarable)
+    .filter(({ name = '' }) => !exchanges.has(name) && (whole || sources.has(name)));
+  await run.each(
+    wanted,
+    async ({ name = '', type = '', durable = true, auto_delete = false, internal = false, arguments: args }) => {
+      await declareExchange(api, to, name, { type, durable, auto_delete, internal, arguments: { ...args } });
+      exchanges.add(name);
+    },
+  );
+  await run.each(queues, (queue) => {
+    const { name = '', durable = true, auto_delete = false } = queue;
+    // Otherwise the default queue type would decide.
+    const type = isAtLeast(run.version, '3.10.8') && { 'x-queue-type': typeOfQueue(queue) };
+    return declareQueue(api, to, name, { durable, auto_delete, arguments: { ...type, ...queue.arguments } });
+  });
+  await run.each(await missingBindings(run, to, bindings), async (binding) => {
+    const { source = '', destination = '', destination_type } = binding;
+    if (exchanges.has(source) && (destination_type === 'queue' || exchanges.has(destination)))
+      await addBinding(run, to, binding);
+    else
+      run.warn(`the binding from ${source} to ${destination} is not copied: its exchange cannot be declared in ${to}`);
+  });
+}
+
+const upstream = { component: 'federation-upstream', name: `${temporaryPrefix}upstream` };
+
+/** Lets the new queues pull from the old ones. A queue has only one policy, so each temporary one repeats its keys. */
+export async function federate(run: MigrationRun, into: string): Promise<void> {
+  if (!federatesQuorumQueues(run.version)) return;
+  const { api, record } = run;
+  await removeTemporaryPolicies(run, into);
+  const value = { uri: localUri(record.vhost), 'ack-mode': 'on-confirm', 'trust-user-id': true };
+  await putParameter(api, { ...upstream, vhost: into, value });
+  const [old, present, policies] = await Promise.all([run.queues(), run.queues(into), listPolicies(api, into)]);
+  const queues = [...present.values()].filter((queue) => old.has(queue.name ?? '') && typeOfQueue(queue) !== 'stream');
+  let number = 0;
+  for (const [original, group] of grouped(queues, ({ policy }) => policy ?? '')) {
+    const keys = without(/^federation-/, policies.find(({ name }) => name === original)?.definition);
+    for (const { pattern } of exactPatterns(group.map(({ name = '' }) => name))) {
+      await writePolicy(run, into, {
+        ...{ name: `${temporaryPrefix}federation-${++number}`, pattern, 'apply-to': 'queues' },
+        ...{ priority: priorityAbove(policies), definition: { ...keys, 'federation-upstream': upstream.name } },
+      });
+    }
+  }
+}
+
+export async function stopFederation(run: MigrationRun, into: string): Promise<void> {
+  await removeTemporaryPolicies(run, into);
+  await isFound(deleteParameter(run.api, { ...upstream, vhost: into }));
+}
+
+/** Limits and topic permissions restrict a client, so they are in place before its permission. */
+async function copyAccess(run: MigrationRun, into: string): Promise<void> {
+  const { api, record } = run;
+  const { vhost, borrowed = [] } = record;
+  const limits = (await listVhostLimits(api, vhost))[0]?.value ?? {};
+  // An aborted attempt may have closed it.
+  await setConnectionLimit(api, into, undefined);
+  if (Object.keys(limits).length > 0) await putVhostLimits(api, into, limits);
+  await run.each(await listVhostTopicPermissions(api, vhost), ({ user = '', exchange = '', write = '', read = '' }) =>
+    putTopicPermission(api, into, user, { exchange, write, read }),
+  );
+  const permissions = (await listVhostPermissions(api, vhost)).flatMap((row) => {
+    const loan = borrowed.find((entry) => entry.vhost === vhost && entry.user === row.user);
+    return loan === undefined ? row : (loan.before ?? []);
+  });
+  const copyOf = (user: string) => permissions.find((row) => row.user === user);
+  await run.save({
+    borrowed: borrowed.map((loan) => (loan.vhost === into ? { ...loan, before: copyOf(loan.user) } : loan)),
+  });
+  await run.each(permissions, (row) => grant(run, into, row));
+}

@@ -1,0 +1,158 @@
+// While a queue is replaced, its messages wait in a holding queue. That is a classic queue, mirrored if the old ones
+// are: only a classic queue has an exact count over HTTP, and only its deletion can demand that it is empty.
+
+import { printJson } from '../../api/json.js';
+import { isFound } from '../../api/not-found.js';
+import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } from '../../api/policies.js';
+import { deleteQueue } from '../../api/queues.js';
+import { declareQueue, deleteExchange, listExchangeNames } from '../../api/topology.js';
+import { noLimit } from '../../cluster/definitions/quorum/policy-copies.js';
+import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/settings.js';
+import { CheckFailed } from '../../errors.js';
+import { counted } from '../../format/prose.js';
+import { type MigrationRun, messagesIn, type QueuesByName } from './migration-run.js';
+import { declareEntrance, type Move, moveMessages } from './move.js';
+import type { PlannedQueue } from './plan/vhost-plan.js';
+import { deadLetterRoute, isTemporary, temporaryName, temporaryPrefix } from './record.js';
+
+export const policyKinds: readonly PolicyKind[] = ['policies', 'operator-policies'];
+
+/** Does all that can be done while clients still work: policies, holding queues, and a try of each new declaration. */
+export async function prepare(run: MigrationRun): Promise<void> {
+  const { api, record } = run;
+  const { vhost, queues, copies } = record;
+  await run.save();
+  for (const kind of policyKinds) await putHoldingPolicy(run, kind);
+  for (const copy of copies) await writePolicy(run, vhost, copy, copy.kind);
+  for (const { name, arguments: args } of new Map(
+    queues.map((queue) => [printJson(queue.arguments), queue]),
+  ).values()) {
+    await declareDurable(run, temporaryName(name, 'probe'), args);
+    await isFound(deleteQueue(api, vhost, temporaryName(name, 'probe')));
+  }
+  await run.each(queues, (queue) => declareHolding(run, queue));
+}
+
+export const declareDurable = ({ api, record }: MigrationRun, name: string, args: Settings): Promise<void> =>
+  declareQueue(api, record.vhost, name, { durable: true, auto_delete: false, arguments: args });
+
+export function writePolicy({ api }: MigrationRun, vhost: string, policy: Policy, kind?: PolicyKind): Promise<void> {
+  const { name = '', pattern = '', definition = {}, priority = 0, 'apply-to': applyTo = 'all' } = policy;
+  return putPolicy(api, vhost, name, { pattern, definition, priority, 'apply-to': applyTo }, kind);
+}
+
+export const priorityAbove = (policies: readonly Policy[]): number =>
+  Math.floor(Math.max(0, ...policies.map(({ priority = 0 }) => Number(priority)))) + 1;
+
+/** Outranks all policies, so that their limits and TTLs do not reach the temporary objects. */
+export async function putHoldingPolicy(run: MigrationRun, kind: PolicyKind): Promise<void> {
+  const { vhost, queues, copies } = run.record;
+  const present = await listPolicies(run.api, vhost, kind);
+  const isOperator = kind === 'operator-policies';
+  if (isOperator && present.length === 0) return;
+  const storage = {
+    ...(!isAtLeast(run.version, '3.12.0') && { 'queue-mode': 'lazy' }),
+    ...(queues.some(({ mirrored }) => mirrored) && {
+      'ha-mode': 'exactly',
+      'ha-params': 3,
+      'ha-sync-mode': 'automatic',
+    }),
+  };
+  const policy = {
+    ...{ name: `${temporaryPrefix}holding`, pattern: `^${temporaryPrefix.replace('.', '\\.')}` },
+    ...{ priority: priorityAbove([...present, ...copies]), 'apply-to': isOperator ? 'queues' : 'all' },
+    definition: { ...noLimit, ...(!isOperator && storage) },
+  };
+  await writePolicy(run, vhost, policy, kind);
+}
+
+/** A message can expire while it is held. If its queue dead-letters, a second queue keeps it until its target is back. */
+async function declareHolding(run: MigrationRun, { name, oldArguments, before }: PlannedQueue): Promise<void> {
+  const [holding, expired] = holdingNames(name);
+  const classic = { 'x-queue-type': 'classic' };
+  const { exchange, routingKey } = deadLetterRoute(oldArguments, before.definition);
+  if (exchange === undefined) return declareDurable(run, holding, classic);
+  await declareDurable(run, expired, classic);
+  await declareEntrance(run, run.record.vhost, expired, expired);
+  await declareDurable(run, holding, {
+    ...classic,
+    'x-dead-letter-exchange': expired,
+    'x-dead-letter-routing-key': routingKey,
+  });
+}
+
+export const holdingNames = (queue: string) =>
+  [temporaryName(queue, 'holding'), temporaryName(queue, 'expired')] as const;
+
+export const heldFor = (queues: QueuesByName, name: string): number => messagesIn(queues, ...holdingNames(name));
+
+/** Counts the migrated queues and their holding queues. */
+export const countAll = (run: MigrationRun): Promise<QueuesByName> =>
+  run.countedQueues(run.record.queues.flatMap(({ name }) => [name, ...holdingNames(name)]));
+
+export const moveToHolding = (run: MigrationRun, queues: readonly PlannedQueue[]): Promise<void> =>
+  moveMessages(
+    run,
+    queues.map((queue) => ({
+      ...{ name: temporaryName(queue.name, 'out'), backlog: queue },
+      ...{ source: queue.name, target: { queue: temporaryName(queue.name, 'holding') } },
+    })),
+  );
+
+export const moveFromHolding = (run: MigrationRun): Promise<void> =>
+  moveMessages(
+    run,
+    run.record.queues.map((queue) => ({
+      ...{ name: temporaryName(queue.name, 'in'), backlog: queue },
+      ...{ source: temporaryName(queue.name, 'holding'), target: { queue: queue.name } },
+    })),
+  );
+
+/** Sends the messages that expired while they were held to the dead letter exchanges of their queues. */
+export async function forwardExpired(run: MigrationRun): Promise<void> {
+  const exchanges = new Set(await listExchangeNames(run.api, run.record.vhost));
+  const moves = run.record.queues.flatMap((queue): Move[] => {
+    const { exchange } = deadLetterRoute(queue.oldArguments, queue.before.definition);
+    if (exchange === undefined) return [];
+    // Without that exchange, the queue itself gets them back: rabbitctl discards nothing.
+    const target = exchanges.has(exchange) ? { exchange } : { queue: queue.name };
+    return [
+      {
+        name: temporaryName(queue.name, 'dead-letters'),
+        source: temporaryName(queue.name, 'expired'),
+        target,
+        backlog: queue,
+      },
+    ];
+  });
+  if (moves.length > 0) await moveMessages(run, moves);
+}
+
+/** Deletes the temporary objects. Throws CheckFailed, and deletes nothing, if a holding queue has a message. */
+export async function removeHolding(run: MigrationRun): Promise<void> {
+  const { api, record } = run;
+  const queues = await countAll(run);
+  const holding = record.queues.flatMap(({ name }) => holdingNames(name)).filter((name) => queues.has(name));
+  const full = holding.find((name) => messagesIn(queues, name) > 0);
+  if (full !== undefined) {
+    const hint = 'Abort the run: that returns them to their queue, and converted queues stay converted.';
+    throw new CheckFailed(`queue ${full} still holds ${counted(messagesIn(queues, full), 'message')}`, { hint });
+  }
+  await run.each(holding, (name) => isFound(deleteQueue(api, record.vhost, name, { ifEmpty: true, ifUnused: true })));
+  const probes = record.queues.map(({ name }) => temporaryName(name, 'probe')).filter((name) => queues.has(name));
+  await run.each(probes, (name) => isFound(deleteQueue(api, record.vhost, name)));
+  await removeTemporaryExchanges(run, record.vhost);
+  await removeTemporaryPolicies(run, record.vhost);
+}
+
+export async function removeTemporaryExchanges(run: MigrationRun, vhost: string): Promise<void> {
+  const names = (await listExchangeNames(run.api, vhost)).filter((name) => isTemporary({ name }));
+  await run.each(names, (name) => isFound(deleteExchange(run.api, vhost, name)));
+}
+
+export async function removeTemporaryPolicies({ api }: MigrationRun, vhost: string): Promise<void> {
+  for (const kind of policyKinds) {
+    const policies = (await listPolicies(api, vhost, kind)).filter(isTemporary);
+    for (const { name = '' } of policies) await isFound(deletePolicy(api, vhost, name, kind));
+  }
+}

@@ -1,0 +1,130 @@
+import { printJson } from '../../api/json.js';
+import type { ManagementApi } from '../../api/management-api.js';
+import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
+import { listQueues, type Queue } from '../../api/queues.js';
+import { asRecord } from '../../api/shapes.js';
+import type { ClusterState } from '../../cluster/lock/state-name.js';
+import { type CliError, TimedOut, Unavailable } from '../../errors.js';
+import { runClusterState } from '../engine/cluster-state.js';
+import type { Engine } from '../engine/engine.js';
+import { type PollOptions, waitUntil } from '../engine/wait-until.js';
+import { type Migration, migrationParameter, parameterValue } from './record.js';
+
+export type QueuesByName = ReadonlyMap<string, Queue>;
+
+/** Requests that are sent at a time. */
+const batchSize = 8;
+
+/** The context of a migration's steps: its record in the cluster, and the current state with its time limit. */
+export class MigrationRun {
+  readonly api: ManagementApi;
+  #state: ClusterState = 'prepare';
+  #timeout = 60;
+  #reportedAt = 0;
+
+  constructor(
+    readonly engine: Engine,
+    public record: Migration,
+    /** Of RabbitMQ. */
+    readonly version: string,
+    /** The user that rabbitctl logs in as. */
+    readonly user: string,
+  ) {
+    this.api = engine.cluster.api;
+  }
+
+  /** Performs a state unless the record has it as done, and records it with the changes that `perform` returns. */
+  async once(state: ClusterState, perform: () => Promise<Partial<Migration>> | Promise<void>): Promise<void> {
+    if (this.record.done.includes(state)) return;
+    await this.always(state, async () => {
+      const changes = (await perform()) ?? {};
+      await this.save({ ...changes, done: [...this.record.done, state] });
+    });
+  }
+
+  always(state: ClusterState, perform: () => Promise<void>): Promise<void> {
+    return runClusterState(this.engine, state, (timeout) => {
+      [this.#state, this.#timeout, this.#reportedAt] = [state, timeout, 0];
+      return this.engine.stopwatch.waiting(perform);
+    });
+  }
+
+  /** Stores changes to the record and reads them back. Throws Locked if another process has taken the run over. */
+  async save(changes: Partial<Migration> = {}): Promise<void> {
+    const record = { ...this.record, ...changes };
+    const name = migrationParameter(record.vhost);
+    await this.engine.lock.check();
+    await putGlobalParameter(this.api, name, parameterValue(record, this.engine.plan.members));
+    await this.wait(async () => {
+      const { migration } = asRecord(await getGlobalParameter(this.api, name));
+      return migration === printJson(record) || `the cluster has not stored global parameter ${name}`;
+    });
+    this.record = record;
+  }
+
+  async deleteRecord(): Promise<void> {
+    await this.engine.lock.check();
+    await deleteGlobalParameter(this.api, migrationParameter(this.record.vhost));
+  }
+
+  /** Polls within the time limit of the state, also while no node answers. Throws TimedOut. */
+  wait(ask: () => Promise<true | string>, options: Partial<PollOptions> = {}): Promise<void> {
+    const { clock, signal } = this.engine;
+    const helps = (error: CliError) => error instanceof Unavailable || error instanceof TimedOut;
+    const report = (reason: string) => this.report(reason);
+    return waitUntil(ask, { clock, signal, helps, report, timeout: this.#timeout, every: 250, ...options });
+  }
+
+  /** Shows the progress, at most once a second. */
+  report(reason: string): void {
+    const now = this.engine.clock.now();
+    if (now - this.#reportedAt < 1000) return;
+    this.#reportedAt = now;
+    this.engine.emit({ event: 'waiting', state: this.#state, reason });
+  }
+
+  warn(message: string): void {
+    this.engine.emit({ event: 'warning', message });
+  }
+
+  /** Changes a few objects at a time, as long as this process has the lock. No request is still open when it throws. */
+  async each<T>(items: readonly T[], change: (item: T) => Promise<unknown>): Promise<void> {
+    for (let first = 0; first < items.length; first += batchSize) {
+      this.engine.signal.throwIfAborted();
+      await this.engine.lock.check();
+      const results = await Promise.allSettled(items.slice(first, first + batchSize).map((item) => change(item)));
+      const failed = results.find((result) => result.status === 'rejected');
+      if (failed !== undefined) throw failed.reason;
+    }
+  }
+
+  /**
+   * Lists queues without the statistics. A classic queue answers itself, so `messages` is exact and includes the
+   * unacknowledged ones; it is absent if the queue is down. A quorum queue publishes its count every 5 s.
+   */
+  async queues(vhost = this.record.vhost): Promise<QueuesByName> {
+    const columns = ['type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy', 'messages'];
+    const queues = await listQueues(this.api, vhost, columns);
+    return new Map(queues.map((queue) => [queue.name ?? '', queue]));
+  }
+
+  /** Like `queues`, but waits until each of the named queues has a count or does not exist. */
+  async countedQueues(names: readonly string[], vhost = this.record.vhost): Promise<QueuesByName> {
+    let queues: QueuesByName = new Map();
+    await this.wait(async () => {
+      queues = await this.queues(vhost);
+      const silent = names.find((name) => queues.has(name) && typeof queues.get(name)?.messages !== 'number');
+      return silent === undefined || `queue ${silent} does not answer`;
+    });
+    return queues;
+  }
+}
+
+/** Seconds after which a quorum queue has published its count twice. */
+export const quorumCountSeconds = 11;
+
+export const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0);
+
+/** Adds up the messages of the named queues. */
+export const messagesIn = (queues: QueuesByName, ...names: readonly string[]): number =>
+  sum(names.map((name) => queues.get(name)?.messages ?? 0));

@@ -1,0 +1,140 @@
+import { commandToType } from '../../advice.js';
+import { bind, bindingsBetween } from '../../api/bindings.js';
+import { isFound } from '../../api/not-found.js';
+import { deleteParameter, listParameters, putParameter } from '../../api/parameters.js';
+import { declareExchange, deleteExchange } from '../../api/topology.js';
+import { joinNames } from '../../checks/message-parts.js';
+import { CheckFailed, TimedOut } from '../../errors.js';
+import { counted } from '../../format/prose.js';
+import { duration } from '../../format/time-text.js';
+import { type MigrationRun, messagesIn, sum } from './migration-run.js';
+import type { Backlog } from './plan/speed.js';
+import { isTemporary } from './record.js';
+
+/** The move of all messages of one queue. */
+export interface Move {
+  /** Of the shovel, and of the exchange in front of a target queue. */
+  readonly name: string;
+  readonly source: string;
+  readonly target: { readonly queue: string } | { readonly exchange: string };
+  /** Gives the mean size of the messages. */
+  readonly backlog?: Backlog | undefined;
+}
+
+interface Route {
+  readonly from: string;
+  readonly to: string;
+}
+
+const parallelShovels = 4;
+/** The unconfirmed messages of a shovel are held in memory. */
+const bytesInFlight = 16 * 2 ** 20;
+
+/**
+ * Runs shovels until every source is empty and no shovel is left. A shovel acknowledges a message only after its target
+ * confirmed it, and its own state is never taken as proof. The shovels of a killed run are kept, because a restart
+ * would duplicate messages. Throws TimedOut if nothing moves within the time limit of the state.
+ */
+export async function moveMessages(
+  run: MigrationRun,
+  moves: readonly Move[],
+  route: Route = { from: run.record.vhost, to: run.record.vhost },
+): Promise<void> {
+  const { clock, signal } = run.engine;
+  const active = await stopShovels(run, route, new Set(moves.map(({ name }) => name)));
+  const sources = moves.map(({ source }) => source);
+  const startedAt = clock.now();
+  let [total, fewest, isDone] = [0, Number.POSITIVE_INFINITY, false];
+  const advance = async (): Promise<true | string> => {
+    const queues = await run.countedQueues(sources, route.from);
+    const waiting = moves.filter(({ source }) => messagesIn(queues, source) > 0);
+    const emptied = moves.filter(({ name, source }) => active.has(name) && messagesIn(queues, source) === 0);
+    isDone = waiting.length === 0 && active.size === 0;
+    await run.each(emptied, ({ name }) => stopShovel(run, route, name).then(() => active.delete(name)));
+    const next = waiting.filter(({ name }) => !active.has(name)).slice(0, Math.max(0, parallelShovels - active.size));
+    await run.each(next, (move) => startShovel(run, route, move).then(() => active.add(move.name)));
+    const left = sum(waiting.map(({ source }) => messagesIn(queues, source)));
+    const hasAdvanced = left < fewest;
+    [total, fewest] = [Math.max(total, left), Math.min(fewest, left)];
+    const progress = progressText(total, left, (clock.now() - startedAt) / 1000);
+    if (left > 0) run.report(progress);
+    return isDone || hasAdvanced || progress;
+  };
+  try {
+    while (!isDone) {
+      const askedAt = clock.now();
+      await run.wait(advance);
+      // Each poll asks every queue, so a slow answer earns a longer pause.
+      if (fewest > 0) await clock.sleep(Math.min(1000, 100 + clock.now() - askedAt), signal);
+    }
+  } catch (cause) {
+    if (!(cause instanceof TimedOut)) throw cause;
+    // A shovel can hang with unacknowledged messages. Deleting it returns them to their queue.
+    await stopShovels(run, route);
+    const stuck = moves.filter(({ name }) => active.has(name)).map(({ source }) => source);
+    const hint = `An alarm or a full target queue stops a shovel; the broker's log has the reason. Check: ${commandToType('health')}`;
+    throw new TimedOut(`messages do not leave ${joinNames(stuck) || route.from}: ${cause.message}`, { hint, cause });
+  }
+}
+
+/** `2500 of 10000 messages moved, about 6.0 s left`. */
+export function progressText(total: number, left: number, seconds: number): string {
+  const moved = total - left;
+  return `${moved} of ${counted(total, 'message')} moved${moved === 0 ? '' : `, about ${duration((seconds * left) / moved)} left`}`;
+}
+
+async function startShovel(run: MigrationRun, { from, to }: Route, { name, source, target, backlog }: Move) {
+  if ('queue' in target) await declareEntrance(run, to, name, target.queue);
+  const size = backlog?.bytes ? backlog.bytes / backlog.messages : 32 * 1024;
+  const value = {
+    ...{ 'src-uri': localUri(from), 'src-queue': source },
+    ...{ 'dest-uri': localUri(to), 'dest-exchange': 'queue' in target ? name : target.exchange },
+    ...{ 'ack-mode': 'on-confirm', 'reconnect-delay': 1 },
+    'src-prefetch-count': Math.min(1000, Math.ceil(bytesInFlight / size)),
+  };
+  await putParameter(run.api, { component: 'shovel', vhost: from, name, value });
+}
+
+/** The URI of a connection inside the node, which has no user and needs no permission. */
+export const localUri = (vhost: string): string =>
+  `amqp:///${encodeURIComponent(vhost).replace(/[!'()*]/g, (mark) => `%${mark.charCodeAt(0).toString(16)}`)}`;
+
+/**
+ * Declares a fanout exchange that leads only to the queue, so routing keys survive and `CC` makes no copies. An unbound
+ * exchange would confirm and drop every message. This one is auto-delete: if the queue vanishes, publishing fails.
+ */
+export async function declareEntrance(
+  { api }: MigrationRun,
+  vhost: string,
+  name: string,
+  queue: string,
+): Promise<void> {
+  await declareExchange(api, vhost, name, {
+    type: 'fanout',
+    durable: true,
+    auto_delete: true,
+    internal: false,
+    arguments: {},
+  });
+  const ends = { vhost, source: name, destination: queue, destination_type: 'queue' } as const;
+  await bind(api, ends, { routing_key: '', arguments: {} });
+  if ((await bindingsBetween(api, ends)).length === 0)
+    throw new CheckFailed(`queue ${queue} did not get its binding from exchange ${name}`);
+}
+
+/** Deletes the migration's shovels except the `wanted` ones. Returns the names of those that remain. */
+export async function stopShovels(run: MigrationRun, route: Route, wanted = new Set<string>()): Promise<Set<string>> {
+  const names = (await listParameters(run.api))
+    .filter((parameter) => parameter.component === 'shovel' && parameter.vhost === route.from && isTemporary(parameter))
+    .map(({ name = '' }) => name);
+  await run.each(
+    names.filter((name) => !wanted.has(name)),
+    (name) => stopShovel(run, route, name),
+  );
+  return new Set(names.filter((name) => wanted.has(name)));
+}
+
+async function stopShovel({ api }: MigrationRun, { from, to }: Route, name: string): Promise<void> {
+  await isFound(deleteParameter(api, { component: 'shovel', vhost: from, name }));
+  await isFound(deleteExchange(api, to, name));
+}

@@ -1,0 +1,50 @@
+import { commandToType } from '../../../advice.js';
+import type { Queue } from '../../../api/queues.js';
+import { joinNames } from '../../../checks/message-parts.js';
+import { typeOfQueue, type VhostObjects } from '../../../cluster/definitions/quorum/convert.js';
+import { currentPolicy, withDefaults } from '../../../cluster/definitions/quorum/policy-choice.js';
+import { mergeDefinitions, type Settings } from '../../../cluster/definitions/quorum/settings.js';
+import type { RunFinding } from '../../preflight/verdict.js';
+import { deadLetterRoute, isTemporary } from '../record.js';
+import type { VhostSurvey } from './survey.js';
+import { convertedQueues, type VhostPlan } from './vhost-plan.js';
+
+/** Finds the obstacles to replacing queues in place. */
+export function windowBlockers(vhost: VhostSurvey, plan: VhostPlan, version: string): readonly RunFinding[] {
+  if (plan.into !== undefined) return [];
+  const converted = convertedQueues(plan);
+  const names = new Set(converted.map(({ name }) => name));
+  const list = (queues: readonly Queue[]) => joinNames(queues.map(({ name = '' }) => name));
+  // No binding can catch a message that the default exchange routes to a missing queue.
+  const senders = vhost.queues.filter((queue) => {
+    if (names.has(queue.name ?? '') || queue.exclusive) return false;
+    const { exchange, routingKey } = deadLetterRoute(queue.arguments, policyDefinitionOf(queue, vhost, version));
+    return exchange === '' && (routingKey === undefined || names.has(routingKey));
+  });
+  const leftovers = vhost.queues.filter(isTemporary);
+  const deadLettering = converted.filter(
+    (queue) => deadLetterRoute(queue.oldArguments, queue.before.definition).exchange !== undefined,
+  );
+  const needed = vhost.queues.length + converted.length + deadLettering.length + 1;
+  const limit = Number(vhost.limits['max-queues'] ?? -1);
+  return [
+    senders.length > 0 &&
+      `other queues dead-letter through the default exchange, which drops messages while their target is replaced: ${list(senders)}\nConvert them in the same run, or move the queues to a new virtual host with --into.`,
+    leftovers.length > 0 &&
+      `the holding queues of another migration exist: ${list(leftovers)}\nTo inspect it: ${commandToType('migrate-queues status')}`,
+    limit >= 0 &&
+      limit < needed &&
+      `max-queues is ${limit}, and the run needs ${needed} with its temporary queues\nChange the limit: ${commandToType('set_vhost_limits', ['DEFINITION'], { vhost: vhost.name })}`,
+  ].flatMap((message) => (message === false ? [] : [{ level: 'blocker', message }]));
+}
+
+/** Returns the merged keys of a queue's policy and operator policy, without waiting for the statistics. */
+export function policyDefinitionOf(queue: Queue, vhost: Omit<VhostObjects, 'queues'>, version: string): Settings {
+  const user = { name: queue.name ?? '', type: typeOfQueue(queue) };
+  const definition = (policies: VhostObjects['policies'], reported: Queue['policy']) =>
+    currentPolicy(policies.map(withDefaults), { ...user, reported }, version).policy?.definition;
+  return mergeDefinitions(
+    definition(vhost.policies, queue.policy),
+    definition(vhost.operatorPolicies, queue.operator_policy),
+  );
+}

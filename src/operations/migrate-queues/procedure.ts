@@ -1,0 +1,110 @@
+import { commandToType } from '../../advice.js';
+import { isFound } from '../../api/not-found.js';
+import { getVhost } from '../../api/vhosts.js';
+import { whoAmI } from '../../api/who-am-i.js';
+import { CheckFailed, Locked } from '../../errors.js';
+import type { Engine } from '../engine/engine.js';
+import type { Abort, ClosingWords, ClusterProcedure } from '../engine/procedure.js';
+import { borrowPermissions } from './access.js';
+import { buildBeside } from './beside.js';
+import { emptyVhost, reopenVhost } from './finish.js';
+import { abortInPlace, convertInPlace } from './in-place.js';
+import { MigrationRun } from './migration-run.js';
+import { parseMigration, readMigration } from './record.js';
+import { ofType } from './replace.js';
+import { planRun } from './run-plan.js';
+import { migrationStatus, queuesOf } from './status.js';
+
+/** Converts the classic queues of one virtual host to quorum queues. */
+export const migrateQueues: ClusterProcedure = {
+  plan: planRun,
+  run: migrate,
+  progress: migrationStatus,
+  withoutRun: migrationStatus,
+  planAbort,
+};
+
+async function migrate(engine: Engine): Promise<ClosingWords | undefined> {
+  const { run, stage } = await openRun(engine);
+  const { way, into, aborting } = run.record;
+  if (stage === 'over') return undefined;
+  if (aborting) {
+    const hint = `Complete the abort: ${commandToType('migrate-queues abort')}`;
+    throw new CheckFailed('this run is partly aborted and cannot be resumed', { hint });
+  }
+  return withAccess(run, () => {
+    if (into === undefined) return convertInPlace(run);
+    return way === 'beside' ? buildBeside(run, into) : emptyVhost(run, into);
+  });
+}
+
+async function planAbort(engine: Engine): Promise<Abort> {
+  const { run, stage } = await openRun(engine);
+  const { way, vhost, into } = run.record;
+  if (stage !== 'begun') {
+    const message = stage === 'over' ? 'its work was already complete' : 'it has left nothing to undo';
+    return { lines: [], go: async () => ({ message }) };
+  }
+  if (!(await isFound(getVhost(run.api, vhost))) && into === undefined) {
+    const message = `virtual host ${vhost} no longer exists`;
+    return { lines: [], go: () => run.deleteRecord().then(() => ({ message })) };
+  }
+  const abort = (lines: readonly string[], undo: () => Promise<ClosingWords>): Abort => ({
+    lines,
+    go: async () => {
+      // The run may have advanced while the question was open.
+      const stored = await readMigration(engine.cluster, vhost);
+      if (stored === undefined) return { message: 'another process had already ended it' };
+      run.record = stored;
+      await run.save({ aborting: true });
+      return withAccess(run, undo);
+    },
+  });
+  if (into === undefined) {
+    const lines = [
+      `Held messages return to their queues in ${vhost}, and then clients are let in.`,
+      'Queues that are already quorum queues stay so.',
+      'If a queue was partly emptied, its oldest messages return behind the others, and some may be duplicated.',
+    ];
+    return abort(lines, () => abortInPlace(run));
+  }
+  if (way === 'beside')
+    return abort([`${into} is closed, and its messages move to ${vhost}.`], () => emptyVhost(run, into));
+  if (run.record.done.includes('move-out') && run.record.access === undefined)
+    return abort(['All messages have moved, so only the clean-up remains.'], () => emptyVhost(run, into));
+  return abort([`Clients may use both ${vhost} and ${into} again. Messages that have moved stay where they are.`], () =>
+    reopenVhost(run, into),
+  );
+}
+
+/** The record is written first and deleted last. Without one, the run has either not begun or is over. */
+async function openRun(engine: Engine): Promise<{ run: MigrationRun; stage: 'new' | 'begun' | 'over' }> {
+  const { cluster, plan } = engine;
+  const planned = parseMigration(plan.task);
+  const [stored, { rabbitmq }, user] = await Promise.all([
+    readMigration(cluster, planned.vhost),
+    cluster.version(),
+    whoAmI(cluster.api),
+  ]);
+  if (stored?.way === planned.way) return { run: new MigrationRun(engine, stored, rabbitmq, user), stage: 'begun' };
+  const run = new MigrationRun(engine, planned, rabbitmq, user);
+  const isOver =
+    planned.way === 'in-place'
+      ? ofType('classic', planned.queues, await queuesOf(cluster.api, planned.vhost)).length === 0
+      : planned.way !== 'beside' && stored === undefined;
+  return { run, stage: isOver ? 'over' : 'new' };
+}
+
+/** Gives rabbitctl's user access for the work. If the work stops while clients are out, says so. */
+async function withAccess(run: MigrationRun, work: () => Promise<ClosingWords>): Promise<ClosingWords> {
+  const { vhost, into = vhost } = run.record;
+  try {
+    for (const name of new Set([vhost, into])) await borrowPermissions(run, name);
+    return await work();
+  } catch (error) {
+    const { access } = run.record;
+    if (access !== undefined && !(error instanceof Locked))
+      run.warn(`clients are kept out of ${access.vhost} until you resume or abort this run`);
+    throw error;
+  }
+}

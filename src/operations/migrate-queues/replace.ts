@@ -1,0 +1,165 @@
+import { type Binding, bind, listBindings, sameArguments } from '../../api/bindings.js';
+import { isFound } from '../../api/not-found.js';
+import { listPolicies, type Policy } from '../../api/policies.js';
+import { deleteQueue } from '../../api/queues.js';
+import { deleteExchange, listExchangeNames } from '../../api/topology.js';
+import { joinNames } from '../../checks/message-parts.js';
+import { policyMismatches, typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
+import { isAtLeast, mergeDefinitions } from '../../cluster/definitions/quorum/settings.js';
+import { CheckFailed } from '../../errors.js';
+import { refuseAllConnections, setConnectionLimit } from './access.js';
+import { countAll, declareDurable, moveToHolding, putHoldingPolicy } from './holding.js';
+import { type MigrationRun, messagesIn, type QueuesByName } from './migration-run.js';
+import { declareEntrance } from './move.js';
+import type { PlannedQueue } from './plan/vhost-plan.js';
+import { isTemporary, temporaryName } from './record.js';
+
+/**
+ * Replaces the emptied classic queues with quorum queues. The broker confirms and drops a message for a queue that is
+ * missing, so no connection is allowed meanwhile. All queues are empty first, so none dead-letters into the gap.
+ */
+export async function replaceQueues(run: MigrationRun): Promise<void> {
+  const { api } = run;
+  const { vhost, queues } = run.record;
+  await restoreQueues(run, ({ arguments: args }) => args);
+  const old = ofType('classic', queues, await run.queues());
+  await run.wait(async () => {
+    await setConnectionLimit(api, vhost, undefined);
+    await moveToHolding(run, old);
+    await refuseAllConnections(run, vhost);
+    const now = await countAll(run);
+    const refilled = old.map(({ name }) => name).filter((name) => messagesIn(now, name) > 0);
+    return refilled.length === 0 || `messages still arrive in ${joinNames(refilled)}`;
+  });
+  const bindings = byQueue(await saveBindings(run, old));
+  let replaced = queues.length - old.length;
+  await run.each(old, async (queue) => {
+    await replaceQueue(run, queue, bindings.get(queue.name) ?? []);
+    run.report(`${++replaced} of ${queues.length} queues replaced`);
+  });
+  // 3.8.9 gives a new quorum queue the right policy only when any policy is written.
+  if (!isAtLeast(run.version, '3.8.10')) await putHoldingPolicy(run, 'policies');
+  await run.wait(() => compareWithPlan(run));
+  await setConnectionLimit(api, vhost, undefined);
+}
+
+/** Returns the planned queues that exist with this type. */
+export const ofType = (
+  type: string,
+  planned: readonly PlannedQueue[],
+  present: QueuesByName,
+): readonly PlannedQueue[] =>
+  planned.filter(({ name }) => present.has(name) && typeOfQueue(present.get(name) ?? {}) === type);
+
+async function replaceQueue(run: MigrationRun, queue: PlannedQueue, bindings: readonly Binding[]): Promise<void> {
+  const { api, record } = run;
+  const { vhost } = record;
+  // The relay catches messages that the broker routes by itself, and keeps auto-delete exchanges alive.
+  const relay = temporaryName(queue.name, 'relay');
+  if (bindings.length > 0) await declareEntrance(run, vhost, relay, temporaryName(queue.name, 'holding'));
+  for (const binding of bindings)
+    await addBinding(run, vhost, { ...binding, destination: relay, destination_type: 'exchange' });
+  await deleteQueue(api, vhost, queue.name, { ifEmpty: true, ifUnused: true });
+  await declareDurable(run, queue.name, queue.arguments);
+  for (const binding of bindings) await addBinding(run, vhost, binding);
+  if (bindings.length > 0) await deleteExchange(api, vhost, relay);
+}
+
+/** Repairs interrupted replacements: declares the missing queues, adds their saved bindings and removes the relays. */
+export async function restoreQueues(
+  run: MigrationRun,
+  argumentsOf: (queue: PlannedQueue) => PlannedQueue['arguments'],
+) {
+  const { api, record } = run;
+  const { vhost, queues, bindings = [] } = record;
+  const present = await run.queues();
+  await run.each(
+    queues.filter(({ name }) => !present.has(name)),
+    (queue) => declareDurable(run, queue.name, argumentsOf(queue)),
+  );
+  const exchanges = new Set(await listExchangeNames(api, vhost));
+  const hasSource = ({ source = '' }: Binding) => exchanges.has(source);
+  for (const binding of await missingBindings(run, vhost, bindings)) {
+    if (hasSource(binding)) await addBinding(run, vhost, binding);
+    else run.warn(`exchange ${binding.source} no longer exists, so queue ${binding.destination} is not bound to it`);
+  }
+  if (!bindings.every(hasSource)) await run.save({ bindings: bindings.filter(hasSource) });
+  const relays = queues.map(({ name }) => temporaryName(name, 'relay')).filter((name) => exchanges.has(name));
+  await run.each(relays, (name) => isFound(deleteExchange(api, vhost, name)));
+}
+
+/** Records the current bindings of the queues that are about to be deleted, and returns them. */
+export async function saveBindings(run: MigrationRun, queues: readonly PlannedQueue[]): Promise<readonly Binding[]> {
+  const names = new Set(queues.map(({ name }) => name));
+  const isOwn = ({ destination = '', destination_type }: Binding) =>
+    destination_type === 'queue' && names.has(destination);
+  const current = (await explicitBindings(run, run.record.vhost)).filter(isOwn);
+  await run.save({ bindings: [...(run.record.bindings ?? []).filter((binding) => !isOwn(binding)), ...current] });
+  return current;
+}
+
+/** Lists the bindings without those of the default exchange and of temporary exchanges. */
+export async function explicitBindings({ api }: MigrationRun, vhost: string): Promise<readonly Binding[]> {
+  const all = await listBindings(api, vhost, ['source', 'destination', 'destination_type', 'routing_key', 'arguments']);
+  return all.filter(({ source = '' }) => source !== '' && !isTemporary({ name: source }));
+}
+
+/** Binding twice is not harmless: an old consistent-hash exchange would double the queue's share. */
+export async function missingBindings(run: MigrationRun, vhost: string, wanted: readonly Binding[]) {
+  const keyOf = (binding: Binding) =>
+    JSON.stringify([binding.source, binding.destination_type, binding.destination, binding.routing_key]);
+  const present = grouped(await explicitBindings(run, vhost), keyOf);
+  return wanted.filter(
+    (binding) =>
+      !present.get(keyOf(binding))?.some((other) => sameArguments({ ...other.arguments }, { ...binding.arguments })),
+  );
+}
+
+export function addBinding({ api }: MigrationRun, vhost: string, binding: Binding): Promise<void> {
+  const { source = '', destination = '', routing_key = '' } = binding;
+  const destination_type = binding.destination_type === 'queue' ? 'queue' : 'exchange';
+  return bind(
+    api,
+    { vhost, source, destination, destination_type },
+    { routing_key, arguments: { ...binding.arguments } },
+  );
+}
+
+const byQueue = (bindings: readonly Binding[]) => grouped(bindings, ({ destination = '' }) => destination);
+
+export function grouped<T>(items: readonly T[], keyOf: (item: T) => string): ReadonlyMap<string, readonly T[]> {
+  const groups = new Map<string, T[]>();
+  for (const item of items) if (groups.get(keyOf(item))?.push(item) === undefined) groups.set(keyOf(item), [item]);
+  return groups;
+}
+
+/** Returns true if the quorum queues in `vhost` have the planned arguments, bindings and policy, or else a difference. */
+export async function compareWithPlan(
+  run: MigrationRun,
+  vhost = run.record.vhost,
+  planned = run.record.queues,
+): Promise<true | string> {
+  const [queues, policies, operatorPolicies, [unbound]] = await Promise.all([
+    run.queues(vhost),
+    listPolicies(run.api, vhost),
+    listPolicies(run.api, vhost, 'operator-policies'),
+    missingBindings(run, vhost, run.record.bindings ?? []),
+  ]);
+  const definitionOf = (all: readonly Policy[], wanted: unknown) => all.find(({ name }) => name === wanted)?.definition;
+  for (const queue of planned) {
+    const found = queues.get(queue.name);
+    if (found === undefined) return `queue ${queue.name} is missing`;
+    if (!sameArguments(found.arguments, queue.arguments))
+      return `queue ${queue.name} does not have the planned arguments`;
+    const actual = mergeDefinitions(
+      definitionOf(policies, found.policy),
+      definitionOf(operatorPolicies, queue.after.operatorPolicy),
+    );
+    const keys = policyMismatches(queue, actual, run.version);
+    if (keys.length === 0) continue;
+    throw new CheckFailed(`the policy of queue ${queue.name} differs from the plan in ${keys.join(', ')}`, {
+      hint: `It has ${found.policy || 'no policy'}, and the plan has ${queue.after.policy ?? 'none'}. Correct the policies, then resume.`,
+    });
+  }
+  return unbound === undefined || `queue ${unbound.destination} lacks a binding from exchange ${unbound.source}`;
+}

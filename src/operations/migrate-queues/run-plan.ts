@@ -1,0 +1,164 @@
+import { commandToType } from '../../advice.js';
+import { printJson } from '../../api/json.js';
+import { emptyIfNotFound, isFound } from '../../api/not-found.js';
+import { listParameters } from '../../api/parameters.js';
+import { listVhostPermissions } from '../../api/permissions.js';
+import { checkVhost, getVhost } from '../../api/vhosts.js';
+import { joinNames } from '../../checks/message-parts.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import type { ClusterState } from '../../cluster/lock/state-name.js';
+import { CheckFailed } from '../../errors.js';
+import { counted } from '../../format/prose.js';
+import type { PlanResult } from '../engine/procedure.js';
+import type { RunOptions } from '../engine/run-options.js';
+import type { RunNodes } from '../member.js';
+import type { Verdict } from '../preflight/verdict.js';
+import { shovelsWithoutUser } from './access.js';
+import { besideStates, nextCommands } from './beside.js';
+import { isMovable } from './finish.js';
+import { sum } from './migration-run.js';
+import { clusterVerdicts } from './plan/cluster-checks.js';
+import { planMigration } from './plan/migration-plan.js';
+import { speedText, vhostLines } from './plan/report.js';
+import { referenceSpeed } from './plan/speed.js';
+import { takeMigrationSurvey } from './plan/survey.js';
+import { convertedQueues, planVhost } from './plan/vhost-plan.js';
+import { directionOf, type Migration, readMigrations } from './record.js';
+import { awaitsFinish, connectedClientLines } from './status.js';
+
+interface Planned {
+  readonly migration: Migration;
+  readonly details: readonly string[];
+  readonly verdicts: readonly Verdict[];
+}
+
+const statesOf: Readonly<Record<Migration['way'], readonly ClusterState[]>> = {
+  'in-place': ['prepare', 'lock-out', 'move-out', 'replace', 'move-in', 'let-in', 'clean-up'],
+  beside: besideStates,
+  finish: ['lock-out', 'move-out', 'clean-up'],
+  return: ['lock-out', 'move-out', 'clean-up'],
+};
+
+/** Plans a run. Throws CheckFailed if the request does not fit the open migration of the virtual host. */
+export async function planRun(cluster: Cluster, { members }: RunNodes, options: RunOptions): Promise<PlanResult> {
+  const { migration, details, verdicts } = await planWork(cluster, options);
+  const plan = {
+    ...{ cluster: cluster.name, options, nodes: [], members: members.map(({ name }) => name), details },
+    ...{ toDo: migration.queues.length === 0 ? [] : statesOf[migration.way], task: printJson(migration) },
+  };
+  return { plan, verdicts };
+}
+
+async function planWork(cluster: Cluster, options: RunOptions): Promise<Planned> {
+  const { vhost = '/', end } = options.migration ?? {};
+  const open = (await readMigrations(cluster)).find((found) => found.vhost === vhost || found.into === vhost);
+  if (open === undefined) {
+    if (end === undefined) return planStart(cluster, vhost, options);
+    throw new CheckFailed(`virtual host ${vhost} is not being migrated to a new one`, {
+      hint: `Name the old virtual host with --vhost. To list the open migrations: ${commandToType('migrate-queues status')}`,
+    });
+  }
+  if (!awaitsFinish(open)) {
+    const details = [
+      `An earlier migration of ${open.vhost} is unfinished and has lost its lock. This run continues it with its own selection.`,
+    ];
+    return { migration: open, details, verdicts: [] };
+  }
+  if (end !== undefined && open.vhost === vhost) return planEnd(cluster, { ...open, way: end, done: [] }, options);
+  throw new CheckFailed(`virtual host ${open.vhost} is already being migrated to ${open.into}`, {
+    hint: nextCommands(open).join('\n'),
+  });
+}
+
+async function planStart(
+  cluster: Cluster,
+  vhost: string,
+  { migration: selection, overrides }: RunOptions,
+): Promise<Planned> {
+  const { vhosts, verdicts, speed } = await planMigration(cluster, { ...selection, vhost }, { overrides });
+  const [plan] = vhosts;
+  if (plan === undefined) throw new CheckFailed(`virtual host ${vhost} was deleted while the plan was made`);
+  const { into, copies, setsDefaultQueueType: defaultQueueType, seconds: predictedSeconds } = plan;
+  const queues = convertedQueues(plan).map((queue) => ({ ...queue, changes: [] }));
+  const way = into === undefined ? 'in-place' : 'beside';
+  const parameters = (await listParameters(cluster.api)).filter((parameter) => parameter.vhost === vhost);
+  const ofKind = (kind: RegExp) => parameters.filter(({ component = '' }) => kind.test(component));
+  const links =
+    into === undefined
+      ? [
+          ...about(
+            'links',
+            'warning',
+            await shovelsWithoutUser(cluster.api, vhost),
+            'shovels are paused while clients are out',
+          ),
+          ...about(
+            'links',
+            'warning',
+            ofKind(/^federation-upstream$/),
+            'federation links keep running while messages move, so their messages can overtake older ones. Upstreams',
+          ),
+        ]
+      : about(
+          'links',
+          'warning',
+          ofKind(/^(shovel|federation-)/),
+          `shovels and federation upstreams are not copied to ${into}; move them like clients`,
+        );
+  return {
+    migration: { way, vhost, into, queues, copies, defaultQueueType, predictedSeconds, done: [] },
+    details: [...vhostLines(plan), ...(queues.length === 0 ? [] : [speedText(speed)])],
+    verdicts: [...verdicts, ...(queues.length === 0 ? [] : links)],
+  };
+}
+
+async function planEnd(cluster: Cluster, migration: Migration, { overrides }: RunOptions): Promise<Planned> {
+  const { api } = cluster;
+  const [from, to] = directionOf(migration);
+  await checkVhost(api, to);
+  const permissions = await emptyIfNotFound(api, listVhostPermissions(api, from));
+  if (!(await isFound(getVhost(api, from))))
+    return { migration, details: [`Virtual host ${from} no longer exists.`], verdicts: [] };
+  const survey = await takeMigrationSurvey(cluster, from);
+  const plans = survey.vhosts.map((vhost) => planVhost(survey, vhost, { into: to }, referenceSpeed));
+  const queues = survey.vhosts.flatMap((vhost) => vhost.queues);
+  const admitted = new Set((await listVhostPermissions(api, to)).map(({ user }) => user));
+  const strangers = permissions.filter(({ user }) => !admitted.has(user)).map(({ user = '' }) => ({ name: user }));
+  const clients = await connectedClientLines(cluster, from);
+  const verdicts: readonly Verdict[] = [
+    ...clusterVerdicts(survey, plans, { into: to }).map(
+      (verdict): Verdict =>
+        verdict.override && overrides.includes(verdict.override) ? { ...verdict, level: 'warning' } : verdict,
+    ),
+    { check: 'clients', level: clients.length > 1 ? 'warning' : 'ok', message: clients.join('\n') },
+    ...about('access', 'warning', strangers, `users of ${from} have no permissions in ${to}`),
+    ...about(
+      'links',
+      'blocker',
+      await shovelsWithoutUser(api, from),
+      `shovels still use ${from}; delete them or point them to ${to}`,
+    ),
+    ...about(
+      'queues',
+      'warning',
+      queues.filter((queue) => !isMovable(queue)),
+      'the messages of streams and of exclusive, auto-delete and server-named queues are not moved',
+    ),
+  ];
+  const messages = sum(queues.filter(isMovable).map(({ messages = 0 }) => messages));
+  return {
+    migration,
+    verdicts,
+    details: [`Closes virtual host ${from}, and moves its ${counted(messages, 'message')} to ${to}.`],
+  };
+}
+
+const about = (
+  check: string,
+  level: Verdict['level'],
+  objects: readonly { readonly name?: string }[],
+  problem: string,
+): readonly Verdict[] =>
+  objects.length === 0
+    ? []
+    : [{ check, level, message: `${problem}: ${joinNames(objects.map(({ name = '' }) => name))}` }];

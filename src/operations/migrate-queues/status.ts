@@ -1,0 +1,99 @@
+import { commandToType } from '../../advice.js';
+import type { ManagementApi } from '../../api/management-api.js';
+import { emptyIfNotFound } from '../../api/not-found.js';
+import { listVhostPermissions } from '../../api/permissions.js';
+import { listQueues } from '../../api/queues.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
+import { counted } from '../../format/prose.js';
+import { localTime } from '../../format/time-text.js';
+import type { Plan } from '../engine/plan.js';
+import type { RunProgress } from '../engine/procedure.js';
+import type { QueueStatus } from '../progress/status-text.js';
+import { connectionsIn, connectionText, hasNoUser } from './access.js';
+import { nextCommands } from './beside.js';
+import { holdingNames } from './holding.js';
+import type { QueuesByName } from './migration-run.js';
+import { type Migration, parseMigration, readMigrations } from './record.js';
+import { grouped } from './replace.js';
+
+/** Names every queue that holds messages of an open migration or of the run with this plan. */
+export async function migrationStatus(cluster: Cluster, plan?: Plan): Promise<RunProgress> {
+  const stored = await readMigrations(cluster);
+  const planned = plan && parseMigration(plan.task);
+  const migrations =
+    planned === undefined || stored.some(({ vhost }) => vhost === planned.vhost) ? stored : [planned, ...stored];
+  const parts = await Promise.all(
+    migrations.map(async (migration) => {
+      const { vhost, into } = migration;
+      const queues = await placesOf(cluster.api, migration);
+      const next =
+        vhost === planned?.vhost
+          ? []
+          : awaitsFinish(migration)
+            ? nextCommands(migration)
+            : [`Its run has lost the lock. To continue it: ${commandToType('migrate-queues run', [], { vhost })}`];
+      const lines = [...(await clientLines(cluster, migration)), ...queueLines(queues, into !== undefined), ...next];
+      const title = `Virtual host ${vhost}, ${into === undefined ? 'in place' : `into ${into}`}`;
+      return { queues, details: [title, ...lines.map((line) => `  ${line}`)] };
+    }),
+  );
+  return { details: parts.flatMap(({ details }) => details), queues: parts.flatMap(({ queues }) => queues) };
+}
+
+/** True if both virtual hosts serve clients. No run is in progress then. */
+export const awaitsFinish = ({ way, done, aborting }: Migration): boolean =>
+  way === 'beside' && done.includes('let-in') && !aborting;
+
+/** Uses the list of all queues, which an administrator can read while it is locked out of the virtual host. */
+export async function queuesOf(api: ManagementApi, vhost: string): Promise<QueuesByName> {
+  const all = await listQueues(api, undefined, ['type', 'auto_delete', 'exclusive', 'arguments', 'messages']);
+  return new Map(all.filter((queue) => queue.vhost === vhost).map((queue) => [queue.name ?? '', queue]));
+}
+
+async function placesOf(api: ManagementApi, { vhost, into, queues }: Migration): Promise<readonly QueueStatus[]> {
+  const place = (present: QueuesByName, queue: string, name = queue): readonly QueueStatus[] => {
+    const found = present.get(name);
+    return found === undefined
+      ? []
+      : [{ queue, vhost: found.vhost ?? '', name, type: typeOfQueue(found), messages: found.messages ?? null }];
+  };
+  const old = await queuesOf(api, vhost);
+  if (into === undefined)
+    return queues.flatMap(({ name }) => [name, ...holdingNames(name)].flatMap((holder) => place(old, name, holder)));
+  return [old, await queuesOf(api, into)].flatMap((present) =>
+    [...present.keys()].flatMap((name) => place(present, name)),
+  );
+}
+
+function queueLines(places: readonly QueueStatus[], isBeside: boolean): readonly string[] {
+  const text = ({ queue, vhost, name, type, messages }: QueueStatus) =>
+    `${messages ?? 'an unknown number'} in ${name === queue ? `the ${type} queue` : name}${isBeside ? ` of ${vhost}` : ''}`;
+  const lines = [...grouped(places, ({ queue }) => queue)].map(([queue, holders]) => {
+    const shown = holders.filter(({ name, messages }) => name === queue || messages !== 0).map(text);
+    const gap = holders.some(({ name }) => name === queue) ? [] : ['deleted and not yet declared again'];
+    return `  ${queue}: ${[...gap, ...shown].join(', ')}`;
+  });
+  return ['Messages (the count of a quorum queue can be 5 s old):', ...lines];
+}
+
+async function clientLines(cluster: Cluster, { vhost, into, access }: Migration): Promise<readonly string[]> {
+  if (access !== undefined)
+    return [`Clients are kept out of ${access.vhost} since ${localTime(new Date(access.since).toISOString())}.`];
+  return into === undefined ? ['Clients may connect.'] : connectedClientLines(cluster, vhost);
+}
+
+/** Returns a heading, and a line for each client of the virtual host. */
+export async function connectedClientLines(cluster: Cluster, vhost: string): Promise<readonly string[]> {
+  const { api } = cluster;
+  const [{ rabbitmq: version }, permissions] = await Promise.all([
+    cluster.version(),
+    emptyIfNotFound(api, listVhostPermissions(api, vhost)),
+  ]);
+  const clients = (await connectionsIn({ api, version }, vhost, permissions)).filter((client) => !hasNoUser(client));
+  if (clients.length === 0) return [`No client is connected to ${vhost}.`];
+  return [
+    `${counted(clients.length, 'client')} still connected to ${vhost}:`,
+    ...clients.map((client) => `  ${connectionText(client)}`),
+  ];
+}

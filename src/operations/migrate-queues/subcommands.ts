@@ -1,0 +1,48 @@
+import type { Result } from '../../format/result.js';
+import { readClusterLock } from '../engine/read-lock.js';
+import { lockedBy, readStoredPlan } from '../engine/run-lock.js';
+import type { RunOptions } from '../engine/run-options.js';
+import { type OperationInput, operation, withArguments } from '../operation.js';
+import { type Action, defaultOperationFlags, runOptionsOf } from '../operation-flags.js';
+import type { Selection } from './plan/vhost-plan.js';
+import { readMigration } from './record.js';
+import { awaitsFinish } from './status.js';
+
+type EngineFlags = 'take-over' | 'detailed-exit-codes';
+
+/** Each subcommand declares only the options that it uses. */
+type Input = Omit<OperationInput, 'args' | 'flags'> & {
+  readonly flags: Omit<OperationInput['flags'], EngineFlags> & Partial<Record<EngineFlags, boolean>> & Selection;
+};
+
+/** Passes a subcommand of migrate-queues to the engine. */
+export async function migrationCommand(
+  subcommand: Exclude<Action, 'plan'> | 'finish',
+  input: Input,
+  run?: string,
+): Promise<Result> {
+  const flags = { 'take-over': false, 'detailed-exit-codes': false, ...input.flags };
+  const { vhost = '/', pattern, policy, into, drop } = flags;
+  const goesBack = subcommand === 'abort' && (await isBetweenRuns(input, vhost));
+  const end = subcommand === 'finish' ? 'finish' : goesBack ? 'return' : undefined;
+  const action = subcommand === 'finish' || goesBack ? 'run' : subcommand;
+  const options = (): RunOptions => ({
+    ...runOptionsOf('migrate-queues', { ...defaultOperationFlags, ...flags }),
+    migration: { vhost, pattern, policy, into, drop, end },
+  });
+  // A spread would call the getters of the context.
+  const context = Object.assign(Object.create(input), { flags });
+  return operation('migrate-queues', withArguments(context, { action, run }), options);
+}
+
+/** True if the new virtual host is ready and no run is open. Throws Locked if --vhost names another than the open run's. */
+async function isBetweenRuns({ cluster, flags }: Input, vhost: string): Promise<boolean> {
+  const [{ held }, migration] = await Promise.all([
+    readClusterLock(cluster, 'migrate-queues'),
+    readMigration(cluster, vhost),
+  ]);
+  if (held === undefined) return migration !== undefined && awaitsFinish(migration);
+  const running = (await readStoredPlan({ cluster }, held)).options.migration?.vhost ?? vhost;
+  if (flags.vhost !== undefined && running !== vhost) throw lockedBy(held);
+  return false;
+}

@@ -1,0 +1,261 @@
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { localUri } from '../../../src/operations/migrate-queues/move.js';
+import { temporaryName } from '../../../src/operations/migrate-queues/record.js';
+import type { QueueStatus } from '../../../src/operations/progress/status-text.js';
+import type { Lab } from '../../lab/lab.js';
+import { reportToStderr } from '../../lab/report.js';
+import { until } from '../../lab/until.js';
+import { runsTier } from '../../tiers.js';
+import { type AfterWrite, bodies, numbers, Scene } from './scene.js';
+import { Traffic } from './traffic.js';
+
+const backlog = 'größe 注文 / 1';
+const sweep = test.runIf(runsTier('all'));
+
+/** Describes the tests of migrate-queues for any version and number of nodes. The plugins must be enabled. */
+export function describeMigration(lab: () => Lab): void {
+  let scene: Scene;
+  let traffic: Traffic;
+  beforeEach(async () => {
+    scene = await new Scene(lab()).open();
+    traffic = new Traffic(scene);
+  });
+  afterEach(async () => {
+    await traffic.stop();
+    await scene.close();
+  });
+
+  const run = (...more: string[]) => ['run', '-p', scene.vhost, ...more];
+  const ends = async (code: number, ...call: Parameters<Scene['migrate']>) => {
+    const ran = await scene.migrate(...call);
+    expect(ran.code, ran.output).toBe(code);
+    return ran.output;
+  };
+  const killAfter = (write: RegExp, argv = run()) => ends(137, argv, { afterWrite: (seen) => write.test(seen) });
+  const contents = async (queue: string, vhost?: string) => bodies(await scene.drain(queue, vhost));
+
+  test('in place under traffic, killed at both ends of every state and resumed from two machines', async () => {
+    const [hasTtl, hasPriorities] = [lab().suite !== 'bullseye', !scene.isMirrored];
+    const deadLetters = { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'empty' };
+    const properties = { userId: scene.app, priority: 2, expiration: '86400000', messageId: 'id' };
+    await scene.fill('empty', 0);
+    await scene.fill('copies', 0, { args: { ...deadLetters, 'x-message-ttl': 86_400_000, 'x-max-priority': 9 } });
+    await scene.fill(backlog, 300, { args: { 'x-queue-mode': 'lazy' }, properties: { ...properties, CC: ['copies'] } });
+    await scene.client(async (channel) => {
+      channel.sendToQueue('copies', Buffer.from('urgent'), { priority: 9 });
+      await channel.assertExchange('brief', 'topic', { autoDelete: true });
+      await channel.bindQueue('empty', 'brief', '#');
+    });
+    await scene.in('PUT', 'vhost-limits/V/max-connections', { value: 50 });
+    await scene.in('PUT', `topic-permissions/V/${scene.app}`, { exchange: 'amq.topic', write: '^live', read: '.*' });
+    await traffic.start();
+    const before = await scene.surroundings();
+    const drop = hasPriorities ? [] : ['--drop', hasTtl ? 'max-priority' : 'max-priority,message-ttl'];
+    const points = await killEverywhere(scene, run(...drop), 300);
+    for (const state of ['prepare', 'lock-out', 'move-out', 'replace', 'move-in', 'let-in', 'clean-up', 'release'])
+      expect(points).toContain(`start of ${state}`);
+    const { duplicates, inOrder } = await traffic.finish();
+    reportToStderr(
+      `  ${points.length} kills, ${traffic.confirmed.length} confirmed messages, ${duplicates} duplicates`,
+    );
+    expect(inOrder).toBe(true);
+    expect(await scene.types()).toEqual({ empty: 'quorum', copies: 'quorum', live: 'quorum', [backlog]: 'quorum' });
+    expect(await scene.surroundings()).toEqual(before);
+    const moved = await scene.drain(backlog);
+    expect(bodies(moved)).toEqual(numbers(300));
+    expect(moved[0]).toMatchObject({
+      fields: { routingKey: backlog },
+      properties: { ...properties, headers: { CC: ['copies'] } },
+    });
+    await scene.client(async (channel) => {
+      await channel.assertQueue('empty', { arguments: { 'x-queue-type': 'quorum' } });
+      channel.reject(await until('a message', () => channel.get('copies')), false);
+      expect(String((await until('a dead letter', () => channel.get('empty'))).content)).toBe('urgent');
+    });
+    expect(await contents('copies')).toEqual(numbers(300));
+  });
+
+  test('abort declares a deleted queue again, with its messages and bindings', async () => {
+    await scene.fill('orders', 50);
+    await scene.client((channel) => channel.bindQueue('orders', 'amq.topic', '#'));
+    const before = [await scene.surroundings(), await scene.in('GET', 'policies/V')];
+    await killAfter(/^DELETE .*\/orders\?/);
+    await expect(scene.connect()).rejects.toThrow();
+    expect(await ends(0, ['status'], { elsewhere: true })).toContain(
+      `orders: deleted and not yet declared again, 50 in ${temporaryName('orders', 'holding')}`,
+    );
+    expect(await ends(76, ['abort', '--take-over'], { elsewhere: true })).toContain('no queue was converted');
+    expect([await scene.surroundings(), await scene.in('GET', 'policies/V')]).toEqual(before);
+    expect([await scene.types(), await contents('orders')]).toEqual([{ orders: 'classic' }, numbers(50)]);
+  });
+
+  test('beside: clients move one by one, and finish names the last one and moves the rest', async () => {
+    await scene.fill(backlog, 300);
+    await traffic.start();
+    if (runsTier('all')) await killEverywhere(scene, run('--into', scene.into), 300);
+    else await ends(0, run('--into', scene.into));
+    expect(await scene.types(scene.into)).toEqual({ live: 'quorum', [backlog]: 'quorum' });
+    traffic.places.consumer = scene.into;
+    const federated = traffic.confirmed.length + 120;
+    if (lab().suite !== 'bullseye') await until('federated messages', () => traffic.consumed.length > federated);
+    traffic.places.publisher = scene.into;
+    await scene.fill('late', 3);
+    await scene.connect();
+    const named = await killAfter(/"state":"lock-out"/, ['finish', '-p', scene.vhost]);
+    expect(named).toMatch(new RegExp(`still connected to .*\\s+${scene.app} `));
+    if (runsTier('all')) await killEverywhere(scene, ['resume'], 300);
+    else await ends(0, ['resume']);
+    await traffic.finish();
+    expect([await contents(backlog, scene.into), await contents('late', scene.into)]).toEqual([
+      numbers(300),
+      numbers(3),
+    ]);
+    await expect(scene.connect()).rejects.toThrow();
+    expect(JSON.stringify(await scene.in('GET', 'definitions/V', undefined, scene.into))).not.toMatch(
+      /rabbitctl-migrate|ha-mode/,
+    );
+  });
+
+  sweep('beside: abort undoes finish, and then brings the messages back to the old virtual host', async () => {
+    await scene.fill('orders', 20);
+    await ends(0, run('--into', scene.into));
+    expect(await ends(69, run())).toContain('already being migrated');
+    await killAfter(/^DELETE .*parameters\/shovel/, ['finish', '-p', scene.vhost]);
+    await ends(76, ['abort']);
+    expect(await contents('orders')).toEqual([]);
+    expect(await ends(0, ['status'])).toContain('To finish:');
+    expect(await ends(0, ['abort', '-p', scene.vhost])).toContain('moved 20 messages');
+    expect(await contents('orders')).toEqual(numbers(20));
+  });
+
+  sweep.each(['prepare', 'lock-out', 'move-out', 'replace', 'move-in', 'let-in', 'clean-up', 'release'])(
+    'abort in %s',
+    async (state) => {
+      await scene.fill('orders', 20);
+      const before = await scene.surroundings();
+      await killAfter(new RegExp(`"state":"${state}"`));
+      await ends(76, ['abort']);
+      expect([await scene.surroundings(), await contents('orders')]).toEqual([before, numbers(20)]);
+    },
+  );
+
+  sweep('deletes nothing if the counts differ, until the user accepts that', async () => {
+    await scene.fill('orders', 5);
+    await scene.fill('orders', 3, { properties: { expiration: 1 } });
+    expect(await ends(75, run())).toMatch(/clients are kept out of[\s\S]*orders \(8 before the move, 5 after it\)/);
+    expect((await scene.types()).orders).toBe('classic');
+    expect(await ends(0, ['resume', '--allow-missing-messages'])).toContain('3 messages expired');
+    expect(await contents('orders')).toEqual(numbers(5));
+  });
+
+  sweep('keeps dead letters: from a holding queue, and from another queue while their target is missing', async () => {
+    await scene.fill('orders', 0, {
+      args: { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'orders-dead' },
+    });
+    await scene.fill('orders-dead', 0);
+    await scene.fill('other', 2, { args: { 'x-dead-letter-exchange': 'amq.fanout' } });
+    await scene.client((channel) => channel.bindQueue('orders-dead', 'amq.fanout', ''));
+    await killAfter(/"state":"replace"/, run('--pattern', '^orders'));
+    const expiring = { routing_key: temporaryName('orders', 'holding'), properties: { expiration: '1' } };
+    await scene.in('POST', 'exchanges/V/amq.default/publish', {
+      ...expiring,
+      payload: 'expired',
+      payload_encoding: 'string',
+    });
+    await killAfter(/^DELETE .*\/orders-dead\?/, ['resume']);
+    await scene.in('PUT', 'policies/V/none', { pattern: '^other$', priority: 1, definition: { 'max-length': 0 } });
+    await until('the dead letters', async () => (await messagesByStatus(scene, 'orders-dead')) === 2);
+    await ends(0, ['resume']);
+    expect(await contents('orders-dead')).toEqual(['0', '1', 'expired']);
+  });
+
+  sweep(
+    'pauses a shovel without a user, under an operator policy, and goes on after its lock was removed',
+    async () => {
+      await scene.fill('orders', 9);
+      await scene.fill('inbox', 0);
+      await scene.in('PUT', 'operator-policies/V/short', {
+        pattern: '^r',
+        'apply-to': 'queues',
+        definition: { 'max-length': 1 },
+      });
+      const uri = localUri(scene.vhost);
+      await scene.in('PUT', 'parameters/shovel/V/theirs', {
+        value: { 'src-uri': uri, 'src-queue': 'inbox', 'dest-uri': [uri], 'dest-queue': 'orders' },
+      });
+      const before = await scene.surroundings();
+      expect(await killAfter(/"state":"move-in"/)).toMatch(/shovel theirs .* is paused/);
+      await scene.ask('DELETE', 'global-parameters/rabbitctl_lock');
+      expect(await ends(0, ['status'])).toContain('has lost the lock');
+      await ends(0, run(), { elsewhere: true });
+      expect([await scene.surroundings(), await contents('orders')]).toEqual([before, numbers(9)]);
+      await scene.client(async (channel) => {
+        channel.sendToQueue('inbox', Buffer.from('again'));
+        await until('the shovel to work', () => channel.get('orders'));
+      });
+    },
+  );
+
+  sweep('loses nothing if the new queue vanishes under its shovel', async () => {
+    await scene.fill('orders', 20);
+    const afterWrite: AfterWrite = async (write) => {
+      if (/^POST .*\.in\/q\/orders/.test(write)) await scene.in('DELETE', 'queues/V/orders');
+      return false;
+    };
+    await ends(75, run(), { afterWrite });
+    await ends(76, ['abort']);
+    expect(await contents('orders')).toEqual(numbers(20));
+  });
+
+  sweep('refuses a run in which the default exchange could drop dead letters', async () => {
+    await scene.fill('orders', 0);
+    await scene.fill('retry', 0, { args: { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'orders' } });
+    expect(await ends(69, run('--pattern', '^orders'))).toMatch(/dead-letter through the default exchange.*retry/);
+  });
+
+  sweep('moves 100,000 messages in order, with progress', async () => {
+    await scene.fill(backlog, 100_000);
+    await traffic.start();
+    const output = await ends(0, run());
+    expect(output).toMatch(/\d+ of 100\d{3} messages moved, about .* left[\s\S]*Clients were kept out for .*predicted/);
+    expect(await traffic.finish()).toMatchObject({ inOrder: true });
+    expect(await contents(backlog)).toEqual(numbers(100_000));
+  });
+}
+
+/**
+ * Kills a run at each point that it has not passed yet, and resumes it on the other machine. Returns the points. The
+ * sweeps kill after every distinct write, and check each time that `status` accounts for the backlog.
+ */
+async function killEverywhere(scene: Scene, argv: readonly string[], messages: number): Promise<readonly string[]> {
+  const points = new Set<string>();
+  for (let attempt = 0; ; attempt++) {
+    const known = points.size;
+    const afterWrite = (write: string) => {
+      const point = pointOf(write);
+      return points.size === known && point !== undefined && points.add(point).size > known;
+    };
+    const { code, output } = await scene.migrate(attempt === 0 ? argv : ['resume', '--take-over'], {
+      afterWrite,
+      elsewhere: attempt % 2 === 1,
+    });
+    expect([0, 137], `after ${[...points].at(-1)}\n${output}`).toContain(code);
+    if (code === 0) return [...points];
+    if (runsTier('all'))
+      await until('status to name all messages', async () => (await messagesByStatus(scene, backlog)) >= messages);
+  }
+}
+
+function pointOf(write: string): string | undefined {
+  if (/rabbitctl_(lock|plan)/.test(write)) return write.match(/"state":"([\w-]+)"/)?.[1]?.replace(/^/, 'start of ');
+  const done = write.match(/"done\\":\[[^\]]*?([\w-]+)\\"\]/)?.[1];
+  if (done !== undefined) return `end of ${done}`;
+  if (/^DELETE .*rabbitctl_migration/.test(write)) return 'end of clean-up';
+  const isDistinct = runsTier('all') && !write.includes('/connections/');
+  return isDistinct ? write.replace(/ \{.*/s, '').replaceAll(/[\da-f]{16}/g, '') : undefined;
+}
+
+async function messagesByStatus(scene: Scene, name: string): Promise<number> {
+  const { queues } = JSON.parse((await scene.migrate(['status', '-o', 'json'])).stdout) as { queues: QueueStatus[] };
+  return queues.filter(({ queue }) => queue === name).reduce((sum, { messages }) => sum + (messages ?? 0), 0);
+}

@@ -1,0 +1,49 @@
+import { beforeAll, describe, expect, test } from 'vitest';
+import { describeMigration } from '../hosts/migration/scenarios.js';
+import { bodies, enablePlugins, numbers, Scene } from '../hosts/migration/scene.js';
+import { Traffic } from '../hosts/migration/traffic.js';
+import type { Lab } from '../lab/lab.js';
+import { packagesOf, presentPackages, versionIn } from '../lab/packages.js';
+import { publish } from '../lab/repository.js';
+import { withOwnLab } from '../lab/with-own-lab.js';
+import { freshCluster } from './cluster-of-lab.js';
+import { toldBy, UpgradeOperator } from './upgrade-operator.js';
+
+function describeCluster(lab: () => Lab): void {
+  beforeAll(async () => {
+    await freshCluster(lab());
+    await enablePlugins(lab());
+  });
+  describe('mirrored on three nodes', () => describeMigration(lab));
+}
+
+withOwnLab({ suite: 'bookworm', hosts: 3, prefix: 'mb' }, 'migrate-queues on 3.10.8', describeCluster);
+
+withOwnLab({ suite: 'bullseye', hosts: 3, prefix: 'mg' }, 'migrate-queues on 3.8.9', (lab) => {
+  describeCluster(lab);
+
+  test('the converted cluster upgrades to 3.10.8 and loses nothing', async ({ onTestFinished }) => {
+    const files = await packagesOf('bullseye', 'bookworm');
+    await publish(lab(), [...(await presentPackages('bullseye')), ...files]);
+    const later = await versionIn(files.find((file) => /\/rabbitmq-server_/.test(file)) ?? '');
+    const [scene, operator] = [await new Scene(lab()).open(), new UpgradeOperator(lab())];
+    const traffic = await new Traffic(scene).start();
+    onTestFinished(async () => {
+      operator.leave();
+      await traffic.stop();
+      await scene.close();
+    });
+    for (const flag of ['drop_unroutable_metric', 'empty_basic_get_metric'])
+      await scene.host.ctl('enable_feature_flag', flag);
+    await scene.fill('orders', 1000);
+    const migrated = await operator.run('migrate-queues', 'run', '-p', scene.vhost, '--yes');
+    expect(migrated.code, toldBy(migrated)).toBe(0);
+    const target = ['--to', later, '--allow-unsupported-path'];
+    await operator.awaitUnblocked('rolling-upgrade', 'plan', ...target);
+    const upgraded = await operator.run('rolling-upgrade', ...target, '--yes');
+    expect(upgraded.code, toldBy(upgraded)).toBe(0);
+    await traffic.finish();
+    expect(await scene.types()).toEqual({ live: 'quorum', orders: 'quorum' });
+    expect(bodies(await scene.drain('orders'))).toEqual(numbers(1000));
+  });
+});
