@@ -51,20 +51,26 @@ const applyToByQueueType: Readonly<Record<string, string>> = {
  * differently or be slow.
  */
 export function patternMatches(pattern: string, name: string): boolean | undefined {
-  const [bytes, subject] = [pattern, name].map((text) => Buffer.from(text, 'utf8').toString('latin1')) as [
-    string,
-    string,
-  ];
-  if (/[\0-\x1f\x7f]/.test(bytes + subject)) return undefined;
+  if (!compiled.has(pattern)) compiled.set(pattern, compile(bytesOf(pattern)));
+  const both = pattern + name;
+  if (!/[^ -~]/.test(both)) return compiled.get(pattern)?.test(name);
+  // Whether a non-ASCII byte is a letter depends on character tables.
+  if (/[\0-\x1f\x7f]/.test(both) || /\\[wW]/.test(pattern)) return undefined;
+  return compiled.get(pattern)?.test(bytesOf(name));
+}
+
+/** A plan matches each policy against thousands of queues. */
+const compiled = new Map<string, RegExp | undefined>();
+const bytesOf = (text: string): string => Buffer.from(text, 'utf8').toString('latin1');
+
+function compile(bytes: string): RegExp | undefined {
   const tokens = [...bytes.matchAll(tokenPattern)].map(([found]) => found);
   if (tokens.join('') !== bytes) return undefined;
-  // Whether a non-ASCII byte is a letter depends on character tables.
-  if (/[\x80-\xff]/.test(bytes + subject) && /\\[wW]/.test(bytes)) return undefined;
   // Nested repetition can cause catastrophic backtracking.
   const unbounded = tokens.filter((part) => /^[*+{]/.test(part)).length;
   if (unbounded > 3 || (unbounded > 1 && /\)[*+{]/.test(bytes)) || /\(\?[=!].*\)[*+?{]/.test(bytes)) return undefined;
   try {
-    return new RegExp(bytes).test(subject);
+    return new RegExp(bytes);
   } catch {
     return undefined;
   }

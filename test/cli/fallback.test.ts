@@ -210,7 +210,7 @@ describe('a server that fails', () => {
     const definitions = { vhosts: [{ name: 'Läden' }], queues: [] };
     let file: string;
     beforeEach(async () => {
-      node = await broker({ 'GET definitions': 500, 'GET cluster-name': { name: 'Köln' } });
+      node = await broker({ 'GET definitions': 500, 'GET exchanges': [], 'GET cluster-name': { name: 'Köln' } });
       tool = nodeTool(node.url, {
         stdout: `10:00:00.000 [warning] a line of the log\n${JSON.stringify(definitions)}\n`,
       });

@@ -1,6 +1,6 @@
 import { type ManagementApi, path, type RequestOptions } from '../../api/management-api.js';
-import { getOverview, identityColumns } from '../../api/overview.js';
 import { asRecord } from '../../api/shapes.js';
+import { CliError, Interrupted, NotFound } from '../../errors.js';
 import { hasFeature } from '../capabilities.js';
 import type { Node } from '../cluster.js';
 import { isServerError } from '../fallback.js';
@@ -45,8 +45,7 @@ async function* streamExport(
   options: RequestOptions = {},
 ): AsyncGenerator<Uint8Array, void> {
   try {
-    const { rabbitmq_version: version = '' } = await getOverview(api, identityColumns);
-    yield* hasFeature(version, 'internal_exchanges_in_export')
+    yield* (await exportsInternalExchanges(api, options))
       ? overHttp
       : withInternalExchanges(api, overHttp, warn, options);
   } catch (error) {
@@ -57,6 +56,18 @@ async function* streamExport(
     if (nodes === undefined) throw explained;
     warn(`Asking the node's own rabbitmqctl: ${explained.message}`);
     yield* withInternalExchanges(api, [await exportViaNodeTool(await nodes(), explained, options)], warn, options);
+  }
+}
+
+/** False if the server does not say its version: the export itself may still work. */
+async function exportsInternalExchanges(api: ManagementApi, options: RequestOptions): Promise<boolean> {
+  const query = { disable_stats: true, columns: 'rabbitmq_version' };
+  try {
+    const overview = asRecord(await api.request('GET', path`overview`, { ...options, query }));
+    return hasFeature(String(overview.rabbitmq_version), 'internal_exchanges_in_export');
+  } catch (error) {
+    if (error instanceof NotFound || isServerError(error)) return false;
+    throw error;
   }
 }
 
@@ -73,8 +84,8 @@ async function* withInternalExchanges(
     for await (const batch of api.items(path`exchanges`, { ...options, query }))
       internal.push(...batch.map(asRecord).filter(isDeclaredInternal));
   } catch (error) {
-    if (!isServerError(error)) throw error;
-    warn(`Warning: the definitions lack internal exchanges, which could not be listed: ${error.message}`);
+    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+    warn(`Warning: the definitions may lack internal exchanges, which could not be listed: ${error.message}`);
   }
   if (internal.length === 0) return yield* chunks;
   const { rewriteList } = await import('./rewrite-list.js');

@@ -5,10 +5,11 @@ import { deleteQueue } from '../../api/queues.js';
 import { deleteExchange, listExchangeNames } from '../../api/topology.js';
 import { joinNames } from '../../checks/message-parts.js';
 import { policyMismatches, typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
-import { isAtLeast, mergeDefinitions } from '../../cluster/definitions/quorum/settings.js';
+import { reassignPolicies } from '../../cluster/definitions/quorum/policy-choice.js';
+import { mergeDefinitions } from '../../cluster/definitions/quorum/settings.js';
 import { CheckFailed } from '../../errors.js';
 import { refuseAllConnections, setConnectionLimit } from './access.js';
-import { countAll, declareDurable, moveToHolding, putHoldingPolicy } from './holding.js';
+import { countAll, declareDurable, moveToHolding } from './holding.js';
 import { type MigrationRun, messagesIn, type QueuesByName } from './migration-run.js';
 import { declareEntrance } from './move.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
@@ -37,8 +38,7 @@ export async function replaceQueues(run: MigrationRun): Promise<void> {
     await replaceQueue(run, queue, bindings.get(queue.name) ?? []);
     run.report(`${++replaced} of ${queues.length} queues replaced`);
   });
-  // 3.8.9 gives a new quorum queue the right policy only when any policy is written.
-  if (!isAtLeast(run.version, '3.8.10')) await putHoldingPolicy(run, 'policies');
+  await reassignPolicies(api, vhost, run.version);
   await run.wait(() => compareWithPlan(run));
   await setConnectionLimit(api, vhost, undefined);
 }

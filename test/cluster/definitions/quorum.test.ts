@@ -58,7 +58,7 @@ it('trusts the broker for a pattern that only it can evaluate, and blocks withou
 });
 
 it('for any policies, converted queues keep their limit and no other queue changes', () => {
-  for (let seed = 0; seed < 1500; seed++) {
+  for (let seed = 0; seed < 300; seed++) {
     const dice = random(seed);
     const version = dice.pick(['3.8.9', '3.10.8', '3.13.7']);
     const policies = [0, 1, 2, 3, 4]

@@ -36,7 +36,7 @@ export const candidatesFor = (
   version: string,
 ): readonly FullPolicy[] =>
   policies
-    .filter((policy) => fitsType(policy, type, version) && patternMatches(policy.pattern, name) !== false)
+    .filter((policy) => patternMatches(policy.pattern, name) !== false && fitsType(policy, type, version))
     .toSorted((one, other) => other.priority - one.priority);
 
 /** False if the first candidate shares its priority, or has a pattern that only the broker can evaluate. */

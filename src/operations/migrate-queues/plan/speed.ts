@@ -22,12 +22,12 @@ export interface Speed {
   readonly secondsPerQueue: number;
 }
 
-/** Rounded results of `measureSpeed` on a small machine; see docs/quorum-conversion.md. */
+/** Rounded results of `measureSpeed` on one node with two busy cores; see docs/quorum-conversion.md. */
 export const referenceSpeed: Speed = {
   source: 'reference',
-  messagesPerSecond: 3000,
-  bytesPerSecond: 30 * 2 ** 20,
-  secondsPerQueue: 0.2,
+  messagesPerSecond: 1200,
+  bytesPerSecond: 20 * 2 ** 20,
+  secondsPerQueue: 0.35,
 };
 
 export interface Backlog {
