@@ -226,7 +226,7 @@ function conversion(lab: () => Lab): void {
       const vhost = await newVhost();
       await declare(vhost, 'orders', { 'x-queue-mode': 'lazy' });
       const plugin = async (action: string) =>
-        void outputOf(action, await operator.run('plugins', action, 'rabbitmq_shovel'));
+        void outputOf(action, await operator.run('-n', host.node, 'plugins', action, 'rabbitmq_shovel'));
       await plugin('enable');
       onTestFinished(() => plugin('disable'));
       await expect
