@@ -70,7 +70,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     const { rabbitmq } = await version();
     const { api } = cluster;
     if (flags['dry-run'] && placed !== undefined) {
-      await checkBodyLimit(api, source, rabbitmq, note);
+      await checkBodyLimit(cluster, source, rabbitmq, note);
       const { dryRunImport } = await import('../cluster/definitions/dry-import.js');
       return dryRunImport(api, placed, {
         signal,

@@ -1,50 +1,57 @@
 import { commandToType } from '../../advice.js';
-import type { ManagementApi } from '../../api/management-api.js';
 import { getEffectiveConfiguration } from '../../api/nodes.js';
 import { DataError } from '../../errors.js';
 import { utf8Chunks } from '../../text-input.js';
+import type { Cluster } from '../cluster.js';
 import { orUnknown } from './import-target.js';
 import { isInRange } from './refusal-checks.js';
 import type { DefinitionsSource } from './source.js';
 
 /** Throws the DataError of the import if the server would refuse a body of this size, and warns if it might. */
 export async function checkBodyLimit(
-  api: ManagementApi,
+  cluster: Cluster,
   source: DefinitionsSource,
   version: string,
   warn: (line: string) => void,
 ): Promise<void> {
-  const limit = isInRange(version, readsOnce) ? bytesPerRead : await configuredLimit(api);
-  if (limit === undefined) return;
   let bytes = 0;
   for await (const chunk of utf8Chunks(source.chunks(), source)) bytes += chunk.length;
-  if (bytes <= limit) return;
-  const sizes = `The definitions have ${bytes} bytes, and the server's limit is ${limit}.`;
-  // Before 4.2.5 the server checks only between its reads, so the last read may pass the limit.
-  const reads = isInRange(version, readsOnce) ? 1 : Math.floor(limit / bytesPerRead) + 1;
-  if (isInRange(version, { since: '4.2.5' }) || bytes > reads * bytesPerRead * 1.03) throw tooLargeError(sizes);
-  warn(`Warning: ${sizes} RabbitMQ ${version} checks the limit only every 8 MB, so the import may fail.`);
+  // Before 4.0.4 the server checks only between its reads, and counts bits instead of bytes.
+  const countsBits = isInRange(version, { until: '4.0.4' });
+  if (countsBits && bytes <= bytesPerRead) return;
+  const isLarge = bytes > bytesPerRead;
+  // The version does not tell: Debian has added the limit to 3.8.9 and 3.10.8, which show no settings over HTTP.
+  const environment =
+    (await orUnknown(getEffectiveConfiguration(cluster.api))) ??
+    (isLarge ? await orUnknown(environmentViaTool(cluster)) : '');
+  if (environment === undefined)
+    return warn(
+      `Warning: the definitions have ${bytes} bytes, and the server's size limit could not be read. The import may fail.`,
+    );
+  const setting = /\{max_http_body_size,\s*(\d+)\}/.exec(environment)?.[1];
+  if (setting === undefined) return;
+  const limit = countsBits ? (Math.floor(Number(setting) / 8 / bytesPerRead) + 1) * bytesPerRead : Number(setting);
+  if (bytes > limit) throw tooLargeError(`The definitions have ${bytes} bytes, and the server accepts ${limit}.`);
 }
 
-/** These versions refuse a body that does not arrive in one read. */
-const readsOnce = { until: '3.8.10' };
-
-/** The versions that do not show their settings have no such limit. */
-async function configuredLimit(api: ManagementApi): Promise<number | undefined> {
-  const environment = (await orUnknown(getEffectiveConfiguration(api))) ?? '';
-  const digits = /\{max_http_body_size,\s*(\d+)\}/.exec(environment)?.[1];
-  return digits === undefined ? undefined : Number(digits);
-}
-
-/** The default of cowboy_req:read_body. A read ends with the packet that passes it. */
+/** The default of cowboy_req:read_body. */
 const bytesPerRead = 8_000_000;
+
+async function environmentViaTool(cluster: Cluster): Promise<string | undefined> {
+  const node = await cluster.answering();
+  const { stdout, code } = await node.tool('rabbitmqctl', ['environment', '--formatter', 'erlang'], {
+    quiet: true,
+    deadline: 60_000,
+  });
+  return code === 0 ? stdout : undefined;
+}
 
 export const tooLargeError = (sizes?: string, cause?: Error): DataError =>
   new DataError('the definitions are too large for the server', {
     exitCode: 69,
     hint: [
       ...(sizes === undefined ? [] : [sizes]),
-      'The limit is management.http.max_body_size in rabbitmq.conf of the node, in bytes. Up to 3.8.9 it is always 8 MB.',
+      'The limit is management.http.max_body_size in rabbitmq.conf of the node, in bytes; before 4.0.4, in bits.',
       `The node tool has no limit. Copy the file to a node. Then: ${importOnNodeCommand()}`,
     ].join('\n'),
     cause,
