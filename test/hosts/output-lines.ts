@@ -63,7 +63,8 @@ export const outputLines: readonly OutputLine[] = [
     `health; doctor; watch --for 1s; settings; version --client; autocomplete list_q; hash_password secret
     encode "a" phrase; encrypt_conf_value a phrase; generate haproxy; completion bash; get_messages quorum
     delete_exchange --pattern ring --dry-run; delete_binding --source ring --pattern . --dry-run
-    export_definitions -; rebalance-leaders plan; rebalance-leaders --yes; rolling-restart status`,
+    export_definitions -; rebalance-leaders plan; rebalance-leaders --yes; rolling-restart status
+    migrate-queues status`,
   ),
 ];
 

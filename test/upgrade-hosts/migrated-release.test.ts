@@ -2,25 +2,20 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { describeMigration } from '../hosts/migration/scenarios.js';
 import { bodies, enablePlugins, numbers, Scene } from '../hosts/migration/scene.js';
 import { Traffic } from '../hosts/migration/traffic.js';
-import type { Lab } from '../lab/lab.js';
+import { rabbitVersionAt } from '../lab/management.js';
 import { packagesOf, presentPackages, versionIn } from '../lab/packages.js';
 import { publish } from '../lab/repository.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
 import { freshCluster } from './cluster-of-lab.js';
 import { toldBy, UpgradeOperator } from './upgrade-operator.js';
 
-function describeCluster(lab: () => Lab): void {
+withOwnLab({ suite: 'bullseye', hosts: 3, prefix: 'mg' }, 'migrate-queues on three nodes', (lab) => {
   beforeAll(async () => {
     await freshCluster(lab());
     await enablePlugins(lab());
   });
-  describe('mirrored on three nodes', () => describeMigration(lab));
-}
 
-withOwnLab({ suite: 'bookworm', hosts: 3, prefix: 'mb' }, 'migrate-queues on 3.10.8', describeCluster);
-
-withOwnLab({ suite: 'bullseye', hosts: 3, prefix: 'mg' }, 'migrate-queues on 3.8.9', (lab) => {
-  describeCluster(lab);
+  describe('mirrored on 3.8.9', () => describeMigration(lab));
 
   test('the converted cluster upgrades to 3.10.8 and loses nothing', async ({ onTestFinished }) => {
     const files = await packagesOf('bullseye', 'bookworm');
@@ -45,5 +40,12 @@ withOwnLab({ suite: 'bullseye', hosts: 3, prefix: 'mg' }, 'migrate-queues on 3.8
     await traffic.finish();
     expect(await scene.types()).toEqual({ live: 'quorum', orders: 'quorum' });
     expect(bodies(await scene.drain('orders'))).toEqual(numbers(1000));
+  });
+
+  describe('mirrored on 3.10.8', () => {
+    beforeAll(async () => {
+      expect(await rabbitVersionAt(lab().hosts[0]?.address ?? '')).toBe('3.10.8');
+    });
+    describeMigration(lab);
   });
 });

@@ -146,6 +146,17 @@ export async function shovelsWithoutUser(api: ManagementApi, vhost: string): Pro
     .filter(({ value }) => uriKeys.flatMap((key) => asRecord(value)[key]).some((uri) => localVhostOf(uri) === vhost));
 }
 
+/** True for a shovel that cannot be kept out: with the protocol `local` it has a login, but no connection to close. */
+export function entersWithoutConnection({ component, value }: Parameter, vhost: string): boolean {
+  const settings = asRecord(value);
+  const uris = ['src', 'dest'].flatMap((end) =>
+    settings[`${end}-protocol`] === 'local' ? settings[`${end}-uri`] : [],
+  );
+  const enters = (uri: unknown) =>
+    localVhostOf(uri) === undefined && localVhostOf(String(uri).replace(/\/\/[^/?]*/, '//')) === vhost;
+  return component === 'shovel' && uris.some(enters);
+}
+
 /** Adds the paused login to the URIs of `vhost`, or removes it. */
 export function withPause(uri: unknown, vhost: string, paused: boolean): unknown {
   if (Array.isArray(uri)) return uri.map((one) => withPause(one, vhost, paused));

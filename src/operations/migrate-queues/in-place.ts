@@ -188,6 +188,11 @@ export async function abortInPlace(run: MigrationRun): Promise<ClosingWords> {
       // Once clients are back, missing queues and bindings are their own doing.
       if (access !== undefined) await restoreQueues(run, ({ oldArguments }) => ({ ...oldArguments, ...classic }));
       if (access !== undefined) await setConnectionLimit(api, vhost, undefined);
+      const found = await countAll(run);
+      for (const { name } of queues.filter(
+        (queue) => messagesIn(found, queue.name) + heldFor(found, queue.name) > maxLengthOf(queue),
+      ))
+        run.warn(`queue ${name} may exceed its length limit when its messages return, and drop or refuse the excess`);
       try {
         await moveFromHolding(run);
         await forwardExpired(run);

@@ -13,7 +13,7 @@ import type { PlanResult } from '../engine/procedure.js';
 import type { RunOptions } from '../engine/run-options.js';
 import type { RunNodes } from '../member.js';
 import type { Verdict } from '../preflight/verdict.js';
-import { shovelsWithoutUser } from './access.js';
+import { entersWithoutConnection, shovelsWithoutUser } from './access.js';
 import { besideStates, nextCommands } from './beside.js';
 import { isMovable } from './finish.js';
 import { sum } from './migration-run.js';
@@ -81,11 +81,18 @@ async function planStart(
   const { into, copies, setsDefaultQueueType: defaultQueueType, seconds: predictedSeconds } = plan;
   const queues = convertedQueues(plan).map((queue) => ({ ...queue, changes: [] }));
   const way = into === undefined ? 'in-place' : 'beside';
-  const parameters = (await listParameters(cluster.api)).filter((parameter) => parameter.vhost === vhost);
+  const all = await listParameters(cluster.api);
+  const parameters = all.filter((parameter) => parameter.vhost === vhost);
   const ofKind = (kind: RegExp) => parameters.filter(({ component = '' }) => kind.test(component));
   const links =
     into === undefined
       ? [
+          ...about(
+            'links',
+            'blocker',
+            all.filter((shovel) => entersWithoutConnection(shovel, vhost)),
+            'shovels with the protocol local and a login cannot be paused; delete them until the run has ended',
+          ),
           ...about(
             'links',
             'warning',

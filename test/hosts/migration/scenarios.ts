@@ -1,15 +1,15 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { isAtLeast } from '../../../src/cluster/definitions/quorum/settings.js';
 import { localUri } from '../../../src/operations/migrate-queues/move.js';
 import { temporaryName } from '../../../src/operations/migrate-queues/record.js';
-import type { QueueStatus } from '../../../src/operations/progress/status-text.js';
 import type { Lab } from '../../lab/lab.js';
 import { reportToStderr } from '../../lab/report.js';
 import { until } from '../../lab/until.js';
 import { runsTier } from '../../tiers.js';
+import { backlog, killEverywhere, messagesByStatus } from './kills.js';
 import { type AfterWrite, bodies, numbers, Scene } from './scene.js';
 import { Traffic } from './traffic.js';
 
-const backlog = 'größe 注文 / 1';
 const sweep = test.runIf(runsTier('all'));
 
 /** Describes the tests of migrate-queues for any version and number of nodes. The plugins must be enabled. */
@@ -35,7 +35,7 @@ export function describeMigration(lab: () => Lab): void {
   const contents = async (queue: string, vhost?: string) => bodies(await scene.drain(queue, vhost));
 
   test('in place under traffic, killed at both ends of every state and resumed from two machines', async () => {
-    const [hasTtl, hasPriorities] = [lab().suite !== 'bullseye', !scene.isMirrored];
+    const [hasTtl, hasPriorities] = [isAtLeast(scene.version, '3.10.0'), !scene.isMirrored];
     const deadLetters = { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'empty' };
     const properties = { userId: scene.app, priority: 2, expiration: '86400000', messageId: 'id' };
     await scene.fill('empty', 0);
@@ -97,7 +97,8 @@ export function describeMigration(lab: () => Lab): void {
     expect(await scene.types(scene.into)).toEqual({ live: 'quorum', [backlog]: 'quorum' });
     traffic.places.consumer = scene.into;
     const federated = traffic.confirmed.length + 120;
-    if (lab().suite !== 'bullseye') await until('federated messages', () => traffic.consumed.length > federated);
+    if (isAtLeast(scene.version, '3.8.18'))
+      await until('federated messages', () => traffic.consumed.length > federated);
     traffic.places.publisher = scene.into;
     await scene.fill('late', 3);
     await scene.connect();
@@ -221,41 +222,4 @@ export function describeMigration(lab: () => Lab): void {
     expect(await traffic.finish()).toMatchObject({ inOrder: true });
     expect(await contents(backlog)).toEqual(numbers(100_000));
   });
-}
-
-/**
- * Kills a run at each point that it has not passed yet, and resumes it on the other machine. Returns the points. The
- * sweeps kill after every distinct write, and check each time that `status` accounts for the backlog.
- */
-async function killEverywhere(scene: Scene, argv: readonly string[], messages: number): Promise<readonly string[]> {
-  const points = new Set<string>();
-  for (let attempt = 0; ; attempt++) {
-    const known = points.size;
-    const afterWrite = (write: string) => {
-      const point = pointOf(write);
-      return points.size === known && point !== undefined && points.add(point).size > known;
-    };
-    const { code, output } = await scene.migrate(attempt === 0 ? argv : ['resume', '--take-over'], {
-      afterWrite,
-      elsewhere: attempt % 2 === 1,
-    });
-    expect([0, 137], `after ${[...points].at(-1)}\n${output}`).toContain(code);
-    if (code === 0) return [...points];
-    if (runsTier('all'))
-      await until('status to name all messages', async () => (await messagesByStatus(scene, backlog)) >= messages);
-  }
-}
-
-function pointOf(write: string): string | undefined {
-  if (/rabbitctl_(lock|plan)/.test(write)) return write.match(/"state":"([\w-]+)"/)?.[1]?.replace(/^/, 'start of ');
-  const done = write.match(/"done\\":\[[^\]]*?([\w-]+)\\"\]/)?.[1];
-  if (done !== undefined) return `end of ${done}`;
-  if (/^DELETE .*rabbitctl_migration/.test(write)) return 'end of clean-up';
-  const isDistinct = runsTier('all') && !write.includes('/connections/');
-  return isDistinct ? write.replace(/ \{.*/s, '').replaceAll(/[\da-f]{16}/g, '') : undefined;
-}
-
-async function messagesByStatus(scene: Scene, name: string): Promise<number> {
-  const { queues } = JSON.parse((await scene.migrate(['status', '-o', 'json'])).stdout) as { queues: QueueStatus[] };
-  return queues.filter(({ queue }) => queue === name).reduce((sum, { messages }) => sum + (messages ?? 0), 0);
 }

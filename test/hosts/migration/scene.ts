@@ -8,7 +8,7 @@ import { type ConfirmChannel, connect, type Message, type Options } from 'amqpli
 import type { Queue } from '../../../src/api/queues.js';
 import type { Lab } from '../../lab/lab.js';
 import type { LabHost } from '../../lab/lab-host.js';
-import { membersAt } from '../../lab/management.js';
+import { membersAt, rabbitVersionAt } from '../../lab/management.js';
 import { until } from '../../lab/until.js';
 import { type AsAdministrator, asAdministrator } from '../as-administrator.js';
 import { Operator } from '../operator.js';
@@ -25,6 +25,7 @@ export class Scene {
   readonly into = `new/${this.#id}`;
   readonly app = `app-${this.#id}`;
   readonly colleague = `admin-${this.#id}`;
+  version = '';
   readonly host: LabHost;
   readonly ask: AsAdministrator;
   readonly #password = randomBytes(8).toString('hex');
@@ -52,10 +53,11 @@ export class Scene {
   }
 
   get isMirrored(): boolean {
-    return ['bullseye', 'bookworm'].includes(this.lab.suite);
+    return this.version.startsWith('3.');
   }
 
   async open(): Promise<this> {
+    this.version = await rabbitVersionAt(this.host.address);
     await this.in('PUT', 'vhosts/V', {});
     await this.ask('PUT', `users/${this.app}`, { password: this.#password, tags: '' });
     await this.ask('PUT', `users/${this.colleague}`, { password: this.#password, tags: 'administrator' });

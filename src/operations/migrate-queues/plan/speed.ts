@@ -85,13 +85,13 @@ interface Bench {
   readonly signal: AbortSignal;
 }
 
-/** Returns the mean of the two moves of a run: classic to quorum, and quorum to quorum. */
+/** Returns the mean of the two moves of a run: to a classic holding queue, and from there to a quorum queue. */
 async function secondsPerHop(bench: Bench, { name, count, size }: typeof small): Promise<number> {
   const { api, vhost } = bench;
   const [loop, old, staged, final] = [`${name}-loop`, `${name}-old`, `${name}-staged`, `${name}-final`];
   await declareTarget(bench, old, 'classic');
   await declareTarget(bench, loop, 'classic', old);
-  await declareTarget(bench, staged, 'quorum');
+  await declareTarget(bench, staged, 'classic');
   await declareTarget(bench, final, 'quorum');
   // HTTP publishes too slowly. A few messages circle through `loop` and leave a copy in `old` at each turn.
   const message = { exchange: '', routing_key: loop, payload: randomBytes(size), properties: { delivery_mode: 2 } };

@@ -72,13 +72,15 @@ export function planVhost(survey: MigrationSurvey, vhost: VhostSurvey, selection
     ...{ name: vhost.name, into, queues, messages, bytes, setsDefaultQueueType },
     clients: adviseClients({ ...now, defaultQueueType: setsDefaultQueueType ?? now.defaultQueueType }),
     diskBytes: stored + Math.min(stored, writeAheadLogBytes),
-    seconds: predictSeconds(converted, hops, speed),
+    seconds: predictSeconds(converted, hops, speed) + (isNewVhost || messages === 0 ? 0 : countingSeconds),
   };
 }
 
 export const convertedQueues = ({ queues }: Pick<VhostPlan, 'queues'>): readonly PlannedQueue[] =>
   queues.filter(({ outcome }) => outcome === 'converted');
 
+/** The last comparison waits until the quorum queues have published their counts. */
+const countingSeconds = 5;
 /** An allowance for the properties and the log entry of a message; the broker counts only bodies. */
 const bytesPerEntry = 512;
 /** The default of raft.wal_max_size_bytes. The log holds a second copy until it is flushed. */

@@ -1,0 +1,49 @@
+import { expect } from 'vitest';
+import type { QueueStatus } from '../../../src/operations/progress/status-text.js';
+import { until } from '../../lab/until.js';
+import { runsTier } from '../../tiers.js';
+import type { Scene } from './scene.js';
+
+/** The queue whose messages no client touches. */
+export const backlog = 'größe 注文 / 1';
+
+/**
+ * Kills a run at each point that it has not passed yet, and resumes it on the other machine. Returns the points. The
+ * sweeps kill after every distinct write, and check each time that `status` accounts for the backlog.
+ */
+export async function killEverywhere(
+  scene: Scene,
+  argv: readonly string[],
+  messages: number,
+): Promise<readonly string[]> {
+  const points = new Set<string>();
+  for (let attempt = 0; ; attempt++) {
+    const known = points.size;
+    const afterWrite = (write: string) => {
+      const point = pointOf(write);
+      return points.size === known && point !== undefined && points.add(point).size > known;
+    };
+    const { code, output } = await scene.migrate(attempt === 0 ? argv : ['resume', '--take-over'], {
+      afterWrite,
+      elsewhere: attempt % 2 === 1,
+    });
+    expect([0, 137], `after ${[...points].at(-1)}\n${output}`).toContain(code);
+    if (code === 0) return [...points];
+    if (runsTier('all'))
+      await until('status to name all messages', async () => (await messagesByStatus(scene, backlog)) >= messages);
+  }
+}
+
+function pointOf(write: string): string | undefined {
+  if (/rabbitctl_(lock|plan)/.test(write)) return write.match(/"state":"([\w-]+)"/)?.[1]?.replace(/^/, 'start of ');
+  const done = write.match(/"done\\":\[[^\]]*?([\w-]+)\\"\]/)?.[1];
+  if (done !== undefined) return `end of ${done}`;
+  if (/^DELETE .*rabbitctl_migration/.test(write)) return 'end of clean-up';
+  const isDistinct = runsTier('all') && !write.includes('/connections/');
+  return isDistinct ? write.replace(/ \{.*/s, '').replaceAll(/[\da-f]{16}/g, '') : undefined;
+}
+
+export async function messagesByStatus(scene: Scene, name: string): Promise<number> {
+  const { queues } = JSON.parse((await scene.migrate(['status', '-o', 'json'])).stdout) as { queues: QueueStatus[] };
+  return queues.filter(({ queue }) => queue === name).reduce((sum, { messages }) => sum + (messages ?? 0), 0);
+}
