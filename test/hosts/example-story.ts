@@ -71,7 +71,7 @@ const notInStory: Readonly<Record<string, readonly string[]>> = {
     forget_cluster_node shutdown stop`),
   'they need no node, and test/commands/output-schema.test.ts runs them': ['output-schema'],
   'test/hosts/migrate-queues.test.ts runs them': words('run finish status resume abort history').map(
-    (name) => `migrate-queues ${name}`,
+    (name) => `migrate-queues_${name}`,
   ),
   'test/hosts/quorum-conversion.test.ts runs it': ['migrate-queues plan'],
   'test/cli/shells.test.ts runs them in each shell': ['completion'],

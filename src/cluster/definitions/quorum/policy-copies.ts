@@ -126,6 +126,7 @@ function wouldCapture(copy: FullPolicy, queue: PolicyUser, policies: readonly Fu
 /** A compiled pattern may have 64 KiB, which is enough for this many names of 255 bytes. */
 const namesPerPattern = 100;
 
+/** Returns policy patterns that together match exactly these names. */
 export function exactPatterns(names: readonly string[]): readonly Pick<PolicyCopy, 'pattern' | 'queues'>[] {
   return Array.from({ length: Math.ceil(names.length / namesPerPattern) }, (_, index) => {
     const queues = names.slice(index * namesPerPattern, (index + 1) * namesPerPattern);
