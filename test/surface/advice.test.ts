@@ -44,7 +44,7 @@ async function parse(name: string, words: readonly string[], options: Advised['o
   const specs = allFlags(definition);
   const given = Object.entries(options).map(([key, value]) => {
     expect(Object.keys(specs)).toContain(key);
-    return [key, value ?? (specs[key]?.type === 'boolean' ? true : sample)] as const;
+    return [key, value ?? (specs[key]?.type === 'boolean' ? true : (specs[key]?.choices?.[0] ?? sample))] as const;
   });
   if (requiresNodeName(definition)) expect('node' in options || 'all-nodes' in options).toBe(true);
   const [line = []] = commandLinesIn(commandToType(name, words, Object.fromEntries(given) as AdviceOptions));

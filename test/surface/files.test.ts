@@ -23,7 +23,7 @@ it('no file has a vague name such as utils', () => {
 
 it('the file of a command has the name of the command', () => {
   const files = sourceFiles().filter((file) => file.startsWith('src/commands/'));
-  expect(files.filter((file) => !/^src\/commands\/([a-z]+\/)?[a-z0-9]+([-_][a-z0-9]+)*\.ts$/.test(file))).toEqual([]);
+  expect(files.filter((file) => !/^src\/commands\/([a-z-]+\/)?[a-z0-9]+([-_][a-z0-9]+)*\.ts$/.test(file))).toEqual([]);
 });
 
 it('src has no non-null assertion and no process.exit', () => {

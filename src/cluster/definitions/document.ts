@@ -3,6 +3,7 @@ import type { Policy, PolicyKind } from '../../api/policies.js';
 import { asRecord } from '../../api/shapes.js';
 import type { Fields, ObjectKind } from './object-kinds.js';
 
+/** Returns the objects of one kind, or none if the document has no such list. */
 export function listOf(document: Fields, kind: ObjectKind): readonly Fields[] {
   const list = document[kind];
   return Array.isArray(list) ? list.map(asRecord) : [];

@@ -26,6 +26,7 @@ export async function* transformExport(
   yield Buffer.from(printJson(transformDefinitions(asRecord(parseJson(await text(chunks))), options)));
 }
 
+/** Applies the named transformations in order. */
 export function transformDefinitions(document: Fields, { names, targetVersion, drop, note }: TransformOptions): Fields {
   const sourceVersion = String(document.rabbitmq_version ?? document.rabbit_version);
   const version = targetVersion ?? (isAtLeast(sourceVersion, '4.0.0') ? sourceVersion : '4.0.0');

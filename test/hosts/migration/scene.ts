@@ -181,6 +181,9 @@ export class Scene {
     this.#child?.kill('SIGKILL');
     this.#proxy.close();
     for (const operator of this.#operators) operator.leave();
+    // A shovel would declare its queues again while the virtual host is deleted, and 3.8.9 would keep them.
+    for (const { name } of await this.in<{ name: string }[]>('GET', 'parameters/shovel/V'))
+      await this.in('DELETE', `parameters/shovel/V/${name}`);
     for (const kind of ['vhosts', 'users', 'global-parameters']) {
       for (const { name } of await this.in<{ name: string }[]>('GET', kind))
         if (name.includes(this.#id) || name.startsWith('rabbitctl_'))

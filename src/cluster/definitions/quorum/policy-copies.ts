@@ -134,6 +134,7 @@ export function exactPatterns(names: readonly string[]): readonly Pick<PolicyCop
   });
 }
 
+/** Returns the wanted name, with a number if a policy already has it. */
 export function freeName(wanted: string, policies: readonly FullPolicy[]): string {
   const taken = new Set(policies.map(({ name }) => name));
   let name = wanted;

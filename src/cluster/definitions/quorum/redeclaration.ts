@@ -20,6 +20,7 @@ export type Declaration = (typeof declarations)[number];
 /** `refused` is error 406, which closes the channel. `unknown` depends on `relaxedCheckSetting`. */
 export type RedeclarationOutcome = 'accepted' | 'refused' | 'unknown';
 
+/** Returns the broker's answer to a client that declares a converted queue. */
 export function redeclarationOutcome(declaration: Declaration, context: RedeclarationContext): RedeclarationOutcome {
   const { version, defaultQueueType, relaxedCheck } = context;
   if (declaration === 'passive' || declaration === 'quorum') return 'accepted';
