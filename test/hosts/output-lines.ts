@@ -65,6 +65,7 @@ export const outputLines: readonly OutputLine[] = [
     generate client-uris; generate kubernetes; health --every 1s --for 1s
     delete_exchange --pattern ring --dry-run; delete_binding --source ring --pattern . --dry-run
     export_definitions -; rebalance-leaders plan; rebalance-leaders --yes; rolling-restart status
+    migrate-queues status
     list_queues --group-shards; declare-sharded-queue plan split --shards 2; delete-sharded-queue plan split --if-exists`,
   ),
 ];

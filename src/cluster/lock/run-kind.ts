@@ -1,5 +1,13 @@
 /** The kind of a run, as stored in the journal and the lock. Equals the command name, except for `upgrade` and `restart`. */
-export type RunKind = 'upgrade' | 'restart' | 'backup' | 'restore' | NodeKind | StopKind | ShardingKind;
+export type RunKind =
+  | 'upgrade'
+  | 'restart'
+  | 'backup'
+  | 'restore'
+  | 'migrate-queues'
+  | NodeKind
+  | StopKind
+  | ShardingKind;
 
 export type ShardingKind = 'declare-sharded-queue' | 'delete-sharded-queue';
 
@@ -15,6 +23,7 @@ export const commandOf: Readonly<Record<RunKind, string>> = {
   restart: 'rolling-restart',
   backup: 'backup',
   restore: 'restore',
+  'migrate-queues': 'migrate-queues',
   'restart-node': 'restart-node',
   'declare-sharded-queue': 'declare-sharded-queue',
   'delete-sharded-queue': 'delete-sharded-queue',
