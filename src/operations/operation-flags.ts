@@ -30,6 +30,8 @@ export interface OperationFlags {
   readonly 'start-command'?: readonly string[] | undefined;
   readonly 'version-command'?: readonly string[] | undefined;
   readonly 'commands-on'?: CommandTemplates['where'];
+  readonly 'all-at-once'?: boolean;
+  readonly 'drain-queues'?: boolean;
   readonly trial?: boolean;
   readonly 'skip-trial'?: boolean;
   readonly hold?: boolean;
@@ -98,10 +100,12 @@ export function runOptionsOf(kind: RunKind, flags: OperationFlags): RunOptions {
     throw new UsageError('--cold-backup needs --backup-dir, the directory for the backups');
   }
   if (flags.trial && flags['skip-trial']) throw new UsageError('--trial and --skip-trial cannot be used together');
+  checkAllAtOnce(flags);
   const commands = commandsOf(kind, flags);
   const hook = (argv: readonly string[] | undefined): Hook | undefined => argv && { argv, where: flags['hook-on'] };
   return {
-    kind,
+    kind: flags['all-at-once'] ? 'upgrade-all-at-once' : kind,
+    ...(flags['drain-queues'] === true && { drainQueues: true }),
     ...definedFields({
       target: flags.to,
       nodes: flags.nodes,
@@ -125,6 +129,14 @@ export function runOptionsOf(kind: RunKind, flags: OperationFlags): RunOptions {
     featureFlags: flags['feature-flags'] ?? 'ask',
     khepri: flags.khepri ?? false,
   };
+}
+
+function checkAllAtOnce(flags: OperationFlags): void {
+  if (flags['drain-queues'] && !flags['all-at-once']) throw new UsageError('--drain-queues needs --all-at-once');
+  const perNode = (['nodes', 'canary', 'soak'] as const).find((name) => flags[name] !== undefined);
+  if (flags['all-at-once'] && perNode !== undefined) {
+    throw new UsageError(`--${perNode} cannot be used with --all-at-once, which upgrades all nodes together`);
+  }
 }
 
 /** Returns the options for a new cluster. Paths are absolute because the run may be resumed from another directory. */

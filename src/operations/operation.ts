@@ -7,6 +7,7 @@ import type { StreamColours } from '../format/colours.js';
 import { shorten } from '../format/display-width.js';
 import type { Result, Sink } from '../format/result.js';
 import { visible, visibleLines } from '../format/visible.js';
+import { currentUpgradeKind } from './all-at-once/procedure.js';
 import { abortRun } from './engine/abort-run.js';
 import type { RunConsole } from './engine/engine.js';
 import { runsOf, stateDirectory } from './engine/journal.js';
@@ -29,7 +30,7 @@ export interface OperationInput {
     readonly node: string | undefined;
     readonly 'take-over': boolean;
     readonly 'detailed-exit-codes': boolean;
-  } & Pick<Partial<OperationFlags>, 'state-timeout' | 'trial' | `allow-${string}`>;
+  } & Pick<Partial<OperationFlags>, 'state-timeout' | 'trial' | 'all-at-once' | 'drain-queues' | `allow-${string}`>;
   readonly signal: AbortSignal;
   readonly outputFormat: 'text' | 'json' | 'erlang';
   readonly interactive: boolean;
@@ -75,8 +76,8 @@ export function operation(kind: RunKind, input: OperationInput, options: () => R
   };
 }
 
-function runAction(
-  kind: RunKind,
+async function runAction(
+  commandKind: RunKind,
   action: Exclude<Action, 'history'>,
   { flags, outputFormat, note }: OperationInput,
   console: RunConsole,
@@ -84,6 +85,8 @@ function runAction(
 ): Promise<number> {
   const unused = action === 'resume' || action === 'abort' ? fixedOptionsIn(flags) : [];
   if (unused.length > 0) note(`${action} keeps the options that the run began with, and ignores ${unused.join(', ')}`);
+  const isNewRun = action === 'plan' || action === 'run';
+  const kind = commandKind === 'upgrade' && !isNewRun ? await currentUpgradeKind(console) : commandKind;
   switch (action) {
     case 'plan':
       return showPlan(console, options(), outputFormat === 'json', flags.trial);

@@ -10,6 +10,8 @@ export type PathVerdict =
 export interface PathFacts {
   /** khepri_db is on. */
   readonly khepri: boolean;
+  /** All nodes stop before any is upgraded. */
+  readonly fullStop?: boolean;
 }
 
 /**
@@ -46,10 +48,11 @@ const newestPatch: Readonly<Record<string, string>> = {
 const minimumPatch: Readonly<Record<string, string>> = { '3.7': '3.7.18', '3.11': '3.11.18' };
 
 /** Whether RabbitMQ supports a rolling upgrade from one version to another. */
-export function checkUpgradePath(from: string, to: string, { khepri }: PathFacts): PathVerdict {
+export function checkUpgradePath(from: string, to: string, { khepri, fullStop }: PathFacts): PathVerdict {
   const [source, target] = [seriesOf(from), seriesOf(to)];
   if (isBefore(to, from)) return { kind: 'downgrade' };
   if (source === target) return { kind: 'legal' };
+  if (fullStop && needsFullStop(from, target)) return { kind: 'legal' };
   const chain = legalChain(from, to);
   if (hops[source] === undefined || hops[target] === undefined) {
     const unknown = hops[source] === undefined ? source : target;
@@ -75,6 +78,11 @@ export function checkUpgradePath(from: string, to: string, { khepri }: PathFacts
   return { kind: 'illegal', chain, reason: 'it skips a required release series' };
 }
 
+/** The steps that only a stopped cluster can take. Source: the upgrade guide of 3.13. */
+const needsFullStop = (from: string, target: string): boolean =>
+  (seriesOf(from) === '3.6' && ['3.7', '3.8'].includes(target)) ||
+  (seriesOf(from) === '3.7' && !isOlderThan(from, '3.7.27') && target === '3.9');
+
 /** Returns the shortest upgrade path between two series, including both; empty if there is none. */
 export function legalChain(from: string, to: string): readonly string[] {
   const target = seriesOf(to);
@@ -92,6 +100,8 @@ interface UpgradeCaveat {
   readonly to: string;
   readonly applies: (from: string, to: string) => boolean;
   readonly message: string;
+  /** Concerns only a cluster that runs both versions. */
+  readonly whileMixed?: true;
 }
 
 const isOlderThan = (version: string, limit: string): boolean => compareVersions(version, limit) < 0;
@@ -104,10 +114,12 @@ const caveats: readonly UpgradeCaveat[] = [
   },
   {
     ...{ from: '4.1', to: '4.2', applies: (from, to) => isOlderThan(from, '4.1.8') && isOlderThan(to, '4.2.3') },
+    whileMixed: true,
     message: 'federation between 4.1 and 4.2 needs 4.1.8 or 4.2.3 (server#15271)',
   },
   {
     ...{ from: '4.2', to: '4.3', applies: (_, to) => isOlderThan(to, '4.3.5') },
+    whileMixed: true,
     message: 'use 4.3.5 or later: it fixes queries of quorum queues between 4.2 and 4.3',
   },
   {
@@ -118,9 +130,10 @@ const caveats: readonly UpgradeCaveat[] = [
 ];
 
 /** Returns the caveats of a supported upgrade. */
-export function pathWarnings(from: string, to: string): readonly string[] {
+export function pathWarnings(from: string, to: string, fullStop = false): readonly string[] {
   const starts = (version: string, series: string) => seriesOf(version) === series || version.startsWith(`${series}.`);
   const messages = caveats
+    .filter(({ whileMixed }) => !(fullStop && whileMixed))
     .filter((caveat) => starts(from, caveat.from) && starts(to, caveat.to) && caveat.applies(from, to))
     .map(({ message }) => message);
   return seriesOf(from) === seriesOf(to) ? messages : [...messages, ...olderPatchWarnings(from, to)];

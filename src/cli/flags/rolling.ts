@@ -79,6 +79,8 @@ export const rollingFlags = {
 /** Options specific to `rolling-upgrade`. */
 export const upgradeFlags = {
   to: rabbitctlOnly(option("RabbitMQ version, or the package's exact version; omit it to list the versions")),
+  'all-at-once': rabbitctlOnly(flag('stop all nodes, upgrade them and start them: one outage, no mixed versions')),
+  'drain-queues': rabbitctlOnly(flag('with --all-at-once: first block publishers and wait until the queues are empty')),
   trial: rabbitctlOnly(flag('with plan: also boot the target version in isolation on each node, as a run does')),
   'skip-trial': rabbitctlOnly(flag('run without the trial boot of the target version')),
   packages: rabbitctlOnly(oneOf('package manager', ['auto', 'apt', 'dnf', 'command'], 'auto')),
@@ -100,6 +102,7 @@ export const upgradeFlags = {
   ),
   'allow-failed-trial': rabbitctlOnly(flag('continue even if the trial boot of the target version fails')),
   'allow-no-way-back': rabbitctlOnly(flag('continue even if node data cannot be saved for a rollback')),
+  'allow-queued-messages': rabbitctlOnly(flag('with --drain-queues: continue even if messages remain in the queues')),
   'allow-ram-nodes': rabbitctlOnly(flag('continue even if the cluster has RAM nodes')),
 } as const;
 

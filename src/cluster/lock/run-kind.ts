@@ -1,5 +1,5 @@
-/** The kind of a run, as stored in the journal and the lock. Equals the command name, except for `upgrade` and `restart`. */
-export type RunKind = 'upgrade' | 'restart' | 'backup' | 'restore' | NodeKind | StopKind;
+/** The kind of a run, as stored in the journal and the lock. Equals the command name, except for upgrades and `restart`. */
+export type RunKind = 'upgrade' | 'upgrade-all-at-once' | 'restart' | 'backup' | 'restore' | NodeKind | StopKind;
 
 /** Kinds that act on the nodes named on the command line. */
 export type NodeKind = 'restart-node' | 'drain-node' | 'add-node' | 'remove-node' | 'replace-node' | 'create-cluster';
@@ -10,6 +10,7 @@ export type StopKind = 'stop-cluster' | 'start-cluster';
 /** The command name for each kind. */
 export const commandOf: Readonly<Record<RunKind, string>> = {
   upgrade: 'rolling-upgrade',
+  'upgrade-all-at-once': 'rolling-upgrade',
   restart: 'rolling-restart',
   backup: 'backup',
   restore: 'restore',
@@ -33,3 +34,6 @@ export const changesMembers = (kind: RunKind): boolean =>
 
 /** Whether the cluster may be stopped before, during or after the run. */
 export const mayBeStopped = (kind: RunKind): kind is StopKind => kind === 'stop-cluster' || kind === 'start-cluster';
+
+/** Whether the run installs another version, node by node or with one outage. */
+export const isUpgrade = (kind: RunKind): boolean => kind === 'upgrade' || kind === 'upgrade-all-at-once';

@@ -62,9 +62,10 @@ data=$new/var/lib/rabbitmq/mnesia
 : > "$data/rabbitctl-restored-$sum" && sync
 `);
 
-// If another node shares the data directory, moves only the entries named after this node.
+// If another node shares the data directory, or $5 names a custom one, moves only the entries named after this node.
 const move = wrapAsRabbitmq(`${belongsToNode}
-node=$4 new=$1/rabbitctl-$2.new others=
+node=$4 new=$1/rabbitctl-$2.new others=$5
+data=\${5:-mnesia} marks=\${5:+${dataHome}/}mnesia
 cd "$1" || exit
 for path in mnesia/*@*; do
   [ ! -e "$path" ] || belongs_to_node "$path" || others=yes
@@ -73,9 +74,9 @@ count=1; while [ -e "rabbitctl-$2.before-$count" ]; do count=$((count + 1)); don
 before=rabbitctl-$2.before-$count new=$new/var/lib/rabbitmq/mnesia
 if [ -n "$others" ]; then
   mkdir -m 700 "$before" || exit
-  for path in mnesia/*; do ! belongs_to_node "$path" || mv "$path" "$before/" || exit; done
-  for path in "$new"/*; do ! belongs_to_node "$path" || mv -f "$path" mnesia/ || exit; done
-  mv -f "$new"/rabbitctl-restored-* mnesia/ || exit
+  for path in "$data"/*; do ! belongs_to_node "$path" || mv "$path" "$before/" || exit; done
+  for path in "$new"/*; do ! belongs_to_node "$path" || mv -f "$path" "$data/" || exit; done
+  mkdir -p "$marks" && mv -f "$new"/rabbitctl-restored-* "$marks/" || exit
 else
   [ ! -e mnesia ] || mv mnesia "$before" || exit
   mv "$new" mnesia || exit
@@ -106,11 +107,11 @@ if runs; then echo 'the broker was started during the restore: nothing was moved
 ${move}
 `;
 
-/** Succeeds if the data of node $3 came from the archive with checksum $2 and no broker has written to it since. */
+/** Succeeds if the data of node $3 came from the archive with checksum $2 and no broker has written to it since. $4 is its custom base directory, if any. */
 export const isRestoredScript = `${belongsToNode}
 mark=$1/mnesia/rabbitctl-restored-$2 node=$3
 [ -e "$mark" ] || exit
-for path in "$1"/mnesia/*; do
+for path in "\${4:-$1/mnesia}"/*; do
   ! belongs_to_node "$path" || [ -z "$(find "$path" -newer "$mark" -type f -print -quit 2>/dev/null)" ] || exit
 done
 `;
@@ -126,7 +127,8 @@ export const dataLocationScript = `
 home=$1 node=$2
 ${findBroker}
 find_broker
-[ -n "$service" ] || sed -n "s/^export \\(RABBITMQ_MNESIA_\\(BASE\\|DIR\\)=.*\\)/\\1/p" "${recordDirectory}/$2" 2>/dev/null
+[ -n "$service" ] || [ -z "$pid" ] || tr '\\0' '\\n' <"/proc/$pid/environ" | grep -E '^RABBITMQ_MNESIA_(BASE|DIR)='
+[ -n "$service$pid" ] || sed -n "s/^export \\(RABBITMQ_MNESIA_\\(BASE\\|DIR\\)=.*\\)/\\1/p" "${recordDirectory}/$2" 2>/dev/null
 grep -E '^ *(export +)?(RABBITMQ_)?MNESIA_(BASE|DIR)=' /etc/rabbitmq/rabbitmq-env.conf 2>/dev/null
 service_environment | grep -E '^RABBITMQ_MNESIA_(BASE|DIR)='
 if [ -L "$home/mnesia" ]; then echo "$home/mnesia is a symlink"; fi

@@ -44,8 +44,21 @@ export async function replaceNodeData(
   // Named after the archive, not the run, so that a retry finds an earlier job and waits for it.
   const name = `rabbitctl-restore-${shortHash(sha256)}`;
   if ((await launcher.state(name)).state !== 'running') {
-    await upload(member, archive, signal, report);
-    await launcher.begin(name, ['sh', '-c', replaceDataScript, 'rabbitctl', dataHome, shortHash(sha256), sha256, node]);
+    const base = await findCustomBase(member);
+    // The upload goes to the disk of the data, so that the swap only renames.
+    const home = base ?? dataHome;
+    await upload(member, archive, home, signal, report);
+    await launcher.begin(name, [
+      'sh',
+      '-c',
+      replaceDataScript,
+      'rabbitctl',
+      home,
+      shortHash(sha256),
+      sha256,
+      node,
+      base ?? '',
+    ]);
   }
   report('unpacking and installing the data');
   const startedAt = clock.now();
@@ -65,7 +78,8 @@ export async function replaceNodeData(
 
 /** True if the node's data came from this archive and no broker has changed it since. */
 export async function isDataRestored(member: Member, { sha256 }: Pick<DataArchive, 'sha256'>): Promise<boolean> {
-  return (await runRootScript(member, isRestoredScript, [sha256, member.name])).code === 0;
+  const base = (await findCustomBase(member)) ?? '';
+  return (await runRootScript(member, isRestoredScript, [dataHome, sha256, member.name, base])).code === 0;
 }
 
 /** Returns the directories in which this and earlier attempts kept the old data. */
@@ -73,13 +87,14 @@ export async function listPreviousData(
   member: Member,
   { sha256 }: Pick<DataArchive, 'sha256'>,
 ): Promise<readonly string[]> {
-  const { stdout } = await runRootScript(member, listPreviousDataScript, [shortHash(sha256)]);
+  const home = (await findCustomBase(member)) ?? dataHome;
+  const { stdout } = await runRootScript(member, listPreviousDataScript, [home, shortHash(sha256)]);
   return stdout.split('\n').filter((line) => line !== '');
 }
 
 /** Returns why, according to its settings, the node's data is not in the packages' default location. Empty if it is. */
 export async function findCustomDataLocation(member: Member): Promise<string> {
-  const { stdout } = await runRootScript(member, dataLocationScript, [member.name]);
+  const { stdout } = await runRootScript(member, dataLocationScript, [dataHome, member.name]);
   const defaults = [`MNESIA_BASE=${dataHome}/mnesia`, `MNESIA_DIR=${dataHome}/mnesia/${member.name}`];
   const isDefault = (line: string) =>
     defaults.some((end) => line.replaceAll(/["']/g, '').replace(/\/$/, '').endsWith(end));
@@ -90,9 +105,20 @@ export async function findCustomDataLocation(member: Member): Promise<string> {
     .join(', ');
 }
 
+/** Returns the node's custom RABBITMQ_MNESIA_BASE, if all its settings agree on one literal path. */
+export async function findCustomBase(member: Member): Promise<string | undefined> {
+  const { stdout } = await runRootScript(member, dataLocationScript, [dataHome, member.name]);
+  const [base, ...others] = stdout
+    .split('\n')
+    .filter((line) => line.includes('MNESIA_'))
+    .map((line) => /MNESIA_BASE=(["']?)(\/[\w@%+.:/-]*\w)\/?\1$/.exec(line)?.[2]);
+  return base !== `${dataHome}/mnesia` && others.every((other) => other === base) ? base : undefined;
+}
+
 async function upload(
   member: Member,
   { file, sha256 }: DataArchive,
+  home: string,
   signal: AbortSignal,
   report: ReportRestoreProgress,
 ): Promise<void> {
@@ -100,7 +126,7 @@ async function upload(
   const source = await readingFile(file, () => open(file, 'r'));
   try {
     let tenth = -1;
-    for (let sent = await uploadedBytes(member, sha256, size); sent < size; ) {
+    for (let sent = await uploadedBytes(member, home, sha256, size); sent < size; ) {
       signal.throwIfAborted();
       if (Math.floor((sent / size) * 10) > tenth) {
         tenth = Math.floor((sent / size) * 10);
@@ -108,7 +134,12 @@ async function upload(
       }
       const chunk = Buffer.alloc(Math.min(chunkSize, size - sent));
       await readingFile(file, () => source.read(chunk, 0, chunk.length, sent));
-      const { code, stderr } = await runRootScript(member, appendScript, [shortHash(sha256), String(sent)], chunk);
+      const { code, stderr } = await runRootScript(
+        member,
+        appendScript,
+        [home, shortHash(sha256), String(sent)],
+        chunk,
+      );
       if (code !== 0) {
         throw new CheckFailed(`the data cannot be sent to the machine of ${member.name}`, {
           node: member.name,
@@ -122,8 +153,8 @@ async function upload(
   }
 }
 
-async function uploadedBytes(member: Member, sha256: string, size: number): Promise<number> {
-  const { stdout } = await runRootScript(member, uploadedBytesScript, [shortHash(sha256)]);
+async function uploadedBytes(member: Member, home: string, sha256: string, size: number): Promise<number> {
+  const { stdout } = await runRootScript(member, uploadedBytesScript, [home, shortHash(sha256)]);
   const sent = Number(stdout.trim());
   return sent <= size ? sent : 0;
 }
@@ -134,7 +165,7 @@ const shortHash = (sha256: string): string => sha256.slice(0, 16);
 const megabytes = (bytes: number): number => Math.round(bytes / 1e6);
 
 const runRootScript = ({ node }: Member, script: string, args: readonly string[], input?: Uint8Array) =>
-  runAsRoot(node.host, ['sh', '-c', script, 'rabbitctl', dataHome, ...args], {
+  runAsRoot(node.host, ['sh', '-c', script, 'rabbitctl', ...args], {
     ...{ deadline: input === undefined ? 60_000 : 600_000 },
     ...(input !== undefined && { input }),
   });

@@ -11,6 +11,7 @@ import { inspectNode, type NodeFacts } from '../engine/node-facts.js';
 import { type Turn, turnRunner } from '../engine/node-turn.js';
 import { Paused } from '../engine/paused.js';
 import type { Procedure } from '../engine/procedure.js';
+import { customDataBase } from '../engine/survey.js';
 import { rollingChecks } from '../preflight/preflight.js';
 import { type Check, type RunFinding, toVerdicts } from '../preflight/verdict.js';
 import { planRollingRollback, rollingStateAfterAbort } from '../rolling/rollback.js';
@@ -30,7 +31,7 @@ import {
   unfinishedManifest,
   writeManifest,
 } from './manifest.js';
-import { findCustomDataLocation } from './node-data.js';
+import { findCustomBase, findCustomDataLocation } from './node-data.js';
 import { verifyDataArchive } from './verify.js';
 
 /** A cold backup: each node is stopped in its turn as for a restart, and its data is copied while it is down. */
@@ -62,10 +63,17 @@ const checkDirectory: Check = async (_, { backupDir = '' }) => {
   }
 };
 
-/** Only /var/lib/rabbitmq is copied. Without this check, data elsewhere would be noticed only after the node is stopped. */
+/** Without this check, data that cannot be copied would be noticed only after the node is stopped. */
 const checkDataLocation: Check = async ({ members }) => {
   const found = await Promise.all(
-    members.map(async ({ member, probe }): Promise<readonly RunFinding[]> => {
+    members.map(async (surveyed): Promise<readonly RunFinding[]> => {
+      const { member, probe } = surveyed;
+      const base = customDataBase(surveyed);
+      if (probe !== undefined && base !== undefined) {
+        if (base === (await findCustomBase(member))) return [];
+        const message = `its data is in ${base}, where a restore would not find it. Set RABBITMQ_MNESIA_BASE to that path in the node's environment, or take the backup without --cold`;
+        return [{ level: 'blocker', node: member.name, message }];
+      }
       // Another check reports an unreachable machine.
       const customLocation = probe === undefined ? '' : await findCustomDataLocation(member);
       // tar reads a mount point like any directory.

@@ -44,13 +44,14 @@ export async function execute(engine: Engine, resumed: boolean): Promise<RunResu
 async function runProcedure(engine: Engine, progress: Map<string, NodeProgress>, resumed: boolean): Promise<RunResult> {
   try {
     const { plan } = engine;
-    const { inOrder, before, after } = procedureOf(plan.options.kind);
+    const { inOrder, before, allNodes, after } = procedureOf(plan.options.kind);
     const nodes = resumed && inOrder !== undefined ? await inOrder(engine, progress) : plan.nodes;
     // Handle out-of-service nodes first: they must not wait for the preparation of the others.
     const outOfService =
       resumed && inOrder !== undefined ? nodes.filter(({ name }) => progress.get(name) === 'half-way') : [];
     await runTurns(engine, outOfService, progress);
     await before(engine);
+    await allNodes?.(engine, progress);
     const others = nodes.filter((node) => !outOfService.includes(node));
     await runTurns(engine, others, progress);
     await after(engine);

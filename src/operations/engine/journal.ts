@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { homeDirectory } from '../../account.js';
-import { commandOf, mayBeStopped, type RunKind } from '../../cluster/lock/run-kind.js';
+import { commandOf, isUpgrade, mayBeStopped, type RunKind } from '../../cluster/lock/run-kind.js';
 import { CheckFailed, DataError, FileError } from '../../errors.js';
 import { fileError } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
@@ -138,8 +138,9 @@ export function unfinishedRun(
   kind: RunKind,
   { cluster, members }: { readonly cluster: string; readonly members: readonly string[] },
 ): RecordedRun | undefined {
-  // A stop supersedes an unfinished start, and vice versa.
-  const isSameKind = ({ options }: Plan) => options.kind === kind || (mayBeStopped(kind) && mayBeStopped(options.kind));
+  // A stop supersedes an unfinished start, and vice versa. So do the two kinds of upgrade.
+  const isSameKind = ({ options }: Plan) =>
+    options.kind === kind || [mayBeStopped, isUpgrade].some((isOfGroup) => isOfGroup(kind) && isOfGroup(options.kind));
   const last = runsOf(state, cluster, members).findLast(({ plan }) => isSameKind(plan) && !isDataRestore(plan));
   return last?.plan.options.kind === kind && !isFinished(last) ? last : undefined;
 }

@@ -11,7 +11,7 @@ import { initialProgress } from './node-progress.js';
 import type { NodePlan } from './plan.js';
 import type { PlanResult } from './procedure.js';
 import type { RunOptions } from './run-options.js';
-import type { MemberSurvey, Survey } from './survey.js';
+import { customDataBase, type MemberSurvey, type Survey } from './survey.js';
 import { takeSurvey } from './take-survey.js';
 
 /** How to evaluate a plan. The defaults are those of upgrades and restarts. */
@@ -80,6 +80,7 @@ function withFullNames(members: readonly Member[], options: RunOptions): RunOpti
 
 function nodePlan(surveyed: MemberSurvey, standing: NodeProgress, leaders: number): NodePlan {
   const { installed, candidate, changes, probe, overview } = surveyed;
+  const dataBase = customDataBase(surveyed);
   return {
     name: surveyed.name,
     standing,
@@ -92,6 +93,7 @@ function nodePlan(surveyed: MemberSurvey, standing: NodeProgress, leaders: numbe
     packages: installed?.packages ?? [],
     held: installed?.held ?? false,
     ...(surveyed.disk?.canBeKept === false && { dataElsewhere: true }),
+    ...(dataBase !== undefined && { dataBase }),
     ...(surveyed.disk?.freeLimit !== undefined && { diskFreeLimit: surveyed.disk.freeLimit }),
   };
 }

@@ -1,4 +1,5 @@
 import { isDrained } from '../../checks/views.js';
+import { isUpgrade } from '../../cluster/lock/run-kind.js';
 import { type BrokerProbe, isSameInstance } from '../../ssh/broker-service.js';
 import type { JobState } from '../../ssh/launcher.js';
 import type { InstalledPackages } from '../../ssh/packages/package-manager.js';
@@ -43,7 +44,7 @@ export async function inspectNode(context: NodeContext): Promise<NodeFacts> {
     job('stop'),
     job('install'),
     job('start'),
-    engine.plan.options.kind === 'upgrade' ? member.packages.installed() : undefined,
+    isUpgrade(engine.plan.options.kind) ? member.packages.installed() : undefined,
   ]);
   const onTarget = installed === undefined || isOnTarget(installed, plan.candidate, install);
   const replaced =

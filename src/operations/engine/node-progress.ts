@@ -1,4 +1,5 @@
 import type { LockRecord } from '../../cluster/lock/lock-record.js';
+import { isUpgrade } from '../../cluster/lock/run-kind.js';
 import { membershipStates, type NodeState, nodeStates } from '../../cluster/lock/state-name.js';
 import type { NodeProgress } from './event.js';
 import type { RecordedRun } from './journal.js';
@@ -12,7 +13,7 @@ export function initialProgress(
   { probe, installed, candidate, overview }: MemberSurvey,
   { kind }: RunOptions,
 ): NodeProgress {
-  if (kind !== 'upgrade' || probe === undefined || installed === undefined || candidate === undefined) return 'to-do';
+  if (!isUpgrade(kind) || probe === undefined || installed === undefined || candidate === undefined) return 'to-do';
   const isRunning = probe.service === 'active' || (probe.service === 'unknown' && overview !== undefined);
   if (isRunning && isReplaced(probe, undefined, installed, candidate)) return 'done';
   return installed.version === candidate ? 'half-way' : 'to-do';

@@ -71,12 +71,18 @@ export function turnRunner<Facts>(turn: Turn<Facts>): TakeTurn {
 async function runStep<Facts>(turn: Turn<Facts>, step: Step<Facts>, facts: Facts, context: NodeContext): Promise<void> {
   const { engine, member } = context;
   const { state } = step;
-  const seconds = startTimer(engine);
   if (step.isDone(facts)) {
     const already = { seconds: 0, waited: 0, already: true } as const;
     if (turn.isBegun(facts)) engine.emit({ event: 'state-done', node: member.name, state, ...already });
     return;
   }
+  await performStep(step, context);
+}
+
+/** Journals, announces and performs a step, if it applies. */
+export async function performStep(step: Omit<Step, 'isDone'>, context: NodeContext): Promise<void> {
+  const { engine, member, state } = context;
+  const seconds = startTimer(engine);
   if (step.applies !== undefined && !(await step.applies(context))) return;
   engine.emit({ event: 'state', node: member.name, state });
   const lockProblem = await engine.lock.announce(member.name, state);

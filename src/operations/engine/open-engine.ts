@@ -6,6 +6,7 @@ import { CliError, FileError } from '../../errors.js';
 import type { Member, RunNodes } from '../member.js';
 import { openRenderer, type Renderer } from '../progress/renderer.js';
 import { isRestoredLock, lockWhileUp } from '../stopping/lock.js';
+import { OutageLock } from '../stopping/outage-lock.js';
 import type { Engine, RunConsole } from './engine.js';
 import type { RunEvent, RunEventBody } from './event.js';
 import { Journal } from './journal.js';
@@ -48,7 +49,9 @@ export function openEngine(console: RunConsole, run: string, plan: Plan, { membe
     stopwatch,
     lock: mayBeStopped(kind)
       ? lockWhileUp(lock, async (held) => kind === 'start-cluster' && (await isRestoredLock(held, members)))
-      : lock,
+      : kind === 'upgrade-all-at-once'
+        ? new OutageLock(lock, members, record, clock)
+        : lock,
     confirm: (question) => withRendererSuspended(display.renderer, () => console.confirm(question)),
     readSecret: (prompt) => withRendererSuspended(display.renderer, () => console.readSecret(prompt)),
     file: (name) => join(journal().directory, name),

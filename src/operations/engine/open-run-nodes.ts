@@ -12,7 +12,7 @@ import type { RunOptions } from './run-options.js';
  * CheckFailed if the joining or leaving node is the only member.
  */
 export async function openRunNodes(cluster: Cluster, options: RunOptions): Promise<RunNodes> {
-  if (mayBeStopped(options.kind)) {
+  if (mayBeStopped(options.kind) || options.kind === 'upgrade-all-at-once') {
     return { members: await openOutsiders(cluster, await discoverMembers(cluster), options), outsiders: [] };
   }
   const members = await openMembers(cluster, options);

@@ -24,6 +24,10 @@ export interface NodePlan {
   readonly held: boolean;
   /** The data is in a location where no rollback copy can be kept. */
   readonly dataElsewhere?: boolean;
+  /** The directory that holds the node's data directory, if it is not the packages' default. */
+  readonly dataBase?: string;
+  /** With --all-at-once: the member on the same machine that installs the shared packages and copies the data. */
+  readonly machineOf?: string;
   /** Bytes that must stay free on the data disk; below this RabbitMQ blocks publishers. */
   readonly diskFreeLimit?: number;
   /** The new version has booted on the node during this run, so its data has changed. */

@@ -21,6 +21,8 @@ export interface Procedure {
   readonly inOrder?: (engine: Engine, progress: Map<string, NodeProgress>) => Promise<readonly NodePlan[]>;
   /** Once, before the first node. */
   readonly before: (engine: Engine) => Promise<void>;
+  /** Runs after `before`, for work that changes all nodes together. Updates `progress`. */
+  readonly allNodes?: (engine: Engine, progress: Map<string, NodeProgress>) => Promise<void>;
   /** Takes a node from its current state to done, reporting progress through `mark`. */
   readonly takeTurn: TakeTurn;
   /** Runs once after all nodes are done: verifies the result and releases the lock. */

@@ -1,5 +1,6 @@
 import type { RunKind } from '../../cluster/lock/run-kind.js';
 import { addNode } from '../add-node/procedure.js';
+import { allAtOnce } from '../all-at-once/procedure.js';
 import { backup } from '../backup/procedure.js';
 import { createCluster } from '../create-cluster/procedure.js';
 import { drainNode } from '../drain-node/procedure.js';
@@ -13,6 +14,7 @@ import type { Procedure } from './procedure.js';
 
 const procedures: Readonly<Record<RunKind, Procedure>> = {
   upgrade: rolling,
+  'upgrade-all-at-once': allAtOnce,
   restart: rolling,
   backup,
   restore,

@@ -3,9 +3,10 @@ import { getGlobalParameter } from '../../api/parameters.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { type LockRecord, lockParameter, lockRecordOf } from '../../cluster/lock/lock-record.js';
 import { mayBeStopped, type RunKind } from '../../cluster/lock/run-kind.js';
-import { Unavailable } from '../../errors.js';
+import { CliError, Unavailable } from '../../errors.js';
 import { discoverMembers } from '../stopping/discover-members.js';
 import { isRestoredLock } from '../stopping/lock.js';
+import { readOutageLock } from '../stopping/outage-lock.js';
 import { mayBeUnreachable } from '../stopping/unreachable.js';
 
 /** The cluster's members and its lock, if held. */
@@ -19,6 +20,7 @@ export interface LockSnapshot {
  * throws API errors.
  */
 export async function readClusterLock(cluster: Cluster, kind: RunKind): Promise<LockSnapshot> {
+  if (kind === 'upgrade-all-at-once') return readLockAroundOutage(cluster);
   if (!mayBeStopped(kind)) {
     const [value, members] = await Promise.all([
       getGlobalParameter(cluster.api, lockParameter),
@@ -37,6 +39,29 @@ export async function readClusterLock(cluster: Cluster, kind: RunKind): Promise<
     if (!mayBeUnreachable(error)) throw error;
     return { names, held: undefined };
   }
+}
+
+/** During an outage the machines have the current lock. Their files do not count if the cluster has no such run. */
+async function readLockAroundOutage(cluster: Cluster): Promise<LockSnapshot> {
+  const onMachines = async (names: readonly string[]) =>
+    readOutageLock((await cluster.named(names)).map((node) => ({ name: node.name, node })));
+  let seen: LockSnapshot;
+  try {
+    seen = await readClusterLock(cluster, 'upgrade');
+  } catch (error) {
+    if (!mayBeUnreachable(error)) throw error;
+    const held = await discoverMembers(cluster)
+      .then(onMachines)
+      .catch((failure: unknown) => {
+        // Without access to the machines, the cluster's own failure is the one to report.
+        throw failure instanceof CliError ? error : failure;
+      });
+    if (held === undefined) throw error;
+    return { names: held.members, held };
+  }
+  if (seen.held?.kind !== 'upgrade-all-at-once') return seen;
+  const held = await onMachines(seen.names);
+  return held?.run === seen.held.run ? { ...seen, held } : seen;
 }
 
 /** If all nodes are down, the lock cannot be read: adds a hint to start them. */

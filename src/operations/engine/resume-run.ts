@@ -135,7 +135,10 @@ async function assertOwnerGone(
   await clock.sleep(heartbeatIntervalMs * 2.5, signal).catch((error: unknown) => {
     throw signal.aborted ? new Interrupted('interrupted: nothing was changed', { cause: error }) : error;
   });
-  const now = lockRecordOf(await getGlobalParameter(cluster.api, lockParameter), names);
+  const now =
+    held.kind === 'upgrade-all-at-once'
+      ? (await readClusterLock(cluster, held.kind)).held
+      : lockRecordOf(await getGlobalParameter(cluster.api, lockParameter), names);
   if (now === undefined || now.beat === held.beat) return;
   throw new Locked(`run ${held.run} is still active: ${held.owner.user} on ${held.owner.host} is running it`, {
     hint: 'Stop that process first (it pauses at a resumable point), then take over.',
@@ -160,7 +163,7 @@ const fixedOptions: Partial<OperationFlags> = {
   ...{ packages: 'auto', 'install-command': undefined, 'stage-command': undefined, 'stop-command': undefined },
   ...{ 'start-command': undefined, 'version-command': undefined, 'commands-on': 'node', hold: false },
   ...{ 'parallel-stage': 5, 'feature-flags': 'ask', khepri: false, 'sync-mirrors': false, 'with-replicas': false },
-  ...{ trial: false, 'skip-trial': false },
+  ...{ trial: false, 'skip-trial': false, 'all-at-once': false, 'drain-queues': false },
 };
 
 /** Returns the given options that have no effect on `resume` or `abort`, such as `--soak`. */

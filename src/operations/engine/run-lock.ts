@@ -15,6 +15,7 @@ import { commandOf } from '../../cluster/lock/run-kind.js';
 import type { StateName } from '../../cluster/lock/state-name.js';
 import { CliError, Locked } from '../../errors.js';
 import type { Member } from '../member.js';
+import { readUpgradePlan } from '../stopping/discover-members.js';
 import type { RunConsole } from './engine.js';
 import type { Plan } from './plan.js';
 
@@ -185,6 +186,8 @@ export type PlanParameter = Omit<Plan, 'baseline'> & { readonly run?: string };
  * wrote no plan and changed nothing: the result then has no nodes, and only the lock needs removing.
  */
 export async function readStoredPlan({ cluster }: RunConsole, held: LockRecord): Promise<Plan> {
+  const onMachines = held.kind === 'upgrade-all-at-once' ? await readUpgradePlan(cluster, held) : undefined;
+  if (onMachines !== undefined) return onMachines;
   const plan = asRecord(await getGlobalParameter(cluster.api, planParameter)) as unknown as Partial<PlanParameter>;
   const isOfRun = plan.run === undefined || plan.run === held.run;
   if (isOfRun && Array.isArray(plan.nodes) && plan.options !== undefined) return plan as Plan;

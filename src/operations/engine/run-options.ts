@@ -15,6 +15,7 @@ export const overrides = {
   'small-disk': 'continue even if the disk appears to be too small',
   'low-capacity': 'continue even if the other nodes may be too small for the load',
   'node-cleanup': 'continue even if peer discovery may remove a stopped node',
+  'queued-messages': 'continue even if messages remain in the queues',
   'ram-nodes': 'continue even if the cluster has RAM nodes',
   'data-loss': 'continue even if queues on the joining node will be deleted',
   'queue-loss': 'continue even if queues that exist only on the leaving node will be lost',
@@ -51,6 +52,8 @@ export interface RunOptions {
   readonly parallelStage: number;
   /** Boot the target version in isolation before the first turn. Plans stored without this field have no trial. */
   readonly trial?: boolean;
+  /** With --all-at-once: block publishers and wait for empty queues before the outage. */
+  readonly drainQueues?: boolean;
   /** Seconds by state, where they differ from the defaults. */
   readonly timeouts: Readonly<Partial<Record<StateName, number>>>;
   readonly packages: 'auto' | 'apt' | 'dnf' | 'command';

@@ -1,4 +1,5 @@
 import type { LockRecord } from '../../cluster/lock/lock-record.js';
+import { isUpgrade } from '../../cluster/lock/run-kind.js';
 import { counted } from '../../format/prose.js';
 import type { RunNodes } from '../member.js';
 import type { Verdict } from '../preflight/verdict.js';
@@ -157,8 +158,10 @@ function lockVerdict(held: LockRecord): Verdict {
  */
 export function leftoverHoldWarnings(stateDirectory: string, plan: Plan): readonly Verdict[] {
   const { cluster, members, options, nodes } = plan;
-  if (options.kind !== 'upgrade') return [];
-  const before = unfinishedRun(stateDirectory, 'upgrade', { cluster, members });
+  if (!isUpgrade(options.kind)) return [];
+  const before =
+    unfinishedRun(stateDirectory, 'upgrade', { cluster, members }) ??
+    unfinishedRun(stateDirectory, 'upgrade-all-at-once', { cluster, members });
   if (before === undefined || before.plan.options.hold) return [];
   const wasFree = new Set(before.plan.nodes.filter(({ held }) => !held).map(({ name }) => name));
   const names = nodes.filter(({ name, held }) => held && wasFree.has(name)).map(({ name }) => name);

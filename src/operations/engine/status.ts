@@ -22,7 +22,9 @@ export async function showStatus(console: RunConsole, kind: RunKind, json: boole
   const { status, other } = await statusOf(console, kind);
   if (json) console.printJson(status === undefined ? { version: 1, run: null } : statusJson(status));
   else if (other !== undefined)
-    console.print(`${lockedBy(other).message}\nIts status: ${commandToType(commandOf[other.kind], ['status'])}\n`);
+    console.print(
+      `${lockedBy(other).message}\nIts status: ${commandToType(commandOf[other.kind] ?? other.kind, ['status'])}\n`,
+    );
   else if (status === undefined) console.print(`No ${commandOf[kind]} of ${console.cluster.name} is in progress.\n`);
   else console.print(`${statusText(status, console.look.commands)}\n`);
   return 0;

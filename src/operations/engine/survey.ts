@@ -66,3 +66,11 @@ export interface Survey {
   readonly user: CurrentUser | undefined;
   readonly problems: readonly SurveyProblem<ClusterTopic>[];
 }
+
+/** Returns the node's RABBITMQ_MNESIA_BASE, if it is not the packages' default. */
+export function customDataBase({ name, view }: MemberSurvey): string | undefined {
+  const directory = view?.find((node) => node.name === name)?.db_dir;
+  if (!directory?.endsWith(`/${name}`)) return undefined;
+  const base = directory.slice(0, -name.length - 1);
+  return base === '/var/lib/rabbitmq/mnesia' ? undefined : base;
+}

@@ -4,6 +4,7 @@ import { getOverview } from '../../api/overview.js';
 import { listQueues } from '../../api/queues.js';
 import { getCurrentUser } from '../../api/who-am-i.js';
 import type { Cluster } from '../../cluster/cluster.js';
+import { isUpgrade } from '../../cluster/lock/run-kind.js';
 import { CheckFailed, CliError, NotPermitted } from '../../errors.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 import type { Member } from '../member.js';
@@ -45,7 +46,7 @@ const nodeColumns = [
 async function surveyOf(member: Member, { kind, target }: RunOptions): Promise<MemberSurvey> {
   const { name, node, packages } = member;
   const attempts = new ProblemCollector<MemberTopic>();
-  const wanted = kind === 'upgrade' ? target : undefined;
+  const wanted = isUpgrade(kind) ? target : undefined;
   const viewed = attempts.attempt('http', listNodes(node.api, nodeColumns));
   const [overview, view, probe, machine, installed, candidate] = await Promise.all([
     attempts.attempt('http', getOverview(node.api)),

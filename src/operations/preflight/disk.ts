@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { seriesOf } from '../../checks/tables/upgrade-path.js';
 import { pendingMembers } from '../engine/node-progress.js';
 import type { RunOptions } from '../engine/run-options.js';
-import type { MemberSurvey } from '../engine/survey.js';
+import { customDataBase, type MemberSurvey } from '../engine/survey.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 import { targetVersion } from './versions.js';
 
@@ -49,16 +49,17 @@ function roomForCopy(
   return [{ level: 'blocker', node: name, message, override: 'small-disk' }];
 }
 
-/** Rollback copies and cold backups cover only /var/lib/rabbitmq in the packages' default layout. */
+/** Rollback copies cover only the packages' default layout. Cold backups also follow RABBITMQ_MNESIA_BASE. */
 function dataElsewhere(
-  { name, disk, overview, installed }: MemberSurvey,
+  member: MemberSurvey,
   to: string | undefined,
   { packages, coldBackup }: RunOptions,
 ): readonly RunFinding[] {
+  const { name, disk, overview, installed } = member;
   if (disk === undefined || disk.canBeKept) return [];
   const where =
     'its data is not directly in /var/lib/rabbitmq/mnesia, but behind a symlink, on a separate disk, or elsewhere';
-  if (coldBackup) {
+  if (coldBackup && customDataBase(member) === undefined) {
     const message = `${where}: --cold-backup would not include it. Back it up another way and omit that option`;
     return [{ level: 'blocker', node: name, message }];
   }

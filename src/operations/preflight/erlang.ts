@@ -1,6 +1,7 @@
 import { erlangRange, isErlangSupported, unmetErlangMinimum } from '../../checks/tables/erlang-ranges.js';
 import { lastKnownPatchBefore } from '../../checks/tables/upgrade-path.js';
 import { compareVersions } from '../../cluster/capabilities.js';
+import { isUpgrade } from '../../cluster/lock/run-kind.js';
 import { pendingMembers } from '../engine/node-progress.js';
 import type { RunOptions } from '../engine/run-options.js';
 import type { MemberSurvey } from '../engine/survey.js';
@@ -12,9 +13,9 @@ import { sourceVersion, targetVersion } from './versions.js';
  * An unsupported version that already runs is the operator's responsibility, unless the broker cannot start on it.
  */
 export const erlang: Check = (survey, options) => {
-  const to = options.kind === 'upgrade' ? targetVersion(survey, options) : sourceVersion(survey);
+  const to = isUpgrade(options.kind) ? targetVersion(survey, options) : sourceVersion(survey);
   const all = pendingMembers(survey, options);
-  const turns = options.kind === 'upgrade' ? all : all.filter(isChanged);
+  const turns = isUpgrade(options.kind) ? all : all.filter(isChanged);
   if (to === undefined || turns.length === 0) return [];
   if (erlangRange(to) === undefined) {
     return toVerdicts(
@@ -47,7 +48,7 @@ function tooOld(member: MemberSurvey, to: string, { kind, packages }: RunOptions
     message: `RabbitMQ ${to} does not start on Erlang ${version}: it needs ${minimum} or later. ${advice}`,
   });
   const override = 'unsupported-erlang';
-  if (kind === 'upgrade' && packages === 'command') {
+  if (isUpgrade(kind) && packages === 'command') {
     return { ...blocker('Continue only if your install command also upgrades Erlang'), override };
   }
   if (packagedErlang(member) === undefined && running !== undefined && unmetErlangMinimum(to, running) === undefined) {

@@ -1,6 +1,7 @@
 import type { FeatureFlag } from '../../api/feature-flags.js';
 import { checkStableFlags, enableFlagsText } from '../../checks/feature-flags.js';
 import { flagsRequiredBefore } from '../../checks/tables/features.js';
+import { isUpgrade } from '../../cluster/lock/run-kind.js';
 import { asBlocker, type Check, missingDataBlockers, type RunFinding, toVerdicts } from './verdict.js';
 import { runningVersions, sourceVersion, targetVersion } from './versions.js';
 
@@ -20,7 +21,7 @@ export const flags: Check = (survey, options) => {
     ...(khepri.length === 0 ? [] : [khepriOff(to ?? '', enableFlagsText(khepri))]),
     ...(needed.length === 0 ? [] : [blocker(`${to} requires feature flags that are off: ${turnOn(needed)}`)]),
     ...stable.map(
-      ({ message }): RunFinding => (options.kind === 'upgrade' ? blocker(message) : { level: 'warning', message }),
+      ({ message }): RunFinding => (isUpgrade(options.kind) ? blocker(message) : { level: 'warning', message }),
     ),
   ];
   return toVerdicts('flags', found, 'every stable feature flag is on');

@@ -1,11 +1,12 @@
 import { errorWithHint, joinNames } from '../../checks/message-parts.js';
+import { isUpgrade } from '../../cluster/lock/run-kind.js';
 import { pendingMembers } from '../engine/node-progress.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 
 /** Checks that every host can install the same package from its repository. */
 export const packages: Check = (survey, options) => {
   const turns = pendingMembers(survey, options);
-  if (options.kind !== 'upgrade' || turns.length === 0) return [];
+  if (!isUpgrade(options.kind) || turns.length === 0) return [];
   const found = turns.flatMap(({ name, problems, changes = [] }): readonly RunFinding[] => [
     ...problems
       .filter(({ what }) => what === 'candidate' || what === 'packages')
@@ -26,9 +27,11 @@ export const packages: Check = (survey, options) => {
 
 /** All brokers on a machine share its packages. Upgrading one replaces the files of the others and may stop them. */
 export const sharedPackages: Check = (survey, options) => {
-  if (options.kind !== 'upgrade' || options.packages === 'command') return [];
+  if (!isUpgrade(options.kind) || options.packages === 'command') return [];
   const found = pendingMembers(survey, options).flatMap(({ name, probe }): readonly RunFinding[] => {
-    const { others = [] } = probe ?? {};
+    const stopsToo = (other: string) =>
+      options.kind === 'upgrade-all-at-once' && survey.members.some((member) => member.name === other);
+    const others = (probe?.others ?? []).filter((other) => !stopsToo(other));
     if (others.length === 0) return [];
     const message = `${joinNames(others)} ${others.length === 1 ? 'runs' : 'run'} on the same machine, with the same packages: an upgrade of this node would break or stop ${others.length === 1 ? 'that broker' : 'those brokers'}. Specify your own commands: --packages command with --install-command, --stop-command, --start-command and --version-command`;
     return [{ level: 'blocker', node: name, message }];

@@ -126,7 +126,7 @@ export function brokerFindings(
     );
   }
   const untouched =
-    others.length === 0
+    others.length === 0 || options.nodes?.length !== 1
       ? ''
       : `; ${others.join(', ')} on the same machine ${others.length === 1 ? 'is' : 'are'} not touched`;
   return finding(
@@ -135,5 +135,5 @@ export function brokerFindings(
   );
 }
 
-const ownInstallation =
+export const ownInstallation =
   'Specify your own commands: --packages command with --install-command, --stop-command, --start-command and --version-command';

@@ -1,3 +1,4 @@
+import { commandToType } from '../../advice.js';
 import { errorWithHint } from '../../checks/message-parts.js';
 import type { RunOptions } from '../engine/run-options.js';
 import type { StartingNode, StartOrder } from '../start-cluster/start-order.js';
@@ -15,7 +16,7 @@ export const startChecks = (nodes: readonly StartingNode[], order: StartOrder): 
     ),
   'last-down': () => toVerdicts('last-down', lastDown(nodes, order), orderText(order)),
   members: () => toVerdicts('members', unknownMembers(nodes), 'the members are known'),
-  'stop-cluster': () => toVerdicts('stop-cluster', unfinished(order), 'no stop-cluster run is unfinished'),
+  'stop-cluster': () => toVerdicts('stop-cluster', unfinished(nodes, order), 'no stop-cluster run is unfinished'),
 });
 
 /** With the operator's override, unreachable nodes are skipped and the others are started. */
@@ -69,8 +70,14 @@ function unknownMembers(nodes: readonly StartingNode[]): readonly RunFinding[] {
   return [{ level: 'warning', message }];
 }
 
-function unfinished({ record }: StartOrder): readonly RunFinding[] {
+function unfinished(nodes: readonly StartingNode[], { record }: StartOrder): readonly RunFinding[] {
   if (record === undefined || record.done) return [];
+  if (record.upgrade !== undefined) {
+    // A machine that was unreachable when the run ended still has the record.
+    if (nodes.some(({ machine }) => machine !== undefined && machine.record?.run !== record.run)) return [];
+    const message = `run ${record.run} of rolling-upgrade --all-at-once, by ${record.by}, stopped the cluster, and the nodes may have different versions. Resume or abort that run: ${commandToType('rolling-upgrade', ['status'])}`;
+    return [{ level: 'blocker', message }];
+  }
   const message = `run ${record.run} of stop-cluster, by ${record.by}, started ${record.begun}, has not finished: make sure that it is no longer running`;
   return [{ level: 'warning', message }];
 }

@@ -72,7 +72,7 @@ const together: Check = ({ members }) => {
 };
 
 /** Warns about queues that do not survive a cluster stop. */
-const lasting: Check = (survey) => {
+export const lasting: Check = (survey) => {
   const queues = survey.queues ?? [];
   const lost = queues.filter(({ durable, exclusive }) => durable !== true && exclusive !== true);
   const names = lost.map(({ vhost, name }) => queueName(vhost, name));

@@ -1,6 +1,7 @@
 import { commandToType } from '../../advice.js';
 import { checkUpgradePath, type PathFacts, pathWarnings } from '../../checks/tables/upgrade-path.js';
 import { compareVersions } from '../../cluster/capabilities.js';
+import { isUpgrade } from '../../cluster/lock/run-kind.js';
 import { comparePackageVersions, rabbitVersion } from '../../ssh/packages/package-version.js';
 import { pendingMembers } from '../engine/node-progress.js';
 import type { RunOptions } from '../engine/run-options.js';
@@ -12,7 +13,7 @@ export const versions: Check = (survey, options) => {
   const running = runningVersions(survey);
   const others = running.filter((version) => version !== targetVersion(survey, options));
   const text = running.join(' and ');
-  if (options.kind !== 'upgrade') {
+  if (!isUpgrade(options.kind)) {
     const message = `members run ${text}: an upgrade is unfinished. Finish it soon: ${upgradeTo(running.at(-1))}`;
     const mixed: RunFinding[] = others.length > 1 ? [{ level: 'warning', message }] : [];
     const hidden = survey.members.flatMap((member) => hiddenUpgrade(member, factsOf(survey)));
@@ -53,8 +54,9 @@ export const path: Check = (survey, options) => {
   }
   const lower = pendingMembers(survey, options).flatMap(lowerRevision);
   if (lower.length > 0) return toVerdicts('path', lower, '');
-  const warnings = pathWarnings(from, to).map((message): RunFinding => ({ level: 'warning', message }));
-  const judged = checkUpgradePath(from, to, factsOf(survey));
+  const fullStop = options.kind === 'upgrade-all-at-once';
+  const warnings = pathWarnings(from, to, fullStop).map((message): RunFinding => ({ level: 'warning', message }));
+  const judged = checkUpgradePath(from, to, { ...factsOf(survey), fullStop });
   if (judged.kind === 'illegal') {
     const way = judged.chain.length > 0 ? `; the supported path: ${judged.chain.join(' → ')}` : '';
     const message = `${from} → ${to} is not supported: ${judged.reason}${way}`;
@@ -82,7 +84,7 @@ const factsOf = ({ flags = [] }: { readonly flags: readonly { name?: string; sta
 
 /** Returns the RabbitMQ version of the target; undefined for a restart or if unknown. */
 export function targetVersion({ members }: Survey, { kind, target }: RunOptions): string | undefined {
-  if (kind !== 'upgrade') return undefined;
+  if (!isUpgrade(kind)) return undefined;
   const candidate = members.find((member) => member.candidate !== undefined)?.candidate ?? target ?? '';
   const version = rabbitVersion(candidate);
   return /^\d+\.\d+\.\d+/.test(version) ? version : undefined;

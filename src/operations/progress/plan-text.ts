@@ -1,4 +1,4 @@
-import { changesMembers, mayBeStopped, targetsOneNode } from '../../cluster/lock/run-kind.js';
+import { changesMembers, isUpgrade, mayBeStopped, targetsOneNode } from '../../cluster/lock/run-kind.js';
 import { type Grouped, groupByMessage } from '../../format/grouped.js';
 import { counted, folded, paragraph } from '../../format/prose.js';
 import { type NodePlan, nothingToDo, type Plan } from '../engine/plan.js';
@@ -17,7 +17,8 @@ import { runTitle } from './words.js';
 export function planText(plan: Plan, verdicts: readonly Verdict[]): string {
   const { kind, target } = plan.options;
   const [only] = plan.nodes;
-  const pace = plan.together === true ? 'in parallel' : 'one at a time';
+  const pace =
+    kind === 'upgrade-all-at-once' ? 'in stop order' : plan.together === true ? 'in parallel' : 'one at a time';
   const subject =
     targetsOneNode(kind) && only !== undefined ? only.name : `${counted(plan.nodes.length, 'node')}, ${pace}`;
   const named = runTitle({ kind, cluster: plan.cluster, target });
@@ -60,7 +61,7 @@ function nodesText(plan: Plan): string {
 /** `4.0.5  4.0.5-5 → 4.0.9-1`: the running version and the package change. */
 function versionsText({ from, installed, candidate, standing }: NodePlan, { kind }: RunOptions): string {
   const runningVersion = from === '' && !changesMembers(kind) && !mayBeStopped(kind) ? 'version unknown' : from;
-  if (kind !== 'upgrade') return runningVersion;
+  if (!isUpgrade(kind)) return runningVersion;
   return standing === 'to-do'
     ? `${runningVersion}  ${installed || '?'} → ${candidate ?? '?'}`
     : `${runningVersion}  ${installed}`;
@@ -77,7 +78,7 @@ function progressText({ name, standing, leaders, held }: NodePlan, { options, af
     return afterwards?.membersBefore.includes(name) ? 'already a member' : 'replacement';
   if (leaves) return `${counted(leaders, 'queue')} with a replica on it`;
   const facts = [
-    ...(standing === 'half-way' && kind === 'upgrade' ? ['installed, not yet restarted'] : []),
+    ...(standing === 'half-way' && isUpgrade(kind) ? ['installed, not yet restarted'] : []),
     counted(leaders, 'leader'),
     ...(held ? ['package held'] : []),
   ];

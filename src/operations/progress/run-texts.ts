@@ -1,5 +1,5 @@
 import { commandToType } from '../../advice.js';
-import type { RunKind } from '../../cluster/lock/run-kind.js';
+import { isUpgrade, type RunKind } from '../../cluster/lock/run-kind.js';
 import { counted } from '../../format/prose.js';
 import type { Plan } from '../engine/plan.js';
 import type { RunOptions } from '../engine/run-options.js';
@@ -32,6 +32,13 @@ const rolling = (verb: 'Upgrade' | 'Restart'): RunTexts => ({
 
 const textsByKind: Readonly<Record<RunKind, RunTexts>> = {
   upgrade: rolling('Upgrade'),
+  'upgrade-all-at-once': {
+    ...rolling('Upgrade'),
+    course: (options) =>
+      `While the cluster serves, the packages are downloaded${options.trial ? ' and tried,' : ''} and the definitions are exported. ${options.drainQueues ? 'Publishers are then blocked, and consumers empty the queues. ' : ''}Then the outage begins: all nodes are stopped, ${options.coldBackup ? 'backed up, ' : ''}upgraded and started, last down first (with Khepri: together). Transient messages in classic queues are lost. Once a node is up, there is no rollback. ${endText(options)}`,
+    question: ({ nodes, cluster }) =>
+      `Stop and upgrade ${counted(nodes.length, 'node')} of ${cluster}, all at once? The cluster will be unavailable to clients.`,
+  },
   restart: rolling('Restart'),
   backup: {
     course: (options) =>
@@ -196,7 +203,7 @@ function turnText({ kind, hookBefore, hookAfter, coldBackup, backupDir, soak, ca
     'drained',
     'stopped',
     ...(coldBackup && backupDir !== undefined ? ['backed up'] : []),
-    ...(kind === 'upgrade' ? ['upgraded'] : []),
+    ...(isUpgrade(kind) ? ['upgraded'] : []),
     'started',
     'monitored until its replicas have caught up',
     ...(hookAfter === undefined ? [] : ['your hook']),
@@ -213,7 +220,7 @@ function endText({ kind, featureFlags, khepri, hold }: RunOptions): string {
     leave: 'feature flags are left as they are',
   }[featureFlags];
   const parts = [
-    ...(kind === 'upgrade' ? [flags + (khepri ? ', khepri_db too' : '')] : []),
+    ...(isUpgrade(kind) ? [flags + (khepri ? ', khepri_db too' : '')] : []),
     'leaders are rebalanced',
     'the cluster is compared with its current state',
     ...(hold ? ['the package stays held'] : []),

@@ -36,6 +36,8 @@ export const stateDescriptions: Readonly<Record<StateName, string>> = {
   stage: 'downloading packages on all hosts',
   trial: 'booting the new version in isolation on all hosts',
   export: 'exporting definitions',
+  'block-publish': 'blocking all publishers',
+  'await-empty': 'waiting until consumers have emptied the queues',
   remember: 'recording the stop order on every machine',
   'start-all': 'starting all nodes in parallel',
   flags: 'enabling feature flags',
@@ -50,4 +52,4 @@ export const stateDescriptions: Readonly<Record<StateName, string>> = {
 
 /** `rolling-upgrade of prod to 4.0.9-1`. */
 export const runTitle = (run: { kind: RunKind; cluster: string; target?: string | undefined }): string =>
-  `${commandOf[run.kind]} of ${run.cluster}${run.target === undefined ? '' : ` to ${run.target}`}`;
+  `${commandOf[run.kind] ?? run.kind}${run.kind === 'upgrade-all-at-once' ? ' --all-at-once' : ''} of ${run.cluster}${run.target === undefined ? '' : ` to ${run.target}`}`;

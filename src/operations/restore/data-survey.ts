@@ -2,7 +2,7 @@ import { seriesOf } from '../../checks/tables/upgrade-path.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { CheckFailed, CliError, DataError } from '../../errors.js';
 import type { BackedUpNode, Manifest } from '../backup/manifest.js';
-import { findCustomDataLocation, isDataRestored } from '../backup/node-data.js';
+import { findCustomBase, findCustomDataLocation, isDataRestored } from '../backup/node-data.js';
 import { verifyBackupParts } from '../backup/verify.js';
 import { openOutsiders } from '../engine/open-members.js';
 import type { RunOptions } from '../engine/run-options.js';
@@ -63,7 +63,7 @@ async function surveyMachine(member: Member, { name, rabbitmq, data }: BackedUpN
       member.service.probe(),
       member.packages.installed(),
       isDataRestored(member, { sha256: data?.sha256 ?? '' }),
-      findCustomDataLocation(member),
+      findCustomBase(member).then((base) => (base === undefined ? findCustomDataLocation(member) : '')),
       readStoppedMachine(member),
     ]);
     const isRunning =

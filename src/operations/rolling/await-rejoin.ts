@@ -93,9 +93,11 @@ async function hasCaughtUp(
   whyBehind: ReturnType<typeof mirrorSynchroniser>,
 ): Promise<true | string> {
   const { member, engine } = context;
+  // After a full stop no further node stops, so no step depends on the mirrors.
+  const needsMirrors = engine.plan.options.kind !== 'upgrade-all-at-once' || engine.plan.options.syncMirrors === true;
   const [critical, mirrors, alarms, withoutLeader, syncing] = await Promise.all([
     Promise.all(engine.members.map((reporter) => laggingQueues(reporter, engine))),
-    Promise.all(engine.members.map((reporter) => mirrorCritical(reporter))),
+    Promise.all(engine.members.map((reporter) => (needsMirrors ? mirrorCritical(reporter) : []))),
     raisedAlarms(member),
     listLeaderlessQueues(member),
     initialSyncPending(member),

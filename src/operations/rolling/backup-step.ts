@@ -54,6 +54,24 @@ const archivePath = ({ member, engine }: NodeContext): string =>
     ? dataFile(engine.plan.options.backupDir ?? '', member.name)
     : join(engine.plan.options.backupDir ?? '', `${engine.run}-${member.name}.tar.gz`);
 
+function tarCommand({ member, plan, engine }: NodeContext): readonly string[] {
+  const { options } = engine.plan;
+  if (plan.dataBase === undefined) return ['sh', '-c', tarScript, 'rabbitctl', member.name, ...tarArguments(options)];
+  const cookie = 'var/lib/rabbitmq/.erlang.cookie';
+  const extras = options.kind !== 'backup' ? [cookie, 'etc/rabbitmq'] : options.withSecrets ? [cookie] : [];
+  return ['sh', '-c', customBaseScript, 'rabbitctl', member.name, plan.dataBase, ...extras];
+}
+
+// $1 is the node, $2 its base directory, the rest are further paths. The archive has the default layout.
+const customBaseScript = `${belongsToNode}
+node=$1 base=$2; shift 2
+for path; do shift; [ ! -e "/$path" ] || set -- "$@" "$path"; done
+cd "$base" || exit
+set -- -C / "$@" -C "$base"
+for path in ./*; do ! belongs_to_node "$path" || set -- "$@" "$path"; done
+exec tar --transform 's,^[.]/,var/lib/rabbitmq/mnesia/,S' -czf - "$@"
+`;
+
 /** Returns the arguments for tar. Excludes the redundant copy kept beside the data. A backup stores the settings separately. */
 function tarArguments({ kind, withSecrets = false }: RunOptions): readonly string[] {
   const excludeCopies = '--exclude=var/lib/rabbitmq/rabbitctl-*';
@@ -108,18 +126,14 @@ async function copyTo(file: string, context: NodeContext): Promise<void> {
   let stderr = '';
   try {
     const { code } = await engine.stopwatch.waiting(() =>
-      runPastSudo(
-        member.node.host,
-        asRootArgv(['sh', '-c', tarScript, 'rabbitctl', member.name, ...tarArguments(engine.plan.options)]),
-        {
-          deadline: timeout * 1000,
-          signal: engine.signal,
-          onOutput: async (stream, chunk) => {
-            if (stream === 'stdout') await writingFile(file, () => target.appendFile(chunk));
-            else stderr += Buffer.from(chunk).toString();
-          },
+      runPastSudo(member.node.host, asRootArgv(tarCommand(context)), {
+        deadline: timeout * 1000,
+        signal: engine.signal,
+        onOutput: async (stream, chunk) => {
+          if (stream === 'stdout') await writingFile(file, () => target.appendFile(chunk));
+          else stderr += Buffer.from(chunk).toString();
         },
-      ),
+      }),
     );
     if (code !== 0)
       throw new CheckFailed(`the backup of ${member.name} failed with code ${code}`, {

@@ -33,10 +33,11 @@ export async function chooseTarget(input: OperationInput): Promise<string> {
     for (const line of lines) input.note(line);
     if (await input.confirm(`Plan the upgrade to ${next}?`)) return next;
   }
+  const { 'all-at-once': allAtOnce, 'drain-queues': drainQueues } = input.flags;
   const to = next ?? 'VERSION';
   const command = isPlan
-    ? commandToType('rolling-upgrade', ['plan'], { to })
-    : commandToType('rolling-upgrade', [], { to });
+    ? commandToType('rolling-upgrade', ['plan'], { to, 'all-at-once': allAtOnce, 'drain-queues': drainQueues })
+    : commandToType('rolling-upgrade', [], { to, 'all-at-once': allAtOnce, 'drain-queues': drainQueues });
   throw new UsageError('missing target version', {
     hint: [...(asks ? [] : lines), `Specify it with --to: ${command}`].join('\n'),
   });

@@ -2,6 +2,7 @@ import { commandToType } from '../../advice.js';
 import { raisedAlarms } from '../../checks/alarms.js';
 import { viewFrom } from '../../checks/views.js';
 import { compareVersions } from '../../cluster/capabilities.js';
+import { isUpgrade } from '../../cluster/lock/run-kind.js';
 import { CheckFailed, CliError, TimedOut } from '../../errors.js';
 import { rabbitVersion } from '../../ssh/packages/package-version.js';
 import type { NodeContext } from '../engine/node-context.js';
@@ -22,8 +23,8 @@ export const gate: Step = {
 };
 
 /** The node may have been upgraded further during a long pause of this run. */
-async function assertNoDowngrade({ member, plan, engine }: NodeContext): Promise<void> {
-  if (engine.plan.options.kind !== 'upgrade' || plan.candidate === undefined) return;
+export async function assertNoDowngrade({ member, plan, engine }: NodeContext): Promise<void> {
+  if (!isUpgrade(engine.plan.options.kind) || plan.candidate === undefined) return;
   const { rabbitmq, version } = await member.packages.installed();
   if (compareVersions(rabbitmq, rabbitVersion(plan.candidate)) <= 0) return;
   throw new CheckFailed(`${member.name} has ${version}, and this run would install ${plan.candidate}: a downgrade`, {

@@ -1,3 +1,4 @@
+import { rollingUpgradeChecks } from '../all-at-once/plan.js';
 import { makePlan } from '../engine/make-plan.js';
 import { turnRunner } from '../engine/node-turn.js';
 import type { Procedure } from '../engine/procedure.js';
@@ -10,7 +11,8 @@ import { rollingTurn } from './turn.js';
 
 /** Upgrades or restarts nodes, one after the other. */
 export const rolling: Procedure = {
-  plan: (cluster, { members }, options) => makePlan(cluster, members, options),
+  plan: (cluster, { members }, options) =>
+    makePlan(cluster, members, options, options.kind === 'upgrade' ? { checks: rollingUpgradeChecks } : {}),
   inOrder: halfWayFirst,
   before: async (engine) => {
     await stagePackages(engine);

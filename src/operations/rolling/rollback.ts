@@ -1,3 +1,4 @@
+import { isUpgrade } from '../../cluster/lock/run-kind.js';
 import { defaultTimeouts, type NodeState } from '../../cluster/lock/state-name.js';
 import { TimedOut } from '../../errors.js';
 import { runAsRoot } from '../../ssh/sudo.js';
@@ -77,7 +78,7 @@ async function chooseRollback(engine: Engine, node: NodePlan): Promise<RollbackA
   const facts = await awaitIdle(context);
   if (facts.drained) return 'revive';
   if (facts.phase === 'untouched' || facts.phase === 'replaced') return 'nothing';
-  if (engine.plan.options.kind !== 'upgrade' || node.standing === 'done') return 'start';
+  if (!isUpgrade(engine.plan.options.kind) || node.standing === 'done') return 'start';
   if (node.wasUp) return 'start';
   // If a data copy exists, the old packages may come from a half-finished rollback.
   if ((await hasOldPackages(context)) && !(await hasDataCopy(context))) return 'start';
@@ -86,7 +87,7 @@ async function chooseRollback(engine: Engine, node: NodePlan): Promise<RollbackA
 }
 
 /** Waits for a running stop, installation or start to finish, within that state's timeout. */
-async function awaitIdle(context: NodeContext): Promise<NodeFacts> {
+export async function awaitIdle(context: NodeContext): Promise<NodeFacts> {
   const { member, engine } = context;
   const { options } = engine.plan;
   let facts = await inspectNode(context);
@@ -112,7 +113,7 @@ function actionInProgress(
   { phase, jobs }: NodeFacts,
   { kind }: RunOptions,
 ): { readonly what: string; readonly state: NodeState } | undefined {
-  if (kind === 'upgrade' && jobs.install.state === 'running')
+  if (isUpgrade(kind) && jobs.install.state === 'running')
     return { what: 'packages are being installed', state: 'install' };
   if (phase === 'stopping') return { what: 'it is being stopped', state: 'stop' };
   if (phase !== 'starting' || jobs.start.state === 'failed') return undefined;
@@ -137,7 +138,7 @@ async function assertOldDataIntact({ member, engine, plan }: NodeContext): Promi
  * impossible: the other nodes have built on its writes. A reboot erases the job states that show this, and starts the
  * broker. The only proof then is the data copy, which is kept until the node is up, or an incomplete installation.
  */
-async function isOldDataIntact(member: Member, node: NodePlan, engine: ThisRun): Promise<boolean> {
+export async function isOldDataIntact(member: Member, node: NodePlan, engine: ThisRun): Promise<boolean> {
   const { options } = engine.plan;
   const [start, install, { service }, { version }] = await Promise.all([
     member.launcher.state(jobName(engine, 'start', member.name)),
@@ -191,7 +192,7 @@ async function rollBack(engine: Engine, node: NodePlan, action: RollbackAction):
  * Enters a state. Naming the node in the lock makes lock requests prefer other nodes: a newly booted node may return
  * stale data.
  */
-async function enterState(engine: Engine, node: NodePlan, state: NodeState): Promise<NodeContext> {
+export async function enterState(engine: Engine, node: NodePlan, state: NodeState): Promise<NodeContext> {
   engine.emit({ event: 'state', node: node.name, state });
   await engine.lock.announce(node.name, state);
   await engine.lock.check();
@@ -199,20 +200,20 @@ async function enterState(engine: Engine, node: NodePlan, state: NodeState): Pro
 }
 
 /** Stops systemd's restart loop for a broker that fails to boot. */
-async function stopRestartLoop({ member, state }: NodeContext): Promise<void> {
+export async function stopRestartLoop({ member, state }: NodeContext): Promise<void> {
   const { service } = await member.service.probe();
   if (service === 'active')
     throw new Paused(state, `${member.name} has started in the meantime`, { node: member.name });
   if (service === 'activating') await runAsRoot(member.node.host, member.service.stopArgv, { deadline: 120_000 });
 }
 
-async function hasOldPackages({ member, plan }: NodeContext): Promise<boolean> {
+export async function hasOldPackages({ member, plan }: NodeContext): Promise<boolean> {
   const { packages } = await member.packages.installed();
   const versions = new Map(packages.map(({ name, version }) => [name, version]));
   return plan.packages.every(({ name, version }) => versions.get(name) === version);
 }
 
-function contextOf(engine: Engine, node: NodePlan, state: NodeState): NodeContext {
+export function contextOf(engine: Engine, node: NodePlan, state: NodeState): NodeContext {
   const member = memberNamed(engine, node.name);
   if (member === undefined) throw new Paused(state, `${node.name} is no longer a member`, { node: node.name });
   return nodeContext(engine, member, node, state);

@@ -3,6 +3,7 @@ import { getOverview, identityColumns } from '../../api/overview.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
 import { reasonInLog } from '../../checks/tables/boot-failures.js';
 import { viewFrom } from '../../checks/views.js';
+import { isUpgrade } from '../../cluster/lock/run-kind.js';
 import { CheckFailed, CliError, NotPermitted, Unavailable } from '../../errors.js';
 import { runAsRoot } from '../../ssh/sudo.js';
 import { jobName, runJob } from '../engine/job.js';
@@ -60,7 +61,7 @@ async function hasBooted({ member, engine, peers }: NodeContext): Promise<true |
   if (node !== member.name) return `${node} answers instead`;
   // A node that booted without its data does not count as up: the data copy still allows a rollback.
   if (peers.length > 0 && (await viewFrom(member)).length === 1) return 'it lists no other member';
-  if (engine.plan.options.kind !== 'upgrade' || version === undefined) return true;
+  if (!isUpgrade(engine.plan.options.kind) || version === undefined) return true;
   const { rabbitmq } = await member.packages.installed();
   return version === rabbitmq ? true : `it still runs ${version}`;
 }
@@ -82,7 +83,7 @@ async function isSeenDrained(member: Member, peers: readonly Member[]): Promise<
  * version.
  */
 async function noteUp({ member, plan, engine }: NodeContext): Promise<boolean> {
-  if (engine.plan.options.kind !== 'upgrade') return false;
+  if (!isUpgrade(engine.plan.options.kind)) return false;
   if ((await member.packages.installed()).version !== plan.candidate) return false;
   engine.lock.noteUp(member.name);
   return true;

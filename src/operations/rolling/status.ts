@@ -1,5 +1,6 @@
 import { getOverview, identityColumns } from '../../api/overview.js';
 import { viewFrom } from '../../checks/views.js';
+import { isUpgrade } from '../../cluster/lock/run-kind.js';
 import { CliError } from '../../errors.js';
 import type { Engine } from '../engine/engine.js';
 import type { NodeProgress } from '../engine/event.js';
@@ -15,7 +16,7 @@ import { rollbackCommands } from './rollback.js';
 export async function rollingStatus(input: NodeStatusInput): Promise<NodeStatus> {
   const { plan, node, member, done, current, drained } = input;
   const { options } = plan;
-  const upgrade = options.kind === 'upgrade';
+  const upgrade = isUpgrade(options.kind);
   const [overview, probe, installed] = await Promise.allSettled([
     getOverview(member.node.api, identityColumns),
     member.service.probe(),
@@ -37,7 +38,8 @@ export async function rollingStatus(input: NodeStatusInput): Promise<NodeStatus>
   const untouched = !down && !replaced && !facts.drained;
   const standing: NodeProgress =
     done || (replaced && !current && facts.running !== undefined) ? 'done' : untouched ? 'to-do' : 'half-way';
-  const wayBack = down && upgrade ? await rollbackCommands(member, node, input) : undefined;
+  // After a full stop, a single node must not go back.
+  const wayBack = down && options.kind === 'upgrade' ? await rollbackCommands(member, node, input) : undefined;
   return {
     ...{ ...facts, standing, service: probe.value.service },
     ...(installed.value !== undefined && { installed: installed.value.version }),

@@ -1,3 +1,4 @@
+import { isUpgrade } from '../../cluster/lock/run-kind.js';
 import { CheckFailed, CliError } from '../../errors.js';
 import { localHost } from '../../ssh/local.js';
 import { runJob } from '../engine/job.js';
@@ -67,7 +68,7 @@ async function runHook(context: NodeContext, hook: Hook | undefined): Promise<vo
 /** Installs exactly the staged packages while the broker is down. Journals the previous packages for a rollback. */
 export const install: Step = {
   state: 'install',
-  applies: ({ engine }) => engine.plan.options.kind === 'upgrade',
+  applies: ({ engine }) => isUpgrade(engine.plan.options.kind),
   // Can be true before the broker stops, if the package was installed without a restart.
   isDone: (facts) => facts.onTarget,
   perform: async (context) => {

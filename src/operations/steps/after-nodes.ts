@@ -2,6 +2,7 @@ import { commandToType } from '../../advice.js';
 import { enableFeatureFlag, listFeatureFlags } from '../../api/feature-flags.js';
 import { path } from '../../api/management-api.js';
 import { listQueues } from '../../api/queues.js';
+import { isUpgrade } from '../../cluster/lock/run-kind.js';
 import { TimedOut, Unavailable } from '../../errors.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
@@ -15,7 +16,7 @@ import { verify } from './verify.js';
 
 /** Runs the final steps after all nodes are done: feature flags, rebalancing, comparison with the baseline, release. */
 export async function runFinalSteps(engine: Engine): Promise<void> {
-  if (engine.plan.options.kind === 'upgrade')
+  if (isUpgrade(engine.plan.options.kind))
     await runClusterState(engine, 'flags', (timeout) => enableFlags(engine, timeout));
   await runClusterState(engine, 'rebalance', (timeout) => rebalance(engine, timeout));
   await runClusterState(engine, 'verify', (timeout) => verify(engine, timeout));
@@ -77,7 +78,7 @@ export async function release(engine: Engine): Promise<void> {
 async function cleanUpNode(engine: Engine, member: Member, node: NodePlan): Promise<void> {
   const { kind, hold } = engine.plan.options;
   // Renew existing holds too: dnf locks the exact installed version.
-  if (kind === 'upgrade') await member.packages.hold(node.held || hold);
+  if (isUpgrade(kind) && node.machineOf === undefined) await member.packages.hold(node.held || hold);
   await dropUnusedCopy(engine, member, node);
   await clearJobUnits(member, engine).catch((error: unknown) => {
     // The machine of a former member may be permanently gone.

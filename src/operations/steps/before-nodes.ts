@@ -5,6 +5,7 @@ import { exportDefinitions } from '../../api/definitions.js';
 import { parseJson, printJson } from '../../api/json.js';
 import { asRecord } from '../../api/shapes.js';
 import { lockParameter, planParameter } from '../../cluster/lock/lock-record.js';
+import { isUpgrade } from '../../cluster/lock/run-kind.js';
 import { CliError } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
@@ -91,10 +92,11 @@ export async function writeDefinitions(
 }
 
 function nodesToUpgrade({ plan, members }: Engine): readonly { readonly member: Member; readonly node: NodePlan }[] {
-  if (plan.options.kind !== 'upgrade') return [];
+  if (!isUpgrade(plan.options.kind)) return [];
   return plan.nodes.flatMap((node) => {
     const member = members.find(({ name }) => name === node.name);
-    return member === undefined || node.standing === 'done' ? [] : [{ member, node }];
+    const sharesPackages = node.machineOf !== undefined && plan.options.packages !== 'command';
+    return member === undefined || sharesPackages || node.standing === 'done' ? [] : [{ member, node }];
   });
 }
 

@@ -1,4 +1,5 @@
 import { seriesOf } from '../../checks/tables/upgrade-path.js';
+import { isUpgrade } from '../../cluster/lock/run-kind.js';
 import { CheckFailed } from '../../errors.js';
 import { runAsRoot, wrapAsRabbitmq } from '../../ssh/sudo.js';
 import type { NodeContext } from '../engine/node-context.js';
@@ -12,14 +13,12 @@ import type { Member } from '../member.js';
  * copy stays on the stopped node's disk until the node is up.
  */
 export const wantsDataCopy = ({ plan, engine }: NodeContext): boolean =>
-  changesSeries(plan, engine.plan.options) && plan.dataElsewhere !== true;
+  changesSeries(plan, engine.plan.options) && plan.dataElsewhere !== true && plan.machineOf === undefined;
 
 /** True if the run upgrades the node's packages to another release series. Needs only the plan. */
 export function changesSeries(plan: NodePlan, { kind, packages }: RunOptions): boolean {
   const target = /\d+\.\d+\.\d+/.exec(plan.candidate ?? '')?.[0];
-  return (
-    kind === 'upgrade' && packages !== 'command' && target !== undefined && seriesOf(target) !== seriesOf(plan.from)
-  );
+  return isUpgrade(kind) && packages !== 'command' && target !== undefined && seriesOf(target) !== seriesOf(plan.from);
 }
 
 /**

@@ -126,16 +126,18 @@ export const stopCluster: Procedure = {
   stateAfterAbort: stopEnd,
 };
 
-const isRamNode = (name: string, survey: Survey | undefined): boolean =>
+export const isRamNode = (name: string, survey: Survey | undefined): boolean =>
   survey?.members.some(({ view = [] }) => view.some((node) => node.name === name && node.type === 'ram')) === true;
 
 /** Writes the stop record to every machine, so that the cluster can be started from anywhere. */
-async function writeStopRecords({ plan, run, members, clock }: Engine, done: boolean): Promise<void> {
+export async function writeStopRecords({ plan, run, members, clock }: Engine, done: boolean): Promise<void> {
   const { user, host } = thisOwner();
+  const { baseline, ...upgrade } = plan;
   const record: StopRecord = {
     ...{ version: 1, run, cluster: plan.cluster, by: `${user} on ${host}`, begun: new Date(clock.now()).toISOString() },
     ...{ order: plan.nodes.map(({ name }) => name), done },
-    ...(plan.baseline !== undefined && { baseline: plan.baseline }),
+    ...(baseline !== undefined && { baseline }),
+    ...(plan.options.kind === 'upgrade-all-at-once' && { upgrade }),
   };
   await Promise.all(members.map((member) => writeStopRecord(member, record)));
 }

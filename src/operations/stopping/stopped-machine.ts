@@ -2,6 +2,7 @@ import { CheckFailed } from '../../errors.js';
 import { findBroker } from '../../ssh/broker-scripts.js';
 import { runAsRabbitmq, runAsRoot } from '../../ssh/sudo.js';
 import type { Baseline } from '../engine/baseline.js';
+import type { Plan } from '../engine/plan.js';
 import type { Member, QueryableMember } from '../member.js';
 
 /** Cluster facts read from a node's machine, whether or not the cluster runs. */
@@ -59,7 +60,7 @@ settings=$(cat "$conf" 2>/dev/null; echo; service_environment)
 set_in() { printf '%s\\n' "$settings" | sed -n "s/^ *\\\\(export \\\\)\\\\{0,1\\\\}\\\\(RABBITMQ_\\\\)\\\\{0,1\\\\}$1=//p" | tail -1 | tr -d "\\"'"; }
 base=$(set_in MNESIA_BASE) data=$(set_in MNESIA_DIR)
 data=\${data:-\${base:-/var/lib/rabbitmq/mnesia}/$1}
-report() { [ ! -r "$2" ] || echo "$1 $(tr -d '\\n' < "$2")"; }
+report() { [ ! -r "$2" ] || printf '%s %s\\n' "$1" "$(tr -d '\\n' < "$2")"; }
 report members "$data/cluster_nodes.config"
 report ran "$data/nodes_running_at_shutdown"
 report flags "$data-feature_flags"
@@ -97,6 +98,8 @@ export interface StopRecord {
   readonly done: boolean;
   /** The state of the cluster before the stop. */
   readonly baseline?: Baseline;
+  /** The plan, if `rolling-upgrade --all-at-once` stops the cluster. */
+  readonly upgrade?: Omit<Plan, 'baseline'>;
 }
 
 /** Stored beside the data, so that it survives a reboot. */

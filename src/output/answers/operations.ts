@@ -80,6 +80,7 @@ const options = object({
   ...each(number, 'canary soak parallel_stage'),
   ...each(boolean, 'hold cold_backup with_secrets sync_mirrors sync_cookie with_replicas khepri trial'),
   ...each(object({ argv: texts, where: text }), 'hook_before hook_after'),
+  drain_queues: boolean,
   timeouts: mapOf(number),
   commands: object({ ...each(texts, 'install stop start version stage'), where: text }),
 });
@@ -87,7 +88,7 @@ const options = object({
 const plan = single('json', {
   ...{ version: integer, blocked: boolean, cluster: text, options },
   nodes: objects({
-    ...each(optionalText, 'name standing from installed candidate instance'),
+    ...each(optionalText, 'name standing from installed candidate instance data_base machine_of'),
     ...each(integer, 'leaders disk_free_limit'),
     ...each(boolean, 'held data_elsewhere was_up'),
     ...{ changes, packages },

@@ -1,5 +1,7 @@
 import { createHash } from 'node:crypto';
-import { probeScript, stopScript } from '../../../src/ssh/broker-scripts.js';
+import { outageLockScript } from '../../../src/operations/stopping/outage-lock.js';
+import { probeScript } from '../../../src/ssh/broker-scripts.js';
+import { stopScript } from '../../../src/ssh/broker-service.js';
 import type { Output } from '../../../src/ssh/host.js';
 import { rabbitVersion } from '../../../src/ssh/packages/package-version.js';
 import { asRabbitmqScript, asRootScript } from '../../../src/ssh/sudo.js';
@@ -59,6 +61,16 @@ const scripts: readonly (readonly [string, Program])[] = [
     (world, node, [unit = '']) => {
       if (node.jobs.get(unit)?.state === 'running') world.violated(`${unit} is ended on ${node.name} while it runs`);
       node.jobs.delete(unit);
+      return done;
+    },
+  ],
+  [
+    outageLockScript,
+    (_world, node, [, action, holder, record]) => {
+      const stdout = node.outageLock ?? '';
+      if (action === 'read') return { stdout };
+      if (action === 'renew' && !stdout.startsWith(`${holder}\n`)) return { code: 75, stdout };
+      node.outageLock = action === 'delete' ? undefined : `${holder}\n${record}\n`;
       return done;
     },
   ],

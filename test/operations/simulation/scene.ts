@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { isUpgrade } from '../../../src/cluster/lock/run-kind.js';
 import type { RunEvent } from '../../../src/operations/engine/event.js';
 import type { RunOptions } from '../../../src/operations/engine/run-options.js';
 import type { Fate } from './life.js';
@@ -46,7 +47,7 @@ export function openScene({ size = 3, shape = patch, options = {} }: SceneOption
   const asked: RunOptions = {
     ...{
       kind,
-      ...(kind === 'upgrade' && { target: shape.new }),
+      ...(isUpgrade(kind) && { target: shape.new }),
       soak: 0,
       parallelStage: 5,
       timeouts: {},
@@ -56,8 +57,9 @@ export function openScene({ size = 3, shape = patch, options = {} }: SceneOption
     ...{ coldBackup: false, overrides: ['unsupported-path'], featureFlags: 'leave', khepri: false },
     ...options,
   };
-  world.restartOnly = asked.kind !== 'upgrade';
-  world.mayStop = asked.kind === 'stop-cluster' || asked.kind === 'start-cluster';
+  world.restartOnly = !isUpgrade(asked.kind);
+  world.mayStop =
+    asked.kind === 'upgrade-all-at-once' || asked.kind === 'stop-cluster' || asked.kind === 'start-cluster';
   if (asked.kind === 'replace-node') world.mayLeave.add(asked.nodes?.[0] ?? '');
   if (asked.kind === 'remove-node') for (const name of asked.nodes ?? []) world.mayLeave.add(name);
   mkdirSync(directory, { recursive: true });

@@ -84,6 +84,7 @@ export interface SimulatedNode {
   ranWith: readonly string[];
   /** The record that stop-cluster left on its machine. */
   stopRecord: string | undefined;
+  outageLock?: string | undefined;
   /** Its data was restored from a backup. */
   restored: boolean;
   /** After that was left there. */

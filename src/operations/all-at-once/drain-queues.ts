@@ -1,0 +1,121 @@
+import { commandToType } from '../../advice.js';
+import type { ManagementApi } from '../../api/management-api.js';
+import { listQueues, type Queue } from '../../api/queues.js';
+import { raisedAlarms } from '../../checks/alarms.js';
+import { joinNames, queueName } from '../../checks/message-parts.js';
+import { askNodeToolOrThrow } from '../../checks/node-queries.js';
+import { CheckFailed, TimedOut } from '../../errors.js';
+import { runClusterState } from '../engine/cluster-state.js';
+import type { Engine } from '../engine/engine.js';
+import { waitUntil } from '../engine/wait-until.js';
+import type { Member } from '../member.js';
+import { answeringMembers, type Check, type RunFinding, toVerdicts } from '../preflight/verdict.js';
+import { machineContext } from './outage.js';
+
+/**
+ * Blocks all publishers, and waits until the consumers have emptied the queues. A disk alarm on one node blocks the
+ * publishers of the whole cluster and lets consumers work. It is raised on the node that stops last, and ends with that
+ * node's process.
+ */
+export async function drainQueues(engine: Engine): Promise<void> {
+  const last = engine.plan.nodes.at(-1);
+  if (last === undefined) return;
+  const { member } = machineContext(engine, last, 'gate');
+  await runClusterState(engine, 'block-publish', async (timeout) => {
+    await setDiskFreeLimit(member, unreachableLimit);
+    const isRaised = async () => (await raisedAlarms(member)).length > 0 || `${member.name} reports no alarm yet`;
+    await wait(engine, 'block-publish', timeout, isRaised);
+    const message = `publishers are blocked by a disk alarm that this run raised on ${member.name}`;
+    engine.emit({ event: 'note', message });
+  });
+  await runClusterState(engine, 'await-empty', (timeout) => awaitEmpty(engine, timeout));
+}
+
+/** Ends the alarm of `drainQueues`, unless a restart has ended it. Throws the errors of the node tool. */
+export async function admitPublishers(engine: Engine): Promise<void> {
+  const last = engine.plan.nodes.at(-1);
+  if (engine.plan.options.drainQueues !== true || last?.diskFreeLimit === undefined) return;
+  const { member } = machineContext(engine, last, 'gate');
+  if ((await member.service.probe()).service !== 'active') return;
+  await setDiskFreeLimit(member, last.diskFreeLimit);
+  engine.emit({
+    event: 'note',
+    message: 'disk_free_limit has its original value, so this run does not block publishers',
+  });
+}
+
+/** In bytes: more than any disk has free. */
+const unreachableLimit = 9e15;
+
+async function setDiskFreeLimit(member: Member, bytes: number): Promise<void> {
+  await askNodeToolOrThrow(member, 'rabbitmqctl', 'set_disk_free_limit', String(bytes));
+}
+
+/** In ms. A queue reports its length every five seconds, and the HTTP API collects the reports as often. */
+const statisticsLagMs = 11_000;
+
+async function awaitEmpty(engine: Engine, timeout: number): Promise<void> {
+  const { clock, cluster, plan } = engine;
+  const mayRemain = plan.options.overrides.includes('queued-messages');
+  const currentFrom = clock.now() + statisticsLagMs;
+  let filled: readonly Queue[] = [];
+  const isEmpty = async () => {
+    filled = await filledQueues(cluster.api);
+    const awaited = filled.filter(({ consumers }) => !mayRemain || consumers !== 0);
+    if (awaited.length > 0) return `messages remain in ${namesOf(awaited)}`;
+    return clock.now() >= currentFrom || 'the statistics may not show the last messages yet';
+  };
+  try {
+    await wait(engine, 'await-empty', Math.max(timeout, statisticsLagMs / 1000), isEmpty);
+  } catch (error) {
+    if (!(error instanceof TimedOut) || filled.length === 0) throw error;
+    if (!mayRemain) {
+      const resume = commandToType('rolling-upgrade', ['resume'], { 'allow-queued-messages': true });
+      throw new CheckFailed(error.message, {
+        cause: error,
+        hint: `No node was stopped. Check the consumers: a consumer that publishes on the same connection is blocked too.\nTo upgrade with these messages in their queues: ${resume}`,
+      });
+    }
+  }
+  if (filled.length > 0) engine.emit({ event: 'warning', message: `messages remain in ${namesOf(filled)}` });
+}
+
+function wait(
+  { clock, signal, stopwatch, emit }: Engine,
+  state: 'block-publish' | 'await-empty',
+  timeout: number,
+  ask: () => Promise<true | string>,
+): Promise<void> {
+  const report = (reason: string) => emit({ event: 'waiting', state, reason });
+  return stopwatch.waiting(() => waitUntil(ask, { clock, signal, timeout, report }));
+}
+
+/** Consumers do not empty a stream. A queue of unknown length counts as filled. */
+async function filledQueues(api: ManagementApi): Promise<readonly Queue[]> {
+  const queues = await listQueues(api, undefined, ['type', 'messages', 'consumers']);
+  return queues.filter(({ type, messages }) => type !== 'stream' && messages !== 0);
+}
+
+const namesOf = (queues: readonly Queue[]): string =>
+  joinNames(queues.map(({ vhost, name, messages }) => `${queueName(vhost, name)} (${messages ?? 'length unknown'})`));
+
+/** Checks that publishers can be blocked and admitted again, and that each filled queue has a consumer. */
+export const canDrainQueues: Check = async ({ members }, options) => {
+  const [via] = answeringMembers(members);
+  if (options.drainQueues !== true || via === undefined) return [];
+  const found = answeringMembers(members)
+    .filter(({ disk }) => typeof disk?.freeLimit !== 'number')
+    .map(
+      ({ name }): RunFinding => ({
+        ...{ level: 'blocker', node: name },
+        message:
+          'its disk_free_limit is unknown, and --drain-queues needs it to block publishers. Stop the publishers yourself, and omit that option',
+      }),
+    );
+  const unread = (await filledQueues(via.member.node.api)).filter(({ consumers }) => consumers === 0);
+  if (unread.length > 0) {
+    const message = `these queues have messages and no consumer, so they will not become empty: ${namesOf(unread)}. Start their consumers`;
+    found.push({ level: 'blocker', message, override: 'queued-messages' });
+  }
+  return toVerdicts('drain-queues', found, 'every queue with messages has a consumer');
+};

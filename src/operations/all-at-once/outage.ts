@@ -1,0 +1,191 @@
+import type { NodeState } from '../../cluster/lock/state-name.js';
+import { CheckFailed, CliError, Defect, Interrupted, Locked } from '../../errors.js';
+import { brokerUnit } from '../../ssh/broker-service.js';
+import { runAsRoot } from '../../ssh/sudo.js';
+import { runClusterState } from '../engine/cluster-state.js';
+import type { Engine } from '../engine/engine.js';
+import { jobName, runJob } from '../engine/job.js';
+import type { NodeContext } from '../engine/node-context.js';
+import { hasReachedPhase, inspectNode } from '../engine/node-facts.js';
+import { performStep, type Step } from '../engine/node-turn.js';
+import { Paused } from '../engine/paused.js';
+import type { NodePlan } from '../engine/plan.js';
+import { isRetryableAfterStart } from '../engine/wait-until.js';
+import { backup } from '../rolling/backup-step.js';
+import { assertNoDowngrade } from '../rolling/health-gates.js';
+import { contextOf } from '../rolling/rollback.js';
+import { awaitBoot, start } from '../rolling/start.js';
+import { checkBrokerDown, proveDown } from '../rolling/stop.js';
+import { install } from '../rolling/turn.js';
+import { startOrder } from '../start-cluster/start-order.js';
+import { stageAgain } from '../steps/before-nodes.js';
+import { OutageLock } from '../stopping/outage-lock.js';
+import { launchStartJobs } from '../stopping/rollback.js';
+import { deleteStopRecord, readStoppedMachine } from '../stopping/stopped-machine.js';
+
+/** Stops every broker that runs the old version, in the planned order. Calls `touch` before it changes a node. */
+export async function stopAll(engine: Engine, touch: (node: string) => void): Promise<void> {
+  for (const node of engine.plan.nodes) {
+    const context = machineContext(engine, node, 'stop');
+    await pausingIn(context, async () => {
+      await assertNoDowngrade(context);
+      await context.wait(() => checkNoRollback(context));
+      const facts = await inspectNode(context);
+      const isPlannedProcess = (await context.member.service.probe()).instance === node.instance;
+      touch(node.name);
+      if (facts.onTarget && hasReachedPhase(facts, 'starting') && !isPlannedProcess) return;
+      if (facts.phase !== 'down') await performOnMachine(engine, node, stop);
+      else if ((await checkBrokerDown(context)) === true) return;
+      await performOnMachine(engine, node, proveDown);
+    });
+  }
+}
+
+const stop: Action = {
+  state: 'stop',
+  perform: async (context) => {
+    const { member, engine } = context;
+    await runJob(context, 'stop', member.service.stopArgv);
+    // An interrupted abort may have started the old version. That job must not count as a start of the new one.
+    const job = jobName(engine, 'start', member.name);
+    if ((await member.launcher.state(job)).state === 'succeeded') await member.launcher.clear(job);
+  },
+};
+
+/** An interrupted abort may still be installing the old packages. */
+export async function checkNoRollback({ member, engine }: NodeContext): Promise<true | string> {
+  const { state } = await member.launcher.state(jobName(engine, 'way-back', member.name));
+  return state !== 'running' || 'its previous packages are being installed';
+}
+
+/** Backs up all nodes, then installs. Machines work in parallel, and the nodes of one machine in turn. */
+export async function installAll(engine: Engine): Promise<void> {
+  await onEachMachine(engine, engine.plan.nodes, 'backup', async (context) => {
+    if (!(await backup.applies?.(context))) return;
+    const [{ jobs }, { version }] = await Promise.all([inspectNode(context), context.member.packages.installed()]);
+    const isPast =
+      version !== context.plan.installed || jobs.install.state === 'running' || jobs.start.state !== 'absent';
+    if (!isPast && context.plan.wasUp !== true) await performOnMachine(engine, context.plan, backup);
+  });
+  await onEachMachine(engine, engine.plan.nodes, 'install', async (context, neighbours) => {
+    const { onTarget, jobs } = await inspectNode(context);
+    if (onTarget) return;
+    // The package cache may have been cleaned during a pause.
+    if (jobs.install.state === 'failed') await stageAgain(context);
+    await assertAllDown(neighbours);
+    await performOnMachine(engine, context.plan, install);
+  });
+}
+
+/** Throws CheckFailed if one of the brokers runs, as after a reboot of their machine. */
+export async function assertAllDown(contexts: readonly NodeContext[]): Promise<void> {
+  for (const context of contexts) {
+    const answer = await checkBrokerDown(context);
+    if (answer !== true) throw new CheckFailed(`${context.member.name} was started during the outage: ${answer}`);
+  }
+}
+
+/** Starts the nodes, last down first. The data gives the order, because a crash may have changed the planned one. */
+export async function startAll(engine: Engine, nodes = engine.plan.nodes, run = perform): Promise<void> {
+  const stopped = nodes.toReversed().map((node) => {
+    const context = machineContext(engine, node, 'start');
+    return pausingIn(context, async () => {
+      const [probe, machine] = await Promise.all([context.member.service.probe(), readStoppedMachine(context.member)]);
+      return { name: node.name, runs: probe.service === 'active', machine };
+    });
+  });
+  const { order, together } = startOrder(await Promise.all(stopped));
+  if (together) await runClusterState(engine, 'start-all', () => launchStartJobs(engine, nodes));
+  for (const node of nodes.toSorted((one, other) => order.indexOf(one.name) - order.indexOf(other.name))) {
+    const context = machineContext(engine, node, 'start');
+    const { phase } = await pausingIn(context, () => inspectNode(context));
+    const { service } = await pausingIn(context, () => context.member.service.probe());
+    await run(engine, node, ...(phase === 'starting' || service !== 'active' ? [start] : []), awaitBoot);
+  }
+}
+
+/** Moves the lock back into the cluster, and removes the traces of the outage from the machines. */
+export async function endOutage(engine: Engine, nodes = engine.plan.nodes): Promise<void> {
+  for (const node of nodes) {
+    const context = machineContext(engine, node, 'await-rejoin');
+    const { member } = context;
+    const move = async (): Promise<true> =>
+      outageLockOf(engine)
+        .moveToCluster(engine.plan)
+        .then(() => true);
+    await pausingIn(context, async () => {
+      await context.wait(move, { helps: (error) => isRetryableAfterStart(error) && !(error instanceof Locked) });
+      await deleteStopRecord(member);
+      // The installation masks the package's unit, and only a start of that unit unmasks it.
+      if (engine.plan.options.packages === 'command' || (await member.service.probe()).unit === brokerUnit) return;
+      const argv = ['systemctl', 'unmask', '--runtime', brokerUnit];
+      const { code, stderr } = await runAsRoot(member.node.host, argv, { deadline: 60_000 });
+      if (code !== 0) context.warn(`${brokerUnit} stays masked until the next reboot: ${stderr.trim()}`);
+    });
+  }
+}
+
+export function outageLockOf({ lock }: Engine): OutageLock {
+  if (lock instanceof OutageLock) return lock;
+  throw new Defect('this run has no lock that outlasts an outage');
+}
+
+/** Calls `work` with each node and all nodes of its machine. Throws the first failure after all machines have ended. */
+export async function onEachMachine(
+  engine: Engine,
+  nodes: readonly NodePlan[],
+  state: NodeState,
+  work: (context: NodeContext, neighbours: readonly NodeContext[]) => Promise<void>,
+): Promise<void> {
+  const machines = nodes
+    .filter(({ machineOf }) => machineOf === undefined)
+    .map(async (first) => {
+      const together = [first, ...nodes.filter(({ machineOf }) => machineOf === first.name)];
+      const contexts = together.map((node) => machineContext(engine, node, state));
+      for (const context of contexts) await pausingIn(context, () => work(context, contexts));
+    });
+  const failure = (await Promise.allSettled(machines)).find((outcome) => outcome.status === 'rejected');
+  if (failure !== undefined) throw failure.reason;
+}
+
+/** A step whose caller decides whether it is due. */
+export type Action = Omit<Step, 'isDone'>;
+
+/** Announces and performs steps of a node. Throws Paused, Locked or Interrupted. */
+export async function perform(engine: Engine, node: NodePlan, ...steps: readonly Action[]): Promise<void> {
+  for (const step of steps) {
+    const context = contextOf(engine, node, step.state);
+    await pausingIn(context, () => performStep(step, context));
+  }
+}
+
+function performOnMachine(engine: Engine, node: NodePlan, step: Action): Promise<void> {
+  const context = machineContext(engine, node, step.state);
+  return pausingIn(context, () => performStep(step, context));
+}
+
+/** A context without peers, so that a step asks only the node's machine. */
+export const machineContext = (engine: Engine, node: NodePlan, state: NodeState): NodeContext => ({
+  ...contextOf(engine, node, state),
+  peers: [],
+});
+
+/** Turns a failure into a pause that names the node and the state, and says whether the outage lasts. */
+async function pausingIn<T>({ engine, member, state }: NodeContext, work: () => Promise<T>): Promise<T> {
+  try {
+    engine.signal.throwIfAborted();
+    return await work();
+  } catch (cause) {
+    if (cause instanceof Locked || cause instanceof Paused) throw cause;
+    const node = member.name;
+    const outage = outageLockOf(engine).isOnMachines ? [outageHint] : [];
+    if (engine.signal.aborted) {
+      throw new Interrupted([`interrupted in ${state} of ${node}`, ...outage].join('. '), { node, cause });
+    }
+    if (!(cause instanceof CliError)) throw cause;
+    const hint = [cause.hint ?? [], outage].flat().join('\n');
+    throw new Paused(state, cause.message, { node, cause, ...(hint !== '' && { hint }) });
+  }
+}
+
+const outageHint = 'The outage has begun: the cluster is not fully in service until you resume or abort the run.';

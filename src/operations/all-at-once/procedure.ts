@@ -1,0 +1,113 @@
+import { isUpgrade, type RunKind } from '../../cluster/lock/run-kind.js';
+import { CliError, Locked } from '../../errors.js';
+import { runClusterState } from '../engine/cluster-state.js';
+import type { Engine, RunConsole } from '../engine/engine.js';
+import { runsOf } from '../engine/journal.js';
+import { inspectNode, type NodeFacts } from '../engine/node-facts.js';
+import { nodeConditions, turnRunner } from '../engine/node-turn.js';
+import type { Procedure } from '../engine/procedure.js';
+import { readClusterLock } from '../engine/read-lock.js';
+import { awaitCatchup, awaitRejoin } from '../rolling/await-rejoin.js';
+import { assertNoDowngrade } from '../rolling/health-gates.js';
+import { rollingStatus } from '../rolling/status.js';
+import { hookAfter, hookBefore } from '../rolling/turn.js';
+import { runFinalSteps } from '../steps/after-nodes.js';
+import { holdPackages, saveInitialDefinitions, stagePackages } from '../steps/before-nodes.js';
+import { checkPeersHealthy } from '../steps/peer-health.js';
+import { writeStopRecords } from '../stop-cluster/procedure.js';
+import { passTrial } from '../trial/upgrade-trial.js';
+import { admitPublishers, drainQueues } from './drain-queues.js';
+import {
+  type Action,
+  endOutage,
+  installAll,
+  machineContext,
+  outageLockOf,
+  perform,
+  startAll,
+  stopAll,
+} from './outage.js';
+import { planAllAtOnce } from './plan.js';
+import { planAllAtOnceRollback } from './rollback.js';
+
+/** Upgrades with one outage: all nodes stop, get the package and start. A node's turn only checks it afterwards. */
+export const allAtOnce: Procedure = {
+  plan: planAllAtOnce,
+  before: async (engine) => {
+    const isPrepared = outageLockOf(engine).isOnMachines || engine.plan.nodes.every(({ wasUp }) => wasUp);
+    if (!isPrepared) await prepareOutage(engine);
+  },
+  allNodes: async (engine, progress) => {
+    if (outageLockOf(engine).isOnMachines) {
+      await stopAll(engine, (node) => progress.set(node, 'half-way'));
+      await installAll(engine);
+    }
+    await startAll(engine);
+    await endOutage(engine);
+  },
+  takeTurn: turnRunner<NodeFacts>({
+    steps: [awaitRejoin, awaitCatchup, hookAfter],
+    look: (context) => inspectNode({ ...context, peers: [] }),
+    isBegun: () => true,
+    touchesIn: 'await-rejoin',
+    stopped: async ({ context }) => nodeConditions[context.state],
+  }),
+  after: runFinalSteps,
+  nodeStatus: rollingStatus,
+  planRollback: planAllAtOnceRollback,
+  stateAfterAbort: async (engine, node) => {
+    const { phase, onTarget } = await inspectNode(machineContext(engine, node, 'gate'));
+    const inService = phase === 'untouched' || phase === 'replaced';
+    return { standing: phase === 'replaced' ? 'done' : onTarget && !inService ? 'half-way' : 'to-do', inService };
+  },
+};
+
+/** Does everything that can be done while the cluster serves, and moves the lock to the machines. */
+async function prepareOutage(engine: Engine): Promise<void> {
+  const { nodes, options } = engine.plan;
+  try {
+    await stagePackages(engine);
+    await passTrial(engine);
+    await saveInitialDefinitions(engine);
+    await holdPackages(engine);
+    for (const node of nodes) await perform(engine, node, gate);
+    for (const node of nodes) await perform(engine, node, hookBefore);
+    if (options.drainQueues === true) await drainQueues(engine);
+    // Hooks and consumers may have taken long.
+    if (options.drainQueues === true || options.hookBefore !== undefined) {
+      for (const node of nodes.slice(0, 2)) await perform(engine, node, gate);
+    }
+    await runClusterState(engine, 'remember', async () => {
+      await writeStopRecords(engine, false);
+      await outageLockOf(engine).moveToMachines();
+    });
+  } catch (error) {
+    // A paused run must not keep publishers out of a running cluster. After a takeover, the new owner decides.
+    const isTakenOver = error instanceof Locked && error.details.owner !== undefined;
+    if (!isTakenOver) {
+      await admitPublishers(engine).catch((failure: unknown) => {
+        if (!(failure instanceof CliError)) throw failure;
+        const message = `publishers may stay blocked until you resume or abort the run: ${failure.message}`;
+        engine.emit({ event: 'warning', message });
+      });
+    }
+    throw error;
+  }
+}
+
+/** In a partition, each side would have its own last node. Alarms do not count: the run may have raised one. */
+const gate: Action = {
+  state: 'gate',
+  perform: async (context) => {
+    await assertNoDowngrade(context);
+    await context.wait(() => checkPeersHealthy(context));
+  },
+};
+
+/** Returns the kind of upgrade that `status`, `resume` and `abort` refer to. Throws the errors of `readClusterLock`. */
+export async function currentUpgradeKind({ cluster, stateDirectory }: RunConsole): Promise<RunKind> {
+  const { names, held } = await readClusterLock(cluster, 'upgrade-all-at-once');
+  if (held !== undefined) return isUpgrade(held.kind) ? held.kind : 'upgrade';
+  const kinds = runsOf(stateDirectory, cluster.name, names).map(({ plan }) => plan.options.kind);
+  return kinds.findLast(isUpgrade) ?? 'upgrade';
+}

@@ -1,0 +1,174 @@
+import { parseJson } from '../../api/json.js';
+import type { Clock } from '../../clock.js';
+import { heartbeatIntervalMs, type LockRecord, lockRecordOf } from '../../cluster/lock/lock-record.js';
+import type { StateName } from '../../cluster/lock/state-name.js';
+import { CheckFailed, CliError, Locked } from '../../errors.js';
+import { runAsRoot } from '../../ssh/sudo.js';
+import type { Plan } from '../engine/plan.js';
+import { type ClusterLock, lockedBy } from '../engine/run-lock.js';
+import type { QueryableMember } from '../member.js';
+import { ifUnreachable } from './unreachable.js';
+
+/**
+ * The lock of a run that stops the cluster and starts it again. A stopped cluster stores nothing, so the lock moves to
+ * a file on each machine for the outage. Its last copy stays in the cluster's data, and keeps other runs out as soon as
+ * a node is up.
+ */
+export class OutageLock implements ClusterLock {
+  readonly #inCluster: ClusterLock;
+  readonly #members: readonly QueryableMember[];
+  readonly #clock: Clock;
+  #record: LockRecord;
+  #isOnMachines = false;
+  #stopBeating: () => void = () => {};
+  /** Heartbeats and announcements must not overtake each other. */
+  #writing: Promise<unknown> = Promise.resolve();
+
+  constructor(
+    inCluster: ClusterLock,
+    members: readonly QueryableMember[],
+    record: Omit<LockRecord, 'beat' | 'heartbeat' | 'paused'>,
+    clock: Clock,
+  ) {
+    this.#inCluster = inCluster;
+    this.#members = members;
+    this.#clock = clock;
+    this.#record = { ...record, beat: 0, heartbeat: '', paused: false };
+  }
+
+  /** True from just before the first stop until the nodes are up again. */
+  get isOnMachines(): boolean {
+    return this.#isOnMachines;
+  }
+
+  /** Takes the lock where an earlier process of this run left it, otherwise in the cluster. Throws Locked. */
+  async take(plan: Plan, from?: string): Promise<void> {
+    const held = await readOutageLock(this.#members);
+    if (held?.run !== this.#record.run) return this.#inCluster.take(plan, from);
+    this.#record = { ...held, ...this.#record, started: held.started };
+    await this.moveToMachines();
+  }
+
+  /** Throws if no machine stores the lock. */
+  async moveToMachines(): Promise<void> {
+    await this.#write('take');
+    this.#inCluster.drop();
+    this.#isOnMachines = true;
+    // The next heartbeat retries a failed one, and the next announcement reports a lost lock.
+    const beat = () => void this.#write('renew').catch((error) => error instanceof Locked && this.#stopBeating());
+    this.#stopBeating = this.#clock.every(heartbeatIntervalMs, beat);
+  }
+
+  /** Throws while the cluster cannot store the lock; the machines then keep it. */
+  async moveToCluster(plan: Plan): Promise<void> {
+    if (!this.#isOnMachines) return;
+    await this.check();
+    this.#inCluster.drop();
+    await this.#inCluster.take(plan);
+    await this.#leaveMachines();
+  }
+
+  async #leaveMachines(): Promise<void> {
+    this.#stopBeating();
+    await this.#write('delete');
+    this.#isOnMachines = false;
+  }
+
+  read(): Promise<LockRecord | undefined> {
+    return this.#isOnMachines ? readOutageLock(this.#members) : this.#inCluster.read();
+  }
+
+  async announce(node: string | undefined, state: StateName): Promise<string | undefined> {
+    const { node: _, ...rest } = this.#record;
+    this.#record = { ...rest, state, ...(node !== undefined && { node }) };
+    if (!this.#isOnMachines) return this.#inCluster.announce(node, state);
+    await this.#write('renew');
+    return undefined;
+  }
+
+  noteUp(node: string): void {
+    this.#record = { ...this.#record, up: [...new Set([...(this.#record.up ?? []), node])] };
+    this.#inCluster.noteUp(node);
+  }
+
+  check(): Promise<void> {
+    return this.#isOnMachines ? this.#write('renew') : this.#inCluster.check();
+  }
+
+  pause(): Promise<void> {
+    if (!this.#isOnMachines) return this.#inCluster.pause();
+    this.drop();
+    this.#record = { ...this.#record, paused: true };
+    return this.#write('renew');
+  }
+
+  async release(): Promise<void> {
+    if (this.#isOnMachines) await this.#leaveMachines();
+    await this.#inCluster.release();
+  }
+
+  drop(): void {
+    this.#stopBeating();
+    this.#inCluster.drop();
+  }
+
+  /** One machine is enough: the steps report the others. Throws Locked if any machine knows another owner. */
+  #write(action: LockAction): Promise<void> {
+    const heartbeat = new Date(this.#clock.now()).toISOString();
+    const record = { ...this.#record, beat: this.#record.beat + 1, heartbeat };
+    this.#record = record;
+    const written = this.#writing.then(async () => {
+      const results = await Promise.allSettled(this.#members.map((member) => changeFile(member, action, record)));
+      const errors = results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []));
+      const fatal = errors.find((error) => error instanceof Locked || !(error instanceof CliError));
+      if (fatal !== undefined || errors.length === results.length) throw fatal ?? errors[0];
+    });
+    this.#writing = Promise.allSettled([written]);
+    return written;
+  }
+}
+
+type LockAction = 'take' | 'renew' | 'delete';
+
+/** Returns the newest lock on the reachable machines, if any. */
+export async function readOutageLock(members: readonly QueryableMember[]): Promise<LockRecord | undefined> {
+  const read = async (member: QueryableMember) => parseFile(member, (await runScript(member, ['read'])).stdout);
+  const found = await Promise.all(members.map((member) => read(member).catch(ifUnreachable(undefined))));
+  return found
+    .filter((record) => record !== undefined)
+    .toSorted((one, other) => Date.parse(other.heartbeat) - Date.parse(one.heartbeat))[0];
+}
+
+async function changeFile(member: QueryableMember, action: LockAction, record: LockRecord): Promise<void> {
+  const holder = `${record.run} ${record.owner.host} ${record.owner.pid}`;
+  const { code, stdout, stderr } = await runScript(member, [action, holder, JSON.stringify(record)]);
+  if (code === 0) return;
+  const node = member.name;
+  if (code !== 75) {
+    throw new CheckFailed(`the lock cannot be written on the machine of ${node}`, { node, hint: stderr.trim() });
+  }
+  const held = parseFile(member, stdout);
+  if (held !== undefined) throw lockedBy(held);
+  throw new Locked(`the lock of this run is missing on the machine of ${node}`, {
+    hint: 'Another user may have taken the run over. Check its status before you resume it.',
+  });
+}
+
+function parseFile({ name }: QueryableMember, text: string): LockRecord | undefined {
+  const [, json = ''] = text.split('\n');
+  return json === '' ? undefined : lockRecordOf(parseJson(json), [name]);
+}
+
+const runScript = ({ name, node }: QueryableMember, words: readonly string[]) =>
+  runAsRoot(node.host, ['sh', '-c', outageLockScript, 'rabbitctl', name, ...words], { deadline: 60_000 });
+
+/** $1 is the node, $2 the action. The file has two lines: the holder ($3) and the lock record ($4). */
+export const outageLockScript = `
+umask 077; directory=/var/lib/rabbitctl/locks; file=$directory/$1
+show() { [ ! -e "$file" ] || cat "$file"; }
+[ "$2" != read ] || { show; exit; }
+mkdir -p -m 755 /var/lib/rabbitctl && mkdir -p "$directory" && exec 9<"$directory" && flock -w 30 9 || exit 1
+[ "$2" != delete ] || exec rm -f "$file"
+[ "$2" = take ] || [ "$(show | head -1)" = "$3" ] || { show; exit 75; }
+printf '%s\\n' "$3" "$4" >"$file.new" && sync "$file.new" && mv -f "$file.new" "$file"
+`;

@@ -1,0 +1,67 @@
+import { expect, it } from 'vitest';
+import { allAtOnceChecks, rollingUpgradeChecks } from '../../../src/operations/all-at-once/plan.js';
+import type { Survey } from '../../../src/operations/engine/survey.js';
+import { defaultOperationFlags, runOptionsOf } from '../../../src/operations/operation-flags.js';
+import { type Facts, member, survey, three, upgradeTo, verdictLines } from './surveys.js';
+
+async function blockers(check: string, of: Survey, to: string, allAtOnce: boolean) {
+  const options = upgradeTo(to, allAtOnce ? { kind: 'upgrade-all-at-once' } : {});
+  const verdicts = await (allAtOnce ? allAtOnceChecks : rollingUpgradeChecks)[check]?.(of, options);
+  return verdictLines(verdicts ?? [])
+    .filter((line) => line.startsWith('blocker'))
+    .join('\n');
+}
+
+const two = (first: Facts, second = first) => survey([member('a@mq1', first), member('b@mq1', second)]);
+const beside = (other: string): Facts => ({
+  probe: { service: 'active', instance: 'boot:1:1', startedAt: 1, processes: 1, registered: true, others: [other] },
+});
+const files = {
+  'rabbitmq.conf': 'cluster_partition_handling = pause_minority',
+  'advanced.config': '',
+  enabled_plugins: '',
+};
+
+it.each([
+  ['shared-packages', two(beside('b@mq1'), beside('a@mq1')), '4.0.9'],
+  ['partition-handling', two({ files }), '4.0.9'],
+  ['versions', two({ version: '4.0.4' }, {}), '4.0.9'],
+  ['path', three({ version: '3.7.28' }), '3.9.29'],
+])('%s blocks only a rolling upgrade, and advises --all-at-once', async (check, of, to) => {
+  expect(await blockers(check, of, to, false)).toContain(`rolling-upgrade --to ${to} --all-at-once plan`);
+  expect(await blockers(check, of, to, true)).toBe('');
+});
+
+it.each([
+  ['shared-packages', two(beside('stranger@mq1')), '4.0.9'],
+  ['path', three({ version: '3.10.8' }), '4.0.9'],
+  ['path', three(), '4.0.1'],
+])('%s blocks both kinds, without that advice', async (check, of, to) => {
+  const rolling = await blockers(check, of, to, false);
+  expect(rolling).toMatch(/^blocker/);
+  expect(await blockers(check, of, to, true)).toBe(rolling);
+});
+
+it.each([
+  ['always', true],
+  ['when-synced', false],
+])('a stale mirror with ha-promote-on-shutdown %s blocks: %s', async (mode, blocks) => {
+  const queue = {
+    name: 'orders',
+    vhost: '/',
+    slave_nodes: ['rabbit@mq2'],
+    synchronised_slave_nodes: [],
+    effective_policy_definition: { 'ha-promote-on-shutdown': mode },
+  };
+  const found = await blockers('mirrors', three({ version: '3.10.8' }, { queues: [queue] }), '3.10.9', true);
+  expect(found.includes('sync_queue orders')).toBe(blocks);
+});
+
+it.each([{ nodes: ['mq1'] }, { canary: 1 }, { soak: 5 }, { 'all-at-once': false, 'drain-queues': true }])(
+  'refuses %j',
+  (flags) => {
+    expect(() =>
+      runOptionsOf('upgrade', { ...defaultOperationFlags, to: '4.0.9', 'all-at-once': true, ...flags }),
+    ).toThrow('--all-at-once');
+  },
+);

@@ -1,0 +1,69 @@
+import { expect } from 'vitest';
+import type { StateName } from '../../src/cluster/lock/state-name.js';
+import type { RunEvent } from '../../src/operations/engine/event.js';
+import { asAdministrator } from '../hosts/as-administrator.js';
+import type { Lab } from '../lab/lab.js';
+import type { LabHost } from '../lab/lab-host.js';
+import { countMessages, publishAll } from '../traffic/messages-kept.js';
+import { installedOn } from './cluster-of-lab.js';
+import { toldBy, type UpgradeOperator } from './upgrade-operator.js';
+
+export const upgradeTo = (version: string) => ['rolling-upgrade', '--all-at-once', '--to', version, '--yes'];
+export const resume = ['rolling-upgrade', 'resume', '--yes'];
+
+export function firstHost({ hosts: [first] }: Lab): LabHost {
+  if (first === undefined) throw new Error('a lab without hosts');
+  return first;
+}
+
+/** Starts a run and kills it in the first state, resumes it and kills it in the next, and so on. Returns all events. */
+export async function killInEach(
+  operator: UpgradeOperator,
+  argv: readonly string[],
+  states: readonly StateName[],
+): Promise<readonly RunEvent[]> {
+  const events: RunEvent[] = [];
+  for (const [index, state] of states.entries()) {
+    // These states are killed while their job runs on the machine.
+    const moment = ['stop', 'install', 'start'].includes(state) ? ['waiting', 'state-done'] : ['state'];
+    const ran = await operator.start(index === 0 ? argv : resume, (event, child) => {
+      if (moment.includes(event.event) && 'state' in event && event.state === state) child.kill('SIGKILL');
+    }).ended;
+    expect(ran.code, `${state}: ${toldBy(ran)}`).toBe(137);
+    events.push(...ran.events);
+  }
+  return events;
+}
+
+/** Fills one queue of each type with confirmed messages, and expects all of them after `work`. */
+export async function withKeptMessages(lab: Lab, types: readonly string[], work: () => Promise<void>): Promise<void> {
+  const ask = asAdministrator(lab, firstHost(lab));
+  const broker = { address: firstHost(lab).address, username: lab.username, password: lab.password };
+  for (const type of types) {
+    await ask('PUT', `queues/%2F/kept.${type}`, {
+      durable: true,
+      arguments: type === 'mirrored' ? {} : { 'x-queue-type': type },
+    });
+    await publishAll(broker, `kept.${type}`, 200);
+  }
+  await work();
+  for (const type of types) {
+    expect(await countMessages(broker, `kept.${type}`, { expected: 200, isStream: type === 'stream' }), type).toBe(200);
+    await ask('DELETE', `queues/%2F/kept.${type}`);
+  }
+}
+
+/** Each host has this package, without a hold, a lock file or a stop record. */
+export async function expectCleanlyOn({ hosts }: Lab, version: string): Promise<void> {
+  for (const host of hosts) {
+    expect(await installedOn(host)).toBe(`install ok installed ${version}`);
+    const left = await host.run([
+      'find',
+      '/var/lib/rabbitctl/locks',
+      '/var/lib/rabbitmq/rabbitctl-stop.json',
+      '-type',
+      'f',
+    ]);
+    expect(left.stdout).toBe('');
+  }
+}
