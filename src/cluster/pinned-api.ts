@@ -92,7 +92,17 @@ export class PinnedApi implements ManagementApi {
 
   async #pin(): Promise<PinnedTarget> {
     const { name, api, fixed } = this.#options;
-    const overview = await getOverview(api, identityColumns);
+    let overview: Overview;
+    try {
+      overview = await getOverview(api, identityColumns);
+    } catch (error) {
+      // The default port may belong to a stopped neighbour on this machine.
+      const mayHaveOwnPort = error instanceof Unavailable && !fixed && name !== undefined && isLocalExtra(name, api.url);
+      const found = mayHaveOwnPort ? await this.#search(name, name) : undefined;
+      if (found === undefined) throw error;
+      this.#url = found.api.url;
+      return found;
+    }
     if (name === undefined || overview.node === undefined || overview.node === name) return { api, overview };
     const elsewhere = fixed ? undefined : await this.#search(name, overview.node);
     if (elsewhere === undefined) throw wrongNodeError(overview.node, name, api.url);
@@ -114,6 +124,10 @@ export class PinnedApi implements ManagementApi {
     return undefined;
   }
 }
+
+/** A node on this machine without the default name is probably one of several. */
+const isLocalExtra = (name: string, url: string): boolean =>
+  !name.startsWith('rabbit@') && new URL(url).hostname === 'localhost';
 
 /** Health checks apply to the answering node, except the cluster-wide alarms check. */
 const isNodeLocalPath = (path: Path): boolean => path.startsWith('health/checks/') && path !== 'health/checks/alarms';

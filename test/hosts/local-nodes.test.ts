@@ -1,3 +1,7 @@
+import { countMessages, publishAll } from '../traffic/messages-kept.js';
+import { until } from '../lab/until.js';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Finished, tryRun } from '../lab/child-process.js';
 import { labUnavailable } from '../lab/debian-packages.js';
@@ -103,4 +107,79 @@ describe.skipIf(reason)(title, () => {
 
   const pidsOf = (names: readonly string[]): Promise<readonly string[]> =>
     Promise.all(names.map(async (name) => (await brokers.ctl(name, '--quiet', 'eval', 'os:getpid().')).stdout.trim()));
+});
+
+/** Three brokers without services or a config file, each with its own directory. Each test continues the one before. */
+describe.skipIf(reason)('whole-cluster operations on the nodes of one machine', () => {
+  let brokers: LocalBrokers;
+  const broker = { address: '127.0.0.1', username: 'guest', password: 'guest' };
+  const ok = async (...argv: readonly string[]): Promise<string> => {
+    const env = localEnvironment(brokers.directory);
+    const { code, stdout, stderr } = await tryRun(programArgv(['-n', 'test_rabbit_1', ...argv]), { env, deadline: 1000 });
+    expect(code, `${argv.join(' ')}\n${stdout}${stderr}`).toBe(0);
+    return stdout;
+  };
+  /** Replicas and statistics lag behind the previous operation. */
+  const operate = async (command: string, ...argv: readonly string[]) => {
+    await until(`${command} to find no blocker`, () => ok(command, 'plan', ...argv), { seconds: 60, every: 3000 });
+    await ok(command, ...argv, '--yes');
+  };
+  const expectServing = async (...numbers: readonly number[]) => {
+    const status = JSON.parse(await ok('cluster_status', '--formatter', 'json'));
+    expect(status.running_nodes.toSorted()).toEqual(numbers.map((number) => brokers.names[number - 1]));
+    expect(await countMessages(broker, 'kept', { expected: 50, isStream: false })).toBe(50);
+  };
+
+  beforeAll(async () => {
+    brokers = await startLocalBrokers(3);
+  });
+  afterAll(() => brokers?.stop());
+
+  test('create-cluster', async () => {
+    await operate('create-cluster', 'test_rabbit_1', 'test_rabbit_2');
+    await ok('declare_queue', 'kept', '--type', 'quorum');
+    await publishAll(broker, 'kept', 50);
+    await expectServing(1, 2);
+  });
+
+  test('backup --cold, stop-cluster, restore --data and start-cluster', async () => {
+    const directory = join(brokers.directory, 'backup');
+    await operate('backup', directory, '--cold', '--allow-unavailable-queues');
+    expect(readFileSync(join(directory, 'manifest.json'), 'utf8')).toContain(`${brokers.names[1]}/enabled_plugins`);
+    await ok('purge_queue', 'kept');
+    await operate('stop-cluster');
+    await operate('restore', directory, '--data');
+    await operate('start-cluster');
+    await expectServing(1, 2);
+  });
+
+  test('replace-node', async () => {
+    await operate('replace-node', 'test_rabbit_2', 'test_rabbit_3');
+    await expectServing(1, 3);
+  });
+
+  test('start-node and add-node', async () => {
+    await ok('start-node', 'test_rabbit_2');
+    await operate('add-node', 'test_rabbit_2', '--with-replicas');
+    await expectServing(1, 2, 3);
+  });
+
+  test('rolling-restart and rebalance-leaders', async () => {
+    await operate('rolling-restart');
+    await ok('rebalance-leaders', '--yes');
+    await expectServing(1, 2, 3);
+  });
+
+  test('operations find a node while its neighbour on the default port is down', async () => {
+    await ok('stop-node', 'test_rabbit_1', '--yes', '--allow-unavailable-queues');
+    const argv = programArgv(['-n', 'test_rabbit_2', 'rolling-restart', 'status']);
+    expect(await tryRun(argv, { env: localEnvironment(brokers.directory) })).toMatchObject({ code: 0 });
+    await operate('start-cluster');
+  });
+
+  test('drain-node and remove-node', async () => {
+    await operate('drain-node', 'test_rabbit_3');
+    await operate('remove-node', 'test_rabbit_3');
+    await expectServing(1, 2);
+  });
 });

@@ -1,3 +1,4 @@
+import { runsTier } from '../tiers.js';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { recordedRuns } from '../../src/operations/engine/journal.js';
 import { crash, powerOff, powerOn } from './simulation/machine.js';
@@ -58,7 +59,7 @@ describe.each([
   it.each(['resume', 'abort'] as const)(
     '%s ends a run that was killed at any step, from either machine',
     async (action) => {
-      for (let step = 60; ; step += 23) {
+      for (let step = 60; ; step += runsTier('all') ? 23 : 97) {
         const of = open(shape);
         if (!(await of.use('run', { killedAt: step })).killed) break;
         if (of.world.parameters.size < 2) continue;
@@ -75,7 +76,7 @@ describe.each([
   );
 
   it.each(['resume', 'abort'] as const)('%s follows an abort that was killed at any step', async (action) => {
-    for (let step = 30; ; step += 29) {
+    for (let step = 30; ; step += runsTier('all') ? 29 : 101) {
       const of = open(shape);
       of.world.nodes[1]?.mishaps.add('install-fails-half');
       expect((await of.use('run')).code).toBe(75);
@@ -136,6 +137,7 @@ it('keeps other runs out of the stopped cluster, and shows its status to other m
   for (const action of ['run', 'resume', 'abort'] as const) {
     expect((await of.use(action, {}, of.other)).error?.message).toContain('has locked this cluster');
   }
+  await of.sleep(60);
   expect((await of.use('status', {}, of.other)).printed).toMatch(/--all-at-once[\s\S]*resume --take-over/);
   expect(await of.useWith('run', { kind: 'start-cluster' })).toMatchObject({
     code: 69,

@@ -13,7 +13,7 @@ withLab('trixie', 'rolling-upgrade --all-at-once', (lab) => {
     for (const operator of [one, other]) onTestFinished(() => operator.leave());
     await withKeptMessages(lab(), ['classic', 'quorum', 'stream'], async () => {
       await one.awaitUnblocked(...upgradeTo(patch1), 'plan');
-      await killInEach(one, upgradeTo(patch1), ['install']);
+      await killInEach(one, upgradeTo(patch1), ['export', 'install']);
       const { stdout } = await other.run('rolling-upgrade', 'status');
       expect(JSON.parse(stdout)).toMatchObject({ kind: 'upgrade-all-at-once', state: 'install', standing: 'silent' });
       const ran = await other.run(...resume, '--take-over');

@@ -61,7 +61,7 @@ function sharedPackage(lab: () => Lab, asService: boolean, laterSuite?: string):
   test('abort after the installation returns both nodes to the old package', async () => {
     await withKeptMessages(lab(), ['classic', 'quorum'], async () => {
       await operator.awaitUnblocked(...argv(), 'plan');
-      await killInEach(operator, argv(), ['install']);
+      await killInEach(operator, argv(), ['export', 'install']);
       const ran = await operator.run('rolling-upgrade', 'abort', '--yes');
       expect(ran.events.at(-1), toldBy(ran)).toMatchObject({
         outcome: 'aborted',

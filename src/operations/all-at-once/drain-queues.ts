@@ -22,7 +22,7 @@ export async function drainQueues(engine: Engine): Promise<void> {
   if (last === undefined) return;
   const { member } = machineContext(engine, last, 'gate');
   await runClusterState(engine, 'block-publish', async (timeout) => {
-    await setDiskFreeLimit(member, unreachableLimit);
+    await engine.stopwatch.waiting(() => setDiskFreeLimit(member, unreachableLimit));
     const isRaised = async () => (await raisedAlarms(member)).length > 0 || `${member.name} reports no alarm yet`;
     await wait(engine, 'block-publish', timeout, isRaised);
     const message = `publishers are blocked by a disk alarm that this run raised on ${member.name}`;

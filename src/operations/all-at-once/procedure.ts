@@ -7,13 +7,12 @@ import { inspectNode, type NodeFacts } from '../engine/node-facts.js';
 import { nodeConditions, turnRunner } from '../engine/node-turn.js';
 import type { Procedure } from '../engine/procedure.js';
 import { readClusterLock } from '../engine/read-lock.js';
-import { awaitCatchup, awaitRejoin } from '../rolling/await-rejoin.js';
+import { awaitCatchup, awaitRejoin, problemOf } from '../rolling/await-rejoin.js';
 import { assertNoDowngrade } from '../rolling/health-gates.js';
 import { rollingStatus } from '../rolling/status.js';
 import { hookAfter, hookBefore } from '../rolling/turn.js';
 import { runFinalSteps } from '../steps/after-nodes.js';
 import { holdPackages, saveInitialDefinitions, stagePackages } from '../steps/before-nodes.js';
-import { checkPeersHealthy } from '../steps/peer-health.js';
 import { writeStopRecords } from '../stop-cluster/procedure.js';
 import { passTrial } from '../trial/upgrade-trial.js';
 import { admitPublishers, drainQueues } from './drain-queues.js';
@@ -75,7 +74,7 @@ async function prepareOutage(engine: Engine): Promise<void> {
     if (options.drainQueues === true) await drainQueues(engine);
     // Hooks and consumers may have taken long.
     if (options.drainQueues === true || options.hookBefore !== undefined) {
-      for (const node of nodes.slice(0, 2)) await perform(engine, node, gate);
+      for (const node of nodes.slice(0, 1)) await perform(engine, node, gate);
     }
     await runClusterState(engine, 'remember', async () => {
       await writeStopRecords(engine, false);
@@ -100,7 +99,7 @@ const gate: Action = {
   state: 'gate',
   perform: async (context) => {
     await assertNoDowngrade(context);
-    await context.wait(() => checkPeersHealthy(context));
+    await context.wait(async () => (await problemOf(context.engine))?.message ?? true);
   },
 };
 

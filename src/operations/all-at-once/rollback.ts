@@ -107,13 +107,17 @@ async function goBack(engine: Engine, found: readonly SurveyedNode[]): Promise<v
     engine.emit({ event: 'packages', node: plan.name, when: 'after', packages });
   });
   if (!found.every(({ runs }) => runs)) await startAll(engine, nodes, performBack);
+  await reopen(engine, nodes);
+  const [first] = nodes;
+  if (wasInOutage && first && nodes.length === engine.plan.nodes.length) await performBack(engine, first, awaitRejoin);
+}
+
+async function reopen(engine: Engine, nodes: readonly NodePlan[]): Promise<void> {
   await endOutage(engine, nodes);
   await admitPublishers(engine).catch((error: unknown) => {
     if (!maySkipNode(engine, error)) throw error;
     engine.emit({ event: 'warning', message: `publishers may still be blocked: ${error.message}` });
   });
-  const [first] = nodes;
-  if (wasInOutage && first && nodes.length === engine.plan.nodes.length) await performBack(engine, first, awaitRejoin);
 }
 
 /** Journals no `state-done`, which would count as a boot of the new version. */
@@ -134,7 +138,7 @@ async function keepNewVersion(engine: Engine, found: readonly SurveyedNode[], re
   );
   const members = nodes.map((node) => machineContext(engine, node, 'start').member);
   const probes = await Promise.all(members.map(({ service }) => service.probe().catch(ifUnreachable(undefined))));
-  if (probes.some((probe) => probe?.service === 'active')) return endOutage(engine, nodes);
+  if (probes.some((probe) => probe?.service === 'active')) return reopen(engine, nodes);
   // The record would block start-cluster.
   await Promise.all(members.map(deleteStopRecord));
   throw new CheckFailed('no node starts with the new version, and the old version may not read their data', {

@@ -1,3 +1,4 @@
+import { findBroker } from '../../ssh/broker-scripts.js';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -93,7 +94,7 @@ export async function listConfigurationFiles(
   { node, name }: QueryableMember,
   { withSecrets, read = [], paths }: { withSecrets: boolean; read?: readonly string[]; paths?: readonly string[] },
 ): Promise<NodeFiles> {
-  const argv = ['sh', '-c', listScript, 'rabbitctl', paths === undefined ? 'all' : 'these', ...(paths ?? read)];
+  const argv = ['sh', '-c', listScript, 'rabbitctl', name, paths === undefined ? 'all' : 'these', ...(paths ?? read)];
   const { stdout, stderr, code } = await runAsRoot(node.host, argv, { deadline: 60_000 });
   if (code !== 0)
     throw new CheckFailed(`the configuration of ${name} cannot be read`, { node: name, hint: stderr.trim() });
@@ -138,10 +139,16 @@ export async function restoreFiles({ node, name }: QueryableMember, archive: Uin
   });
 }
 
-// $1 is `all` or `these`, the rest are paths. Keys are recognised by content or name. Certificates count as keys: an
+// $1 is the node, $2 `all` or `these`, the rest are paths. Keys are recognised by content or name. Certificates count as keys: an
 // old certificate with a new key breaks TLS at the next start.
 const listScript = `
-mode=$1; shift
+node=$1 mode=$2; shift 2
+${findBroker}
+# One of several brokers on a machine has its own plugin list and environment file.
+[ "$mode" = these ] || find_broker
+for variable in \${pid:+RABBITMQ_ENABLED_PLUGINS_FILE RABBITMQ_CONF_ENV_FILE}; do
+  set -- "$@" "$(tr '\\0' '\\n' <"/proc/$pid/environ" | sed -n "s,^$variable=/,/,p")"
+done
 {
   [ "$mode" = these ] || find -L /etc/rabbitmq -type f 2>/dev/null
   for file; do if [ -f "$file" ]; then printf '%s\\n' "$file"; fi; done

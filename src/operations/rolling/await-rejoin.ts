@@ -48,7 +48,7 @@ interface RejoinProblem {
 }
 
 /** Returns the first problem that any member reports. */
-async function problemOf({ members }: Engine): Promise<RejoinProblem | undefined> {
+export async function problemOf({ members }: Engine): Promise<RejoinProblem | undefined> {
   const all = namesOf(members);
   const results = await Promise.allSettled(
     members.map(async (reporter) => ({ of: reporter.name, views: await viewFrom(reporter) })),
