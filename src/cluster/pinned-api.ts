@@ -97,7 +97,8 @@ export class PinnedApi implements ManagementApi {
       overview = await getOverview(api, identityColumns);
     } catch (error) {
       // The default port may belong to a stopped neighbour on this machine.
-      const mayHaveOwnPort = error instanceof Unavailable && !fixed && name !== undefined && isLocalExtra(name, api.url);
+      const mayHaveOwnPort =
+        error instanceof Unavailable && !fixed && name !== undefined && isLocalExtra(name, api.url);
       const found = mayHaveOwnPort ? await this.#search(name, name) : undefined;
       if (found === undefined) throw error;
       this.#url = found.api.url;

@@ -1,12 +1,12 @@
-import { countMessages, publishAll } from '../traffic/messages-kept.js';
-import { until } from '../lab/until.js';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Finished, tryRun } from '../lab/child-process.js';
 import { labUnavailable } from '../lab/debian-packages.js';
 import { type LocalBrokers, startLocalBrokers } from '../lab/local-brokers.js';
+import { until } from '../lab/until.js';
 import { programArgv } from '../program.js';
+import { countMessages, publishAll } from '../traffic/messages-kept.js';
 import { localEnvironment } from './operator.js';
 
 const reason = labUnavailable();
@@ -115,7 +115,10 @@ describe.skipIf(reason)('whole-cluster operations on the nodes of one machine', 
   const broker = { address: '127.0.0.1', username: 'guest', password: 'guest' };
   const ok = async (...argv: readonly string[]): Promise<string> => {
     const env = localEnvironment(brokers.directory);
-    const { code, stdout, stderr } = await tryRun(programArgv(['-n', 'test_rabbit_1', ...argv]), { env, deadline: 1000 });
+    const { code, stdout, stderr } = await tryRun(programArgv(['-n', 'test_rabbit_1', ...argv]), {
+      env,
+      deadline: 1000,
+    });
     expect(code, `${argv.join(' ')}\n${stdout}${stderr}`).toBe(0);
     return stdout;
   };

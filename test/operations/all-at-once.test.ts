@@ -1,6 +1,6 @@
-import { runsTier } from '../tiers.js';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { recordedRuns } from '../../src/operations/engine/journal.js';
+import { runsTier } from '../tiers.js';
 import { crash, powerOff, powerOn } from './simulation/machine.js';
 import { endedOf, openScene, patch, type Scene, series, statesOf } from './simulation/scene.js';
 import { serves, type WorldShape } from './simulation/world.js';

@@ -76,7 +76,10 @@ function sharedPackage(lab: () => Lab, asService: boolean, laterSuite?: string):
     await withKeptMessages(lab(), ['classic', 'quorum'], async () => {
       await operator.awaitUnblocked(...argv(), 'plan');
       await killInEach(operator, argv(), ['prove-down', ...(asService ? (['start-all'] as const) : []), 'start']);
-      expectDone(await operator.run(...resume));
+      const ran = await operator.run(...resume);
+      expectDone(ran);
+      // With Mnesia, the second node waits until the first has booted.
+      if (!asService) expect(ran.events).not.toContainEqual(expect.objectContaining({ state: 'start-all' }));
     });
     expect(await installsOn(firstHost(lab()))).toBe(before + 1);
     await expectCleanlyOn(lab(), target);

@@ -1,4 +1,3 @@
-import { findBroker } from '../../ssh/broker-scripts.js';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -7,6 +6,7 @@ import { getOverview, identityColumns } from '../../api/overview.js';
 import { CheckFailed } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
+import { findBroker } from '../../ssh/broker-scripts.js';
 import { asRootArgv, runAsRoot, runPastSudo } from '../../ssh/sudo.js';
 import type { QueryableMember } from '../member.js';
 import {

@@ -3,6 +3,7 @@ import { getGlobalParameter } from '../../api/parameters.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { type LockRecord, lockParameter, lockRecordOf } from '../../cluster/lock/lock-record.js';
 import { mayBeStopped, type RunKind } from '../../cluster/lock/run-kind.js';
+import { memberNames } from '../../cluster/members.js';
 import { CliError, Unavailable } from '../../errors.js';
 import { discoverMembers } from '../stopping/discover-members.js';
 import { isRestoredLock } from '../stopping/lock.js';
@@ -47,7 +48,11 @@ async function readLockAroundOutage(cluster: Cluster): Promise<LockSnapshot> {
     readOutageLock((await cluster.named(names)).map((node) => ({ name: node.name, node })));
   let seen: LockSnapshot;
   try {
-    seen = await readClusterLock(cluster, 'upgrade');
+    const [value, names] = await Promise.all([
+      getGlobalParameter(cluster.api, lockParameter),
+      memberNames(cluster.api),
+    ]).catch(rethrowWithStartHint);
+    seen = { names, held: lockRecordOf(value, names) };
   } catch (error) {
     if (!mayBeUnreachable(error)) throw error;
     const held = await discoverMembers(cluster)

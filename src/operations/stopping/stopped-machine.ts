@@ -34,10 +34,13 @@ export async function readStoppedMachine({ name, node }: QueryableMember): Promi
   const storedRecord = parseStopRecord(line('record'));
   // The record may belong to another cluster that has a node on this machine and was stopped later.
   const record = storedRecord?.order.includes(name) ? storedRecord : undefined;
+  // The second list holds the disc nodes. A RAM node has no schema file either, and streams also use `coordination`.
+  const discNodes = namesIn(line('members')?.split(']')[1]);
+  const hasNoMnesia = line('mnesia') === 'none' && (discNodes.length === 0 || discNodes.includes(name));
   return {
     members: namesIn(line('members')),
     ranWith: namesIn(line('ran')),
-    khepri: /\bkhepri_db\b/.test(flags) || line('mnesia') === 'none' ? true : flags === '' ? undefined : false,
+    khepri: /\bkhepri_db\b/.test(flags) || hasNoMnesia ? true : flags === '' ? undefined : false,
     record: record?.done === true && line('started') !== undefined ? undefined : record,
     restored: line('restored') !== undefined,
   };

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { findCustomDataLocation } from '../../../src/operations/backup/node-data.js';
+import { findCustomBase, findCustomDataLocation } from '../../../src/operations/backup/node-data.js';
 import { member } from '../preflight/surveys.js';
 
 const placeBy = (stdout: string) =>
@@ -19,3 +19,15 @@ it.each(['MNESIA_BASE=/srv/rabbitmq', 'MNESIA_DIR=/var/lib/rabbitmq/mnesia/other
     expect(await placeBy(`${line}\n`)).toBe(line);
   },
 );
+
+it.each([
+  ["RABBITMQ_MNESIA_BASE='/srv/a@mq1/data/'", '/srv/a@mq1/data'],
+  ['MNESIA_BASE=/srv/a\nRABBITMQ_MNESIA_BASE=/srv/a', '/srv/a'],
+  ['MNESIA_BASE=/srv/a\nRABBITMQ_MNESIA_BASE=/srv/b', undefined],
+  ['MNESIA_BASE=/srv/a\nMNESIA_DIR=/srv/b', undefined],
+  ['MNESIA_BASE=/srv/$NAME', undefined],
+  ['MNESIA_BASE=/', undefined],
+  ['MNESIA_BASE=/var/lib/rabbitmq/mnesia', undefined],
+])('the custom base directory of %j is %s', async (stdout, base) => {
+  expect(await findCustomBase(member('rabbit@mq1', { tools: { rabbitctl: { code: 0, stdout } } }).member)).toBe(base);
+});

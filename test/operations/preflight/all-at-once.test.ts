@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { allAtOnceChecks, rollingUpgradeChecks } from '../../../src/operations/all-at-once/plan.js';
 import type { Survey } from '../../../src/operations/engine/survey.js';
 import { defaultOperationFlags, runOptionsOf } from '../../../src/operations/operation-flags.js';
+import { readStoppedMachine } from '../../../src/operations/stopping/stopped-machine.js';
 import { type Facts, member, survey, three, upgradeTo, verdictLines } from './surveys.js';
 
 async function blockers(check: string, of: Survey, to: string, allAtOnce: boolean) {
@@ -65,3 +66,12 @@ it.each([{ nodes: ['mq1'] }, { canary: 1 }, { soak: 5 }, { 'all-at-once': false,
     ).toThrow('--all-at-once');
   },
 );
+
+it.each([
+  ['a RAM node with a stream', 'members {[a@mq1,b@mq1],[b@mq1]}.', false],
+  ['a node without the files of Mnesia', '', true],
+])('the start order knows whether %s uses Khepri', async (_, members, khepri) => {
+  const stdout = `${members}\nflags [stream_queue].\nmnesia none\n`;
+  const node = member('a@mq1', { tools: { rabbitctl: { code: 0, stdout } } });
+  expect(await readStoppedMachine(node.member)).toMatchObject({ khepri });
+});
