@@ -1,7 +1,7 @@
 import { commandToType } from '../../advice.js';
 import { tagHint } from '../../api/errors.js';
 import { errorWithHint } from '../../checks/message-parts.js';
-import { changesMembers } from '../../cluster/lock/run-kind.js';
+import { changesMembers, mayBeStopped } from '../../cluster/lock/run-kind.js';
 import type { BrokerProbe } from '../../ssh/broker-service.js';
 import type { RunOptions } from '../engine/run-options.js';
 import type { MemberSurvey, MemberTopic, Survey, SurveyProblem } from '../engine/survey.js';
@@ -126,7 +126,7 @@ export function brokerFindings(
     );
   }
   const untouched =
-    others.length === 0 || options.nodes?.length !== 1
+    others.length === 0 || mayBeStopped(options.kind) || options.kind === 'upgrade-all-at-once'
       ? ''
       : `; ${others.join(', ')} on the same machine ${others.length === 1 ? 'is' : 'are'} not touched`;
   return finding(
