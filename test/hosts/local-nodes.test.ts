@@ -140,7 +140,7 @@ describe.skipIf(reason)('whole-cluster operations on the nodes of one machine', 
 
   test('create-cluster', async () => {
     await operate('create-cluster', 'test_rabbit_1', 'test_rabbit_2');
-    await ok('declare_queue', 'kept', '--type', 'quorum');
+    await ok('declare_queue', 'kept', '--queue-type', 'quorum');
     await publishAll(broker, 'kept', 50);
     await expectServing(1, 2);
   });
@@ -154,6 +154,16 @@ describe.skipIf(reason)('whole-cluster operations on the nodes of one machine', 
     await operate('restore', directory, '--data');
     await operate('start-cluster');
     await expectServing(1, 2);
+  });
+
+  test('a RAM node with a stream starts after the disc node', async () => {
+    for (const step of [['stop_app'], ['change_cluster_node_type', 'ram'], ['start_app']]) {
+      expect(await brokers.ctl(brokers.names[1] ?? '', ...step)).toMatchObject({ code: 0 });
+    }
+    await ok('declare_queue', 'log', '--queue-type', 'stream');
+    await publishAll(broker, 'log', 1);
+    await operate('stop-cluster');
+    expect(await ok('start-cluster', '--yes')).toMatch(/one at a time\s+1\. +test_rabbit_1/);
   });
 
   test('replace-node', async () => {
