@@ -116,7 +116,7 @@ interface Connection {
 const isClosedByDrain = ({ type, client_properties }: Connection): boolean =>
   type !== 'direct' && client_properties?.['ignore-maintenance'] !== true;
 
-async function checkDrainFromPeer(peer: Member, { member }: NodeContext): Promise<true | string> {
+async function checkDrainFromPeer(peer: Member, { member, engine }: NodeContext): Promise<true | string> {
   const [drained, connections, queues] = await Promise.all([
     drainedNodes(peer),
     peer.node.api.request('GET', path`connections`, { query: { columns: 'node,type,client_properties' } }),
@@ -127,8 +127,10 @@ async function checkDrainFromPeer(peer: Member, { member }: NodeContext): Promis
     (connection) => connection.node === member.name && isClosedByDrain(connection),
   );
   if (left.length > 0) return `${left.length} connection${left.length === 1 ? '' : 's'} to close`;
+  // The drain stops the node's replicas, and one of two replicas cannot elect itself.
+  const fewest = engine.plan.options.overrides.includes('unavailable-queues') ? 3 : 2;
   const led = queues.filter(
-    ({ type, node, members = [] }) => type === 'quorum' && node === member.name && members.length > 1,
+    ({ type, node, members = [] }) => type === 'quorum' && node === member.name && members.length >= fewest,
   );
   return led.length === 0
     ? true
