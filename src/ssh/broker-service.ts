@@ -1,4 +1,5 @@
-import { probeScript, startScript, stopScript } from './broker-scripts.js';
+import { startScript, stopScript } from './broker-control-scripts.js';
+import { probeScript } from './broker-scripts.js';
 import type { Host } from './host.js';
 import { runAsRoot } from './sudo.js';
 

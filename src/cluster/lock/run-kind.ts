@@ -1,6 +1,7 @@
-/** The kind of a run, as stored in the journal and the lock. Equals the command name, except for `upgrade` and `restart`. */
+/** The kind of a run, as stored in the journal and the lock. Equals the command name, except for upgrades and `restart`. */
 export type RunKind =
   | 'upgrade'
+  | 'upgrade-all-at-once'
   | 'restart'
   | 'backup'
   | 'restore'
@@ -20,6 +21,7 @@ export type StopKind = 'stop-cluster' | 'start-cluster';
 /** The command name for each kind. */
 export const commandOf: Readonly<Record<RunKind, string>> = {
   upgrade: 'rolling-upgrade',
+  'upgrade-all-at-once': 'rolling-upgrade',
   restart: 'rolling-restart',
   backup: 'backup',
   restore: 'restore',
@@ -46,3 +48,6 @@ export const changesMembers = (kind: RunKind): boolean =>
 
 /** Whether the cluster may be stopped before, during or after the run. */
 export const mayBeStopped = (kind: RunKind): kind is StopKind => kind === 'stop-cluster' || kind === 'start-cluster';
+
+/** Whether the run installs another version, node by node or with one outage. */
+export const isUpgrade = (kind: RunKind): boolean => kind === 'upgrade' || kind === 'upgrade-all-at-once';

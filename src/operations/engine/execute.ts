@@ -52,13 +52,14 @@ async function runProcedure(engine: Engine, progress: Map<string, NodeProgress>,
       await runClusterState(engine, 'release', () => engine.lock.release());
       return { outcome: 'done', ...(words ?? runTextsOf(plan.options.kind).done(plan)) };
     }
-    const { inOrder, before, takeTurn, after } = procedure;
+    const { inOrder, before, allNodes, takeTurn, after } = procedure;
     const nodes = resumed && inOrder !== undefined ? await inOrder(engine, progress) : plan.nodes;
     // Handle out-of-service nodes first: they must not wait for the preparation of the others.
     const outOfService =
       resumed && inOrder !== undefined ? nodes.filter(({ name }) => progress.get(name) === 'half-way') : [];
     await runTurns(engine, takeTurn, outOfService, progress);
     await before(engine);
+    await allNodes?.(engine, progress);
     const others = nodes.filter((node) => !outOfService.includes(node));
     await runTurns(engine, takeTurn, others, progress);
     await after(engine);
