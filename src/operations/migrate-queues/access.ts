@@ -32,7 +32,8 @@ export async function lockOut(run: MigrationRun, vhost: string): Promise<void> {
   await setShovelsPaused(run, vhost, true);
   const others = present.filter(({ user }) => user !== run.user);
   await run.each(others, ({ user = '' }) => isFound(deletePermission(api, vhost, user)));
-  await setConnectionLimit(api, vhost, undefined);
+  // After an interrupted replacement a queue may be missing, and only the limit keeps every publisher out.
+  if (record.done.at(-1) !== 'move-out') await setConnectionLimit(api, vhost, undefined);
   await disconnect(run, vhost, (connection) => !hasNoUser(connection));
 }
 
@@ -80,9 +81,10 @@ export async function borrowPermissions(run: MigrationRun, vhost: string): Promi
 
 export async function returnPermissions(run: MigrationRun): Promise<void> {
   const { borrowed = [] } = run.record;
-  await run.each(borrowed, ({ vhost, user, before }) =>
-    before === undefined ? isFound(deletePermission(run.api, vhost, user)) : grant(run, vhost, before),
-  );
+  await run.each(borrowed, async ({ vhost, user, before }) => {
+    if (before === undefined) await isFound(deletePermission(run.api, vhost, user));
+    else if (await isFound(getVhost(run.api, vhost))) await grant(run, vhost, before);
+  });
   if (borrowed.length > 0) await run.save({ borrowed: [] });
 }
 

@@ -11,10 +11,9 @@ import { counted } from '../../format/prose.js';
 import type { ClosingWords } from '../engine/procedure.js';
 import { lockOut, refuseAllConnections, restoreAccess, returnPermissions, setConnectionLimit } from './access.js';
 import { besideStates, copyTopology, federate, isDeclarable, nextCommands, stopFederation } from './beside.js';
-import { removeTemporaryExchanges } from './holding.js';
 import { checkRoom } from './in-place.js';
 import { type MigrationRun, messagesIn, quorumCountSeconds, sum } from './migration-run.js';
-import { moveMessages, stopShovels } from './move.js';
+import { moveMessages, removeEntrances, stopShovels } from './move.js';
 import { policyDefinitionOf } from './plan/window-checks.js';
 import { directionOf, limitOf, temporaryName } from './record.js';
 
@@ -32,7 +31,7 @@ export async function emptyVhost(run: MigrationRun, into: string): Promise<Closi
   });
   const rest = exists ? [...(await run.queues(from)).values()] : [];
   await run.always('clean-up', async () => {
-    await removeTemporaryExchanges(run, to);
+    await removeEntrances(run, to);
     if (exists) await restoreAccess(run, { staysClosed: true });
     await returnPermissions(run);
     await run.deleteRecord();
@@ -125,10 +124,19 @@ async function prepareTargets(run: MigrationRun, from: string, to: string, sourc
 /** Undoes an interrupted `emptyVhost`: both virtual hosts serve clients again. Moved messages stay where they are. */
 export async function reopenVhost(run: MigrationRun, into: string): Promise<ClosingWords> {
   const [from, to] = directionOf(run.record);
+  const exists = (vhost: string) => isFound(getVhost(run.api, vhost));
+  const [hasSource, hasTarget] = await Promise.all([exists(from), exists(to)]);
   await run.always('let-in', async () => {
     await stopShovels(run, { from, to });
-    await restoreAccess(run);
+    if (hasSource) await restoreAccess(run);
+    if (hasTarget) await removeEntrances(run, to);
   });
+  if (!hasSource || !hasTarget) {
+    if (await exists(into)) await stopFederation(run, into);
+    await returnPermissions(run);
+    await run.deleteRecord();
+    return { message: `virtual host ${hasSource ? to : from} no longer exists, so the migration has ended` };
+  }
   await run.always('federate', () => federate(run, into));
   await returnPermissions(run);
   await run.save({ way: 'beside', done: besideStates, aborting: false, counted: undefined });

@@ -5,13 +5,14 @@ import { printJson } from '../../api/json.js';
 import { isFound } from '../../api/not-found.js';
 import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } from '../../api/policies.js';
 import { deleteQueue } from '../../api/queues.js';
-import { declareQueue, deleteExchange, listExchangeNames } from '../../api/topology.js';
+import { declareQueue, exchangeItems } from '../../api/topology.js';
 import { noLimit } from '../../cluster/definitions/quorum/policy-copies.js';
 import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/settings.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
+import { collectItems } from '../../items.js';
 import { type MigrationRun, messagesIn, type QueuesByName } from './migration-run.js';
-import { declareEntrance, type Move, moveMessages } from './move.js';
+import { declareEntrance, type Move, moveMessages, priorityAbove, removeEntrances } from './move.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
 import { deadLetterRoute, isTemporary, temporaryName, temporaryPrefix } from './record.js';
 
@@ -40,9 +41,6 @@ export function writePolicy({ api }: MigrationRun, vhost: string, policy: Policy
   const { name = '', pattern = '', definition = {}, priority = 0, 'apply-to': applyTo = 'all' } = policy;
   return putPolicy(api, vhost, name, { pattern, definition, priority, 'apply-to': applyTo }, kind);
 }
-
-export const priorityAbove = (policies: readonly Policy[]): number =>
-  Math.floor(Math.max(0, ...policies.map(({ priority = 0 }) => Number(priority)))) + 1;
 
 /** Outranks all policies, so that their limits and TTLs do not reach the temporary objects. */
 export async function putHoldingPolicy(run: MigrationRun, kind: PolicyKind): Promise<void> {
@@ -99,10 +97,10 @@ export const moveToHolding = (run: MigrationRun, queues: readonly PlannedQueue[]
     })),
   );
 
-export const moveFromHolding = (run: MigrationRun): Promise<void> =>
+export const moveFromHolding = (run: MigrationRun, queues = run.record.queues): Promise<void> =>
   moveMessages(
     run,
-    run.record.queues.map((queue) => ({
+    queues.map((queue) => ({
       ...{ name: temporaryName(queue.name, 'in'), backlog: queue },
       ...{ source: temporaryName(queue.name, 'holding'), target: { queue: queue.name } },
     })),
@@ -110,12 +108,14 @@ export const moveFromHolding = (run: MigrationRun): Promise<void> =>
 
 /** Sends the messages that expired while they were held to the dead letter exchanges of their queues. */
 export async function forwardExpired(run: MigrationRun): Promise<void> {
-  const exchanges = new Set(await listExchangeNames(run.api, run.record.vhost));
+  const all = await collectItems(exchangeItems(run.api, run.record.vhost, ['name', 'internal']));
+  const exchanges = new Map(all.map((exchange) => [exchange.name, exchange]));
   const moves = run.record.queues.flatMap((queue): Move[] => {
     const { exchange } = deadLetterRoute(queue.oldArguments, queue.before.definition);
     if (exchange === undefined) return [];
     // Without that exchange, the queue itself gets them back: rabbitctl discards nothing.
-    const target = exchanges.has(exchange) ? { exchange } : { queue: queue.name };
+    const found = exchanges.get(exchange);
+    const target = found ? { exchange, internal: found.internal === true } : { queue: queue.name };
     return [
       {
         name: temporaryName(queue.name, 'dead-letters'),
@@ -141,13 +141,8 @@ export async function removeHolding(run: MigrationRun): Promise<void> {
   await run.each(holding, (name) => isFound(deleteQueue(api, record.vhost, name, { ifEmpty: true, ifUnused: true })));
   const probes = record.queues.map(({ name }) => temporaryName(name, 'probe')).filter((name) => queues.has(name));
   await run.each(probes, (name) => isFound(deleteQueue(api, record.vhost, name)));
-  await removeTemporaryExchanges(run, record.vhost);
+  await removeEntrances(run, record.vhost);
   await removeTemporaryPolicies(run, record.vhost);
-}
-
-export async function removeTemporaryExchanges(run: MigrationRun, vhost: string): Promise<void> {
-  const names = (await listExchangeNames(run.api, vhost)).filter((name) => isTemporary({ name }));
-  await run.each(names, (name) => isFound(deleteExchange(run.api, vhost, name)));
 }
 
 export async function removeTemporaryPolicies({ api }: MigrationRun, vhost: string): Promise<void> {

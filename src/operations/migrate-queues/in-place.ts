@@ -5,7 +5,7 @@ import { deletePolicy, listPolicies } from '../../api/policies.js';
 import { joinNames } from '../../checks/message-parts.js';
 import { changeVhost } from '../../cluster/change-vhost.js';
 import { isAtLeast } from '../../cluster/definitions/quorum/settings.js';
-import { CheckFailed, TimedOut } from '../../errors.js';
+import { CheckFailed, CliError, Interrupted, Locked } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
 import type { ClosingWords } from '../engine/procedure.js';
@@ -14,12 +14,14 @@ import {
   countAll,
   forwardExpired,
   heldFor,
+  holdingNames,
   moveFromHolding,
   moveToHolding,
   prepare,
   removeHolding,
 } from './holding.js';
-import { type MigrationRun, messagesIn, quorumCountSeconds, sum } from './migration-run.js';
+import { isSilent, type MigrationRun, messagesIn, quorumCountSeconds, sum } from './migration-run.js';
+import { stopShovels } from './move.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
 import { limitOf, type Migration } from './record.js';
 import { ofType, replaceQueues, restoreQueues, saveBindings } from './replace.js';
@@ -188,17 +190,23 @@ export async function abortInPlace(run: MigrationRun): Promise<ClosingWords> {
       // Once clients are back, missing queues and bindings are their own doing.
       if (access !== undefined) await restoreQueues(run, ({ oldArguments }) => ({ ...oldArguments, ...classic }));
       if (access !== undefined) await setConnectionLimit(api, vhost, undefined);
-      const found = await countAll(run);
+      const found = await run.queues();
+      const running = queues.filter(({ name }) => ![name, ...holdingNames(name)].some((one) => isSilent(found, one)));
       for (const { name } of queues.filter(
         (queue) => messagesIn(found, queue.name) + heldFor(found, queue.name) > maxLengthOf(queue),
       ))
         run.warn(`queue ${name} may exceed its length limit when its messages return, and drop or refuse the excess`);
       try {
+        if (running.length < queues.length) {
+          await moveFromHolding(run, running);
+          await countAll(run);
+        }
         await moveFromHolding(run);
         await forwardExpired(run);
       } catch (error) {
-        if (!(error instanceof TimedOut)) throw error;
-        // Only consumers can end an alarm or make room in a full queue.
+        if (!(error instanceof CliError) || error instanceof Locked || error instanceof Interrupted) throw error;
+        // Only consumers can end an alarm or make room in a full queue, and a failed node may never return.
+        await stopShovels(run, { from: vhost, to: vhost });
         await letIn(run);
         run.warn(`clients may use ${vhost} again, but messages remain in holding queues: repeat the abort`);
         throw error;

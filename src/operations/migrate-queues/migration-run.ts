@@ -103,9 +103,13 @@ export class MigrationRun {
    * unacknowledged ones; it is absent if the queue is down. A quorum queue publishes its count every 5 s.
    */
   async queues(vhost = this.record.vhost): Promise<QueuesByName> {
-    const columns = ['type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy', 'messages'];
-    const queues = await listQueues(this.api, vhost, columns);
-    return new Map(queues.map((queue) => [queue.name ?? '', queue]));
+    const columns = ['type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy'];
+    // The list with counts omits a queue while it restarts or a mirror takes over. It must not pass for empty.
+    const lists = await Promise.all([
+      listQueues(this.api, vhost, columns),
+      listQueues(this.api, vhost, [...columns, 'messages']),
+    ]);
+    return new Map(lists.flat().map((queue) => [queue.name ?? '', queue]));
   }
 
   /** Like `queues`, but waits until each of the named queues has a count or does not exist. */
@@ -113,12 +117,16 @@ export class MigrationRun {
     let queues: QueuesByName = new Map();
     await this.wait(async () => {
       queues = await this.queues(vhost);
-      const silent = names.find((name) => queues.has(name) && typeof queues.get(name)?.messages !== 'number');
+      const silent = names.find((name) => isSilent(queues, name));
       return silent === undefined || `queue ${silent} does not answer`;
     });
     return queues;
   }
 }
+
+/** True if the queue exists and gives no count. */
+export const isSilent = (queues: QueuesByName, name: string): boolean =>
+  queues.has(name) && typeof queues.get(name)?.messages !== 'number';
 
 /** Seconds after which a quorum queue has published its count twice. */
 export const quorumCountSeconds = 11;

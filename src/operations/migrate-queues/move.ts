@@ -2,21 +2,24 @@ import { commandToType } from '../../advice.js';
 import { bind, bindingsBetween } from '../../api/bindings.js';
 import { isFound } from '../../api/not-found.js';
 import { deleteParameter, listParameters, putParameter } from '../../api/parameters.js';
-import { declareExchange, deleteExchange } from '../../api/topology.js';
+import { deletePolicy, listPolicies, type Policy, putPolicy } from '../../api/policies.js';
+import { deleteQueue } from '../../api/queues.js';
+import { declareExchange, declareQueue, deleteExchange, listExchangeNames } from '../../api/topology.js';
 import { joinNames } from '../../checks/message-parts.js';
+import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/settings.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
 import { type MigrationRun, messagesIn, sum } from './migration-run.js';
 import type { Backlog } from './plan/speed.js';
-import { isTemporary } from './record.js';
+import { isTemporary, temporaryPrefix } from './record.js';
 
 /** The move of all messages of one queue. */
 export interface Move {
   /** Of the shovel, and of the exchange in front of a target queue. */
   readonly name: string;
   readonly source: string;
-  readonly target: { readonly queue: string } | { readonly exchange: string };
+  readonly target: { readonly queue: string } | { readonly exchange: string; readonly internal: boolean };
   /** Gives the mean size of the messages. */
   readonly backlog?: Backlog | undefined;
 }
@@ -44,7 +47,7 @@ export async function moveMessages(
   const active = await stopShovels(run, route, new Set(moves.map(({ name }) => name)));
   const sources = moves.map(({ source }) => source);
   const startedAt = clock.now();
-  let [total, fewest, isDone] = [0, Number.POSITIVE_INFINITY, false];
+  let [total, fewest, isDone, isGuarded] = [0, Number.POSITIVE_INFINITY, false, !needsGuard(run)];
   const advance = async (): Promise<true | string> => {
     const queues = await run.countedQueues(sources, route.from);
     const waiting = moves.filter(({ source }) => messagesIn(queues, source) > 0);
@@ -52,6 +55,10 @@ export async function moveMessages(
     isDone = waiting.length === 0 && active.size === 0;
     await run.each(emptied, ({ name }) => stopShovel(run, route, name).then(() => active.delete(name)));
     const next = waiting.filter(({ name }) => !active.has(name)).slice(0, Math.max(0, parallelShovels - active.size));
+    if (!isGuarded && waiting.length > 0) {
+      await declareGuard(run, route.to);
+      isGuarded = true;
+    }
     await run.each(next, (move) => startShovel(run, route, move).then(() => active.add(move.name)));
     const left = sum(waiting.map(({ source }) => messagesIn(queues, source)));
     const hasAdvanced = left < fewest;
@@ -84,11 +91,16 @@ export function progressText(total: number, left: number, seconds: number): stri
 }
 
 async function startShovel(run: MigrationRun, { from, to }: Route, { name, source, target, backlog }: Move) {
-  if ('queue' in target) await declareEntrance(run, to, name, target.queue);
+  if ('queue' in target)
+    await declareEntrance(run, to, name, target.queue, {
+      args: needsGuard(run) ? { 'alternate-exchange': guard } : {},
+    });
+  // A shovel may not publish to an internal exchange.
+  else if (target.internal) await declareEntrance(run, to, name, target.exchange, { kind: 'exchange' });
   const size = backlog?.bytes ? backlog.bytes / backlog.messages : 32 * 1024;
   const value = {
     ...{ 'src-uri': localUri(from), 'src-queue': source },
-    ...{ 'dest-uri': localUri(to), 'dest-exchange': 'queue' in target ? name : target.exchange },
+    ...{ 'dest-uri': localUri(to), 'dest-exchange': 'queue' in target || target.internal ? name : target.exchange },
     ...{ 'ack-mode': 'on-confirm', 'reconnect-delay': 1 },
     'src-prefetch-count': Math.min(1000, Math.ceil(bytesInFlight / size)),
   };
@@ -107,19 +119,49 @@ export async function declareEntrance(
   { api }: MigrationRun,
   vhost: string,
   name: string,
-  queue: string,
+  destination: string,
+  { kind = 'queue', args = {} }: { kind?: 'queue' | 'exchange'; args?: Settings } = {},
 ): Promise<void> {
   await declareExchange(api, vhost, name, {
     type: 'fanout',
     durable: true,
     auto_delete: true,
     internal: false,
-    arguments: {},
+    arguments: args,
   });
-  const ends = { vhost, source: name, destination: queue, destination_type: 'queue' } as const;
+  const ends = { vhost, source: name, destination, destination_type: kind };
   await bind(api, ends, { routing_key: '', arguments: {} });
   if ((await bindingsBetween(api, ends)).length === 0)
-    throw new CheckFailed(`queue ${queue} did not get its binding from exchange ${name}`);
+    throw new CheckFailed(`${kind} ${destination} did not get its binding from exchange ${name}`);
+}
+
+const guard = `${temporaryPrefix}guard`;
+
+/** While its node is down, these versions can drop the bindings of an unmirrored queue and keep its entrance. */
+const needsGuard = ({ version }: MigrationRun): boolean => !isAtLeast(version, '3.12.0');
+
+/** Declares the alternate exchange of the entrances. Its queue refuses every message, which then stays in its source. */
+async function declareGuard(run: MigrationRun, vhost: string): Promise<void> {
+  const { api } = run;
+  const priority = priorityAbove((await listPolicies(api, vhost)).filter(({ name }) => name !== guard));
+  const pattern = `^${guard.replace('.', '\\.')}$`;
+  await putPolicy(api, vhost, guard, { pattern, priority, 'apply-to': 'all', definition: { 'ha-mode': 'all' } });
+  const args = { 'x-queue-type': 'classic', 'x-max-length': 0, 'x-overflow': 'reject-publish' };
+  await declareQueue(api, vhost, guard, { durable: true, auto_delete: false, arguments: args });
+  await declareEntrance(run, vhost, guard, guard);
+}
+
+export const priorityAbove = (policies: readonly Policy[]): number =>
+  Math.floor(Math.max(0, ...policies.map(({ priority = 0 }) => Number(priority)))) + 1;
+
+/** Deletes the temporary exchanges, and then their guard. */
+export async function removeEntrances(run: MigrationRun, vhost: string): Promise<void> {
+  const { api } = run;
+  const names = (await listExchangeNames(api, vhost)).filter((name) => isTemporary({ name }));
+  await run.each(names, (name) => isFound(deleteExchange(api, vhost, name)));
+  if (!needsGuard(run)) return;
+  await isFound(deleteQueue(api, vhost, guard));
+  await isFound(deletePolicy(api, vhost, guard));
 }
 
 /** Deletes the migration's shovels except the `wanted` ones. Returns the names of those that remain. */

@@ -10,7 +10,7 @@ import { mergeDefinitions } from '../../cluster/definitions/quorum/settings.js';
 import { CheckFailed } from '../../errors.js';
 import { refuseAllConnections, setConnectionLimit } from './access.js';
 import { countAll, declareDurable, moveToHolding } from './holding.js';
-import { type MigrationRun, messagesIn, type QueuesByName } from './migration-run.js';
+import { isSilent, type MigrationRun, messagesIn, type QueuesByName } from './migration-run.js';
 import { declareEntrance } from './move.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
 import { isTemporary, temporaryName } from './record.js';
@@ -80,6 +80,9 @@ export async function restoreQueues(
   const exchanges = new Set(await listExchangeNames(api, vhost));
   const hasSource = ({ source = '' }: Binding) => exchanges.has(source);
   for (const binding of await missingBindings(run, vhost, bindings)) {
+    // A queue that is down cannot be bound. Without a relay it is not being replaced, and its bindings return with it.
+    const { destination = '' } = binding;
+    if (isSilent(present, destination) && !exchanges.has(temporaryName(destination, 'relay'))) continue;
     if (hasSource(binding)) await addBinding(run, vhost, binding);
     else run.warn(`exchange ${binding.source} no longer exists, so queue ${binding.destination} is not bound to it`);
   }

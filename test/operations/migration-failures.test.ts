@@ -1,0 +1,111 @@
+import { expect, it } from 'vitest';
+import type { RequestOptions } from '../../src/api/management-api.js';
+import type { Queue } from '../../src/api/queues.js';
+import { NotFound } from '../../src/errors.js';
+import type { Engine } from '../../src/operations/engine/engine.js';
+import { lockOut } from '../../src/operations/migrate-queues/access.js';
+import { reopenVhost } from '../../src/operations/migrate-queues/finish.js';
+import { forwardExpired, moveToHolding, removeHolding } from '../../src/operations/migrate-queues/holding.js';
+import { abortInPlace } from '../../src/operations/migrate-queues/in-place.js';
+import { MigrationRun } from '../../src/operations/migrate-queues/migration-run.js';
+import { type Migration, migrationParameter, temporaryName } from '../../src/operations/migrate-queues/record.js';
+
+/** A run on 3.10.8 with the clients out. A shovel empties its source at once; a queue without a count is down. */
+function lockedOut(counts: Record<string, number | undefined>, changes: Partial<Migration> = {}) {
+  const writes = new Map<string, unknown>();
+  const answers: Record<string, unknown> = {
+    'vhosts/shop': {},
+    'users/app': {},
+    'vhost-limits': [{ vhost: 'shop', value: { 'max-connections': 0 } }],
+    'exchanges/shop': [{ name: 'dead', internal: true }, { name: 'amq.topic' }],
+  };
+  const request = async (method: string, path: string, { body, query }: RequestOptions = {}) => {
+    const isDown = (name = '') => name in counts && counts[name] === undefined;
+    if (path.includes('/deleted') || isDown(path.split('/q/')[1])) throw new NotFound('not found');
+    if (method !== 'GET') {
+      const source = (body as { value?: Record<string, string> } | undefined)?.value?.['src-queue'];
+      if (source !== undefined) counts[source] = 0;
+      return void writes.set(`${method} ${path}`, body);
+    }
+    if (path === 'queues/shop')
+      return Object.entries(counts).flatMap(([name, messages]): Queue[] => {
+        if (!query?.enable_queue_totals) return [{ name }];
+        return messages === undefined ? [] : [{ name, messages }];
+      });
+    return answers[path] ?? writes.get(`PUT ${path}`) ?? (writes.has(`POST ${path}`) ? [{}] : []);
+  };
+  async function* items(path: string, options: RequestOptions) {
+    yield await request('GET', path, options);
+  }
+  let now = 0;
+  const engine = {
+    cluster: { api: { request, items } },
+    clock: { now: () => now, sleep: async (ms: number) => (now += ms) },
+    signal: new AbortController().signal,
+    lock: { check: async () => {}, announce: async () => {} },
+    stopwatch: { waited: 0, waiting: (work: () => unknown) => work() },
+    plan: { members: [], options: { timeouts: { 'move-in': 2 } } },
+    emit: () => {},
+  } as unknown as Engine;
+  const oldArguments = { 'x-dead-letter-exchange': 'dead' };
+  const record = {
+    ...{ way: 'in-place', vhost: 'shop', copies: [], counted: [], done: ['prepare', 'move-out'] },
+    queues: ['orders', 'mail'].map((name) => ({ name, oldArguments, before: {}, after: {} })),
+    bindings: [{ source: 'amq.topic', destination: 'orders', destination_type: 'queue' }],
+    access: { vhost: 'shop', since: 0, permissions: [{ user: 'app' }] },
+    ...changes,
+  } as unknown as Migration;
+  return { run: new MigrationRun(engine, record, '3.10.8', 'admin'), writes };
+}
+
+it('sends what an entrance cannot route to a mirrored queue that refuses it, and removes that queue', async () => {
+  const { run, writes } = lockedOut({ orders: 5 });
+  const guard = 'rabbitctl-migrate.guard';
+  await moveToHolding(run, run.record.queues);
+  expect(Object.fromEntries(writes)).toMatchObject({
+    [`PUT exchanges/shop/${temporaryName('orders', 'out')}`]: { arguments: { 'alternate-exchange': guard } },
+    [`PUT policies/shop/${guard}`]: { definition: { 'ha-mode': 'all' } },
+    [`PUT queues/shop/${guard}`]: { arguments: { 'x-max-length': 0, 'x-overflow': 'reject-publish' } },
+    [`POST bindings/shop/e/${guard}/q/${guard}`]: {},
+  });
+  await removeHolding(run);
+  expect([...writes.keys()]).toContain(`DELETE queues/shop/${guard}`);
+});
+
+it('does not take a queue for empty while the list with counts omits it', async () => {
+  const { run } = lockedOut({ [temporaryName('orders', 'holding')]: undefined });
+  await expect(removeHolding(run)).rejects.toThrow('does not answer');
+});
+
+it('keeps the connection limit when it resumes a replacement', async () => {
+  const { run, writes } = lockedOut({});
+  await lockOut(run, 'shop');
+  expect([...writes.keys()]).toEqual([`PUT global-parameters/${migrationParameter('shop')}`]);
+});
+
+it.each(['orders', temporaryName('orders', 'holding')])(
+  'abort returns the other messages and lets clients in while %s is down',
+  async (down) => {
+    const counts = { orders: 0, mail: 0, [temporaryName('mail', 'holding')]: 5, [down]: undefined };
+    const { run, writes } = lockedOut(counts);
+    await expect(abortInPlace(run)).rejects.toThrow('does not answer');
+    expect(counts[temporaryName('mail', 'holding')]).toBe(0);
+    expect([...writes.keys()]).toContain('PUT permissions/shop/app');
+  },
+);
+
+it('reaches an internal dead letter exchange through a binding', async () => {
+  const { run, writes } = lockedOut({ [temporaryName('orders', 'expired')]: 1 });
+  const name = temporaryName('orders', 'dead-letters');
+  await forwardExpired(run);
+  expect([...writes.keys()]).toContain(`POST bindings/shop/e/${name}/e/dead`);
+  expect(writes.get(`PUT parameters/shovel/shop/${name}`)).toMatchObject({ value: { 'dest-exchange': name } });
+});
+
+it('abort ends a finish whose new virtual host was deleted', async () => {
+  const { run, writes } = lockedOut({}, { way: 'finish', into: 'deleted' });
+  expect((await reopenVhost(run, 'deleted')).message).toContain('deleted no longer exists');
+  expect([...writes.keys()]).toEqual(
+    expect.arrayContaining(['PUT permissions/shop/app', `DELETE global-parameters/${migrationParameter('shop')}`]),
+  );
+});
