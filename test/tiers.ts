@@ -39,11 +39,13 @@ export const sweepFiles = [
   'hosts/second-broker.test.ts',
   'lab/local-brokers.test.ts',
   'upgrade-hosts/apt.test.ts',
+  'upgrade-hosts/install.test.ts',
   'upgrade-hosts/lab-',
   'upgrade-hosts/matrix-',
   'upgrade-hosts/mirrored-release.test.ts',
   'upgrade-hosts/not-starting.test.ts',
   'upgrade-hosts/operations-',
+  'upgrade-hosts/tutorial.test.ts',
 ];
 
 /** The first tier that runs a host test file, such as `test/hosts/tls.test.ts`. Unit tests run in every tier. */

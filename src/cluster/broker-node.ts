@@ -24,6 +24,7 @@ export interface SharedNodeState extends SharedCredentials {
 /** A node built from its settings. Connects on first use. */
 export class BrokerNode implements Node {
   readonly host: Host;
+  readonly login: Node['login'];
   readonly sudo: boolean | undefined;
   /** The API at this node's address, whichever node answers. Sufficient for cluster-wide requests. */
   readonly address: ManagementApi;
@@ -38,6 +39,9 @@ export class BrokerNode implements Node {
     this.#name = settings.name.value;
     this.#shared = shared;
     this.sudo = settings.ssh.sudo.value;
+    const { username, password, token } = settings.api;
+    const login = { username: username.value, password: () => shared.passwords.fetch(password, username.value) };
+    this.login = token.value === undefined ? login : undefined;
     const host = createNodeHost(settings, options);
     this.host = shared.apiOnly ? apiOnlyHost(host) : host;
     const create = createApiFactory(settings, this.host, options, shared);

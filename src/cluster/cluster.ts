@@ -25,6 +25,8 @@ export interface Node {
   /** The API at this node's address, without an identity check. Sufficient for cluster-wide requests. */
   readonly address: ManagementApi;
   readonly host: Host;
+  /** The user of `api`; undefined with a token. */
+  readonly login?: { readonly username: string; password(): Promise<string> } | undefined;
   /** Whether node tools run through sudo; undefined means only if the machine requires it. */
   readonly sudo: boolean | undefined;
   /**
@@ -43,6 +45,8 @@ export interface Cluster {
   readonly nodes: readonly Node[];
   /** The API with failover: if a node does not answer, reads go to the next one, with a note on stderr. */
   readonly api: ManagementApi;
+  /** True until `create-cluster --install` has set up the first node. Until then there is no API and no lock. */
+  awaitsInstall?: boolean;
   /** Present with --retry. */
   readonly retry?: Retry | undefined;
   /** Returns the command's target, with its name resolved: -n, else the first configured node, else the node at --url. */

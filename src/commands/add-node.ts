@@ -16,6 +16,7 @@ export default class AddNode extends BaseCommand<typeof AddNode> {
   static override examples = [
     'rabbitctl -C prod add-node plan rabbit@mq4',
     'rabbitctl -C prod add-node rabbit@mq4 --sync-cookie',
+    'rabbitctl -C prod add-node mq4 --install',
     'rabbitctl -n rabbit@mq1 add-node rabbit@mq2',
   ];
 

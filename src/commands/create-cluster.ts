@@ -18,6 +18,7 @@ export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
   static override examples = [
     'rabbitctl -C prod create-cluster plan rabbit@mq1 rabbit@mq2 rabbit@mq3',
     'rabbitctl -C prod create-cluster mq1 mq2 mq3 --sync-cookie --name prod',
+    'rabbitctl -C prod create-cluster mq1 mq2 mq3 --install',
     'rabbitctl -C prod create-cluster mq1 mq2 mq3 --definitions prod.json --admin ops --guest delete',
   ];
 

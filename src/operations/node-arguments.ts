@@ -60,5 +60,14 @@ export function validateNodeInput(kind: NodeKind, words: readonly string[], flag
 
 /** Builds the run options. Throws UsageError for invalid combinations. */
 export function nodeOptionsOf(kind: NodeKind, nodes: readonly string[], flags: NodeOperationFlags): RunOptions {
-  return runOptionsOf(kind, { ...defaultOperationFlags, ...flags, nodes });
+  const options = runOptionsOf(kind, { ...defaultOperationFlags, ...flags, nodes });
+  const { install, 'install-version': installVersion, ram } = flags;
+  if (installVersion !== undefined && !install) throw new UsageError('--install-version needs --install');
+  if (install && options.commands) throw new UsageError('--install uses apt and systemd: omit the custom commands');
+  return {
+    ...options,
+    ...(install && { install, ...(kind === 'add-node' && { withReplicas: true }) }),
+    ...(installVersion !== undefined && { installVersion }),
+    ...(ram && { ram }),
+  };
 }

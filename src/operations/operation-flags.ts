@@ -39,6 +39,9 @@ export interface OperationFlags {
   readonly 'sync-mirrors'?: boolean;
   readonly 'sync-cookie'?: boolean;
   readonly 'with-replicas'?: boolean;
+  readonly install?: boolean;
+  readonly 'install-version'?: string | undefined;
+  readonly ram?: boolean;
   readonly name?: string | undefined;
   readonly definitions?: string | undefined;
   readonly admin?: string | undefined;

@@ -9,6 +9,8 @@ import { writeBrokerFiles } from './provision.js';
 import { until } from './until.js';
 
 const calmTools = `RABBITMQ_CTL_ERL_ARGS=${calmTool}`;
+const calmEnvironment = `echo '${calmTools}' >> /etc/environment
+echo 'Defaults env_file=/etc/environment' > /etc/sudoers.d/environment`;
 
 /**
  * Up to 3.12, every run of a tool starts a second Erlang VM which does nothing but start epmd (rabbit_nodes_common's
@@ -52,11 +54,22 @@ export class LabHost {
 
   /** Tools that are run over SSH, with sudo or without, are calm, too: for tests, not where their speed is measured. */
   async calmTools(): Promise<void> {
-    const script = `echo '${calmTools}' >> /etc/environment
-echo 'Defaults env_file=/etc/environment' > /etc/sudoers.d/environment
+    const script = `${calmEnvironment}
 sed -i '1a ${startEpmd}' /usr/lib/erlang/bin/erl /usr/lib/erlang/erts-*/bin/erl`;
     const { code, stderr } = await this.run(['sh', '-ec', script]);
     if (code !== 0) throw new Error(`${this.name}: /etc/environment: ${stderr.trim()}`);
+  }
+
+  /** Removes RabbitMQ, Erlang, the user rabbitmq and the names of the other hosts. */
+  async makeBare(): Promise<void> {
+    const script = `dpkg --purge rabbitmq-server $(dpkg-query -W -f '\${Package} ' 'erlang*')
+userdel rabbitmq
+systemctl daemon-reload
+printf '127.0.0.1 localhost\\n127.0.1.1 ${this.name}\\n' > /etc/hosts
+echo force-unsafe-io > /etc/dpkg/dpkg.cfg.d/lab
+${calmEnvironment}`;
+    const { code, stderr } = await this.run(['sh', '-ec', script]);
+    if (code !== 0) throw new Error(`${this.name}: cannot remove RabbitMQ: ${stderr.trim()}`);
   }
 
   /** No SSH connection is accepted from now on, and those that stand are cut. */

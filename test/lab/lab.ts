@@ -10,7 +10,7 @@ import { allRecords, type HostRecord, type LabRecord, readRecord, thisProcess, w
 import { withLock } from './lock.js';
 import { addBridge, addHostNetwork, bridgeExists, freeSubnet } from './network.js';
 import { labPlaces } from './places.js';
-import { provision } from './provision.js';
+import { disableBroker, provision } from './provision.js';
 import { type Report, reportToStderr, stopwatch } from './report.js';
 import { endWithThisProcess } from './watcher.js';
 import { allowWatches } from './watches.js';
@@ -26,6 +26,8 @@ export interface LabOptions {
   readonly cookies?: 'shared' | 'different';
   /** The management API over TLS too, on 15671, with a CA of the lab's own. */
   readonly tls?: boolean;
+  /** Hosts without RabbitMQ and Erlang that cannot resolve each other. */
+  readonly bare?: boolean;
   /** Leave the hosts up when this process ends. */
   readonly keep?: boolean;
   readonly report?: Report;
@@ -74,7 +76,7 @@ export async function upLab(options: LabOptions): Promise<Lab> {
   const record = await claim(options, base);
   const stopWatching = endWithThisProcess('lab', record.prefix, record.id);
   try {
-    await start(record, report);
+    await start(record, report, options.bare === true);
   } catch (error) {
     await takeDown(record);
     stopWatching();
@@ -121,12 +123,13 @@ function claim(options: LabOptions, base: { directory: string; version: string }
   });
 }
 
-async function start(lab: LabRecord, report: Report): Promise<void> {
+async function start(lab: LabRecord, report: Report, bare: boolean): Promise<void> {
   await makeLoginKey(lab.prefix);
   if (lab.tls) await makeCertificates(lab);
   for (const host of lab.hosts) {
     await mountRoot(lab.prefix, host.name, lab.base);
     await provision(lab, host);
+    if (bare) disableBroker(lab, host);
     await addHostNetwork(lab.prefix, host.name, host.address);
   }
   writeLabFiles(lab);
@@ -136,6 +139,7 @@ async function start(lab: LabRecord, report: Report): Promise<void> {
       const host = new LabHost(lab, record);
       await boot(lab.prefix, host.name);
       await host.awaitSsh();
+      if (bare) return host.makeBare();
       const version = await host.awaitBroker();
       await host.addAdministrator();
       report(`${host.name}: RabbitMQ ${version} answers (${seconds()})`);

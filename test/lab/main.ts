@@ -15,7 +15,7 @@ import { processToEnd } from './watcher.js';
 
 const usage = `npm run lab -- COMMAND
 
-  up SUITE [N] [--prefix P] [--tls] [--different-cookies]
+  up SUITE [N] [--prefix P] [--tls] [--different-cookies] [--bare]
                       starts N hosts (3) of bullseye, bookworm, trixie or forky
   down [P | --all]    ends the hosts of one lab
   prepare             builds the base systems and packages that the tests of CI need
@@ -77,6 +77,7 @@ async function up(argv: readonly string[]): Promise<void> {
     allowPositionals: true,
     options: {
       prefix: { type: 'string', default: 'mq' },
+      bare: { type: 'boolean', default: false },
       tls: { type: 'boolean', default: false },
       'different-cookies': { type: 'boolean', default: false },
     },
@@ -85,7 +86,7 @@ async function up(argv: readonly string[]): Promise<void> {
   const cookies = values['different-cookies'] ? 'different' : 'shared';
   const lab = await upLab({
     ...{ suite, hosts: Number(hosts), prefix: values.prefix, tls: values.tls },
-    ...{ cookies, keep: true },
+    ...{ cookies, bare: values.bare, keep: true },
   });
   for (const host of lab.hosts) process.stdout.write(`${host.name}  ${host.address}  ${host.node}\n`);
   process.stdout.write(`${lab.username}'s password: ${lab.password}\nexport RABBITCTL_CONFIG=${lab.configFile}\n`);

@@ -1,4 +1,4 @@
-import { chmodSync, chownSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, copyFileSync, mkdirSync, readFileSync, unlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { loginUsers } from './base-system.js';
 import { run } from './child-process.js';
@@ -14,6 +14,12 @@ export async function provision(lab: LabRecord, host: HostRecord): Promise<void>
   await makeHostKeys(root, host.name);
   allowLogin(root, lab.prefix);
   writeBrokerFiles(lab, host);
+}
+
+/** Keeps the broker from starting when the host boots. */
+export function disableBroker(lab: LabRecord, host: HostRecord): void {
+  const { root } = hostPlaces(lab.prefix, host.name);
+  unlinkSync(join(root, 'etc/systemd/system/multi-user.target.wants/rabbitmq-server.service'));
 }
 
 /** The broker's own files, as they are on a fresh host; also written again to take back what a test did to them. */

@@ -26,6 +26,8 @@ export interface Wanted {
   readonly suite: string;
   readonly hosts: number;
   readonly prefix: string;
+  /** Always new hosts, without RabbitMQ. */
+  readonly bare?: boolean;
 }
 
 /** Vitest calls this for each project with hosts before the first test, and what it returns after the last. */
@@ -89,10 +91,13 @@ export interface Started {
  * The lab with this prefix if this process or somebody by hand has started one, else a new one; undefined where the suite
  * cannot be had.
  */
-export async function startLab({ suite, hosts, prefix }: Wanted, report: Report): Promise<Started | undefined> {
+export async function startLab(
+  { suite, hosts, prefix, bare = false }: Wanted,
+  report: Report,
+): Promise<Started | undefined> {
   const record = readRecord(prefix);
   const lab = findLab(prefix);
-  if (lab && record?.suite === suite && record.hosts.length >= hosts) {
+  if (!bare && lab && record?.suite === suite && record.hosts.length >= hosts) {
     // This process has started it already, and takes it down.
     if (record.owner?.pid === process.pid) return { lab, end: async () => {} };
     if (!record.owner) {
@@ -102,8 +107,8 @@ export async function startLab({ suite, hosts, prefix }: Wanted, report: Report)
     }
   }
   try {
-    const fresh = await upLab({ suite, hosts, prefix: lab ? freePrefix(prefix) : prefix, report });
-    await Promise.all(fresh.hosts.map((host) => host.calmTools()));
+    const fresh = await upLab({ suite, hosts, prefix: lab ? freePrefix(prefix) : prefix, bare, report });
+    if (!bare) await Promise.all(fresh.hosts.map((host) => host.calmTools()));
     return { lab: fresh, end: fresh.down };
   } catch (error) {
     if (!(error instanceof SuiteUnavailable)) throw error;

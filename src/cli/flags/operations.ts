@@ -39,6 +39,8 @@ const joinFlags = {
 
 /** Options of `add-node`. */
 export const addNodeFlags = {
+  install: rabbitctlOnly(flag("set up a bare Debian machine with the members' packages and settings; adds replicas")),
+  ram: rabbitctlOnly(flag('join as a RAM node (before RabbitMQ 4.3, without Khepri)')),
   'sync-cookie': syncCookie,
   'with-replicas': rabbitctlOnly(
     flag('give the node a replica of each quorum queue and stream; a terminal prompts for this'),
@@ -48,6 +50,8 @@ export const addNodeFlags = {
 
 /** Options of `create-cluster`. */
 export const createClusterFlags = {
+  install: rabbitctlOnly(flag('install RabbitMQ on bare Debian machines, and create the user that you log in with')),
+  'install-version': rabbitctlOnly(option('RabbitMQ or package version for --install; default: the choice of apt')),
   'sync-cookie': syncCookie,
   name: rabbitctlOnly(option('name of the new cluster')),
   definitions: rabbitctlOnly(option('local definitions file to import')),

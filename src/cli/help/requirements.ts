@@ -119,13 +119,13 @@ const requirementsByCommand: Readonly<Record<string, readonly string[]>> = {
   'create-cluster': [
     http('administrator', 'the first node'),
     rootSsh(everyNode),
-    'the same RabbitMQ version installed and running on every node',
+    'the same RabbitMQ version installed and running on every node, or --install',
     'ports 4369 and 25672 open between all nodes, both ways',
   ],
   'add-node': [
     http('administrator', 'every member'),
     rootSsh('the members and the new node'),
-    'the same RabbitMQ version installed and running on the new node',
+    'the same RabbitMQ version installed and running on the new node, or --install',
     'ports 4369 and 25672 open between all nodes, both ways',
   ],
   'remove-node': [http('administrator', 'every remaining node'), rootSsh(everyNode), deadNodeException],

@@ -21,6 +21,9 @@ export const nodeStates = [
 
 /** Additional states of a joining or leaving node (docs/cluster-operations.md). */
 export const membershipStates = [
+  'host-names',
+  'configure',
+  'create-login',
   'sync-cookie',
   'reset',
   'join',
@@ -80,6 +83,9 @@ export const defaultTimeouts: Readonly<Record<StateName, number>> = {
   'await-catchup': 1800,
   'hook-after': 600,
   soak: 0,
+  'host-names': 300,
+  configure: 600,
+  'create-login': 120,
   'sync-cookie': 600,
   reset: 300,
   join: 600,

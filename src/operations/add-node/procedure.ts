@@ -9,6 +9,9 @@ import type { RunOptions } from '../engine/run-options.js';
 import type { Survey } from '../engine/survey.js';
 import { takeSurvey } from '../engine/take-survey.js';
 import { withTimeLimit } from '../engine/wait-until.js';
+import { planNewCluster, withInstallation } from '../install/plan.js';
+import { installEnd, installRollback, installStatus } from '../install/rollback.js';
+import { installTurn } from '../install/steps.js';
 import { awaitSeenByAll, withoutNodes } from '../membership/agreement.js';
 import { predictFaultTolerance, recordMembershipSummary, replicasMissingOn } from '../membership/fault-tolerance.js';
 import { growSteps } from '../membership/grow-steps.js';
@@ -17,7 +20,7 @@ import { type JoinFacts, joinSteps, readJoinFacts } from '../membership/join-ste
 import { type JoiningNode, surveyJoiningNodes } from '../membership/join-survey.js';
 import { copiesIn, isReplicated } from '../membership/replicas.js';
 import { membership, metadataStore, vhosts } from '../preflight/cluster-health.js';
-import { newcomerChecks } from '../preflight/joining-node.js';
+import { newcomerChecks, ramSupport } from '../preflight/joining-node.js';
 import { preflight } from '../preflight/preflight.js';
 import { reach } from '../preflight/reach.js';
 import { type Check, missingDataBlockers, toVerdicts } from '../preflight/verdict.js';
@@ -30,6 +33,7 @@ import { verify } from '../steps/verify.js';
 /** Adds unclustered nodes to the cluster, one at a time. */
 export const addNode: Procedure = {
   plan: async (cluster, { members, outsiders }, requested) => {
+    if (cluster.awaitsInstall) return planNewCluster(cluster, { members, outsiders }, requested);
     const seed = requested.kind === 'create-cluster' ? members.map(({ name }) => name).slice(0, 1) : [];
     const options: RunOptions = { ...requested, nodes: [...seed, ...outsiders.map(({ name }) => name)] };
     const survey = await takeSurvey(cluster, members, options);
@@ -43,7 +47,7 @@ export const addNode: Procedure = {
         ? 'half-way'
         : joinProgress(name, survey);
     const [joiningNodes, baseline] = await Promise.all([
-      surveyJoiningNodes(notJoined, members),
+      surveyJoiningNodes(options.install ? [] : notJoined, members),
       // If the baseline is unavailable, the checks report the cause.
       takeBaseline(cluster, members).catch(() => undefined),
     ]);
@@ -52,7 +56,7 @@ export const addNode: Procedure = {
     // If the queues could not be listed, replicas may be missing: do not report "nothing to do".
     const unlisted =
       options.withReplicas === true ? toVerdicts('replicas', missingDataBlockers(survey, 'queues'), '', false) : [];
-    const verdicts = nothingToDo ? unlisted : await preflight(survey, options, checksOf(joiningNodes, joined));
+    const verdicts = nothingToDo ? unlisted : await preflight(survey, options, checksOf(joiningNodes, joined, options));
     const names = members.map(({ name }) => name);
     const all = [...names, ...outsiders.map(({ name }) => name)];
     const afterwards = predictFaultTolerance(survey, {
@@ -64,7 +68,8 @@ export const addNode: Procedure = {
       ...{ cluster: cluster.name, options, nodes, members: names, afterwards, replicasMissing: Math.max(...missing) },
       ...(baseline !== undefined && { baseline }),
     };
-    return { plan, verdicts };
+    const bare = options.install ? notJoined.map(({ name }) => name) : [];
+    return withInstallation({ plan, verdicts }, { members, outsiders }, bare);
   },
   // Asked before the run, so that it can run unattended and `resume` knows the answer.
   choose: async (plan, confirm) => {
@@ -74,7 +79,15 @@ export const addNode: Procedure = {
     return { ...plan, options: { ...options, withReplicas: true } };
   },
   before: saveInitialDefinitions,
-  takeTurn: turnRunner(joinTurn()),
+  takeTurn: (engine, member, node, mark) => {
+    if (!isInstalledByRun(node)) return turnRunner(joinTurn())(engine, member, node, mark);
+    return turnRunner(installTurn(engine.members.includes(member) ? undefined : joinTurn()))(
+      engine,
+      member,
+      node,
+      mark,
+    );
+  },
   after: async (engine) => {
     await runClusterState(engine, 'verify', async (timeout) => {
       for (const node of engine.plan.nodes) await awaitSeenByAll(joiningNodeContext(engine, node), true);
@@ -83,20 +96,24 @@ export const addNode: Procedure = {
     });
     await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine)));
   },
-  nodeStatus: joinStatus,
-  planRollback: joinRollback,
-  stateAfterAbort: joinEnd,
+  nodeStatus: (input) => (isInstalledByRun(input.node) ? installStatus : joinStatus)(input),
+  planRollback: (engine, node) => (isInstalledByRun(node) ? installRollback : joinRollback)(engine, node),
+  stateAfterAbort: (engine, node) => (isInstalledByRun(node) ? installEnd : joinEnd)(engine, node),
 };
+
+const isInstalledByRun = ({ candidate }: NodePlan): boolean => candidate !== undefined;
 
 const checksOf = (
   joiningNodes: readonly JoiningNode[],
   joined: readonly string[],
+  { install, ram }: RunOptions,
 ): Readonly<Record<string, Check>> => ({
   reach,
   // A node that has already joined does not count as a disagreement.
   membership: (survey, options) => membership(withoutNodes(survey, joined), options),
   ...{ versions, vhosts, 'metadata-store': metadataStore },
-  ...newcomerChecks(joiningNodes),
+  ...(!install && newcomerChecks(joiningNodes)),
+  ...(ram && { ram: ramSupport }),
 });
 
 /** Returns a joining node's progress: done when all members see it running. */

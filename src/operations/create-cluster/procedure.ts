@@ -1,5 +1,6 @@
 import { exportDefinitions } from '../../api/definitions.js';
 import { parseJson, printJson } from '../../api/json.js';
+import type { RequestOptions } from '../../api/management-api.js';
 import { isFound } from '../../api/not-found.js';
 import { getFullOverview, putClusterName } from '../../api/overview.js';
 import { getUser } from '../../api/users.js';
@@ -14,6 +15,7 @@ import { CheckFailed, CliError, NotFound, Unavailable } from '../../errors.js';
 import { addNode } from '../add-node/procedure.js';
 import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
+import { installsFirstNode } from '../engine/plan.js';
 import type { Procedure } from '../engine/procedure.js';
 import type { RunOptions } from '../engine/run-options.js';
 import { withTimeLimit } from '../engine/wait-until.js';
@@ -48,21 +50,26 @@ export const createCluster: Procedure = {
     // Prompt for passwords now, not in the middle of the run.
     const { toDo = [], options } = engine.plan;
     const { admin } = options;
-    if (admin !== undefined && !(await isFound(getUser(engine.cluster.api, admin)))) await passwordsOf(engine).admin();
+    const { api, awaitsInstall, nodes } = engine.cluster;
+    const exists = async (name: string) =>
+      awaitsInstall ? name === nodes[0]?.login?.username : isFound(getUser(api, name));
+    if (admin !== undefined && !(await exists(admin))) await passwordsOf(engine).admin();
     if (toDo.includes('guest') && options.guest === 'change-password') await passwordsOf(engine).guest();
-    await addNode.before(engine);
+    if (!installsFirstNode(engine.plan)) await addNode.before(engine);
   },
   after: async (engine) => {
     const { clusterName, definitions, admin, guest = 'keep' } = engine.plan.options;
     const { api } = engine.cluster;
     if (clusterName !== undefined) await runClusterState(engine, 'name', () => putClusterName(api, clusterName));
-    if (definitions !== undefined) await runClusterState(engine, 'import', () => importAndVerify(engine, definitions));
+    if (definitions !== undefined)
+      await runClusterState(engine, 'import', (timeout) => importAndVerify(engine, definitions, timeout));
     if (admin !== undefined) {
       await runClusterState(engine, 'admin', () => ensureAdministrator(api, admin, passwordsOf(engine).admin));
     }
     await runClusterState(engine, 'verify', async (timeout) => {
       for (const node of engine.plan.nodes) await awaitSeenByAll(joiningNodeContext(engine, node), true);
-      await verify(engine, timeout);
+      // A new first node has no previous state to compare with.
+      if (!installsFirstNode(engine.plan)) await verify(engine, timeout);
       await recordMembershipSummary(engine);
     });
     await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine)));
@@ -75,10 +82,14 @@ export const createCluster: Procedure = {
 };
 
 /** Blocks definitions that change the current user's password: the run could not release its lock. */
-async function checkLockout({ api }: Cluster, { definitions = '' }: RunOptions): Promise<readonly Verdict[]> {
+async function checkLockout(
+  { api, awaitsInstall, nodes }: Cluster,
+  { definitions = '' }: RunOptions,
+): Promise<readonly Verdict[]> {
   try {
-    const { name = '' } = await getCurrentUser(api);
-    const { password_hash: hash } = await getUser(api, name);
+    const { name = '' } = awaitsInstall ? { name: nodes[0]?.login?.username } : await getCurrentUser(api);
+    // A user that the run creates gets a new salt, so no file has its hash.
+    const hash = awaitsInstall ? 'unknown' : (await getUser(api, name)).password_hash;
     if (!changesPassword(await readDefinitions(definitions), name, hash)) return [];
     const message = `${definitions} changes the password of the logged-in user ${name}: remove the user from the file, or log in as another administrator`;
     return [{ check: 'definitions', level: 'blocker', message }];
@@ -101,14 +112,15 @@ function passwordsOf(engine: Engine): NewPasswords {
  * Imports the definitions and verifies them, because the server stops at an object that it rejects and skips existing
  * ones. Throws CheckFailed with the objects that differ from the file.
  */
-async function importAndVerify({ cluster, emit }: Engine, file: string): Promise<void> {
+async function importAndVerify({ cluster, emit, signal }: Engine, file: string, timeout: number): Promise<void> {
+  const limits = { deadline: timeout * 1000, signal };
   const wanted = await readDefinitions(file);
-  if (findMissingDefinitions(wanted, await fetchCurrentDefinitions(cluster)).length === 0) return;
+  if (findMissingDefinitions(wanted, await fetchCurrentDefinitions(cluster, limits)).length === 0) return;
   const text = printJson(wanted);
   const { objects } = parseDefinitions(text, file);
   const warn = (message: string) => emit({ event: 'warning', message });
-  await importWithoutGrants(cluster.api, { source: textSource(file, text), objects, warn });
-  const missing = findMissingDefinitions(wanted, await fetchCurrentDefinitions(cluster));
+  await importWithoutGrants(cluster.api, { source: textSource(file, text), objects, warn, ...limits });
+  const missing = findMissingDefinitions(wanted, await fetchCurrentDefinitions(cluster, limits));
   if (missing.length === 0) return;
   throw new CheckFailed(`definitions from ${file} are missing or different in the cluster: ${joinNames(missing)}`, {
     hint: 'The server does not change an existing object with different properties: delete it, or remove it from the file.',
@@ -138,16 +150,19 @@ async function pendingSetupSteps(
   ];
   const found = await Promise.all(
     steps.map(async ([state, isRequested, isPending]) =>
-      isRequested && (await pendingOnError(isPending)) ? [state] : [],
+      isRequested && (cluster.awaitsInstall || (await pendingOnError(isPending))) ? [state] : [],
     ),
   );
   return found.flat();
 }
 
 /** Returns the current definitions. Throws API errors. */
-async function fetchCurrentDefinitions({ api }: Cluster): Promise<Readonly<Record<string, unknown>>> {
+async function fetchCurrentDefinitions(
+  { api }: Cluster,
+  limits: RequestOptions = {},
+): Promise<Readonly<Record<string, unknown>>> {
   const chunks: Uint8Array[] = [];
-  for await (const chunk of exportDefinitions(api)) chunks.push(chunk);
+  for await (const chunk of exportDefinitions(api, undefined, limits)) chunks.push(chunk);
   return parseJson(Buffer.concat(chunks).toString(), true) as Readonly<Record<string, unknown>>;
 }
 

@@ -64,8 +64,8 @@ type GuestAction = NonNullable<RunOptions['guest']>;
  */
 export async function guestNeedsChange(member: QueryableMember, action: GuestAction): Promise<boolean> {
   if (action === 'keep') return false;
-  if (action === 'delete') return guestExists(member);
-  return (await guestExists(member)) && hasDefaultPassword(member);
+  if (action === 'delete') return userExists(member, 'guest');
+  return (await userExists(member, 'guest')) && hasDefaultPassword(member);
 }
 
 /** Deletes guest or changes its password, passed on stdin, and verifies the result. Throws CheckFailed. */
@@ -95,12 +95,14 @@ async function hasDefaultPassword(member: QueryableMember): Promise<boolean> {
 
 const loginRefusedCode = 65;
 
-async function guestExists(member: QueryableMember): Promise<boolean> {
+/** Asks the node tool whether a user exists. */
+export async function userExists(member: QueryableMember, name: string): Promise<boolean> {
   const { stdout } = await runCtlOrThrow(member, ['list_users', '--quiet', '--no-table-headers']);
-  return stdout.split('\n').some((line) => /^guest\s/.test(line));
+  return stdout.split('\n').some((line) => line.startsWith(`${name}\t`));
 }
 
-async function runCtlOrThrow(member: QueryableMember, args: readonly string[], input?: string) {
+/** Runs rabbitmqctl, with `input` as a line on stdin. Throws CheckFailed. */
+export async function runCtlOrThrow(member: QueryableMember, args: readonly string[], input?: string) {
   const output = await runCtl(member, args, input);
   if (output.code === 0) return output;
   throw toolError(member, args[0] ?? '', output.code, output.stderr.trim() || output.stdout.trim());

@@ -19,6 +19,7 @@ export const claimWithLock = (held: LockRecord, recorded: RecordedRun | undefine
 /** Returns the claim on a run that is unfinished locally but has no cluster lock. Throws if opening the cluster fails. */
 export async function claimWithoutLock(console: RunConsole, recorded: RecordedRun): Promise<Claim> {
   const { kind } = recorded.plan.options;
+  if (console.cluster.awaitsInstall) return 'ours';
   // A stopped cluster cannot show a lock. Instead, each machine has a stop record, which starting the cluster removes.
   if (kind === 'stop-cluster') return (await isRecordGone(console, recorded)) ? 'gone' : 'ours';
   return mayBeStopped(kind) || wasReleasingLock(recorded) ? 'ours' : 'gone';

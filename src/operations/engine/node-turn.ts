@@ -131,6 +131,9 @@ export const nodeConditions: Readonly<Record<NodeState, string>> = {
   'await-catchup': 'the node is up and in the cluster; its replicas may not have caught up yet',
   'hook-after': 'the node is done except for the hook',
   soak: 'the node is done and was being monitored',
+  'host-names': 'the node has never started; /etc/hosts may have new lines',
+  configure: 'the node is installed, but has never started; it may have some of its files',
+  'create-login': 'the node runs alone; its administrator may exist',
   'sync-cookie':
     'the node is not a member, and may be stopped or already have the cluster cookie; its data is unchanged',
   reset: 'the node is not a member; it is stopped, and may have lost its data',

@@ -3,6 +3,7 @@ import { type Clock, suspendedMs } from '../../clock.js';
 import { thisOwner } from '../../cluster/lock/lock-record.js';
 import { mayBeStopped } from '../../cluster/lock/run-kind.js';
 import { CliError, FileError } from '../../errors.js';
+import { lockOnceInstalled } from '../install/first-node.js';
 import type { Member, RunNodes } from '../member.js';
 import { openRenderer, type Renderer } from '../progress/renderer.js';
 import { isRestoredLock, lockWhileUp } from '../stopping/lock.js';
@@ -48,7 +49,9 @@ export function openEngine(console: RunConsole, run: string, plan: Plan, { membe
     stopwatch,
     lock: mayBeStopped(kind)
       ? lockWhileUp(lock, async (held) => kind === 'start-cluster' && (await isRestoredLock(held, members)))
-      : lock,
+      : cluster.awaitsInstall
+        ? lockOnceInstalled(lock, cluster)
+        : lock,
     confirm: (question) => withRendererSuspended(display.renderer, () => console.confirm(question)),
     readSecret: (prompt) => withRendererSuspended(display.renderer, () => console.readSecret(prompt)),
     file: (name) => join(journal().directory, name),

@@ -19,7 +19,7 @@ export interface NodePlan {
   readonly leaders: number;
   /** Identifies the broker process at planning time. A restart is done when it changes. */
   readonly instance?: string;
-  /** The packages that a rollback restores. */
+  /** The packages that a rollback restores, or that --install installs. */
   readonly packages: readonly Package[];
   readonly held: boolean;
   /** The data is in a location where no rollback copy can be kept. */
@@ -54,6 +54,10 @@ export interface Plan {
   /** Extra lines shown before the confirmation prompt. */
   readonly details?: readonly string[];
 }
+
+/** True if `create-cluster --install` begins with a bare machine instead of a running node. */
+export const installsFirstNode = ({ options, nodes, members }: Plan): boolean =>
+  options.install === true && nodes[0]?.name === members[0];
 
 /** True if all work in the plan is already done. */
 export const nothingToDo = ({ nodes, toDo = [] }: Plan): boolean =>

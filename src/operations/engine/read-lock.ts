@@ -19,6 +19,7 @@ export interface LockSnapshot {
  * throws API errors.
  */
 export async function readClusterLock(cluster: Cluster, kind: RunKind): Promise<LockSnapshot> {
+  if (cluster.awaitsInstall) return { names: cluster.nodes.map(({ name }) => name), held: undefined };
   if (!mayBeStopped(kind)) {
     const [value, members] = await Promise.all([
       getGlobalParameter(cluster.api, lockParameter),

@@ -80,6 +80,12 @@ export interface RunOptions {
   readonly syncMirrors?: boolean;
   /** Give a node that joins the Erlang cookie of the cluster. */
   readonly syncCookie?: boolean;
+  /** Install RabbitMQ on the nodes that are not members. */
+  readonly install?: boolean;
+  /** The version for the first node of a new cluster. Default: the one that apt prefers. */
+  readonly installVersion?: string;
+  /** Join as a RAM node. */
+  readonly ram?: boolean;
   /** Give a node that joins a replica of each quorum queue and stream. */
   readonly withReplicas?: boolean;
   /** Also enable khepri_db, which is irreversible. */

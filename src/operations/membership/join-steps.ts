@@ -29,6 +29,10 @@ export async function readJoinFacts({ member, engine }: NodeContext): Promise<Jo
   return { isMember: view !== undefined, runs: view?.running === true };
 }
 
+/** True if a member lists the joining node as a RAM node. */
+export const isRamNode = async ({ member, engine }: NodeContext): Promise<boolean> =>
+  (await engine.fromPeers(member, viewFrom)).some(({ name, ram }) => name === member.name && ram);
+
 const gate: Step<JoinFacts> = {
   state: 'gate',
   isDone: ({ isMember: listed }) => listed,
@@ -72,7 +76,14 @@ const join: Step<JoinFacts> = {
       return peer.name;
     });
     try {
-      await runStepTool(context, member, 'rabbitmqctl', 'join_cluster', seed);
+      await runStepTool(
+        context,
+        member,
+        'rabbitmqctl',
+        'join_cluster',
+        seed,
+        ...(engine.plan.options.ram ? ['--ram'] : []),
+      );
     } catch (error) {
       // The join may have succeeded anyway: the connection dropped, or an earlier attempt completed.
       if (!(error instanceof CliError) || !(await readJoinFacts(context)).isMember) throw error;
@@ -101,7 +112,15 @@ const startApp: Step<JoinFacts> = {
 const awaitJoined: Step<JoinFacts> = {
   state: 'await-rejoin',
   isDone: () => false,
-  perform: (context) => awaitSeenByAll(context),
+  perform: async (context) => {
+    const { engine, member } = context;
+    await awaitSeenByAll(context);
+    if (!engine.plan.options.ram || (await isRamNode(context))) return;
+    const change = commandToType('change_cluster_node_type', ['ram'], { node: member.name });
+    context.warn(
+      `is a disc node despite --ram. If the settings permit RAM nodes, stop its application and run: ${change}`,
+    );
+  },
 };
 
 /** The steps that make a node a member. */

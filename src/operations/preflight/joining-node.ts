@@ -1,11 +1,12 @@
 import { commandToType } from '../../advice.js';
 import { errorWithHint, joinNames, queueName } from '../../checks/message-parts.js';
 import { seriesOf } from '../../checks/tables/upgrade-path.js';
+import { hasFeature } from '../../cluster/capabilities.js';
 import type { RunOptions } from '../engine/run-options.js';
 import type { JoiningNode } from '../membership/join-survey.js';
 import { isDown } from '../stopping/is-down.js';
 import { brokerFindings } from './reach.js';
-import { type Check, type RunFinding, toVerdicts } from './verdict.js';
+import { type Check, missingDataBlockers, type RunFinding, toVerdicts } from './verdict.js';
 import { runningVersions } from './versions.js';
 
 type Checks = Readonly<Record<string, Check>>;
@@ -36,6 +37,17 @@ export const newcomerChecks = (newcomers: readonly JoiningNode[]): Checks => ({
   },
   plugins: () => toVerdicts('plugins', newcomers.flatMap(plugins), 'the same plugins everywhere', allSeen(newcomers)),
 });
+
+/** Checks that the cluster can have a RAM node. */
+export const ramSupport: Check = (survey) => {
+  const version = runningVersions(survey).find((running) => !hasFeature(running, 'ram_nodes'));
+  const hasKhepri = survey.flags?.some(({ name, state }) => name === 'khepri_db' && state === 'enabled');
+  const subject = version === undefined ? hasKhepri && 'a cluster with Khepri' : `RabbitMQ ${version}`;
+  const found: readonly RunFinding[] = subject
+    ? [{ level: 'blocker', message: `${subject} has no RAM nodes: omit --ram` }]
+    : missingDataBlockers(survey, 'flags');
+  return toVerdicts('ram', found, 'the cluster supports RAM nodes');
+};
 
 const allSeen = (newcomers: readonly JoiningNode[]): boolean => newcomers.every(({ machine }) => machine !== undefined);
 

@@ -1,7 +1,7 @@
 import { joinNames } from '../../checks/message-parts.js';
 import { allReplicasCommand, growCommand, maxAdvisedCommands, replicaCommand } from '../../checks/replica-commands.js';
 import { counted } from '../../format/prose.js';
-import type { Plan } from '../engine/plan.js';
+import { installsFirstNode, type Plan } from '../engine/plan.js';
 import type { FaultTolerance, MissingReplicas } from '../membership/fault-tolerance.js';
 import { majorityOf } from '../membership/replicas.js';
 
@@ -35,6 +35,22 @@ function faultToleranceText({ membersAfter, needsMajority, mayFail, noMajorityTo
 
 const shortened = (names: readonly string[], count: number): string =>
   names.slice(0, 5).join(', ') + (count > 5 ? ` and ${count - 5} more` : '');
+
+/** Describes how the nodes of `add-node` and `create-cluster` join. */
+export function joinText(plan: Plan): string {
+  const { kind, install, syncCookie, ram } = plan.options;
+  const source = kind === 'add-node' ? 'the cluster' : 'the first';
+  const cookie = syncCookie ? `given the Erlang cookie of ${source}, ` : '';
+  const joined = `joined${kind === 'add-node' ? ' to the cluster' : ''}${ram ? ' as a RAM node' : ''}`;
+  const steps = install
+    ? `installed, given the settings and Erlang cookie of ${source}, started and ${joined}`
+    : `${cookie}stopped, reset, ${joined} and started`;
+  if (kind === 'add-node') return `The node is ${steps}; then it and all members must see each other.`;
+  const who = installsFirstNode(plan)
+    ? 'The first node is installed and started. The others join it'
+    : 'These nodes join the first node';
+  return `${who} one by one. Each is ${steps}; then it and all earlier members must see each other.`;
+}
 
 /** The prompt shown before a node joins. */
 export const replicasQuestion = ({ nodes, replicasMissing = 0 }: Plan): string =>

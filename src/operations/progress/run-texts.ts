@@ -4,7 +4,7 @@ import { counted } from '../../format/prose.js';
 import type { Plan } from '../engine/plan.js';
 import type { RunOptions } from '../engine/run-options.js';
 import type { MembershipSummary } from '../membership/fault-tolerance.js';
-import { missingReplicasText } from './membership-text.js';
+import { joinText, missingReplicasText } from './membership-text.js';
 
 /** The description, prompt and result messages of a kind of run. */
 interface RunTexts {
@@ -78,19 +78,19 @@ const textsByKind: Readonly<Record<RunKind, RunTexts>> = {
     }),
   },
   'create-cluster': {
-    course: (options) =>
-      `These nodes join the first node one by one. Each is ${options.syncCookie === true ? 'given the Erlang cookie of the first, ' : ''}stopped, reset, joined and started; then it and all earlier members must see each other.${setupText(options)}`,
+    course: (options, plan) => joinText(plan) + setupText(options),
     question: (plan) => {
       const joining = plan.nodes.filter(({ standing }) => standing !== 'done').map(({ name }) => name);
       const all = [...plan.members, ...plan.nodes.map(({ name }) => name)];
       if (joining.length === 0)
         return `${all.join(', ')} already form a cluster. Run the remaining steps: ${plan.toDo?.join(', ')}?`;
+      if (plan.options.install) return `Install RabbitMQ on ${joining.join(' and ')}, and create the cluster?`;
       return `Create a cluster of ${all.join(' and ')}, and delete all data on ${joining.join(' and ')}?`;
     },
     nothing: (plan) =>
       `${plan.members.join(' and ')} and ${nameOf(plan)} already form a cluster, according to its members`,
     done: (plan, closing) => ({
-      message: `${[...plan.members, ...plan.nodes.map(({ name }) => name)].join(', ')} form a cluster, as confirmed by each node`,
+      message: `${[...new Set([...plan.members, ...plan.nodes.map(({ name }) => name)])].join(', ')} form a cluster, as confirmed by each node`,
       ...(missingReplicaHints(closing).length > 0 && { hint: missingReplicaHints(closing).join('\n') }),
     }),
   },
@@ -132,13 +132,9 @@ const textsByKind: Readonly<Record<RunKind, RunTexts>> = {
     }),
   },
   'add-node': {
-    course: ({ syncCookie, withReplicas }, plan) =>
+    course: ({ withReplicas }, plan) =>
       [
-        ...(joinsFirst(plan)
-          ? [
-              `The node is ${syncCookie === true ? 'given the Erlang cookie of the cluster, ' : ''}stopped, reset, joined to the cluster and started; then it and all members must see each other.`,
-            ]
-          : ['The node is already a member and keeps running.']),
+        ...(joinsFirst(plan) ? [joinText(plan)] : ['The node is already a member and keeps running.']),
         ...(withReplicas === true
           ? ['It gets a replica of each quorum queue and stream.']
           : plan.replicasMissing
@@ -149,7 +145,9 @@ const textsByKind: Readonly<Record<RunKind, RunTexts>> = {
       ].join(' '),
     question: (plan) =>
       joinsFirst(plan)
-        ? `Add ${nameOf(plan)} to ${plan.cluster}, and delete all data on the node?`
+        ? plan.options.install
+          ? `Install RabbitMQ on ${nameOf(plan)}, and add it to ${plan.cluster}?`
+          : `Add ${nameOf(plan)} to ${plan.cluster}, and delete all data on the node?`
         : `Give ${nameOf(plan)} the replicas that it lacks (${plan.replicasMissing})?`,
     nothing: (plan) => `${nameOf(plan)} is already a member, and every other member sees it running`,
     done: (plan, closing) => ({

@@ -76,6 +76,7 @@ export const runReport = object({
 const options = object({
   ...each(text, 'kind target packages backup_dir feature_flags cluster_name definitions'),
   ...each(text, 'admin admin_password_file guest guest_password_file'),
+  ...{ install: boolean, install_version: text, ram: boolean },
   ...each(texts, 'nodes restores overrides'),
   ...each(number, 'canary soak parallel_stage'),
   ...each(boolean, 'hold cold_backup with_secrets sync_mirrors sync_cookie with_replicas khepri trial'),

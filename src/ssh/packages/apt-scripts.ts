@@ -74,7 +74,7 @@ exit 0
  * First completes an interrupted earlier attempt. Keeps changed configuration files, and restores the hold and auto
  * marks that `apt-get install` removes.
  */
-const installFunction = `${retryFunction}${preventStart}${archivedFunction}
+export const installFunction = `${retryFunction}${preventStart}${archivedFunction}
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
 install() {
   held=$(apt-mark showhold) && automatic=$(apt-mark showauto $names) || return

@@ -81,9 +81,9 @@ export async function aptVersions(host: Host): Promise<readonly string[]> {
 
 const serverPackage = 'rabbitmq-server';
 const queryOptions = { deadline: 120_000 };
-const packageSpec = ({ name, version }: Package): string => `${name}=${version}`;
+export const packageSpec = ({ name, version }: Package): string => `${name}=${version}`;
 
-const aptError = ({ name }: Host, problem: string, output: Output): CheckFailed =>
+export const aptError = ({ name }: Host, problem: string, output: Output): CheckFailed =>
   new CheckFailed(`apt on ${name} ${problem}`, { hint: aptErrorText(output) });
 
 /** Parses the output of `installedScript`. Throws CheckFailed when the machine has no such package. */

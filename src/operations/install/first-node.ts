@@ -1,0 +1,82 @@
+import { getCurrentUser } from '../../api/who-am-i.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import { TimedOut, UsageError } from '../../errors.js';
+import { runCtlOrThrow, userExists } from '../create-cluster/users.js';
+import type { NodeContext } from '../engine/node-context.js';
+import type { ClusterLock } from '../engine/run-lock.js';
+import { isRetryableAfterStart } from '../engine/wait-until.js';
+import type { QueryableMember } from '../member.js';
+import type { RunFinding } from '../preflight/verdict.js';
+import { type Files, pluginsFile } from './files.js';
+
+/** Creates the user that rabbitctl logs in with on the first node of a new cluster, and takes the lock there. */
+export async function createLogin(context: NodeContext): Promise<void> {
+  const { member, engine } = context;
+  await engine.stopwatch.waiting(() => addAdministrator(member));
+  await context.wait(() => getCurrentUser(member.node.api).then(() => true), { helps: isRetryableAfterStart });
+  engine.cluster.awaitsInstall = false;
+  await engine.lock.take(engine.plan);
+}
+
+/** `createLogin` for an abort, which must also work if the HTTP API is unreachable. */
+export async function keepFirstNode(context: NodeContext): Promise<void> {
+  try {
+    await createLogin({ ...context, wait: (ask, options) => context.wait(ask, { ...options, timeout: 5 }) });
+  } catch (error) {
+    if (!(error instanceof TimedOut)) throw error;
+    context.warn(`rabbitctl cannot log in to the node: ${error.message}`);
+  }
+}
+
+async function addAdministrator(member: QueryableMember): Promise<void> {
+  const { login } = member.node;
+  if (login === undefined || login.username === 'guest') throw new UsageError(noLogin);
+  const { username } = login;
+  const command = (await userExists(member, username)) ? 'change_password' : 'add_user';
+  await runCtlOrThrow(member, [command, username], await login.password());
+  await runCtlOrThrow(member, ['set_user_tags', username, 'administrator']);
+  await runCtlOrThrow(member, ['set_permissions', username, '.*', '.*', '.*']);
+}
+
+const noLogin =
+  'the new cluster needs an administrator other than guest: log in with --username and a password, or set them in the config file. The run creates that user';
+
+/** Checks that rabbitctl will be able to log in to a first node with these files. Throws if the password is unavailable. */
+export async function loginFindings({ name, node }: QueryableMember, files: Files): Promise<readonly RunFinding[]> {
+  const { login, api } = node;
+  const problems: string[] = [];
+  if (login === undefined || login.username === 'guest') {
+    problems.push(noLogin);
+  } else if (!/^\S(.*\S)?$/.test(await login.password())) {
+    problems.push(
+      `the password of ${login.username} is empty, has several lines, or begins or ends with a space: choose another one`,
+    );
+  }
+  if (!/\brabbitmq_(\w+_)?management\b/.test(files.get(pluginsFile)?.content ?? '')) {
+    problems.push(`its ${pluginsFile} lacks rabbitmq_management: add that plugin`);
+  }
+  const findings = problems.map((message): RunFinding => ({ node: name, level: 'blocker', message }));
+  const isDefault = /^http:\/\/[^/]*:15672\/?$/.test(api.url);
+  if (
+    isDefault ||
+    [...files.values()].some(({ content }) => /^\s*management\.|\{\s*rabbitmq_management/m.test(content))
+  )
+    return findings;
+  const message = `rabbitctl will connect to ${api.url}, but a new node serves plain HTTP on port 15672. Unless a proxy forwards there, change the URL or put a rabbitmq.conf on the machine`;
+  return [...findings, { node: name, level: 'warning', message }];
+}
+
+/** A lock that does nothing until the first node can store it. Until then, the claim on its machine keeps other runs out. */
+export function lockOnceInstalled(lock: ClusterLock, cluster: Cluster): ClusterLock {
+  const usable = () => (cluster.awaitsInstall ? undefined : lock);
+  return {
+    read: async () => usable()?.read(),
+    take: async (plan, from) => usable()?.take(plan, from),
+    announce: async (node, state) => usable()?.announce(node, state),
+    noteUp: (node) => lock.noteUp(node),
+    check: async () => usable()?.check(),
+    pause: async () => usable()?.pause(),
+    release: async () => usable()?.release(),
+    drop: () => lock.drop(),
+  };
+}

@@ -1,0 +1,218 @@
+import { commandToType } from '../../advice.js';
+import { errorWithHint } from '../../checks/message-parts.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import { hostOf } from '../../config/node-name.js';
+import { CheckFailed, CliError } from '../../errors.js';
+import { aptPackages } from '../../ssh/packages/apt.js';
+import { choosePackages, previewInstall } from '../../ssh/packages/first-install.js';
+import type { Package } from '../../ssh/packages/package-manager.js';
+import { comparePackageVersions, findVersion, rabbitVersion } from '../../ssh/packages/package-version.js';
+import type { NodePlan, Plan } from '../engine/plan.js';
+import type { PlanResult } from '../engine/procedure.js';
+import type { RunOptions } from '../engine/run-options.js';
+import type { Member, RunNodes } from '../member.js';
+import { type RunFinding, toVerdicts, type Verdict } from '../preflight/verdict.js';
+import { packagesText } from '../progress/package-text.js';
+import { type Configured, readConfiguration } from './configuration.js';
+import { readFiles } from './files.js';
+import { loginFindings } from './first-node.js';
+import { planHostNames } from './host-names.js';
+import { claimFile, type Machine, readMachine } from './machine.js';
+
+/** Plans a cluster whose first node is not installed yet. */
+export function planNewCluster(cluster: Cluster, parties: RunNodes, options: RunOptions): Promise<PlanResult> {
+  const names = [...parties.members, ...parties.outsiders].map(({ name }) => name);
+  const nodes = names.map(
+    (name): NodePlan => ({
+      name,
+      standing: 'to-do',
+      from: '',
+      installed: '',
+      changes: [],
+      leaders: 0,
+      packages: [],
+      held: false,
+    }),
+  );
+  const plan = { cluster: cluster.name, options: { ...options, nodes: names }, nodes, members: names.slice(0, 1) };
+  return withInstallation({ plan, verdicts: [] }, parties, names);
+}
+
+/** Adds the installation of the `bare` nodes to a plan, with its checks. Changes nothing. */
+export async function withInstallation(
+  planned: PlanResult,
+  parties: RunNodes,
+  bare: readonly string[],
+): Promise<PlanResult> {
+  if (bare.length === 0) return planned;
+  try {
+    const { plan, verdicts } = await planInstallation(planned.plan, parties, bare);
+    return { plan, verdicts: [...planned.verdicts, ...verdicts] };
+  } catch (error) {
+    return { ...planned, verdicts: [...planned.verdicts, { check: 'install', ...toBlocker(error) }] };
+  }
+}
+
+export interface InspectedNode {
+  readonly member: Member;
+  readonly machine: Machine;
+}
+
+/** Inspects the machines of all nodes of a run, the members first. */
+export function inspectAll({ members, outsiders }: RunNodes): Promise<readonly InspectedNode[]> {
+  const all = [...members, ...outsiders];
+  return Promise.all(all.map(async (member) => ({ member, machine: await readMachine(member, all) })));
+}
+
+/** Reads the configuration of these members. */
+export const readTemplates = (members: readonly InspectedNode[]): Promise<Configured[]> =>
+  Promise.all(members.map(async ({ member, machine }) => ({ machine, files: await readFiles(member, 'rabbitmq') })));
+
+async function planInstallation(plan: Plan, parties: RunNodes, bare: readonly string[]): Promise<PlanResult> {
+  const inspected = await inspectAll(parties);
+  const machines = inspected.map(({ machine }) => machine);
+  const targets = inspected.filter(({ member }) => bare.includes(member.name));
+  const refusals = targets.flatMap(({ machine }): readonly RunFinding[] => {
+    const message = whyNotInstallable(machine, plan);
+    return message === undefined ? [] : [{ node: machine.node, level: 'blocker', message }];
+  });
+  const verdicts: Verdict[] = [...toVerdicts('bare-machine', refusals, 'no machine to install has RabbitMQ data')];
+  const [first] = targets;
+  if (refusals.length > 0 || first === undefined) return { plan, verdicts };
+
+  const members = inspected.filter((each) => plan.members.includes(each.member.name) && !targets.includes(each));
+  const [templates, wanted] = await Promise.all([
+    readTemplates(members),
+    wantedPackages(members, first.member, plan.options),
+  ]);
+  const offers = await Promise.all(targets.map(({ member }) => checkPackages(member, wanted)));
+  const names = targets.map(({ machine }) => planHostNames(machine, machines));
+  const details = [`Packages: ${packagesText(wanted.packages)}${members.length > 0 ? ', as on the members' : ''}`];
+  const settings: RunFinding[] = [];
+  for (const [index, { member, machine }] of targets.entries()) {
+    const { files, findings, lines } = await readConfiguration(member, machine, templates);
+    settings.push(...findings);
+    if (templates.length === 0) {
+      templates.push({ machine, files });
+      verdicts.push(...toVerdicts('login', await loginFindings(member, files), 'rabbitctl can create its user'));
+      lines.push(`administrator: ${member.node.login?.username ?? 'none'}, with the password of this login`);
+    }
+    details.push(`${member.name}:`, ...[...(offers[index]?.lines ?? []), ...lines].map((line) => `  ${line}`));
+  }
+  for (const { node } of machines) {
+    const entries = names.flatMap((each) => each.entries).filter((entry) => entry.node === node);
+    const lines = new Set(entries.map(({ address, host }) => `${address} ${host}`));
+    if (lines.size > 0) details.push(`/etc/hosts on ${hostOf(node)} gets: ${[...lines].join(', ')}`);
+  }
+  verdicts.push(
+    ...toVerdicts(
+      'install',
+      offers.flatMap(({ findings }) => findings),
+      'apt can install the packages',
+    ),
+    ...toVerdicts(
+      'host-names',
+      names.flatMap(({ findings }) => findings),
+      'the address of every host is known',
+    ),
+    ...toVerdicts('configuration', settings, 'every file can be copied or is already there'),
+  );
+  const nodes = plan.nodes.map((node) => {
+    const offer = offers.find(({ name }) => name === node.name);
+    const { version, packages } = wanted;
+    return offer === undefined
+      ? node
+      : { ...node, from: rabbitVersion(version), candidate: version, packages, held: offer.held };
+  });
+  return { plan: { ...plan, nodes, details }, verdicts };
+}
+
+function whyNotInstallable({ node, claim, data, isSupported }: Machine, { members, nodes }: Plan): string | undefined {
+  const [first = ''] = members;
+  if (claim !== undefined) {
+    return `run ${claim.run} is installing its machine: resume or abort that run. If its journal is lost, remove ${claimFile} there`;
+  }
+  if (nodes.some(({ name, standing }) => name === node && standing === 'half-way')) {
+    return `is still listed as a member. If its data is lost, first remove it: ${commandToType('remove-node', [node])}`;
+  }
+  if (data !== undefined) {
+    return `its machine is not bare: ${data}. --install never overwrites data\nTo see what the node would lose by joining as it is: ${commandToType('add-node', ['plan', node], { node: first, 'sync-cookie': true })}`;
+  }
+  if (!isSupported) return 'its machine lacks apt or systemd: install and start RabbitMQ yourself, and omit --install';
+  if (hostOf(node).includes('.') === hostOf(first).includes('.')) return undefined;
+  return `long and short node names cannot be mixed: give its name in the same form as ${first}`;
+}
+
+interface WantedPackages {
+  /** The version of rabbitmq-server. */
+  readonly version: string;
+  readonly packages: readonly Package[];
+  /** A member holds the package. */
+  readonly held: boolean;
+}
+
+/** Returns the packages of the member with the oldest version or, without members, those that the first machine offers. */
+async function wantedPackages(
+  members: readonly InspectedNode[],
+  first: Member,
+  { installVersion }: RunOptions,
+): Promise<WantedPackages> {
+  const installed = await Promise.all(members.map(({ member }) => packagesOfMember(member)));
+  const [oldest] = installed.toSorted((one, other) => comparePackageVersions(one.version, other.version));
+  if (oldest === undefined) {
+    const packages = await choosePackages(first.node.host, installVersion);
+    return { version: packages[0]?.version ?? '', packages, held: false };
+  }
+  if (installVersion !== undefined && findVersion([oldest.version], installVersion) === undefined) {
+    throw new CheckFailed(`the members have ${oldest.version}, not ${installVersion}: omit --install-version`);
+  }
+  return { ...oldest, held: installed.some(({ held }) => held) };
+}
+
+async function packagesOfMember({ name, node, service }: Member): Promise<WantedPackages> {
+  const hint = 'Install and start RabbitMQ on the joining node yourself, and omit --install.';
+  const [{ unit }, { rabbitmq }, installed] = await Promise.all([
+    service.probe(),
+    node.version(),
+    aptPackages(node.host)
+      .installed()
+      .catch((cause: unknown) => {
+        throw cause instanceof CheckFailed
+          ? new CheckFailed('it was not installed with apt', { node: name, hint, cause })
+          : cause;
+      }),
+  ]);
+  if (unit !== 'rabbitmq-server.service') {
+    throw new CheckFailed("it does not run as the package's service, so its setup cannot be copied", {
+      node: name,
+      hint,
+    });
+  }
+  if (installed.rabbitmq === rabbitVersion(rabbitmq)) return installed;
+  throw new CheckFailed(`it runs ${rabbitmq}, but has the package ${installed.version}: finish its upgrade first`, {
+    node: name,
+  });
+}
+
+async function checkPackages({ name, node }: Member, { packages, version, held }: WantedPackages) {
+  try {
+    const { preferred, changes } = await previewInstall(node.host, packages);
+    const isNewer = comparePackageVersions(preferred, version) > 0;
+    const lines = [
+      ...(isNewer || held
+        ? [`rabbitmq-server is held, ${isNewer ? `because apt offers ${preferred}` : 'as on the members'}`]
+        : []),
+      ...changes.flatMap(({ name: other, from, to }) => (from === undefined ? [] : `${other}: ${from} → ${to}`)),
+    ];
+    return { name, held: isNewer || held, lines, findings: [] };
+  } catch (error) {
+    const { level, message } = toBlocker(error);
+    const remedy = 'Give the machine a repository with these versions.';
+    return { name, held, lines: [], findings: [{ node: name, level, message: `${message}\n${remedy}` }] };
+  }
+}
+
+function toBlocker(error: unknown): RunFinding {
+  if (!(error instanceof CliError)) throw error;
+  return { level: 'blocker', message: errorWithHint(error), ...(error.node !== undefined && { node: error.node }) };
+}

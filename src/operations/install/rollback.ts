@@ -1,0 +1,86 @@
+import { CliError } from '../../errors.js';
+import type { Engine } from '../engine/engine.js';
+import { jobName } from '../engine/job.js';
+import type { NodeContext } from '../engine/node-context.js';
+import { Paused } from '../engine/paused.js';
+import type { NodePlan } from '../engine/plan.js';
+import type { NodeAfterAbort, NodeStatusInput, Rollback } from '../engine/procedure.js';
+import { joiningNodeContext, joinRollback, joinStatus } from '../membership/join-rollback.js';
+import type { NodeStatus } from '../progress/status-text.js';
+import { keepFirstNode } from './first-node.js';
+import { disableScript, readMachine, releaseScript, runScript, type Stage } from './machine.js';
+import { type InstallFacts, ownerOf, readInstallFacts } from './steps.js';
+
+/** Deletes nothing: purging the package would also delete the certificates that the operator put on the machine. */
+export async function installRollback(engine: Engine, node: NodePlan): Promise<Rollback> {
+  const context = joiningNodeContext(engine, node);
+  const { member } = context;
+  for (const job of ['install', 'start'] as const) {
+    if ((await member.launcher.state(jobName(engine, job, node.name))).state !== 'running') continue;
+    throw new Paused(job, `${job} is still in progress on ${node.name}: abort again when it has ended`, {
+      node: node.name,
+    });
+  }
+  const { words, go } = await chooseRollback(context, await readInstallFacts(context));
+  return {
+    words,
+    go: async () => {
+      await engine.lock.check();
+      await go();
+      await runScript(member, 'cannot be released', releaseScript, ownerOf(context));
+    },
+  };
+}
+
+async function chooseRollback(context: NodeContext, { isMember, stage }: InstallFacts): Promise<Rollback> {
+  const { engine, member, plan } = context;
+  if (isMember) return joinRollback(engine, plan);
+  if (stage === undefined) return { words: undefined, go: async () => {} };
+  if (stage !== 'started' || (await member.service.probe()).service !== 'active') {
+    return {
+      words: `${member.name} will stay stopped, with its service disabled; its packages, files, cookie and host names stay`,
+      go: async () => void (await runScript(member, 'cannot disable the service', disableScript, ownerOf(context))),
+    };
+  }
+  if (engine.cluster.awaitsInstall) {
+    return {
+      words: `${member.name} will keep running alone, and gets the administrator`,
+      go: () => keepFirstNode(context),
+    };
+  }
+  const { go } = await joinRollback(engine, plan);
+  return {
+    words: `${member.name} is not a member; it will run standalone, with the cluster's cookie and settings`,
+    go,
+  };
+}
+
+/** Returns a node's state after an abort. */
+export async function installEnd(engine: Engine, node: NodePlan): Promise<NodeAfterAbort> {
+  const context = joiningNodeContext(engine, node);
+  const [{ isMember }, { service }] = await Promise.all([readInstallFacts(context), context.member.service.probe()]);
+  const standing = isMember ? 'done' : service === 'unknown' ? 'to-do' : 'half-way';
+  return { standing, inService: service === 'active' };
+}
+
+/** Returns a node's progress, according to its machine until it is a member. */
+export async function installStatus(input: NodeStatusInput): Promise<NodeStatus> {
+  const { member, seenBy, run } = input;
+  const { name } = member;
+  if (seenBy?.some((view) => view.name === name)) return joinStatus(input);
+  try {
+    const { claim } = await readMachine(member);
+    if (claim?.run !== run) return { name, standing: input.done ? 'done' : 'to-do' };
+    return { name, standing: 'half-way', problem: stageTexts[claim.stage] };
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    return { name, standing: 'half-way', problem: error.message };
+  }
+}
+
+const stageTexts: Readonly<Record<Stage, string>> = {
+  claimed: 'not installed yet',
+  installed: 'installed, not configured yet',
+  configured: 'configured, not started yet',
+  started: 'its first start has begun; not a member yet',
+};

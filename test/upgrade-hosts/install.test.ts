@@ -1,0 +1,181 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { makeAuthority, makeCertificate } from '../lab/certificates.js';
+import { tryRun } from '../lab/child-process.js';
+import type { LabHost } from '../lab/lab-host.js';
+import { patchedPackages, presentPackages } from '../lab/packages.js';
+import { publish } from '../lab/repository.js';
+import { withOwnLab } from '../lab/with-own-lab.js';
+import { expectDone, isAt, pausedIn, runWithFault } from './run-with-fault.js';
+import { toldBy, UpgradeOperator } from './upgrade-operator.js';
+
+const installStates = ['host-names', 'install', 'configure', 'start'];
+const joinStates = ['gate', ...installStates, 'reset', 'join', 'start-app', 'await-rejoin'];
+
+// The tests of a suite build on each other: two machines become a cluster, and the third joins it.
+for (const suite of ['trixie', 'bullseye', 'bookworm', 'forky']) {
+  withOwnLab({ suite, hosts: 3, prefix: `ni${suite.slice(0, 2)}`, bare: true }, '--install', (lab) => {
+    let operator: UpgradeOperator;
+    let first: LabHost;
+    let second: LabHost;
+    let third: LabHost;
+    const hasRamNodes = suite !== 'forky';
+    const queueTypes = suite === 'bullseye' ? ['quorum'] : ['quorum', 'stream'];
+
+    beforeAll(async () => {
+      [first, second, third] = lab().hosts as [LabHost, LabHost, LabHost];
+      operator = new UpgradeOperator(lab());
+      await publish(lab(), await presentPackages(suite));
+      for (const host of lab().hosts) await shell(host, 'rm -r /var/lib/apt/lists/*');
+      await makeAuthority(operator.home, 'installation');
+      await put(first, '/etc/tls/ca.pem', readFileSync(join(operator.home, 'ca.pem'), 'utf8'));
+      await put(first, '/etc/rabbitmq/rabbitmq.conf', settingsOf(first));
+      await put(first, '/etc/rabbitmq/enabled_plugins', '[rabbitmq_management,rabbitmq_shovel].\n');
+      for (const host of [first, second]) await giveCertificate(host);
+    });
+    afterAll(() => operator?.leave());
+
+    test('create-cluster survives an abort, and a kill in every state', async () => {
+      const create = ['create-cluster', first.name, second.name, '--install', '--name', 'new', '--yes'];
+      const resume = ['create-cluster', 'resume', '--yes'];
+      await killAt(create, 'host-names', first);
+      for (const state of ['install', 'configure']) await killAt(resume, state, first);
+      expect(JSON.parse((await operator.run('create-cluster', 'status')).stdout).nodes).toMatchObject([
+        { standing: 'half-way', problem: 'installed, not configured yet' },
+        { standing: 'to-do' },
+      ]);
+      await expectBlocked(create, 'is installing its machine');
+      const aborted = await operator.run('create-cluster', 'abort', '--yes');
+      expect(aborted.code, toldBy(aborted)).toBe(76);
+      expect(await shell(first, 'systemctl is-enabled rabbitmq-server; ls /var/lib/rabbitmq/mnesia')).toBe(
+        'disabled\n',
+      );
+
+      await killAt(create, 'start', first);
+      await killAt(resume, 'create-login', first);
+      for (const state of joinStates) await killAt(resume, state, second);
+      for (const state of ['name', 'verify']) await killAt(resume, state);
+      expectDone(await operator.run(...resume));
+      for (const host of [first, second]) await expectInstalled(host);
+      expect((await operator.run(...create)).events.at(-1)).toMatchObject({ outcome: 'nothing-to-do' });
+    });
+
+    test('add-node refuses a machine with data or without its certificate, and changes nothing', async () => {
+      const add = ['add-node', third.name, '--install', '--yes'];
+      await put(third, '/var/lib/rabbitmq/mnesia/rabbit@old/messages', 'precious');
+      await expectBlocked([...add, '--allow-data-loss'], 'never overwrites data');
+      expect(await shell(third, 'cat /var/lib/rabbitmq/mnesia/*/messages && rm -r /var/lib/rabbitmq')).toBe('precious');
+      await expectBlocked(
+        [...add, '--ram'],
+        `${third.name}.key is missing`,
+        ...(hasRamNodes ? [] : ['has no RAM nodes']),
+      );
+      expect(await shell(third, 'ls /var/lib/apt/lists; grep -c rabbit /etc/passwd /etc/hosts -h; true')).toBe(
+        '0\n0\n',
+      );
+    });
+
+    test("add-node installs the members' version and adds replicas, killed in every state", async () => {
+      const newer = (await patchedPackages(suite)).filter((file) => file.includes('patch1'));
+      await publish({ ...lab(), hosts: [third] }, [...(await presentPackages(suite)), ...newer]);
+      await giveCertificate(third);
+      await shell(third, 'hostname other && echo 127.0.1.1 other >> /etc/hosts');
+      for (const type of queueTypes) {
+        await api(first, `queues/%2F/${type}`, 'PUT', { durable: true, arguments: { 'x-queue-type': type } });
+      }
+      const resume = ['add-node', 'resume', '--yes'];
+      await killAt(['add-node', third.name, '--install', '--yes', ...(hasRamNodes ? ['--ram'] : [])], 'export');
+      for (const state of ['gate', ...installStates, 'reset']) await killAt(resume, state, third);
+
+      const paused = await runWithFault(operator, resume, { event: 'started' }, async () => {
+        await api(third, 'queues/%2F/early', 'PUT', { durable: true });
+        const message = { routing_key: 'early', payload: 'x', payload_encoding: 'string', properties: {} };
+        await api(third, 'exchanges/%2F/amq.default/publish', 'POST', message);
+      });
+      expect(pausedIn(paused, 'reset').message).toContain('has received messages since its first start (1)');
+      await api(third, 'queues/%2F/early', 'DELETE');
+
+      for (const state of ['join', 'start-app', 'await-rejoin', 'grow', 'await-sync'])
+        await killAt(resume, state, third);
+      for (const state of ['verify', 'release']) await killAt(resume, state);
+      expectDone(await operator.run(...resume));
+      await expectInstalled(third);
+      expect(await shell(third, 'apt-mark showhold')).toBe('rabbitmq-server\n');
+      if (hasRamNodes) expect(await api(first, `nodes/${third.node}`)).toMatchObject({ type: 'ram' });
+      for (const type of queueTypes) expect((await api(first, `queues/%2F/${type}`)).members).toContain(third.node);
+      const cookie = (await shell(first, 'cat /var/lib/rabbitmq/.erlang.cookie')).trim();
+      const secrets = [cookie, lab().password, defaultPassword, 'PRIVATE KEY'].join('\n');
+      expect(await tryRun(['grep', '-rlFf', '-', join(operator.home, 'state')], { input: secrets })).toMatchObject({
+        code: 1,
+      });
+    });
+
+    /** Kills a job's state while the job runs on the machine, and other states at their start. */
+    async function killAt(argv: readonly string[], state: string, host?: LabHost): Promise<void> {
+      const event = state === 'install' || state === 'start' ? 'waiting' : 'state';
+      const ran = await operator.start(argv, (now, child) => {
+        if (isAt(now, { event, state, ...(host && { host }) })) child.kill('SIGKILL');
+      }).ended;
+      expect(ran.code, `${state}: ${toldBy(ran)}`).toBe(137);
+    }
+
+    async function expectBlocked(argv: readonly string[], ...messages: readonly string[]): Promise<void> {
+      const ran = await operator.run(...argv);
+      expect(ran.code, toldBy(ran)).toBe(69);
+      for (const message of messages) expect(ran.stdout).toContain(message);
+    }
+
+    async function expectInstalled(host: LabHost): Promise<void> {
+      const shared = 'dpkg-query -W rabbitmq-server erlang-base; cat /etc/tls/ca.pem /etc/rabbitmq/enabled_plugins';
+      expect(await shell(host, shared)).toBe(await shell(first, shared));
+      expect(await shell(host, 'cat /etc/rabbitmq/rabbitmq.conf')).toBe(settingsOf(host));
+      expect(await shell(host, 'ls /etc/tls')).toBe(`ca.pem\n${host.name}.key\n${host.name}.pem\n`);
+      expect(await shell(host, 'ss -ltn')).toContain(`${host.address}:5671`);
+      expect(await shell(host, 'systemctl is-enabled rabbitmq-server; ls /var/lib/rabbitctl')).toBe('enabled\n');
+      expect(await shell(host, "grep -c 'added by' /etc/hosts")).toBe(host === third ? '2\n' : '1\n');
+      expect(await api(first, `nodes/${host.node}`)).toMatchObject({ running: true });
+    }
+
+    async function giveCertificate(host: LabHost): Promise<void> {
+      await makeCertificate(operator.home, host.name, `DNS:${host.name}`);
+      for (const name of [`${host.name}.pem`, `${host.name}.key`]) {
+        await put(host, `/etc/tls/${name}`, readFileSync(join(operator.home, name), 'utf8'));
+      }
+    }
+  });
+}
+
+const defaultPassword = 'not-for-journals';
+
+const settingsOf = ({ name, address }: LabHost): string => `default_user = tester
+default_pass = ${defaultPassword}
+listeners.ssl.1 = ${address}:5671
+ssl_options.cacertfile = /etc/tls/ca.pem
+ssl_options.certfile = /etc/tls/${name}.pem
+ssl_options.keyfile = /etc/tls/${name}.key
+log.dir = /srv/logs/${name}
+`;
+
+async function api({ address }: LabHost, path: string, method = 'GET', body?: object) {
+  const authorization = `Basic ${btoa(`tester:${defaultPassword}`)}`;
+  const headers = { authorization, 'content-type': 'application/json', connection: 'close' };
+  const response = await fetch(`http://${address}:15672/api/${path}`, {
+    method,
+    headers,
+    ...(body && { body: JSON.stringify(body) }),
+  });
+  const text = await response.text();
+  expect(response.ok, text).toBe(true);
+  return JSON.parse(text || '{}');
+}
+
+async function shell(host: LabHost, script: string, input = ''): Promise<string> {
+  const { code, stdout, stderr } = await host.run(['sh', '-c', script], { input });
+  expect(code, stderr).toBe(0);
+  return stdout;
+}
+
+/** Only root can read the file: the user rabbitmq does not exist yet. */
+const put = (host: LabHost, path: string, text: string) =>
+  shell(host, `umask 022; mkdir -p "$(dirname ${path})"; umask 077; cat > ${path}`, text);
