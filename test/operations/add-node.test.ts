@@ -45,6 +45,13 @@ function expectJoined(of: Scene): void {
   expect(of.world.parameters.size).toBe(0);
 }
 
+it('refuses --ram in a cluster with Khepri', async () => {
+  const of = open({ ram: true });
+  of.world.flags.push({ name: 'khepri_db', state: 'enabled', stability: 'stable' });
+  expect(await of.use('run')).toMatchObject({ code: 69 });
+  expect(JSON.stringify(of.told)).toContain('a cluster with Khepri has no RAM nodes');
+});
+
 it('joins the node and releases the lock', async () => {
   const of = open();
   expect(await of.use('run')).toMatchObject({ code: 0 });

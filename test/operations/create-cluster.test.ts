@@ -141,6 +141,15 @@ describe('the cluster setup', () => {
     expect(JSON.stringify([of.world.story, of.told])).not.toContain('of the boss');
   }
 
+  it.each([
+    [{}, 0],
+    [{ import: 60 }, 75],
+  ])('gives a slow import the limit of its state: %o', async (timeouts, code) => {
+    const of = open({ ...gifts(), timeouts });
+    of.world.importMs = 120_000;
+    expect(await of.use('run')).toMatchObject({ code });
+  });
+
   it('is applied only once', async () => {
     const of = open(gifts());
     expect(await of.use('run')).toMatchObject({ code: 0, error: undefined });

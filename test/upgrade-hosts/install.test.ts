@@ -13,18 +13,20 @@ import { toldBy, UpgradeOperator } from './upgrade-operator.js';
 const installStates = ['host-names', 'install', 'configure', 'start'];
 const joinStates = ['gate', ...installStates, 'reset', 'join', 'start-app', 'await-rejoin'];
 
-// The tests of a suite build on each other: two machines become a cluster, and the third joins it.
+// The tests of a suite build on each other. Both commands install a joining node in the same way, so only trixie has a
+// host for each. Elsewhere, create-cluster is aborted after the first node.
 for (const suite of ['trixie', 'bullseye', 'bookworm', 'forky']) {
-  withOwnLab({ suite, hosts: 3, prefix: `ni${suite.slice(0, 2)}`, bare: true }, '--install', (lab) => {
+  const isFull = suite === 'trixie';
+  withOwnLab({ suite, hosts: isFull ? 3 : 2, prefix: `ni${suite.slice(0, 2)}`, bare: true }, '--install', (lab) => {
     let operator: UpgradeOperator;
     let first: LabHost;
     let second: LabHost;
-    let third: LabHost;
+    let added: LabHost;
     const hasRamNodes = suite !== 'forky';
     const queueTypes = suite === 'bullseye' ? ['quorum'] : ['quorum', 'stream'];
 
     beforeAll(async () => {
-      [first, second, third] = lab().hosts as [LabHost, LabHost, LabHost];
+      [first, second, added = second] = lab().hosts as [LabHost, LabHost, LabHost?];
       operator = new UpgradeOperator(lab());
       await publish(lab(), await presentPackages(suite));
       for (const host of lab().hosts) await shell(host, 'rm -r /var/lib/apt/lists/*');
@@ -41,19 +43,26 @@ for (const suite of ['trixie', 'bullseye', 'bookworm', 'forky']) {
       const resume = ['create-cluster', 'resume', '--yes'];
       await killAt(create, 'host-names', first);
       for (const state of ['install', 'configure']) await killAt(resume, state, first);
-      expect(JSON.parse((await operator.run('create-cluster', 'status')).stdout).nodes).toMatchObject([
-        { standing: 'half-way', problem: 'installed, not configured yet' },
-        { standing: 'to-do' },
-      ]);
-      await expectBlocked(create, 'is installing its machine');
-      const aborted = await operator.run('create-cluster', 'abort', '--yes');
-      expect(aborted.code, toldBy(aborted)).toBe(76);
-      expect(await shell(first, 'systemctl is-enabled rabbitmq-server; ls /var/lib/rabbitmq/mnesia')).toBe(
-        'disabled\n',
-      );
-
-      await killAt(create, 'start', first);
+      if (isFull) {
+        expect(JSON.parse((await operator.run('create-cluster', 'status')).stdout).nodes).toMatchObject([
+          { standing: 'half-way', problem: 'installed, not configured yet' },
+          { standing: 'to-do' },
+        ]);
+        await expectBlocked(create, 'is installing its machine');
+        const aborted = await operator.run('create-cluster', 'abort', '--yes');
+        expect(aborted.code, toldBy(aborted)).toBe(76);
+        expect(await shell(first, 'systemctl is-enabled rabbitmq-server; ls /var/lib/rabbitmq/mnesia')).toBe(
+          'disabled\n',
+        );
+      }
+      await killAt(isFull ? create : resume, 'start', first);
       await killAt(resume, 'create-login', first);
+      if (!isFull) {
+        await killAt(resume, 'gate', second);
+        expect(await operator.run('create-cluster', 'abort', '--yes')).toMatchObject({ code: 76 });
+        await shell(second, 'rm -r /etc/tls');
+        return expectInstalled(first);
+      }
       for (const state of joinStates) await killAt(resume, state, second);
       for (const state of ['name', 'verify']) await killAt(resume, state);
       expectDone(await operator.run(...resume));
@@ -62,48 +71,49 @@ for (const suite of ['trixie', 'bullseye', 'bookworm', 'forky']) {
     });
 
     test('add-node refuses a machine with data or without its certificate, and changes nothing', async () => {
-      const add = ['add-node', third.name, '--install', '--yes'];
-      await put(third, '/var/lib/rabbitmq/mnesia/rabbit@old/messages', 'precious');
+      const add = ['add-node', added.name, '--install', '--yes'];
+      await put(added, '/var/lib/rabbitmq/mnesia/rabbit@old/messages', 'precious');
       await expectBlocked([...add, '--allow-data-loss'], 'never overwrites data');
-      expect(await shell(third, 'cat /var/lib/rabbitmq/mnesia/*/messages && rm -r /var/lib/rabbitmq')).toBe('precious');
+      expect(await shell(added, 'cat /var/lib/rabbitmq/mnesia/*/messages && rm -r /var/lib/rabbitmq')).toBe('precious');
       await expectBlocked(
         [...add, '--ram'],
-        `${third.name}.key is missing`,
+        `${added.name}.key is missing`,
         ...(hasRamNodes ? [] : ['has no RAM nodes']),
       );
-      expect(await shell(third, 'ls /var/lib/apt/lists; grep -c rabbit /etc/passwd /etc/hosts -h; true')).toBe(
+      expect(await shell(added, 'ls /var/lib/apt/lists; grep -c rabbit /etc/passwd /etc/hosts -h; true')).toBe(
         '0\n0\n',
       );
     });
 
     test("add-node installs the members' version and adds replicas, killed in every state", async () => {
       const newer = (await patchedPackages(suite)).filter((file) => file.includes('patch1'));
-      await publish({ ...lab(), hosts: [third] }, [...(await presentPackages(suite)), ...newer]);
-      await giveCertificate(third);
-      await shell(third, 'hostname other && echo 127.0.1.1 other >> /etc/hosts');
+      await publish({ ...lab(), hosts: [added] }, [...(await presentPackages(suite)), ...newer]);
+      await giveCertificate(added);
+      await shell(added, 'hostname other && echo 127.0.1.1 other >> /etc/hosts');
       for (const type of queueTypes) {
         await api(first, `queues/%2F/${type}`, 'PUT', { durable: true, arguments: { 'x-queue-type': type } });
       }
       const resume = ['add-node', 'resume', '--yes'];
-      await killAt(['add-node', third.name, '--install', '--yes', ...(hasRamNodes ? ['--ram'] : [])], 'export');
-      for (const state of ['gate', ...installStates, 'reset']) await killAt(resume, state, third);
+      await killAt(['add-node', added.name, '--install', '--yes', ...(hasRamNodes ? ['--ram'] : [])], 'export');
+      for (const state of ['gate', ...installStates, 'reset']) await killAt(resume, state, added);
 
-      const paused = await runWithFault(operator, resume, { event: 'started' }, async () => {
-        await api(third, 'queues/%2F/early', 'PUT', { durable: true });
-        const message = { routing_key: 'early', payload: 'x', payload_encoding: 'string', properties: {} };
-        await api(third, 'exchanges/%2F/amq.default/publish', 'POST', message);
-      });
-      expect(pausedIn(paused, 'reset').message).toContain('has received messages since its first start (1)');
-      await api(third, 'queues/%2F/early', 'DELETE');
-
+      if (isFull) {
+        const paused = await runWithFault(operator, resume, { event: 'started' }, async () => {
+          await api(added, 'queues/%2F/early', 'PUT', { durable: true });
+          const message = { routing_key: 'early', payload: 'x', payload_encoding: 'string', properties: {} };
+          await api(added, 'exchanges/%2F/amq.default/publish', 'POST', message);
+        });
+        expect(pausedIn(paused, 'reset').message).toContain('has received messages since its first start (1)');
+        await api(added, 'queues/%2F/early', 'DELETE');
+      }
       for (const state of ['join', 'start-app', 'await-rejoin', 'grow', 'await-sync'])
-        await killAt(resume, state, third);
+        await killAt(resume, state, added);
       for (const state of ['verify', 'release']) await killAt(resume, state);
       expectDone(await operator.run(...resume));
-      await expectInstalled(third);
-      expect(await shell(third, 'apt-mark showhold')).toBe('rabbitmq-server\n');
-      if (hasRamNodes) expect(await api(first, `nodes/${third.node}`)).toMatchObject({ type: 'ram' });
-      for (const type of queueTypes) expect((await api(first, `queues/%2F/${type}`)).members).toContain(third.node);
+      await expectInstalled(added);
+      expect(await shell(added, 'apt-mark showhold')).toBe('rabbitmq-server\n');
+      if (hasRamNodes) expect(await api(first, `nodes/${added.node}`)).toMatchObject({ type: 'ram' });
+      for (const type of queueTypes) expect((await api(first, `queues/%2F/${type}`)).members).toContain(added.node);
       const cookie = (await shell(first, 'cat /var/lib/rabbitmq/.erlang.cookie')).trim();
       const secrets = [cookie, lab().password, defaultPassword, 'PRIVATE KEY'].join('\n');
       expect(await tryRun(['grep', '-rlFf', '-', join(operator.home, 'state')], { input: secrets })).toMatchObject({
@@ -133,7 +143,7 @@ for (const suite of ['trixie', 'bullseye', 'bookworm', 'forky']) {
       expect(await shell(host, 'ls /etc/tls')).toBe(`ca.pem\n${host.name}.key\n${host.name}.pem\n`);
       expect(await shell(host, 'ss -ltn')).toContain(`${host.address}:5671`);
       expect(await shell(host, 'systemctl is-enabled rabbitmq-server; ls /var/lib/rabbitctl')).toBe('enabled\n');
-      expect(await shell(host, "grep -c 'added by' /etc/hosts")).toBe(host === third ? '2\n' : '1\n');
+      expect(await shell(host, "grep -c 'added by' /etc/hosts")).toBe(isFull && host === added ? '2\n' : '1\n');
       expect(await api(first, `nodes/${host.node}`)).toMatchObject({ running: true });
     }
 
@@ -145,6 +155,38 @@ for (const suite of ['trixie', 'bullseye', 'bookworm', 'forky']) {
     }
   });
 }
+
+withOwnLab({ suite: 'bookworm', hosts: 2, prefix: 'nipd', bare: true }, '--install with peer discovery', (lab) => {
+  test('pauses at a wrong setting, and does not reset a node that joins at its first start', async ({
+    onTestFinished,
+  }) => {
+    const [first, second] = lab().hosts as [LabHost, LabHost];
+    const operator = new UpgradeOperator(lab());
+    onTestFinished(() => operator.leave());
+    await publish(lab(), await presentPackages('bookworm'));
+    const settings = `cluster_formation.peer_discovery_backend = classic_config
+cluster_formation.classic_config.nodes.1 = ${first.node}
+cluster_formation.classic_config.nodes.2 = ${second.node}
+cluster_formation.discovery_retry_limit = 1
+`;
+    await put(first, '/etc/rabbitmq/rabbitmq.conf', `${settings}no_such_key = 1\n`);
+    const create = [
+      'create-cluster',
+      first.name,
+      second.name,
+      '--install',
+      '--install-version',
+      lab().version,
+      '--yes',
+    ];
+    expect.soft(pausedIn(await operator.run(...create), 'start', first).hint).toContain('no_such_key');
+    await put(first, '/etc/rabbitmq/rabbitmq.conf', settings);
+    const resumed = await operator.run('create-cluster', 'resume', '--yes');
+    expectDone(resumed);
+    expect(resumed.events.filter((event) => isAt(event, { event: 'state', state: 'reset' }))).toEqual([]);
+    expect(await shell(second, 'cat /etc/rabbitmq/rabbitmq.conf')).toBe(settings);
+  });
+});
 
 const defaultPassword = 'not-for-journals';
 

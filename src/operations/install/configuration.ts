@@ -43,7 +43,8 @@ export async function readConfiguration(
   machine: Machine,
   members: readonly Configured[],
 ): Promise<Configuration> {
-  const paths = members.slice(0, 1).flatMap((first) => [...adaptFiles(first, machine, members).keys()]);
+  const { files } = planConfiguration({ machine, files: new Map() }, members);
+  const paths = reachableFrom(files).map(({ path }) => path);
   return planConfiguration({ machine, files: await readFiles(node, 'root', paths) }, members);
 }
 
@@ -80,7 +81,8 @@ export function planConfiguration({ machine, files }: Configured, members: reado
       result.actions.push({ action: 'directory', path });
       result.lines.push(`${path}: directory for the user rabbitmq`);
     } else if (present !== undefined) {
-      const isForBroker = source === undefined ? isNamedIn(own, path) : source.kind !== 'unreadable';
+      // The broker gets no access that it lacks on the member.
+      const isForBroker = source === undefined ? !isNamedIn(template, path) : source.kind !== 'unreadable';
       if (isForBroker) result.actions.push({ action: 'keep', path });
       const differs = members.length > 0 && role !== 'identity' && source?.content !== present.content;
       result.lines.push(`${path}: already there and kept${differs ? ', although the members differ' : ''}`);

@@ -81,7 +81,8 @@ function keyAt(lines: readonly string[], index: number, column: number): string 
 
 /** Settings that say where this node listens or what it is called. */
 export const isNodeSpecific = (key: string): boolean =>
-  /nodename|listeners|advertised|interface|(\b|_)ip(\b|_)|epmd_address|^hostname$/i.test(key);
+  /nodename|listeners|advertised|interface|(\b|_)ip(\b|_)|epmd_address|^hostname$/i.test(key) &&
+  !key.includes('syslog');
 
 /** Settings whose value is neither a path nor a host, whatever it looks like. */
 const isLiteral = (key: string): boolean =>

@@ -92,7 +92,7 @@ function afterInstallation(original: Step<JoinFacts>): readonly Step<JoinFacts>[
     case 'join':
       return [{ ...original, applies }];
     case 'start-app':
-      return [{ ...original, isDone: () => false, perform: after(finishFirstStart) }];
+      return [{ ...original, isDone: () => false, applies: isUnfinished, perform: after(finishFirstStart) }];
     case 'await-rejoin':
       return [{ ...original, perform: after(releaseClaims) }];
     default:
@@ -216,11 +216,17 @@ async function checkBeforeReset(context: NodeContext): Promise<void> {
 const countMessages =
   'lists:sum([N || rabbit:is_running(), Q <- rabbit_amqqueue:list(), {messages, N} <- rabbit_amqqueue:info(Q, [messages]), is_integer(N)]).';
 
+const needsRamType = async (context: NodeContext): Promise<boolean> =>
+  context.engine.plan.options.ram === true && !(await isRamNode(context));
+
+const isUnfinished = async (context: NodeContext): Promise<boolean> =>
+  !(await readJoinFacts(context)).runs || needsRamType(context);
+
 /** A node that joined through peer discovery may still be booting, and is a disc node. */
 async function finishFirstStart(context: NodeContext): Promise<void> {
-  const { member, engine } = context;
+  const { member } = context;
   if ((await member.service.probe()).service !== 'active') await runJob(context, 'start', member.service.startArgv);
-  if (engine.plan.options.ram !== true || (await isRamNode(context))) return;
+  if (!(await needsRamType(context))) return;
   await runStepTool(context, member, 'rabbitmqctl', 'stop_app');
   await runStepTool(context, member, 'rabbitmqctl', 'change_cluster_node_type', 'ram');
 }

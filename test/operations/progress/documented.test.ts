@@ -13,7 +13,7 @@ import { exitCodeOf } from '../../../src/operations/engine/execute.js';
 import { overrides } from '../../../src/operations/engine/run-options.js';
 import { root } from '../../surface/source-imports.js';
 
-const doc = ['rolling-upgrade.md', 'cluster-operations.md', 'backup.md']
+const doc = ['rolling-upgrade.md', 'cluster-operations.md', 'backup.md', 'install.md']
   .map((file) => readFileSync(join(root, 'docs', file), 'utf8'))
   .join('\n');
 

@@ -17,6 +17,10 @@ export function simulatedApi(world: World, node: SimulatedNode, life: Life): Man
   const kept = world.random.chance(0.3);
   const request: ManagementApi['request'] = async (method, path, options = {}) => {
     if (hangs(world, node)) return hang(life, where, options);
+    if (method === 'POST' && path === 'definitions' && world.importMs > 0) {
+      if (world.importMs > (options.deadline ?? patience)) return hang(life, where, options);
+      await life.wait(world.importMs);
+    }
     const sent = options.chunks === undefined ? options.body : await readAll(options.chunks());
     const { status, body } = await life.ask(() => {
       const hears = serves(node) && (!node.drained || kept);

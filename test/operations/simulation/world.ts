@@ -140,6 +140,8 @@ export class World {
   readonly parameters = new Map<string, unknown>();
   readonly alarms = new Set<string>();
   clusterName = 'simulated';
+  /** How long the server needs to import definitions. */
+  importMs = 0;
   readonly users = new Map([['guest', { password: 'guest', tags: 'administrator' }]]);
   /** Virtual hosts that were imported. */
   readonly vhosts = new Set<string>();
