@@ -51,7 +51,7 @@ const administratorCommands = words(`
 
 const policymakerCommands = words(`
   set_policy clear_policy set_parameter clear_parameter list_parameters set_global_parameter clear_global_parameter
-  list_global_parameters clear_vhost_limits delete_shovel`);
+  list_global_parameters clear_vhost_limits delete_shovel declare_shovel declare_upstream`);
 
 const monitoringCommands = words(`
   cluster_status status await_online_nodes memory_breakdown listeners log_location list_node_auth_attempt_stats
@@ -69,11 +69,11 @@ const plugins: Readonly<Record<string, readonly string[]>> = {
     list_stream_consumers list_stream_group_consumers list_stream_publishers list_stream_tracking reset_offset`),
   rabbitmq_auth_backend_oauth2: ['add_signing_key', 'add_uaa_key'],
   rabbitmq_auth_backend_cache: ['clear_auth_backend_cache'],
-  rabbitmq_consistent_hash_exchange: ['consistent_hash_exchange_ring_state'],
+  rabbitmq_consistent_hash_exchange: ['consistent_hash_exchange_ring_state', 'declare-sharded-queue'],
   rabbitmq_mqtt: ['decommission_mqtt_node', 'list_mqtt_connections'],
   rabbitmq_web_mqtt: ['list_web_mqtt_connections'],
-  rabbitmq_shovel: ['delete_shovel', 'restart_shovel', 'shovel_status'],
-  rabbitmq_federation: ['federation_status', 'restart_federation_link'],
+  rabbitmq_shovel: ['declare_shovel', 'delete_shovel', 'restart_shovel', 'shovel_status'],
+  rabbitmq_federation: ['declare_upstream', 'federation_status', 'restart_federation_link'],
   rabbitmq_amqp1_0: ['list_amqp10_connections'],
   rabbitmq_stomp: ['list_stomp_connections'],
   rabbitmq_trust_store: ['list_trust_store_certificates', 'refresh_trust_store'],
@@ -83,7 +83,7 @@ const plugins: Readonly<Record<string, readonly string[]>> = {
 /** Lists a whole-cluster command's requirements, one per line, in order of use. */
 function wholeClusterRequirements(name: string): readonly string[] {
   const [first = ''] = name.split(/[ :]/);
-  const needs = first === 'generate' ? monitoringRequirements : requirementsByCommand[first];
+  const needs = requirementsByCommand[name.replace(':', ' ')] ?? requirementsByCommand[first];
   if (needs === undefined) throw new Error(`${name}: add its requirements to help/requirements.ts`);
   return needs;
 }
@@ -155,7 +155,12 @@ const requirementsByCommand: Readonly<Record<string, readonly string[]>> = {
     `${http('monitoring', everyNode)}; administrator shows more`,
     'SSH to every node, with sudo, for clocks and for checks that old versions lack over HTTP; otherwise these are skipped',
   ],
+  'declare-sharded-queue': [http('administrator', 'one node')],
+  'delete-sharded-queue': [http('administrator', 'one node')],
   watch: monitoringRequirements,
+  generate: monitoringRequirements,
+  'generate compose': ['a new or empty local directory', 'to start the result: Docker with Compose'],
+  'generate kubernetes': ['to apply the result: Kubernetes with the RabbitMQ Cluster Operator'],
   doctor: ['HTTP, SSH and sudo, where available: it reports which of them fail'],
   'check-config': [rootSsh('the node'), 'Linux namespaces, overlayfs and 1 GiB of available memory on its machine'],
   'on-node': ['SSH to the node, with sudo'],
