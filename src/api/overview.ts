@@ -17,6 +17,7 @@ export interface Overview {
   readonly node_tags?: Readonly<Record<string, unknown>>;
   readonly default_queue_type?: string;
   readonly release_series_support_status?: string;
+  readonly exchange_types?: readonly { readonly name?: string }[];
   readonly rates_mode?: string;
   readonly disable_stats?: boolean;
   readonly enable_queue_totals?: boolean;

@@ -4,6 +4,7 @@ import { parseJson, printJson } from '../../api/json.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { listNodes } from '../../api/nodes.js';
 import { isFound } from '../../api/not-found.js';
+import { getOverview } from '../../api/overview.js';
 import type { Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
 import { deleteExchange } from '../../api/topology.js';
@@ -13,7 +14,9 @@ import { runClusterState } from '../engine/cluster-state.js';
 import type { Engine } from '../engine/engine.js';
 import type { Abort, ClusterProcedure } from '../engine/procedure.js';
 import { withTimeLimit } from '../engine/wait-until.js';
+import type { QueryableMember } from '../member.js';
 import { type RunFinding, toVerdicts } from '../preflight/verdict.js';
+import { ifUnreachable } from '../stopping/unreachable.js';
 import type { ShardingOptions, ShardLayout } from './layout.js';
 import {
   awaitEmptyShards,
@@ -51,7 +54,7 @@ export const declareShardedQueue: ClusterProcedure = {
     const [nodes, placed, plugin] = await Promise.all([
       nodesInService(api),
       readShards(api, wanted, ['node']),
-      checkPlugin(api),
+      checkPlugin(api, parties.members),
     ]);
     const sharded = missingParts(wanted, found, nodes, placed);
     const existing = toVerdicts('existing', checkExisting(wanted, found, sharded), 'no existing object conflicts');
@@ -120,13 +123,19 @@ function missingParts(
   return { vhost, name, shards, bindings, ...(found.exchange === undefined && { exchange }) };
 }
 
-async function checkPlugin(api: ManagementApi): Promise<readonly RunFinding[]> {
+async function checkPlugin(api: ManagementApi, members: readonly QueryableMember[]): Promise<readonly RunFinding[]> {
   const plugin = 'rabbitmq_consistent_hash_exchange';
   const message = `the plugin ${plugin} is disabled\nTo enable it: ${commandToType('plugins enable', [plugin], { 'all-nodes': true })}`;
   const nodes = await listNodes(api, ['name', 'enabled_plugins']);
-  return nodes
-    .filter(({ enabled_plugins }) => enabled_plugins?.includes(plugin) === false)
-    .map(({ name = '' }) => ({ level: 'blocker', node: name, message }));
+  const found: RunFinding[] = [];
+  for (const { name, node } of members) {
+    if (nodes.find((listed) => listed.name === name)?.enabled_plugins?.includes(plugin) !== false) continue;
+    // The list of plugins is some seconds old. The node's own exchange types are current.
+    const overview = await getOverview(node.api, ['exchange_types']).catch(ifUnreachable(undefined));
+    if (!overview?.exchange_types?.some((type) => type.name === hashExchangeType))
+      found.push({ level: 'blocker', node: name, message });
+  }
+  return found;
 }
 
 function checkExisting(
