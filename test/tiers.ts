@@ -44,6 +44,7 @@ export const sweepFiles = [
   'upgrade-hosts/install.test.ts',
   'upgrade-hosts/lab-',
   'upgrade-hosts/matrix-',
+  'upgrade-hosts/migrated-release.test.ts',
   'upgrade-hosts/mirrored-release.test.ts',
   'upgrade-hosts/not-starting.test.ts',
   'upgrade-hosts/operations-',

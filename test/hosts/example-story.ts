@@ -74,6 +74,10 @@ const notInStory: Readonly<Record<string, readonly string[]>> = {
   'they need no node, and test/commands/generate-cluster.test.ts covers them': words(
     'generate_compose generate_kubernetes',
   ),
+  'test/hosts/migrate-queues.test.ts runs them': words('run finish status resume abort history').map(
+    (name) => `migrate-queues_${name}`,
+  ),
+  'test/hosts/quorum-conversion.test.ts runs it': ['migrate-queues_plan'],
   'test/cli/shells.test.ts runs them in each shell': ['completion'],
   'they run until interrupted, or need a live connection name or a file on the node': words(`
     close_connection eval_file consume_event_stream log_tail_stream observer remote_shell`),
