@@ -22,6 +22,7 @@ export interface LockSnapshot {
  */
 export async function readClusterLock(cluster: Cluster, kind: RunKind): Promise<LockSnapshot> {
   if (kind === 'upgrade-all-at-once') return readLockAroundOutage(cluster);
+  if (cluster.awaitsInstall) return { names: cluster.nodes.map(({ name }) => name), held: undefined };
   if (!mayBeStopped(kind)) {
     const [value, members] = await Promise.all([
       getGlobalParameter(cluster.api, lockParameter),

@@ -18,6 +18,7 @@ const doc = [
   'cluster-operations.md',
   'backup.md',
   'full-stop-upgrade.md',
+  'install.md',
   'sharded-queues.md',
   'migrate-queues.md',
 ]
