@@ -129,11 +129,13 @@ export class Run {
   }
 
   async #print(result: Result, instance: BaseCommand): Promise<number> {
-    const { plan, cluster, input, terminal } = this.#invocation;
+    const { name, plan, cluster, input, terminal } = this.#invocation;
     if (result.kind !== 'passed') await this.#banner(instance);
-    // JSON would say "ok", as if the change were made.
-    if (result.kind === 'nothing' && input.flags['dry-run'] && plan.outputFormat === 'json') {
-      if (input.flags.output !== undefined) terminal.note('--dry-run: nothing was changed.');
+    // JSON would say "ok", as if the change were made. For deletions, that is the released answer of --json.
+    const hasOutput = input.flags.output !== undefined;
+    const omitsOk = input.flags['dry-run'] && (hasOutput || !name.startsWith('delete_'));
+    if (result.kind === 'nothing' && plan.outputFormat === 'json' && omitsOk) {
+      if (hasOutput) terminal.note('--dry-run: nothing was changed.');
       return 0;
     }
     // The command has succeeded; a failed lookup of the node name or OTP release must not make it fail.

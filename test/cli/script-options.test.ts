@@ -174,3 +174,10 @@ it.each(['delete_exchange e', 'delete_binding --source e --destination q'])(
     });
   },
 );
+
+it('a dry run of a deletion keeps its answer for --json, and has none for --output', async () => {
+  const answers = { 'GET exchanges/shop/e': { name: 'e' } };
+  const line = 'delete_exchange e -p shop --dry-run';
+  expect((await overHttp(answers, `${line} --json`)).stdout).toContain('"result":"ok"');
+  expect(await overHttp(answers, `${line} -o json`)).toMatchObject({ code: 0, stdout: '' });
+});

@@ -146,7 +146,10 @@ function dryRunAndImport(lab: () => Lab, withCommands: boolean): void {
 
   test.runIf(runsTier('all'))('the values of shovels and upstreams are predicted', async ({ onTestFinished }) => {
     const plugins = async (action: string) =>
-      outputOf(action, await operator.run('-n', host.node, 'plugins', action, 'rabbitmq_shovel', 'rabbitmq_federation'));
+      outputOf(
+        action,
+        await operator.run('-n', host.node, 'plugins', action, 'rabbitmq_shovel', 'rabbitmq_federation'),
+      );
     await plugins('enable');
     onTestFinished(async () => {
       await http('DELETE', `vhosts/${vhost}`);

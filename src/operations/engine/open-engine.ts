@@ -47,16 +47,16 @@ export function openEngine(console: RunConsole, run: string, plan: Plan, { membe
   // Without node turns no node goes down, and one address, such as a load balancer's, is enough.
   const lockMembers = plan.nodes.length > 0 ? members : members.map(({ name }) => ({ name, node: cluster }));
   const lock = new RunLock(lockMembers, record, clock);
+  const lockOfKind = (): Engine['lock'] => {
+    if (mayBeStopped(kind))
+      return lockWhileUp(lock, async (held) => kind === 'start-cluster' && (await isRestoredLock(held, members)));
+    if (kind === 'upgrade-all-at-once') return new OutageLock(lock, members, record, clock);
+    return cluster.awaitsInstall ? lockOnceInstalled(lock, cluster) : lock;
+  };
   return {
     ...{ run, plan, cluster, members, outsiders, clock, signal, person, emit },
     stopwatch,
-    lock: mayBeStopped(kind)
-      ? lockWhileUp(lock, async (held) => kind === 'start-cluster' && (await isRestoredLock(held, members)))
-      : kind === 'upgrade-all-at-once'
-        ? new OutageLock(lock, members, record, clock)
-        : cluster.awaitsInstall
-          ? lockOnceInstalled(lock, cluster)
-          : lock,
+    lock: lockOfKind(),
     confirm: (question) => withRendererSuspended(display.renderer, () => console.confirm(question)),
     readSecret: (prompt) => withRendererSuspended(display.renderer, () => console.readSecret(prompt)),
     file: (name) => join(journal().directory, name),
