@@ -129,6 +129,25 @@ describe('the configuration of a joining node', () => {
     ]);
   });
 
+  it.each(['MNESIA_DIR=/srv/$HOSTNAME', 'RABBITMQ_MNESIA_BASE="$BASE/data"'])(
+    'refuses the unknown directory %s',
+    (line) => {
+      const member = { [environmentFile]: line };
+      expect(plan({}, member).findings).toContain('blocker a data directory');
+      expect(plan({ [environmentFile]: 'MNESIA_BASE=/srv/mq # not $BASE' }, member).findings).toBe('');
+    },
+  );
+
+  it.each([
+    ['loopback_users = none', true],
+    ['loopback_users.guest = false\ndefault_pass = guest', true],
+    ['[{rabbit, [{loopback_users,\n []}, {default_user, <<"guest">>}]}].', true],
+    ['loopback_users = none\ndefault_pass = guest-2', false],
+    ['# loopback_users = none', false],
+  ])('with %j warns about guest: %s', (text, warns) => {
+    expect(plan({}, { [conf]: text }).findings.includes('lets anyone log in')).toBe(warns);
+  });
+
   it.each([
     ['stream.advertised_host', 'blocker'],
     ['default_pass', 'warning'],

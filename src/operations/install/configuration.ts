@@ -106,7 +106,34 @@ export function planConfiguration({ machine, files }: Configured, members: reado
       `its ${environmentFile} does not give the node its name: set NODENAME=${machine.node} there, and USE_LONGNAME=true for a long name`,
     );
   }
+  for (const { path, text } of settingsIn(result.files)) {
+    if (!/(MNESIA|QUORUM|STREAM)_(BASE|DIR)=[^#\n]*[$`]/.test(text)) continue;
+    report(
+      'blocker',
+      `a data directory in ${path} has a variable, so rabbitctl cannot check that it is empty: put that file on the machine, with the full path`,
+    );
+  }
+  if (admitsRemoteGuest(result.files)) {
+    report(
+      'warning',
+      `its loopback_users setting lets anyone log in as the administrator guest, password guest, ${members.length > 0 ? 'until the node has joined' : 'until that user is changed'}: set default_pass, or keep its client and management ports closed until then`,
+    );
+  }
   return result;
+}
+
+const settingsIn = (files: Files) =>
+  reachableFrom(files)
+    .filter(({ role }) => role === 'settings')
+    .map(({ path }) => ({ path, text: effectiveLines(files.get(path)?.content ?? '').join('\n') }));
+
+/** True if a node without data may accept guest/guest from the network, even if the cluster has deleted that user. */
+export function admitsRemoteGuest(files: Files): boolean {
+  const has = (pattern: RegExp) => settingsIn(files).some(({ text }) => pattern.test(text));
+  return (
+    has(/loopback_users(=none|\.guest=false|,?\s*\[\s*\])/) &&
+    !has(/(^|\{)default_(user|pass)[=,](?!\s*(<<)?["']?guest(["'#]|$))/m)
+  );
 }
 
 type Report = (level: RunFinding['level'], message: string) => void;

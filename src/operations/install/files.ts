@@ -65,7 +65,18 @@ export function reachableFrom(files: Files): readonly Reference[] {
   return [...found].map(([path, role]) => ({ path, role }));
 }
 
-const readScript = `
+/** Prints the mode for a copy. New directories are open to all, so a file from a closed one must protect itself. */
+export const copyModeFunction = `
+copy_mode() {
+  mode=$(stat -Lc %a "$1") above=$(readlink -f "$1")
+  while above=\${above%/*}; [ -n "$above" ]; do
+    case $(stat -c %a "$above") in *[0246]) mode=\${mode%?}0 ;; esac
+  done
+  echo "$mode"
+}
+`;
+
+const readScript = `${copyModeFunction}
 for path in /etc/rabbitmq/rabbitmq.conf /etc/rabbitmq/rabbitmq.config /etc/rabbitmq/advanced.config ${environmentFile} \\
   ${pluginsFile} /etc/rabbitmq/conf.d/*.conf ${dropInDirectory}/*.conf "$@"; do
   [ -e "$path" ] || continue
@@ -77,7 +88,7 @@ for path in /etc/rabbitmq/rabbitmq.conf /etc/rabbitmq/rabbitmq.config /etc/rabbi
   elif [ "$(stat -Lc %s "$path")" -gt 8388608 ]; then kind=large
   elif grep -qa 'PRIVATE KEY-----' "$path" || printf %s "$path" | grep -qE '\\.(key|p12|pfx|jks)$|key\\.der$'; then kind=key
   else kind=file; content=$(base64 -w0 "$path") || exit; fi
-  printf '%s %s %s %s\\n' "$kind" "$(stat -Lc %a "$path")" "$content" "$path"
+  printf '%s %s %s %s\\n' "$kind" "$(copy_mode "$path")" "$content" "$path"
 done
 `;
 
@@ -96,7 +107,19 @@ export async function applyFiles(member: QueryableMember, actions: readonly File
   }
 }
 
-// Writes as rabbitmq wherever that user can write. The size shows whether a lost connection cut the content short.
+/**
+ * Takes a path, a mode and the size, which shows whether a lost connection cut the content short. Replaces only a
+ * rabbitmq-env.conf without settings. Must contain no single quote.
+ */
+export const writeScript = `
+if [ -L "$1" ] || { [ -e "$1" ] && { [ "$1" != ${environmentFile} ] || grep -qE "^[[:space:]]*[^#[:space:]]" "$1"; }; }; then
+  echo "A link or file is already there, and rabbitctl does not replace it. Give it the right content, or remove it." >&2; exit 1
+fi
+mkdir -p "$(dirname "$1")" && new=$(mktemp "$1.XXXXXX") || exit
+cat >"$new" && [ "$(stat -c %s "$new")" = "$3" ] && chmod "$2" "$new" && sync "$new" && mv -fT "$new" "$1" || { rm -f "$new"; exit 1; }
+`;
+
+// Writes as rabbitmq wherever that user can write.
 const applyScript = `${becomeRabbitmq}
 action=$1 path=$2 mode=$3 size=$4
 umask 022
@@ -111,9 +134,7 @@ directory)
   as_rabbitmq test -w "$path" || [ -n "$(ls -A "$path" | grep -vxF lost+found)" ] || { is_plain && chown -h rabbitmq: "$path"; }
   require -w 'write to'; exit ;;
 write)
-  $as sh -c 'mkdir -p "$(dirname "$1")" && new=$(mktemp "$1.XXXXXX") || exit
-    cat >"$new" && [ "$(stat -c %s "$new")" = "$3" ] && chmod "$2" "$new" && sync "$new" && mv -fT "$new" "$1" || { rm -f "$new"; exit 1; }
-  ' sh "$path" "$mode" "$size" || exit ;;
+  $as sh -c '${writeScript}' sh "$path" "$mode" "$size" || exit ;;
 esac
 as_rabbitmq test -r "$path" || { is_plain && [ "$(stat -c %g "$path")" = 0 ] && chgrp -h rabbitmq "$path" && chmod g+r "$path"; }
 require -r read

@@ -128,9 +128,10 @@ systemctl reset-failed ${brokerUnit} 2>/dev/null
 systemctl start ${brokerUnit} || { systemctl stop ${brokerUnit}; exit 1; }
 `;
 
-/** Keeps an unfinished node from starting at the next boot. */
+/** Keeps an unfinished node from starting at the next boot. Before the installation begins, a service belongs to others. */
 export const disableScript = `${claimFunctions}
 require_claim
+if grep -q ' claimed$' ${claimFile} && [ ! -e ${startBlock} ]; then exit 0; fi
 if [ "$(systemctl show -p LoadState --value ${brokerUnit})" = loaded ]; then systemctl --quiet disable ${brokerUnit} || exit; fi
 rm -f ${startBlock} && systemctl daemon-reload
 `;

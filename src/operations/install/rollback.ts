@@ -1,12 +1,14 @@
 import { CliError } from '../../errors.js';
 import type { Engine } from '../engine/engine.js';
-import { jobName } from '../engine/job.js';
+import { jobName, runJob } from '../engine/job.js';
 import type { NodeContext } from '../engine/node-context.js';
 import { Paused } from '../engine/paused.js';
 import type { NodePlan } from '../engine/plan.js';
 import type { NodeAfterAbort, NodeStatusInput, Rollback } from '../engine/procedure.js';
 import { joiningNodeContext, joinRollback, joinStatus } from '../membership/join-rollback.js';
 import type { NodeStatus } from '../progress/status-text.js';
+import { admitsRemoteGuest } from './configuration.js';
+import { readFiles } from './files.js';
 import { keepFirstNode } from './first-node.js';
 import { disableScript, readMachine, releaseScript, runScript, type Stage } from './machine.js';
 import { type InstallFacts, ownerOf, readInstallFacts } from './steps.js';
@@ -36,16 +38,30 @@ async function chooseRollback(context: NodeContext, { isMember, stage }: Install
   const { engine, member, plan } = context;
   if (isMember) return joinRollback(engine, plan);
   if (stage === undefined) return { words: undefined, go: async () => {} };
+  const disable = async () =>
+    void (await runScript(member, 'cannot disable the service', disableScript, ownerOf(context)));
+  if (stage === 'claimed') {
+    return {
+      words: `${member.name} keeps its host names and packages; if this run began to install its service, that will be disabled`,
+      go: disable,
+    };
+  }
   if (stage !== 'started' || (await member.service.probe()).service !== 'active') {
     return {
       words: `${member.name} will stay stopped, with its service disabled; its packages, files, cookie and host names stay`,
-      go: async () => void (await runScript(member, 'cannot disable the service', disableScript, ownerOf(context))),
+      go: disable,
     };
   }
   if (engine.cluster.awaitsInstall) {
     return {
       words: `${member.name} will keep running alone, and gets the administrator`,
       go: () => keepFirstNode(context),
+    };
+  }
+  if (admitsRemoteGuest(await readFiles(member, 'rabbitmq'))) {
+    return {
+      words: `${member.name} is not a member; it will be stopped and disabled, because anyone could log in to it as guest`,
+      go: () => runJob(context, 'stop', member.service.stopArgv).then(disable),
     };
   }
   const { go } = await joinRollback(engine, plan);
