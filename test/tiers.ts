@@ -37,6 +37,7 @@ export const sweepFiles = [
   'hosts/local-nodes.test.ts',
   'hosts/login-shell.test.ts',
   'hosts/many-nodes.test.ts',
+  'hosts/migrate-queues-crash.test.ts',
   'hosts/plugin-clients.test.ts',
   'hosts/second-broker.test.ts',
   'lab/local-brokers.test.ts',

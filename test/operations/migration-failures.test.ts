@@ -6,12 +6,18 @@ import type { Engine } from '../../src/operations/engine/engine.js';
 import { lockOut } from '../../src/operations/migrate-queues/access.js';
 import { reopenVhost } from '../../src/operations/migrate-queues/finish.js';
 import { forwardExpired, moveToHolding, removeHolding } from '../../src/operations/migrate-queues/holding.js';
-import { abortInPlace } from '../../src/operations/migrate-queues/in-place.js';
+import { abortInPlace, convertInPlace } from '../../src/operations/migrate-queues/in-place.js';
 import { MigrationRun } from '../../src/operations/migrate-queues/migration-run.js';
-import { type Migration, migrationParameter, temporaryName } from '../../src/operations/migrate-queues/record.js';
+import {
+  type Migration,
+  migrationParameter,
+  parameterValue,
+  temporaryName,
+} from '../../src/operations/migrate-queues/record.js';
+import { planRun } from '../../src/operations/migrate-queues/run-plan.js';
 
 /** A run on 3.10.8 with the clients out. A shovel empties its source at once; a queue without a count is down. */
-function lockedOut(counts: Record<string, number | undefined>, changes: Partial<Migration> = {}) {
+function lockedOut(counts: Record<string, number | undefined>, changes: Partial<Migration> = {}, args = {}) {
   const writes = new Map<string, unknown>();
   const answers: Record<string, unknown> = {
     'vhosts/shop': {},
@@ -30,7 +36,7 @@ function lockedOut(counts: Record<string, number | undefined>, changes: Partial<
     if (path === 'queues/shop')
       return Object.entries(counts).flatMap(([name, messages]): Queue[] => {
         if (!query?.enable_queue_totals) return [{ name }];
-        return messages === undefined ? [] : [{ name, messages }];
+        return messages === undefined ? [] : [{ name, messages, arguments: args }];
       });
     return answers[path] ?? writes.get(`PUT ${path}`) ?? (writes.has(`POST ${path}`) ? [{}] : []);
   };
@@ -44,7 +50,7 @@ function lockedOut(counts: Record<string, number | undefined>, changes: Partial<
     signal: new AbortController().signal,
     lock: { check: async () => {}, announce: async () => {} },
     stopwatch: { waited: 0, waiting: (work: () => unknown) => work() },
-    plan: { members: [], options: { timeouts: { 'move-in': 2 } } },
+    plan: { members: [], options: { overrides: [], timeouts: { 'move-in': 2 } } },
     emit: () => {},
   } as unknown as Engine;
   const oldArguments = { 'x-dead-letter-exchange': 'dead' };
@@ -55,7 +61,7 @@ function lockedOut(counts: Record<string, number | undefined>, changes: Partial<
     access: { vhost: 'shop', since: 0, permissions: [{ user: 'app' }] },
     ...changes,
   } as unknown as Migration;
-  return { run: new MigrationRun(engine, record, '3.10.8', 'admin'), writes };
+  return { run: new MigrationRun(engine, record, '3.10.8', 'admin'), writes, answers };
 }
 
 it('sends what an entrance cannot route to a mirrored queue that refuses it, and removes that queue', async () => {
@@ -108,4 +114,52 @@ it('abort ends a finish whose new virtual host was deleted', async () => {
   expect([...writes.keys()]).toEqual(
     expect.arrayContaining(['PUT permissions/shop/app', `DELETE global-parameters/${migrationParameter('shop')}`]),
   );
+});
+
+it.each([
+  [{ 'x-max-length': 7 }, 3, 5],
+  [{ 'x-max-length': 8 }, 3, 0],
+  [{ 'x-max-length': 7, 'x-overflow': 'reject-publish' }, 3, 0],
+  [{ 'x-max-length-bytes': 100 }, 1, 5],
+  [{ 'x-max-length-bytes': 100 }, 0, 0],
+])('a repeated abort into a queue with %j and %i messages keeps %i of 5 held', async (args, orders, kept) => {
+  const [holding, other] = [temporaryName('orders', 'holding'), temporaryName('mail', 'holding')];
+  const counts: Record<string, number> = { orders, mail: 0, [holding]: 5, [other]: 2 };
+  const aborted = abortInPlace(lockedOut(counts, { access: undefined }, args).run);
+  await (kept > 0 ? expect(aborted).rejects.toThrow('could drop them from orders') : aborted);
+  expect([counts[holding], counts[other]]).toEqual([kept, 0]);
+});
+
+it('deletes no holding queue after a shortfall in move-in', async () => {
+  const counts = { orders: 4, [temporaryName('orders', 'holding')]: 0 };
+  const { run, writes } = lockedOut(counts, { done: ['prepare', 'move-out', 'replace'], held: [5, 0] });
+  await expect(convertInPlace(run)).rejects.toThrow('orders (5 before the move, 4 after it)');
+  expect([...writes.keys()].filter((write) => write.startsWith('DELETE queues'))).toEqual([]);
+});
+
+it('the plan of finish warns about delayed-message exchanges', async () => {
+  const { run, answers } = lockedOut({}, { way: 'beside', into: 'new', done: ['let-in'] });
+  Object.assign(answers, {
+    overview: {},
+    whoami: { name: 'admin' },
+    'vhosts/new': {},
+    nodes: [{ name: 'rabbit@mq1', running: false }],
+    'global-parameters': [{ name: migrationParameter('shop'), value: parameterValue(run.record, ['rabbit@mq1']) }],
+    'exchanges/shop': [
+      { name: 'later', type: 'x-delayed-message' },
+      { name: 'now', type: 'topic' },
+    ],
+  });
+  const cluster = {
+    api: run.api,
+    members: async () => [{ name: 'rabbit@mq1' }],
+    version: async () => ({ rabbitmq: run.version }),
+  };
+  const given = [cluster, { members: [] }, { overrides: [], migration: { vhost: 'shop', end: 'finish' } }];
+  const { verdicts } = await planRun(...(given as unknown as Parameters<typeof planRun>));
+  expect(verdicts).toContainEqual({
+    check: 'exchanges',
+    level: 'warning',
+    message: expect.stringMatching(/delayed-message.*: later$/),
+  });
 });

@@ -159,6 +159,15 @@ export function entersWithoutConnection({ component, value }: Parameter, vhost: 
   return component === 'shovel' && uris.some(enters);
 }
 
+/** True for a shovel with `src-exchange`, whose queue is exclusive. Any host in a URI may belong to this cluster. */
+export function dropsWhileKeptOut({ component, value }: Parameter, vhost: string): boolean {
+  const settings = asRecord(value);
+  if (component !== 'shovel' || settings['src-exchange'] === undefined) return false;
+  return uriKeys
+    .flatMap((key) => settings[key])
+    .some((uri) => localVhostOf(String(uri).replace(/\/\/[^/?]*/, '//')) === vhost);
+}
+
 /** Adds the paused login to the URIs of `vhost`, or removes it. */
 export function withPause(uri: unknown, vhost: string, paused: boolean): unknown {
   if (Array.isArray(uri)) return uri.map((one) => withPause(one, vhost, paused));

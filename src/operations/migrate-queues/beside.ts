@@ -158,7 +158,7 @@ export async function federate(run: MigrationRun, into: string): Promise<void> {
 }
 
 export async function stopFederation(run: MigrationRun, into: string): Promise<void> {
-  await removeTemporaryPolicies(run, into);
+  await removeTemporaryPolicies(run, into, `${temporaryPrefix}federation-`);
   await isFound(deleteParameter(run.api, { ...upstream, vhost: into }));
 }
 

@@ -1,21 +1,39 @@
 import { commandToType } from '../../advice.js';
-import { getMessages } from '../../api/messages.js';
 import { isFound } from '../../api/not-found.js';
 import { hasStatisticsDisabled } from '../../api/overview.js';
-import { listPolicies } from '../../api/policies.js';
+import { listVhostPermissions } from '../../api/permissions.js';
 import { listQueues, type Queue } from '../../api/queues.js';
 import { getVhost } from '../../api/vhosts.js';
 import { joinNames } from '../../checks/message-parts.js';
 import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
+import { CliError, Interrupted, Locked } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import type { ClosingWords } from '../engine/procedure.js';
-import { lockOut, refuseAllConnections, restoreAccess, returnPermissions, setConnectionLimit } from './access.js';
+import {
+  connectionsIn,
+  hasNoUser,
+  lockOut,
+  refuseAllConnections,
+  restoreAccess,
+  returnPermissions,
+  setConnectionLimit,
+  shovelsWithoutUser,
+} from './access.js';
 import { besideStates, copyTopology, federate, isDeclarable, nextCommands, stopFederation } from './beside.js';
-import { checkRoom } from './in-place.js';
-import { type MigrationRun, messagesIn, quorumCountSeconds, sum } from './migration-run.js';
-import { moveMessages, removeEntrances, stopShovels } from './move.js';
-import { policyDefinitionOf } from './plan/window-checks.js';
-import { directionOf, limitOf, temporaryName } from './record.js';
+import { bufferOf, leadersAreEmpty, moveAcross, removeBuffers, returnBuffered } from './buffers.js';
+import {
+  awaitQuorumCounts,
+  checkComplete,
+  checkRoom,
+  compareCounts,
+  missingText,
+  readPolicies,
+  reportDifferences,
+  settledDifferences,
+} from './counts.js';
+import { type MigrationRun, messagesIn, sum } from './migration-run.js';
+import { removeEntrances, stopShovels } from './move.js';
+import { directionOf, isTemporary, limitOf, type Migration } from './record.js';
 
 /**
  * Ends a migration to a new virtual host: closes one of the two and moves its messages to the other. The closed one is
@@ -28,10 +46,12 @@ export async function emptyVhost(run: MigrationRun, into: string): Promise<Closi
   await run.once('move-out', async () => {
     if (exists || from !== into) await stopFederation(run, into);
     if (exists) await run.wait(() => moveRest(run, from, to));
+    return compareTargets(run, from, to);
   });
   const rest = exists ? [...(await run.queues(from)).values()] : [];
   await run.always('clean-up', async () => {
     await removeEntrances(run, to);
+    if (exists) await removeBuffers(run, from);
     if (exists) await restoreAccess(run, { staysClosed: true });
     await returnPermissions(run);
     await run.deleteRecord();
@@ -41,6 +61,7 @@ export async function emptyVhost(run: MigrationRun, into: string): Promise<Closi
   return {
     message: `moved ${counted(sum(run.record.counted ?? []), 'message')} from ${from} to ${to}; ${from} now refuses all connections`,
     hint: [
+      proofText(run.record, to),
       left.length === 0
         ? `Its queues are empty. To delete it: ${commandToType('delete_vhost', [from])}`
         : `These streams and queues could not be moved, and keep their messages in ${from}: ${joinNames(left)}`,
@@ -49,36 +70,69 @@ export async function emptyVhost(run: MigrationRun, into: string): Promise<Closi
   };
 }
 
+function proofText({ expected, missing = 0 }: Migration, to: string): string {
+  if (expected === undefined)
+    return `Counts were not compared, because clients use ${to}. Each moved message left its queue only after ${to} had confirmed it. Messages that expired, or that a length limit dropped, would go unnoticed.`;
+  return missing > 0 ? missingText(missing) : `Counts were compared: no message is missing in ${to}.`;
+}
+
+/** Consumers would feign a loss, and publishers would hide one. */
+async function hasClients(run: MigrationRun, vhost: string): Promise<boolean> {
+  const connections = await connectionsIn(run, vhost, await listVhostPermissions(run.api, vhost));
+  return !connections.every(hasNoUser) || (await shovelsWithoutUser(run.api, vhost)).length > 0;
+}
+
+/** Throws CheckFailed if messages are missing in a virtual host that no client uses. */
+async function compareTargets(run: MigrationRun, from: string, to: string): Promise<Partial<Migration>> {
+  const { expected, aborting } = run.record;
+  if (expected === undefined) return {};
+  let isUsed = false;
+  const differences = await settledDifferences(run, async () => {
+    const found = await run.countedQueues(
+      expected.map(({ name }) => name),
+      to,
+    );
+    isUsed = await hasClients(run, to);
+    return isUsed ? [] : compareCounts(expected, (name) => messagesIn(found, name));
+  });
+  if (isUsed) return { expected: undefined };
+  const explanation = `No queue of ${from} was deleted. Messages may have expired, or been taken by a client that has left.`;
+  // An abort cannot be resumed, so nothing could end its pause.
+  if (!aborting) checkComplete(run, differences, `fewer messages are in ${to} than were counted`, explanation);
+  return { missing: reportDifferences(run, differences) };
+}
+
 const namesOf = (queues: readonly Queue[]): readonly string[] => queues.map(({ name = '' }) => name);
 
 /** Returns true once the queues are empty while no connection is allowed. */
 async function moveRest(run: MigrationRun, from: string, to: string): Promise<true | string> {
-  const { api, engine } = run;
+  const { api } = run;
   const movable = async () => {
     const queues = await run.countedQueues(namesOf([...(await run.queues(from)).values()].filter(isMovable)), from);
     return [...queues.values()].filter(isMovable);
   };
   await setConnectionLimit(api, from, undefined);
-  const quorum = namesOf((await movable()).filter((queue) => typeOfQueue(queue) === 'quorum'));
-  if (quorum.length > 0) {
-    run.report('the quorum queues have not published their counts yet');
-    await engine.clock.sleep(quorumCountSeconds * 1000, engine.signal);
+  const quorum = async () => namesOf((await movable()).filter((queue) => typeOfQueue(queue) === 'quorum'));
+  if ((await quorum()).length > 0) await awaitQuorumCounts(run);
+  const found = new Map((await movable()).map((queue) => [queue.name ?? '', queue]));
+  const sources = [...found.values()].filter((queue) => !isTemporary(queue));
+  const isFull = ({ messages }: Queue) => messages !== 0;
+  const pending = sources
+    .map(({ name = '', ...queue }) => ({ ...queue, name, messages: messagesIn(found, name, bufferOf(name)) }))
+    .filter(isFull);
+  const targets = await prepareTargets(run, from, to, pending);
+  if (run.record.counted === undefined) {
+    const expected = (await hasClients(run, to)) ? undefined : targets.map((target) => target.expected);
+    await run.save({ counted: pending.map(({ messages }) => messages), expected, missing: 0 });
   }
-  const full = (await movable()).filter(({ messages }) => messages !== 0);
-  const backlogs = await prepareTargets(run, from, to, full);
-  if (run.record.counted === undefined) await run.save({ counted: full.map(({ messages = 0 }) => messages) });
-  const moves = namesOf(full).map((name) => ({
-    name: temporaryName(name, 'out'),
-    source: name,
-    target: { queue: name },
-    backlog: backlogs.get(name),
-  }));
-  await moveMessages(run, moves, { from, to });
-  // Only a fetch asks the leader of a quorum queue. It puts a message back, if there is one.
-  for (const name of quorum) {
-    const found = await getMessages(api, from, name, { count: 1, ackmode: 'ack_requeue_true', truncate: 1 });
-    if (found.length > 0) return `queue ${name} is not empty yet`;
-  }
+  await moveAcross(
+    run,
+    { from, to },
+    sources.filter(isFull),
+    new Map(targets.map(({ name, backlog }) => [name, backlog])),
+  );
+  const answer = await leadersAreEmpty(run, from, await quorum());
+  if (answer !== true) return answer;
   await refuseAllConnections(run, from);
   const refilled = namesOf((await movable()).filter(({ messages }) => messages !== 0));
   return refilled.length === 0 || `messages still arrive in ${joinNames(refilled)}`;
@@ -88,7 +142,7 @@ async function moveRest(run: MigrationRun, from: string, to: string): Promise<tr
 export const isMovable = (queue: Queue): boolean =>
   typeOfQueue(queue) !== 'stream' && !queue.auto_delete && isDeclarable(queue);
 
-/** Declares the missing targets and checks the length limits of all. Returns the backlog of each source. */
+/** Declares the missing targets and checks the length limits of all. Returns backlogs and expected counts. */
 async function prepareTargets(run: MigrationRun, from: string, to: string, sources: readonly Queue[]) {
   const { api } = run;
   const before = await run.queues(to);
@@ -99,26 +153,30 @@ async function prepareTargets(run: MigrationRun, from: string, to: string, sourc
     );
     await copyTopology(run, [from, to], missing);
   }
-  const [targets, policies, operatorPolicies] = await Promise.all([
-    run.queues(to),
-    listPolicies(api, to),
-    listPolicies(api, to, 'operator-policies'),
+  const [targets, policyOf, sourcePolicyOf] = await Promise.all([
+    run.countedQueues(namesOf(sources), to),
+    readPolicies(run, to),
+    readPolicies(run, from),
   ]);
   const statistics = (await hasStatisticsDisabled(api))
     ? []
     : await listQueues(api, from, ['messages', 'message_bytes']);
   const sizes = new Map(statistics.map((queue) => [queue.name, Number(queue.message_bytes) / Number(queue.messages)]));
-  return new Map(
-    sources.map(({ name = '', messages = 0 }) => {
-      const target = targets.get(name) ?? {};
-      const policy = policyDefinitionOf(target, { policies, operatorPolicies }, run.version);
-      const size = Number.isFinite(sizes.get(name)) ? Number(sizes.get(name)) : 0;
-      const total = messages + messagesIn(targets, name);
-      checkRoom(run, name, total, limitOf('max-length', target.arguments, policy));
-      checkRoom(run, name, Math.round(total * size), limitOf('max-length-bytes', target.arguments, policy), 'byte');
-      return [name, { messages, bytes: messages * size }];
-    }),
-  );
+  return sources.map((source) => {
+    const { name = '', messages = 0 } = source;
+    const target = targets.get(name) ?? {};
+    const policy = policyOf(target);
+    const size = Number.isFinite(sizes.get(name)) ? Number(sizes.get(name)) : 0;
+    const total = messages + messagesIn(targets, name);
+    checkRoom(run, name, total, limitOf('max-length', target.arguments, policy));
+    checkRoom(run, name, Math.round(total * size), limitOf('max-length-bytes', target.arguments, policy), 'byte');
+    const ttls = [
+      limitOf('message-ttl', target.arguments, policy),
+      limitOf('message-ttl', source.arguments, sourcePolicyOf(source)),
+    ];
+    const expected = { name, messages: total, hasTtl: ttls.some(Number.isFinite) };
+    return { name, expected, backlog: { messages, bytes: messages * size } };
+  });
 }
 
 /** Undoes an interrupted `emptyVhost`: both virtual hosts serve clients again. Moved messages stay where they are. */
@@ -128,6 +186,15 @@ export async function reopenVhost(run: MigrationRun, into: string): Promise<Clos
   const [hasSource, hasTarget] = await Promise.all([exists(from), exists(to)]);
   await run.always('let-in', async () => {
     await stopShovels(run, { from, to });
+    try {
+      if (hasSource) await returnBuffered(run, from);
+    } catch (error) {
+      if (!(error instanceof CliError) || error instanceof Locked || error instanceof Interrupted) throw error;
+      await stopShovels(run, { from, to: from });
+      await restoreAccess(run);
+      run.warn(`clients may use ${from} again, but messages remain in holding queues: repeat the abort`);
+      throw error;
+    }
     if (hasSource) await restoreAccess(run);
     if (hasTarget) await removeEntrances(run, to);
   });
@@ -139,6 +206,6 @@ export async function reopenVhost(run: MigrationRun, into: string): Promise<Clos
   }
   await run.always('federate', () => federate(run, into));
   await returnPermissions(run);
-  await run.save({ way: 'beside', done: besideStates, aborting: false, counted: undefined });
+  await run.save({ way: 'beside', done: besideStates, aborting: false, counted: undefined, expected: undefined });
   return { message: `clients may use both ${from} and ${to}`, hint: nextCommands(run.record).join('\n') };
 }

@@ -14,7 +14,7 @@ import { collectItems } from '../../items.js';
 import { type MigrationRun, messagesIn, type QueuesByName } from './migration-run.js';
 import { declareEntrance, type Move, moveMessages, priorityAbove, removeEntrances } from './move.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
-import { deadLetterRoute, isTemporary, temporaryName, temporaryPrefix } from './record.js';
+import { deadLetterRoute, temporaryName, temporaryPrefix } from './record.js';
 
 export const policyKinds: readonly PolicyKind[] = ['policies', 'operator-policies'];
 
@@ -42,12 +42,8 @@ export function writePolicy({ api }: MigrationRun, vhost: string, policy: Policy
   return putPolicy(api, vhost, name, { pattern, definition, priority, 'apply-to': applyTo }, kind);
 }
 
-/** Outranks all policies, so that their limits and TTLs do not reach the temporary objects. */
 export async function putHoldingPolicy(run: MigrationRun, kind: PolicyKind): Promise<void> {
-  const { vhost, queues, copies } = run.record;
-  const present = await listPolicies(run.api, vhost, kind);
-  const isOperator = kind === 'operator-policies';
-  if (isOperator && present.length === 0) return;
+  const { vhost, queues } = run.record;
   const storage = {
     ...(!isAtLeast(run.version, '3.12.0') && { 'queue-mode': 'lazy' }),
     ...(queues.some(({ mirrored }) => mirrored) && {
@@ -56,6 +52,15 @@ export async function putHoldingPolicy(run: MigrationRun, kind: PolicyKind): Pro
       'ha-sync-mode': 'automatic',
     }),
   };
+  await putTemporaryPolicy(run, vhost, kind, storage);
+}
+
+/** Outranks all policies, so that their limits and TTLs do not reach the temporary objects. */
+export async function putTemporaryPolicy(run: MigrationRun, vhost: string, kind: PolicyKind, storage: Settings = {}) {
+  const { copies } = run.record;
+  const present = await listPolicies(run.api, vhost, kind);
+  const isOperator = kind === 'operator-policies';
+  if (isOperator && present.length === 0) return;
   const policy = {
     ...{ name: `${temporaryPrefix}holding`, pattern: `^${temporaryPrefix.replace('.', '\\.')}` },
     ...{ priority: priorityAbove([...present, ...copies]), 'apply-to': isOperator ? 'queues' : 'all' },
@@ -145,9 +150,13 @@ export async function removeHolding(run: MigrationRun): Promise<void> {
   await removeTemporaryPolicies(run, record.vhost);
 }
 
-export async function removeTemporaryPolicies({ api }: MigrationRun, vhost: string): Promise<void> {
+export async function removeTemporaryPolicies(
+  { api }: MigrationRun,
+  vhost: string,
+  prefix = temporaryPrefix,
+): Promise<void> {
   for (const kind of policyKinds) {
-    const policies = (await listPolicies(api, vhost, kind)).filter(isTemporary);
+    const policies = (await listPolicies(api, vhost, kind)).filter(({ name }) => name?.startsWith(prefix));
     for (const { name = '' } of policies) await isFound(deletePolicy(api, vhost, name, kind));
   }
 }

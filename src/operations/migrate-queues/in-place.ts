@@ -11,6 +11,16 @@ import { duration } from '../../format/time-text.js';
 import type { ClosingWords } from '../engine/procedure.js';
 import { lockOut, restoreAccess, returnPermissions, setConnectionLimit } from './access.js';
 import {
+  checkComplete,
+  checkRoom,
+  compareCounts,
+  missingText,
+  noRoomError,
+  reportDifferences,
+  settledDifferences,
+  withoutRoom,
+} from './counts.js';
+import {
   countAll,
   forwardExpired,
   heldFor,
@@ -20,7 +30,7 @@ import {
   prepare,
   removeHolding,
 } from './holding.js';
-import { isSilent, type MigrationRun, messagesIn, quorumCountSeconds, sum } from './migration-run.js';
+import { isSilent, type MigrationRun, messagesIn, sum } from './migration-run.js';
 import { stopShovels } from './move.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
 import { limitOf, type Migration } from './record.js';
@@ -34,9 +44,16 @@ export async function convertInPlace(run: MigrationRun): Promise<ClosingWords> {
   if (!run.record.done.includes('move-in')) await run.always('lock-out', () => lockOut(run, vhost));
   await run.once('move-out', () => moveOut(run));
   await run.once('replace', async () => {
+    checkComplete(
+      run,
+      await compareWith(run, run.record.held),
+      fewerHeld,
+      `No further queue was deleted. ${lossCauses}`,
+    );
     await replaceQueues(run);
     const now = await countAll(run);
-    return { held: queues.map(({ name }) => heldFor(now, name)) };
+    // A loss during the replacement must show in the next comparison.
+    return { held: queues.map(({ name }, index) => Math.max(heldFor(now, name), run.record.held?.[index] ?? 0)) };
   });
   await run.once('move-in', () => moveIn(run));
   await run.once('let-in', async () => {
@@ -48,7 +65,7 @@ export async function convertInPlace(run: MigrationRun): Promise<ClosingWords> {
   const { counted: counts = [], windowSeconds = 0, missing = 0 } = run.record;
   const hints = [
     `Clients were kept out for ${duration(windowSeconds)}; the plan predicted ${duration(predictedSeconds)}.`,
-    ...(missing > 0 ? [`${counted(missing, 'message')} expired or went missing on the way: see the warnings.`] : []),
+    ...(missing > 0 ? [missingText(missing)] : []),
     ...mirroring,
   ];
   const message = `converted ${counted(queues.length, 'queue')} of ${vhost} with ${counted(sum(counts), 'message')} to quorum queues`;
@@ -72,90 +89,52 @@ async function moveOut(run: MigrationRun): Promise<Partial<Migration>> {
     await run.save({ counted: queues.map(({ name }) => messagesIn(found, name)) });
   }
   await moveToHolding(run, queues);
-  const found = await countAll(run);
-  const differences = compareCounts(
-    queues,
-    run.record.counted,
-    (name) => heldFor(found, name) + messagesIn(found, name),
+  const differences = await compareWith(run, run.record.counted);
+  checkComplete(
+    run,
+    differences,
+    fewerHeld,
+    'No queue was deleted. The usual cause is messages with the property expiration, which a queue counts until they reach its head.',
   );
-  const unexplained = differences.filter(({ queue, missing }) => missing > 0 && !hasTtl(queue));
-  if (unexplained.length > 0)
-    refuseUnlessAllowed(
-      run,
-      `fewer messages are held than were counted: ${joinNames(unexplained.map(({ text }) => text))}`,
-      'No queue was deleted. The usual cause is messages with the property expiration, which a queue counts until they reach its head.',
-    );
+  const found = await countAll(run);
   for (const queue of queues) checkRoom(run, queue.name, heldFor(found, queue.name), maxLengthOf(queue));
-  return { missing: reportDifferences(run, differences) };
+  return { missing: reportDifferences(run, differences), held: queues.map(({ name }) => heldFor(found, name)) };
 }
 
+const fewerHeld = 'fewer messages are held than were counted';
+const lossCauses = 'Messages may have expired, or been transient on a node that restarted.';
+
 async function moveIn(run: MigrationRun): Promise<Partial<Migration>> {
-  const { queues, held, missing = 0 } = run.record;
+  const { held, missing = 0 } = run.record;
   await moveFromHolding(run);
-  const deadline = run.engine.clock.now() + quorumCountSeconds * 1000;
-  let differences: readonly Difference[] = [];
-  // The queues are new and have no consumers, so an old count can only be too low. Pausing would bring nothing back.
-  await run.wait(
-    async () => {
-      const found = await countAll(run);
-      differences = compareCounts(queues, held, (name) => messagesIn(found, name) + heldFor(found, name));
-      const isComplete = differences.every((difference) => difference.missing < 0);
-      return isComplete || run.engine.clock.now() > deadline || 'the quorum queues have not published their counts yet';
-    },
-    { timeout: 3 * quorumCountSeconds },
+  // The queues are new and have no consumers, so an old count can only be too low.
+  const differences = await settledDifferences(run, () => compareWith(run, held));
+  checkComplete(
+    run,
+    differences,
+    'fewer messages arrived than were held',
+    `No holding queue was deleted. ${lossCauses}`,
   );
   return { missing: missing + reportDifferences(run, differences) };
 }
 
-interface Difference {
-  readonly queue: PlannedQueue;
-  /** Negative for a surplus. */
-  readonly missing: number;
-  readonly text: string;
-}
-
-const compareCounts = (
-  queues: readonly PlannedQueue[],
-  before: readonly number[] | undefined,
-  count: (name: string) => number,
-): readonly Difference[] =>
-  queues.flatMap((queue, index) => {
-    const [expected, found] = [before?.[index] ?? 0, count(queue.name)];
-    return found === expected
-      ? []
-      : [{ queue, missing: expected - found, text: `${queue.name} (${expected} before the move, ${found} after it)` }];
-  });
-
-/** Returns the number of missing messages. */
-function reportDifferences(run: MigrationRun, differences: readonly Difference[]): number {
-  for (const { queue, missing, text } of differences) {
-    if (missing < 0) run.warn(`queue ${text} has gained messages: dead letters, or duplicates from a restarted shovel`);
-    else
-      run.warn(`queue ${text} has fewer messages: ${hasTtl(queue) ? 'it has a message TTL' : 'they may have expired'}`);
-  }
-  return sum(differences.map(({ missing }) => Math.max(0, missing)));
+/** Compares earlier counts with the messages in each queue and its holding queues. */
+async function compareWith(run: MigrationRun, before: readonly number[] = []) {
+  const found = await countAll(run);
+  return compareCounts(
+    run.record.queues.map((queue, index) => ({
+      name: queue.name,
+      messages: before[index] ?? 0,
+      hasTtl: hasTtl(queue),
+    })),
+    (name) => messagesIn(found, name) + heldFor(found, name),
+  );
 }
 
 const hasTtl = ({ oldArguments, before }: PlannedQueue) =>
   Number.isFinite(limitOf('message-ttl', oldArguments, before.definition));
 
 const maxLengthOf = (queue: PlannedQueue) => limitOf('max-length', queue.arguments, queue.after.definition);
-
-/** Throws CheckFailed if a queue would drop or refuse messages. */
-export function checkRoom(run: MigrationRun, name: string, needed: number, limit: number, unit = 'message'): void {
-  if (needed <= limit) return;
-  refuseUnlessAllowed(
-    run,
-    `queue ${name} would hold ${counted(needed, unit)}, and its limit is ${limit}`,
-    'It would drop or refuse the excess. Abort, and let consumers shorten it.',
-  );
-}
-
-function refuseUnlessAllowed({ engine }: MigrationRun, message: string, explanation: string): void {
-  if (engine.plan.options.overrides.includes('missing-messages')) return;
-  const resume = commandToType('migrate-queues resume', [], { 'allow-missing-messages': true });
-  throw new CheckFailed(message, { hint: `${explanation}\nTo accept this: ${resume}` });
-}
 
 async function letIn(run: MigrationRun): Promise<void> {
   const { vhost, queues, defaultQueueType: type } = run.record;
@@ -180,6 +159,21 @@ async function mirroringHint({ api, record: { vhost, queues } }: MigrationRun): 
     );
 }
 
+/** Moves held messages to the queues that have room for them. Returns the names of the other queues. */
+async function returnHeld(run: MigrationRun, queues: readonly PlannedQueue[]): Promise<readonly string[]> {
+  const full = await withoutRoom(
+    run,
+    run.record.vhost,
+    queues.map(({ name }) => name),
+    holdingNames,
+  );
+  await moveFromHolding(
+    run,
+    queues.filter(({ name }) => !full.includes(name)),
+  );
+  return full;
+}
+
 /** Returns all held messages to the queues of their names, of whichever type these are, and lets the clients in. */
 export async function abortInPlace(run: MigrationRun): Promise<ClosingWords> {
   const { api, record } = run;
@@ -192,16 +186,10 @@ export async function abortInPlace(run: MigrationRun): Promise<ClosingWords> {
       if (access !== undefined) await setConnectionLimit(api, vhost, undefined);
       const found = await run.queues();
       const running = queues.filter(({ name }) => ![name, ...holdingNames(name)].some((one) => isSilent(found, one)));
-      for (const { name } of queues.filter(
-        (queue) => messagesIn(found, queue.name) + heldFor(found, queue.name) > maxLengthOf(queue),
-      ))
-        run.warn(`queue ${name} may exceed its length limit when its messages return, and drop or refuse the excess`);
       try {
-        if (running.length < queues.length) {
-          await moveFromHolding(run, running);
-          await countAll(run);
-        }
-        await moveFromHolding(run);
+        if (running.length < queues.length) await returnHeld(run, running);
+        const full = await returnHeld(run, queues);
+        if (full.length > 0) throw noRoomError(full);
         await forwardExpired(run);
       } catch (error) {
         if (!(error instanceof CliError) || error instanceof Locked || error instanceof Interrupted) throw error;

@@ -24,7 +24,7 @@ export interface Move {
   readonly backlog?: Backlog | undefined;
 }
 
-interface Route {
+export interface Route {
   readonly from: string;
   readonly to: string;
 }

@@ -70,7 +70,7 @@ async function planAbort(engine: Engine): Promise<Abort> {
   }
   if (way === 'beside')
     return abort([`${into} is closed, and its messages move to ${vhost}.`], () => emptyVhost(run, into));
-  if (run.record.done.includes('move-out') && run.record.access === undefined)
+  if (run.record.done.includes('move-out') && run.record.access === undefined && run.record.buffered === undefined)
     return abort(['All messages have moved, so only the clean-up remains.'], () => emptyVhost(run, into));
   return abort([`Clients may use both ${vhost} and ${into} again. Messages that have moved stay where they are.`], () =>
     reopenVhost(run, into),

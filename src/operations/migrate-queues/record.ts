@@ -34,11 +34,22 @@ export interface Migration {
   readonly bindings?: readonly Binding[];
   /** Messages in each source queue once the clients were out; in place, in the order of `queues`. */
   readonly counted?: readonly number[] | undefined;
-  /** Messages held for each of `queues` once all were replaced. */
+  /** Messages held for each of `queues` since `move-out`. */
   readonly held?: readonly number[];
+  /** Queues whose messages pass through a buffer on their way to another virtual host. */
+  readonly buffered?: readonly string[] | undefined;
+  /** What the queues of the other virtual host must hold in the end. Absent if clients use it. */
+  readonly expected?: readonly ExpectedCount[] | undefined;
   /** Messages that were counted before a move and not after it. */
   readonly missing?: number;
   readonly windowSeconds?: number;
+}
+
+export interface ExpectedCount {
+  readonly name: string;
+  readonly messages: number;
+  /** A message TTL explains a lower count. */
+  readonly hasTtl: boolean;
 }
 
 export interface SavedAccess {

@@ -3,12 +3,14 @@ import { printJson } from '../../api/json.js';
 import { emptyIfNotFound, isFound } from '../../api/not-found.js';
 import { listParameters } from '../../api/parameters.js';
 import { listVhostPermissions } from '../../api/permissions.js';
+import { exchangeItems } from '../../api/topology.js';
 import { checkVhost, getVhost } from '../../api/vhosts.js';
 import { joinNames } from '../../checks/message-parts.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { ClusterState } from '../../cluster/lock/state-name.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
+import { collectItems } from '../../items.js';
 import type { PlanResult } from '../engine/procedure.js';
 import type { RunOptions } from '../engine/run-options.js';
 import type { RunNodes } from '../member.js';
@@ -131,6 +133,7 @@ async function planEnd(cluster: Cluster, migration: Migration, { overrides }: Ru
   const queues = survey.vhosts.flatMap((vhost) => vhost.queues);
   const admitted = new Set((await listVhostPermissions(api, to)).map(({ user }) => user));
   const strangers = permissions.filter(({ user }) => !admitted.has(user)).map(({ user = '' }) => ({ name: user }));
+  const exchanges = await collectItems(exchangeItems(api, from, ['name', 'type']));
   const clients = await connectedClientLines(cluster, from);
   const verdicts: readonly Verdict[] = [
     ...clusterVerdicts(survey, plans, { into: to }).map(
@@ -150,6 +153,12 @@ async function planEnd(cluster: Cluster, migration: Migration, { overrides }: Ru
       'warning',
       queues.filter((queue) => !isMovable(queue)),
       'the messages of streams and of exclusive, auto-delete and server-named queues are not moved',
+    ),
+    ...about(
+      'exchanges',
+      'warning',
+      exchanges.filter(({ type }) => type === 'x-delayed-message'),
+      `messages that wait in a delayed-message exchange are not counted or moved, and are lost when ${from} is deleted; let them reach their queues first. Exchanges`,
     ),
   ];
   const messages = sum(queues.filter(isMovable).map(({ messages = 0 }) => messages));

@@ -12,6 +12,7 @@ import type { RunProgress } from '../engine/procedure.js';
 import type { QueueStatus } from '../progress/status-text.js';
 import { connectionsIn, connectionText, hasNoUser } from './access.js';
 import { nextCommands } from './beside.js';
+import { bufferOf } from './buffers.js';
 import { holdingNames } from './holding.js';
 import type { QueuesByName } from './migration-run.js';
 import { type Migration, parseMigration, readMigrations } from './record.js';
@@ -51,7 +52,10 @@ export async function queuesOf(api: ManagementApi, vhost: string): Promise<Queue
   return new Map(all.filter((queue) => queue.vhost === vhost).map((queue) => [queue.name ?? '', queue]));
 }
 
-async function placesOf(api: ManagementApi, { vhost, into, queues }: Migration): Promise<readonly QueueStatus[]> {
+async function placesOf(
+  api: ManagementApi,
+  { vhost, into, queues, buffered = [] }: Migration,
+): Promise<readonly QueueStatus[]> {
   const place = (present: QueuesByName, queue: string, name = queue): readonly QueueStatus[] => {
     const found = present.get(name);
     return found === undefined
@@ -61,8 +65,9 @@ async function placesOf(api: ManagementApi, { vhost, into, queues }: Migration):
   const old = await queuesOf(api, vhost);
   if (into === undefined)
     return queues.flatMap(({ name }) => [name, ...holdingNames(name)].flatMap((holder) => place(old, name, holder)));
+  const owners = new Map(buffered.map((name) => [bufferOf(name), name]));
   return [old, await queuesOf(api, into)].flatMap((present) =>
-    [...present.keys()].flatMap((name) => place(present, name)),
+    [...present.keys()].flatMap((name) => place(present, owners.get(name) ?? name, name)),
   );
 }
 

@@ -6,6 +6,7 @@ import { measureSpeed, referenceSpeed, type Speed } from './speed.js';
 import { type MigrationSurvey, takeMigrationSurvey } from './survey.js';
 import { vhostVerdicts } from './vhost-checks.js';
 import { planVhost, type Selection, type VhostPlan } from './vhost-plan.js';
+import { exchangeShovelWarning } from './window-checks.js';
 
 export interface MigrationPlan {
   readonly survey: MigrationSurvey;
@@ -59,6 +60,7 @@ export function planFromSurvey(
           selection,
         )),
     ...withWork.flatMap(({ vhost, plan }) => vhostVerdicts(survey, vhost, plan)),
+    ...withWork.flatMap(({ vhost, plan }) => (plan.into === undefined ? exchangeShovelWarning(vhost) : [])),
     ...unknownPolicy(survey, selection),
   ];
   const failed = new Set(found.filter(({ level }) => level !== 'ok').map(({ check }) => check));

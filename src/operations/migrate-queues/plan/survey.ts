@@ -5,6 +5,7 @@ import { type LimitValues, listVhostLimits } from '../../../api/limits.js';
 import type { ManagementApi } from '../../../api/management-api.js';
 import { type ClusterNode, listNodes } from '../../../api/nodes.js';
 import { hasStatisticsDisabled } from '../../../api/overview.js';
+import { listParameters } from '../../../api/parameters.js';
 import { listVhostPermissions, type Permission } from '../../../api/permissions.js';
 import { listPolicies } from '../../../api/policies.js';
 import { listQueues, type Queue } from '../../../api/queues.js';
@@ -16,6 +17,7 @@ import { settingsOfTerms } from '../../../checks/tables/config-settings.js';
 import type { Cluster } from '../../../cluster/cluster.js';
 import type { VhostObjects } from '../../../cluster/definitions/quorum/convert.js';
 import { collectItems } from '../../../items.js';
+import { dropsWhileKeptOut } from '../access.js';
 
 /** The facts that a migration is planned from. */
 export interface MigrationSurvey {
@@ -50,6 +52,8 @@ export interface VhostSurvey extends VhostObjects {
   readonly connections: readonly ClientConnection[];
   readonly channels: readonly Channel[];
   readonly consumers: readonly Consumer[];
+  /** Names of the shovels that read from an exchange and have an end in this virtual host. */
+  readonly exchangeShovels?: readonly string[];
 }
 
 /** Surveys one virtual host, or all. Only reads. Throws API errors, and DataError if the virtual host does not exist. */
@@ -57,7 +61,7 @@ export async function takeMigrationSurvey(cluster: Cluster, only: string | undef
   const { api } = cluster;
   if (only !== undefined) await checkVhost(api, only);
   const hasStatistics = !(await hasStatisticsDisabled(api));
-  const [{ rabbitmq }, user, nodes, flags, all, limits, connections, channels] = await Promise.all([
+  const [{ rabbitmq }, user, nodes, flags, all, limits, connections, channels, parameters] = await Promise.all([
     cluster.version(),
     whoAmI(api),
     listNodes(api, hasStatistics ? nodeColumns : ['name', 'running']),
@@ -66,6 +70,7 @@ export async function takeMigrationSurvey(cluster: Cluster, only: string | undef
     listVhostLimits(api),
     listClientConnections(api),
     hasStatistics ? collectItems(channelItems(api, ['name', 'vhost', 'global_prefetch_count'])) : [],
+    listParameters(api),
   ]);
   const settings = await readSettings(cluster, nodes);
   const vhosts: VhostSurvey[] = [];
@@ -76,6 +81,9 @@ export async function takeMigrationSurvey(cluster: Cluster, only: string | undef
       limits: limits.find(isOwn)?.value ?? {},
       connections: connections.filter(isOwn),
       channels: channels.filter(isOwn),
+      exchangeShovels: parameters
+        .filter((one) => dropsWhileKeptOut(one, vhost.name ?? ''))
+        .map(({ name = '' }) => name),
     });
   }
   return {

@@ -4,7 +4,7 @@ import { joinNames } from '../../../checks/message-parts.js';
 import { typeOfQueue, type VhostObjects } from '../../../cluster/definitions/quorum/convert.js';
 import { currentPolicy, withDefaults } from '../../../cluster/definitions/quorum/policy-choice.js';
 import { mergeDefinitions, type Settings } from '../../../cluster/definitions/quorum/settings.js';
-import type { RunFinding } from '../../preflight/verdict.js';
+import type { RunFinding, Verdict } from '../../preflight/verdict.js';
 import { deadLetterRoute, isTemporary } from '../record.js';
 import type { VhostSurvey } from './survey.js';
 import { convertedQueues, type VhostPlan } from './vhost-plan.js';
@@ -36,6 +36,12 @@ export function windowBlockers(vhost: VhostSurvey, plan: VhostPlan, version: str
       limit < needed &&
       `max-queues is ${limit}, and the run needs ${needed} with its temporary queues\nChange the limit: ${commandToType('set_vhost_limits', ['DEFINITION'], { vhost: vhost.name })}`,
   ].flatMap((message) => (message === false ? [] : [{ level: 'blocker', message }]));
+}
+
+export function exchangeShovelWarning({ name, exchangeShovels = [] }: VhostSurvey): readonly Verdict[] {
+  if (exchangeShovels.length === 0) return [];
+  const message = `shovels with src-exchange lose their backlog, and all that is published, while they are kept out of ${name}: ${joinNames(exchangeShovels)}\nBind a durable queue to the exchange, and make it their src-queue first.`;
+  return [{ check: 'links', level: 'warning', message }];
 }
 
 /** Returns the merged keys of a queue's policy and operator policy, without waiting for the statistics. */

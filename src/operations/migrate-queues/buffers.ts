@@ -1,0 +1,149 @@
+// A shovel returns a refused message to its source and gets it again at once, so a quorum queue would reach its delivery
+// limit within moments and drop it. Such a queue is emptied into a buffer first: a holding queue without any limit.
+// A buffer is a quorum queue too, because a classic queue refuses messages while its node is down.
+
+import { getMessages } from '../../api/messages.js';
+import { isFound } from '../../api/not-found.js';
+import { deleteQueue, type Queue } from '../../api/queues.js';
+import { declareQueue } from '../../api/topology.js';
+import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
+import { reassignPolicies } from '../../cluster/definitions/quorum/policy-choice.js';
+import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/settings.js';
+import { CheckFailed } from '../../errors.js';
+import { setConnectionLimit } from './access.js';
+import { awaitQuorumCounts, noRoomError, readPolicies, withoutRoom } from './counts.js';
+import { policyKinds, putTemporaryPolicy, removeTemporaryPolicies } from './holding.js';
+import { type MigrationRun, messagesIn } from './migration-run.js';
+import { type Move, moveMessages, type Route, removeEntrances, stopShovels } from './move.js';
+import type { Backlog } from './plan/speed.js';
+import { deadLetterRoute, temporaryName } from './record.js';
+
+export const bufferOf = (queue: string): string => temporaryName(queue, 'holding');
+
+/** Since 4.0 there is a default limit, and a negative one means none. */
+function hasDeliveryLimit(queue: Queue, policy: Settings, version: string): boolean {
+  if (typeOfQueue(queue) !== 'quorum') return false;
+  const limits = [queue.arguments?.['x-delivery-limit'], policy['delivery-limit']].filter((one) => one !== undefined);
+  if (!isAtLeast(version, '4.0.0')) return limits.length > 0;
+  return limits.length === 0 || limits.some((limit) => Number(limit) >= 0);
+}
+
+/** Moves the messages of the sources and of all buffers to the queues of the same names in another virtual host. */
+export async function moveAcross(
+  run: MigrationRun,
+  route: Route,
+  sources: readonly Queue[],
+  backlogs: ReadonlyMap<string, Backlog>,
+): Promise<void> {
+  const { from } = route;
+  const policyOf = await readPolicies(run, from);
+  const isLimited = (queue: Queue) => hasDeliveryLimit(queue, policyOf(queue), run.version);
+  const limited = sources.filter(isLimited);
+  const out = (name: string, role: 'out' | 'relay', queue: string): Move => ({
+    name: temporaryName(name, role),
+    source: name,
+    target: { queue },
+    backlog: backlogs.get(name),
+  });
+  const direct = sources.filter((queue) => !isLimited(queue)).map(({ name = '' }) => out(name, 'out', name));
+  // Even an empty move would stop the shovels that a killed run has left for a later one.
+  if (direct.length > 0) await moveMessages(run, direct, route);
+  if (limited.length > 0) {
+    await declareBuffers(run, from, limited, policyOf);
+    await moveMessages(
+      run,
+      limited.map(({ name = '' }) => out(name, 'relay', bufferOf(name))),
+      { from, to: from },
+    );
+  }
+  const onward = (run.record.buffered ?? []).map((name) => fromBuffer(name, backlogs.get(name)));
+  await stopShovels(run, route, new Set(onward.map(({ name }) => name)));
+  if (onward.length === 0) return;
+  await awaitQuorumCounts(run);
+  await moveMessages(run, onward, route);
+}
+
+const fromBuffer = (queue: string, backlog?: Backlog): Move => ({
+  name: temporaryName(queue, 'in'),
+  source: bufferOf(queue),
+  target: { queue },
+  backlog,
+});
+
+async function declareBuffers(
+  run: MigrationRun,
+  vhost: string,
+  queues: readonly Queue[],
+  policyOf: (queue: Queue) => Settings,
+) {
+  await run.save({ buffered: [...new Set([...(run.record.buffered ?? []), ...queues.map(({ name = '' }) => name)])] });
+  for (const kind of policyKinds) await putTemporaryPolicy(run, vhost, kind);
+  const present = await run.queues(vhost);
+  await run.each(
+    queues.filter(({ name = '' }) => !present.has(bufferOf(name))),
+    (queue) => {
+      const { exchange, routingKey } = deadLetterRoute(queue.arguments, policyOf(queue));
+      const args = {
+        'x-queue-type': 'quorum',
+        ...(isAtLeast(run.version, '4.0.0') && { 'x-delivery-limit': -1 }),
+        ...(exchange !== undefined && { 'x-dead-letter-exchange': exchange, 'x-dead-letter-routing-key': routingKey }),
+      };
+      return declareQueue(run.api, vhost, bufferOf(queue.name ?? ''), {
+        durable: true,
+        auto_delete: false,
+        arguments: args,
+      });
+    },
+  );
+  await reassignPolicies(run.api, vhost, run.version);
+}
+
+/** Only a fetch asks the leader of a quorum queue. It puts a message back, if there is one. */
+export async function leadersAreEmpty(
+  { api }: MigrationRun,
+  vhost: string,
+  names: readonly string[],
+): Promise<true | string> {
+  for (const name of names) {
+    const found = await getMessages(api, vhost, name, { count: 1, ackmode: 'ack_requeue_true', truncate: 1 });
+    if (found.length > 0) return `queue ${name} is not empty yet`;
+  }
+  return true;
+}
+
+/** Returns the buffered messages to their sources and deletes the buffers. No shovel of the run may be running. */
+export async function returnBuffered(run: MigrationRun, vhost: string): Promise<void> {
+  const { buffered = [], access } = run.record;
+  if (buffered.length === 0) return;
+  if (access !== undefined) await setConnectionLimit(run.api, vhost, undefined);
+  await awaitQuorumCounts(run);
+  const full = await withoutRoom(run, vhost, buffered, (name) => [bufferOf(name)]);
+  const moves = buffered.filter((name) => !full.includes(name)).map((name) => fromBuffer(name));
+  await moveMessages(run, moves, { from: vhost, to: vhost });
+  if (full.length > 0) throw noRoomError(full);
+  const present = await run.queues(vhost);
+  await run.wait(() =>
+    leadersAreEmpty(
+      run,
+      vhost,
+      buffered.map(bufferOf).filter((name) => present.has(name)),
+    ),
+  );
+  await removeBuffers(run, vhost);
+}
+
+/** The broker deletes a quorum queue even if it has messages, so `leadersAreEmpty` must have passed. */
+export async function removeBuffers(run: MigrationRun, vhost: string): Promise<void> {
+  const names = (run.record.buffered ?? []).map(bufferOf);
+  if (names.length === 0) return;
+  const found = await run.countedQueues(names, vhost);
+  const full = names.find((name) => messagesIn(found, name) > 0);
+  if (full !== undefined)
+    throw new CheckFailed(`queue ${full} in ${vhost} still holds messages`, {
+      hint: 'Abort the run: that returns them to their queue.',
+    });
+  await run.each(names, (name) => isFound(deleteQueue(run.api, vhost, name)));
+  await removeEntrances(run, vhost);
+  await removeTemporaryPolicies(run, vhost);
+  await run.save({ buffered: undefined });
+}

@@ -1,0 +1,149 @@
+// Compares the counts before and after a move, and checks that a queue has room for the messages.
+
+import { commandToType } from '../../advice.js';
+import { listPolicies } from '../../api/policies.js';
+import type { Queue } from '../../api/queues.js';
+import { joinNames } from '../../checks/message-parts.js';
+import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
+import { isAtLeast, type Settings } from '../../cluster/definitions/quorum/settings.js';
+import { CheckFailed } from '../../errors.js';
+import { counted } from '../../format/prose.js';
+import { type MigrationRun, messagesIn, quorumCountSeconds, sum } from './migration-run.js';
+import { policyDefinitionOf } from './plan/window-checks.js';
+import { type ExpectedCount, limitOf } from './record.js';
+
+export interface Difference {
+  readonly hasTtl: boolean;
+  /** Negative for a surplus. */
+  readonly missing: number;
+  readonly text: string;
+}
+
+export const compareCounts = (
+  expected: readonly ExpectedCount[],
+  count: (name: string) => number,
+): readonly Difference[] =>
+  expected.flatMap(({ name, messages, hasTtl }) => {
+    const found = count(name);
+    const text = `${name} (${messages} before the move, ${found} after it)`;
+    return found === messages ? [] : [{ hasTtl, missing: messages - found, text }];
+  });
+
+/** Repeats a comparison until nothing is missing or the quorum queues have had time to publish their counts. */
+export async function settledDifferences(run: MigrationRun, compare: () => Promise<readonly Difference[]>) {
+  const { clock, signal } = run.engine;
+  let differences = await compare();
+  const deadline = clock.now() + quorumCountSeconds * 1000;
+  while (differences.some(({ missing }) => missing > 0) && clock.now() <= deadline) {
+    run.report(countsPending);
+    await clock.sleep(250, signal);
+    differences = await compare();
+  }
+  return differences;
+}
+
+const countsPending = 'the quorum queues have not published their counts yet';
+
+/** Afterwards the count of a quorum queue includes all that happened before the call. */
+export async function awaitQuorumCounts(run: MigrationRun): Promise<void> {
+  run.report(countsPending);
+  await run.engine.clock.sleep(quorumCountSeconds * 1000, run.engine.signal);
+}
+
+/** Throws CheckFailed if a queue without a message TTL lacks messages. */
+export function checkComplete(
+  run: MigrationRun,
+  differences: readonly Difference[],
+  problem: string,
+  explanation: string,
+): void {
+  const unexplained = differences.filter(({ hasTtl, missing }) => missing > 0 && !hasTtl).map(({ text }) => text);
+  if (unexplained.length > 0) refuseUnlessAllowed(run, `${problem}: ${joinNames(unexplained)}`, explanation);
+}
+
+/** Returns the number of missing messages. */
+export function reportDifferences(run: MigrationRun, differences: readonly Difference[]): number {
+  for (const { hasTtl, missing, text } of differences) {
+    if (missing < 0) run.warn(`queue ${text} has gained messages: dead letters, or duplicates from a restarted shovel`);
+    else run.warn(`queue ${text} has fewer messages: ${hasTtl ? 'it has a message TTL' : 'they may have expired'}`);
+  }
+  return sum(differences.map(({ missing }) => Math.max(0, missing)));
+}
+
+export const missingText = (missing: number): string =>
+  `${counted(missing, 'message')} expired or went missing on the way: see the warnings.`;
+
+/** Throws CheckFailed if a queue would drop or refuse messages. */
+export function checkRoom(run: MigrationRun, name: string, needed: number, limit: number, unit = 'message'): void {
+  if (needed <= limit) return;
+  refuseUnlessAllowed(
+    run,
+    `queue ${name} would hold ${counted(needed, unit)}, and its limit is ${limit}`,
+    'It would drop or refuse the excess. Abort, and let consumers shorten it.',
+  );
+}
+
+function refuseUnlessAllowed({ engine }: MigrationRun, message: string, explanation: string): void {
+  if (engine.plan.options.overrides.includes('missing-messages')) return;
+  const resume = commandToType('migrate-queues resume', [], { 'allow-missing-messages': true });
+  throw new CheckFailed(message, { hint: `${explanation}\nTo accept this: ${resume}` });
+}
+
+/** Returns a function that gives the keys of a queue's current policy and operator policy. */
+export async function readPolicies({ api, version }: MigrationRun, vhost: string): Promise<(queue: Queue) => Settings> {
+  const [policies, operatorPolicies] = await Promise.all([
+    listPolicies(api, vhost),
+    listPolicies(api, vhost, 'operator-policies'),
+  ]);
+  return (queue) => policyDefinitionOf(queue, { policies, operatorPolicies }, version);
+}
+
+/**
+ * Returns those of the named queues that could drop messages if their held ones returned. No exact size is known, so a
+ * queue with a limit in bytes must be empty once clients have been back.
+ */
+export async function withoutRoom(
+  run: MigrationRun,
+  vhost: string,
+  names: readonly string[],
+  holdersOf: (name: string) => readonly string[],
+): Promise<readonly string[]> {
+  const policyOf = await readPolicies(run, vhost);
+  const count = () =>
+    run.countedQueues(
+      names.flatMap((name) => [name, ...holdersOf(name)]),
+      vhost,
+    );
+  let found = await count();
+  const limited = names.flatMap((name) => {
+    const queue = found.get(name);
+    if (queue === undefined || messagesIn(found, ...holdersOf(name)) === 0) return [];
+    const [args, policy, isQuorum] = [queue.arguments, policyOf(queue), typeOfQueue(queue) === 'quorum'];
+    const [length, bytes] = [limitOf('max-length', args, policy), limitOf('max-length-bytes', args, policy)];
+    // Whether argument or policy wins depends on version and queue type.
+    const modes = [args?.['x-overflow'], policy.overflow].filter((mode) => mode !== undefined);
+    const canRefuse = modes.length > 0 && (!isQuorum || isAtLeast(run.version, '3.8.10'));
+    if (canRefuse && modes.every((mode) => mode === 'reject-publish')) return [];
+    return Number.isFinite(Math.min(length, bytes)) ? [{ name, length, bytes, isQuorum }] : [];
+  });
+  const areClientsIn = run.record.access === undefined;
+  if (areClientsIn && limited.some(({ isQuorum }) => isQuorum)) {
+    await awaitQuorumCounts(run);
+    found = await count();
+  }
+  return limited
+    .filter(
+      ({ name, length, bytes }) =>
+        messagesIn(found, name, ...holdersOf(name)) > length ||
+        (areClientsIn && bytes < Number.MAX_SAFE_INTEGER && messagesIn(found, name) > 0),
+    )
+    .map(({ name }) => name);
+}
+
+export const noRoomError = (names: readonly string[]): CheckFailed =>
+  new CheckFailed(`messages stay in holding queues, because a length limit could drop them from ${joinNames(names)}`, {
+    hint: [
+      `To see where they are: ${commandToType('migrate-queues status')}`,
+      `Let consumers empty the queue or its holding queue, or lift the limit. Then: ${commandToType('migrate-queues abort')}`,
+    ].join('\n'),
+  });

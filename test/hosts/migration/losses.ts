@@ -1,0 +1,98 @@
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { isAtLeast } from '../../../src/cluster/definitions/quorum/settings.js';
+import { localUri } from '../../../src/operations/migrate-queues/move.js';
+import { temporaryName } from '../../../src/operations/migrate-queues/record.js';
+import type { Lab } from '../../lab/lab.js';
+import { runsTier } from '../../tiers.js';
+import { type AfterWrite, bodies, numbers, Scene } from './scene.js';
+
+/** Describes the sweeps in which a queue would drop messages, or has lost some. The plugins must be enabled. */
+export function describeLosses(lab: () => Lab): void {
+  describe.runIf(runsTier('all'))('losses', () => {
+    let scene: Scene;
+    beforeEach(async () => {
+      scene = await new Scene(lab()).open();
+    });
+    afterEach(() => scene.close());
+
+    const holding = temporaryName('orders', 'holding');
+    const on = (subcommand: string, ...more: string[]) => [subcommand, '-p', scene.vhost, ...more];
+    const ends = async (code: number, argv: readonly string[], afterWrite: AfterWrite = () => false) => {
+      const ran = await scene.migrate(argv, { afterWrite });
+      expect(ran.code, ran.output).toBe(code);
+      return ran.output;
+    };
+    const limit = (definition: object) =>
+      scene.in('PUT', 'policies/V/short', { pattern: '^orders$', priority: 9, definition });
+    const contents = async (vhost?: string) => bodies(await scene.drain('orders', vhost));
+    const takeOne = (queue: string) =>
+      scene.in('POST', `queues/V/${queue}/get`, { count: 1, ackmode: 'ack_requeue_false', encoding: 'auto' });
+
+    test('a repeated abort keeps messages out of a refilled queue', async () => {
+      await scene.fill('orders', 20);
+      await ends(137, on('run'), (write) => write.includes('"state":"replace"'));
+      await limit({ 'max-length': 5 });
+      expect((await scene.migrate(['abort'])).output).toContain('messages stay in holding queues');
+      await limit({ 'max-length': 25 });
+      await scene.fill('orders', 10);
+      expect((await scene.migrate(['abort'])).output).toContain('messages stay in holding queues');
+      expect(await ends(0, ['status'])).toContain(`orders: 10 in the classic queue, 20 in ${holding}`);
+      expect(await contents()).toEqual(numbers(10));
+      await ends(76, ['abort']);
+      expect(await contents()).toEqual(numbers(20));
+    });
+
+    test.each(['resume', 'abort'])('a refusing target does not use up a delivery limit, then %s', async (next) => {
+      await scene.fill('orders', 0);
+      await ends(0, on('run', '--into', scene.into));
+      const definition = { 'max-length': 100, ...(!isAtLeast(scene.version, '4.0.0') && { 'delivery-limit': 2 }) };
+      await scene.in('PUT', 'operator-policies/V/few', { pattern: '.', 'apply-to': 'queues', definition }, scene.into);
+      await scene.client(async (channel) => {
+        for (const body of numbers(20)) channel.sendToQueue('orders', Buffer.from(body), { persistent: true });
+      }, scene.into);
+      const output = await ends(75, on('abort', '--state-timeout', 'move-out=15'), async (write) => {
+        if (/^POST .*\/q\/orders /.test(write)) await limit({ 'max-length': 0, overflow: 'reject-publish' });
+        return false;
+      });
+      expect(output).toContain(`messages do not leave ${holding}`);
+      expect(await ends(0, ['status'])).toMatch(new RegExp(`orders: .*20 in ${holding}`));
+      await scene.in('DELETE', 'policies/V/short');
+      await ends(next === 'resume' ? 0 : 76, [next]);
+      expect(new Set(await contents(next === 'resume' ? scene.vhost : scene.into))).toEqual(new Set(numbers(20)));
+      expect(await scene.types(scene.into)).toEqual({ orders: 'quorum' });
+    });
+
+    test('a shortfall pauses the run before replace and after move-in', async () => {
+      await scene.fill('orders', 5);
+      await ends(137, on('run'), (write) => write.includes('"state":"replace"'));
+      await takeOne(holding);
+      expect(await ends(75, ['resume'])).toContain('orders (5 before the move, 4 after it)');
+      expect((await scene.types()).orders).toBe('classic');
+      const message = { routing_key: holding, properties: {}, payload: '0', payload_encoding: 'string' };
+      await scene.in('POST', 'exchanges/V/amq.default/publish', message);
+      await ends(137, ['resume'], (write) => write.includes('"state":"move-in"'));
+      await takeOne(holding);
+      expect(await ends(75, ['resume'])).toContain('fewer messages arrived than were held');
+      expect(Object.keys(await scene.types())).toContain(holding);
+      expect(await ends(0, ['resume', '--allow-missing-messages'])).toContain('1 message expired or went missing');
+    });
+
+    test('finish pauses on a shortfall, and says what it proves once a client is there', async () => {
+      await scene.fill('orders', 5);
+      await scene.fill('orders', 3, { properties: { expiration: 1 } });
+      await ends(0, on('run', '--into', scene.into));
+      expect(await ends(75, on('finish'))).toContain('orders (8 before the move, 5 after it)');
+      await scene.connect(scene.into);
+      expect(await ends(0, ['resume'])).toMatch(/Counts were not compared.*had confirmed it/s);
+    });
+
+    test('the plan warns about a shovel that reads from an exchange', async () => {
+      await scene.fill('orders', 0);
+      const uri = localUri(scene.vhost);
+      await scene.in('PUT', 'parameters/shovel/V/tap', {
+        value: { 'src-uri': uri, 'src-exchange': 'amq.fanout', 'dest-uri': uri, 'dest-queue': 'orders' },
+      });
+      expect((await scene.migrate(on('plan'))).output).toMatch(/shovels with src-exchange lose.*tap/s);
+    });
+  });
+}
