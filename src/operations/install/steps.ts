@@ -1,4 +1,5 @@
 import { commandToType } from '../../advice.js';
+import { readLogTail } from '../../checks/machine-inspection.js';
 import { reasonInLog } from '../../checks/tables/boot-failures.js';
 import { commandOf } from '../../cluster/lock/run-kind.js';
 import type { NodeState } from '../../cluster/lock/state-name.js';
@@ -172,15 +173,13 @@ async function start(context: NodeContext): Promise<void> {
     await runJob(context, 'start', scriptArgv(firstStartScript, ownerOf(context)));
   } catch (cause) {
     if (!(cause instanceof CheckFailed)) throw cause;
-    const log = await runScript(member, 'cannot read its log', logScript, []);
+    const log = await readLogTail(member.node);
     const files = [...(await readFiles(member, 'rabbitmq'))].map(([path, { content }]) => ({ path, content }));
     const reason = secretHider(files, {}, [])(reasonInLog(log) ?? cause.hint ?? cause.message);
     const hint = `${reason}\nIts logs are in /var/log/rabbitmq. Correct the files on its machine: a resumed run keeps them.`;
     throw new CheckFailed(`${member.name} does not start`, { node: member.name, hint, cause });
   }
 }
-
-const logScript = wrapAsRabbitmq('tail -qn 100 /var/log/rabbitmq/*.log 2>/dev/null; true');
 
 /** The ports can be tested only now. A node that has run alone may have received messages, for example during a pause. */
 async function checkBeforeReset(context: NodeContext): Promise<void> {
