@@ -110,6 +110,17 @@ it('abort keeps the new version once a node was up, and names the node that does
   expect(endedOf(of)).toContain(`not in service: ${stopOrder(of)[0]?.name}"`);
 });
 
+it('copies the data again if an interrupted abort has used up the copy', async () => {
+  const of = open(series);
+  for (const node of of.world.nodes) node.mishaps.add('boot-fails');
+  await of.use('run');
+  expect((await of.use('abort', { killedIn: 'start-all' })).killed).toBe(true);
+  const copies = () => of.world.nodes.map(({ dataCopies }) => dataCopies.size);
+  expect(copies()).toEqual([0, 0, 0]);
+  await of.use('resume --take-over', { killedIn: 'start-all' });
+  expect(copies()).toEqual([1, 1, 1]);
+});
+
 it('starts another node first if the node that was to stop last has crashed', async () => {
   const of = open(patch);
   await of.use('run', { killedIn: 'stop' });

@@ -19,6 +19,7 @@ import { checkBrokerDown, proveDown } from '../rolling/stop.js';
 import { install } from '../rolling/turn.js';
 import { startOrder } from '../start-cluster/start-order.js';
 import { stageAgain } from '../steps/before-nodes.js';
+import { hasDataCopy, wantsDataCopy } from '../steps/data-copy.js';
 import { OutageLock } from '../stopping/outage-lock.js';
 import { launchStartJobs } from '../stopping/rollback.js';
 import { deleteStopRecord, readStoppedMachine } from '../stopping/stopped-machine.js';
@@ -62,10 +63,7 @@ export async function checkNoRollback({ member, engine }: NodeContext): Promise<
 export async function installAll(engine: Engine): Promise<void> {
   await onEachMachine(engine, engine.plan.nodes, 'backup', async (context) => {
     if (!(await backup.applies?.(context))) return;
-    const [{ jobs }, { version }] = await Promise.all([inspectNode(context), context.member.packages.installed()]);
-    const isPast =
-      version !== context.plan.installed || jobs.install.state === 'running' || jobs.start.state !== 'absent';
-    if (!isPast && context.plan.wasUp !== true) await performOnMachine(engine, context.plan, backup);
+    if (await isBackupDue(context)) await performOnMachine(engine, context.plan, backup);
   });
   await onEachMachine(engine, engine.plan.nodes, 'install', async (context, neighbours) => {
     const { onTarget, jobs } = await inspectNode(context);
@@ -75,6 +73,16 @@ export async function installAll(engine: Engine): Promise<void> {
     await assertAllDown(neighbours);
     await performOnMachine(engine, context.plan, install);
   });
+}
+
+/** False once the new version may have changed the data. */
+async function isBackupDue(context: NodeContext): Promise<boolean> {
+  const { member, plan } = context;
+  const [{ jobs }, { version }] = await Promise.all([inspectNode(context), member.packages.installed()]);
+  if (plan.wasUp || version !== plan.installed || jobs.install.state === 'running') return false;
+  if (jobs.start.state === 'absent') return true;
+  // An interrupted abort may have restored the data, which uses up the copy.
+  return version !== plan.candidate && wantsDataCopy(context) && !(await hasDataCopy(context));
 }
 
 /** Throws CheckFailed if one of the brokers runs, as after a reboot of their machine. */

@@ -18,6 +18,8 @@ export class OutageLock implements ClusterLock {
   readonly #inCluster: ClusterLock;
   readonly #members: readonly QueryableMember[];
   readonly #clock: Clock;
+  /** The members on whose machines this process has written the lock. */
+  readonly #taken = new Set<QueryableMember>();
   #record: LockRecord;
   #isOnMachines = false;
   #stopBeating: () => void = () => {};
@@ -118,13 +120,26 @@ export class OutageLock implements ClusterLock {
     const record = { ...this.#record, beat: this.#record.beat + 1, heartbeat };
     this.#record = record;
     const written = this.#writing.then(async () => {
-      const results = await Promise.allSettled(this.#members.map((member) => changeFile(member, action, record)));
-      const errors = results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []));
-      const fatal = errors.find((error) => error instanceof Locked || !(error instanceof CliError));
-      if (fatal !== undefined || errors.length === results.length) throw fatal ?? errors[0];
+      const missed = action === 'renew' ? this.#members.filter((member) => !this.#taken.has(member)) : [];
+      const asked = this.#members.filter((member) => !missed.includes(member));
+      const errors = await this.#changeFiles(asked, action, record);
+      if (errors.length === asked.length) throw errors[0];
+      // A machine that was unreachable gets the lock only after another has confirmed the owner.
+      await this.#changeFiles(missed, 'take', record);
     });
     this.#writing = Promise.allSettled([written]);
     return written;
+  }
+
+  /** Returns the failures of single machines. Throws Locked. */
+  async #changeFiles(members: readonly QueryableMember[], action: LockAction, record: LockRecord): Promise<CliError[]> {
+    const results = await Promise.allSettled(
+      members.map((member) => changeFile(member, action, record).then(() => this.#taken.add(member))),
+    );
+    const errors = results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []));
+    const fatal = errors.find((error) => error instanceof Locked || !(error instanceof CliError));
+    if (fatal !== undefined) throw fatal;
+    return errors;
   }
 }
 
