@@ -1,3 +1,4 @@
+import { rmSync } from 'node:fs';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { recordedRuns } from '../../src/operations/engine/journal.js';
 import { runsTier } from '../tiers.js';
@@ -163,4 +164,63 @@ it('a reader of rolling runs accepts neither its lock nor its journal', async ()
   expect(await resumeRolling()).toContain('has locked this cluster');
   of.world.parameters.clear();
   expect(await resumeRolling()).toContain('there is no unfinished');
+});
+
+describe('a take-over without a journal', () => {
+  const abortSkipping = (of: Scene) => {
+    rmSync(of.one.stateDirectory, { recursive: true });
+    return of.use('abort --take-over');
+  };
+  const skipping = { overrides: ['unsupported-path', 'unreached-node'] } as const;
+
+  it('needs no stop record', async () => {
+    const of = open(patch);
+    await of.use('run', { killedIn: 'install' });
+    for (const node of of.world.nodes) node.stopRecord = undefined;
+    expect(await of.use('resume --take-over', {}, of.other)).toMatchObject({ code: 0 });
+    expectAllOn(of, patch.new);
+  });
+
+  it('rolls nothing back if an unreachable machine may have booted the new version', async () => {
+    const of = open(patch);
+    await of.useWith('run', skipping, { killedIn: 'start' });
+    for (const node of stopOrder(of).slice(-1)) powerOff(of.world, node);
+    await abortSkipping(of);
+    expect(of.world.nodes.map(({ disk }) => disk.version)).toEqual([patch.new, patch.new, patch.new]);
+    expect(JSON.stringify(of.told)).toContain('No node is rolled back');
+  });
+
+  it('ends the run although a skipped machine keeps its lock', async () => {
+    const of = open(patch);
+    await of.useWith('run', skipping, { killedIn: 'prove-down' });
+    const skipped = stopOrder(of).slice(0, 1);
+    for (const node of skipped) powerOff(of.world, node);
+    expect(await abortSkipping(of)).toMatchObject({ code: 76 });
+    for (const node of skipped) powerOn(of.world, node);
+    await of.sleep(400);
+    expect(await of.useWith('run', { kind: 'stop-cluster' })).toMatchObject({ code: 0 });
+    expect(skipped[0]?.outageLock).toBeDefined();
+    for (const action of ['status', 'resume --take-over'] as const) {
+      expect((await of.use(action, {}, of.other)).error).toMatchObject({
+        hint: expect.stringContaining('start-cluster'),
+      });
+    }
+  });
+});
+
+it.each(['upgrade-all-at-once', 'restart'] as const)('a take-over of %s asks about stored programs', async (kind) => {
+  const hookAfter = { argv: ['notify', 'the team'], where: 'node' } as const;
+  scene = openScene({ options: { kind, hookAfter } });
+  await scene.use('run', { killedIn: 'stop' });
+  expect(JSON.stringify(scene.world.nodes.map(({ stopRecord }) => stopRecord))).not.toContain('notify');
+  const line = "--hook-after, on the nodes: notify 'the team'";
+  const events = scene.told.length;
+  for (const action of ['resume --take-over', 'abort --take-over'] as const) {
+    const answers = vi.fn(() => false);
+    expect(await scene.use(action, { answers }, scene.other)).toMatchObject({ code: 75 });
+    expect(answers.mock.calls).toEqual([[expect.stringContaining(line)]]);
+  }
+  expect(scene.told).toHaveLength(events);
+  await scene.use('resume --take-over', { killedIn: 'start' }, scene.other);
+  expect(scene.told[events]).toMatchObject({ event: 'note', message: expect.stringContaining(line) });
 });

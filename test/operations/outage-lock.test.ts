@@ -1,6 +1,10 @@
-import { beforeEach, expect, it, vi } from 'vitest';
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { Locked, Unavailable } from '../../src/errors.js';
-import { OutageLock } from '../../src/operations/stopping/outage-lock.js';
+import { OutageLock, outageLockScript } from '../../src/operations/stopping/outage-lock.js';
 
 const holders = new Map<string, string>();
 const unreachable = new Set<string>();
@@ -21,7 +25,7 @@ async function takeAs(pid: number): Promise<OutageLock> {
   const clock = { now: () => 0, every: () => () => {}, sleep: async () => {} };
   const record = { run: 'run', owner: { host: 'host', pid } };
   const lock = new OutageLock({ drop: () => {} } as never, members as never, record as never, clock);
-  await lock.moveToMachines();
+  await lock.moveToMachines({} as never);
   return lock;
 }
 
@@ -45,4 +49,21 @@ it('does not take that machine from a process that has taken the run over', asyn
   await expect(lock.check()).rejects.toThrow(Unavailable);
   unreachable.clear();
   expect([...holders.values()]).toEqual(['run host 3', 'run host 3']);
+});
+
+it.runIf(process.platform === 'linux')('the script keeps a whole, private plan, and notes ended outages', () => {
+  const place = mkdtempSync(join(tmpdir(), 'rabbitctl-lock-'));
+  onTestFinished(() => rmSync(place, { recursive: true }));
+  const script = outageLockScript.replaceAll('/var/lib/rabbitctl', place);
+  const call = (action: string, run = '', input = '') =>
+    spawnSync('sh', ['-c', script, 'rabbitctl', 'a@b', action, `${run} host 1`, '{}'], { input, encoding: 'utf8' });
+  for (const run of ['one', 'two']) {
+    const calls = [call('take', run, 'plan\n'), call('take', run, 'pl'), call('renew', run), call('renew', 'other')];
+    expect(calls.map(({ status }) => status)).toEqual([0, 1, 0, 75]);
+    expect([call('plan').stdout, statSync(join(place, 'locks/a@b+plan')).mode & 0o777]).toEqual(['plan\n', 0o600]);
+    call('delete', run);
+  }
+  expect([call('read').stdout, readdirSync(join(place, 'locks'))]).toEqual(['ended one\nended two\n', []]);
+  call('take', 'two', 'plan\n');
+  expect(call('read').stdout).toBe('two host 1\n{}\nended one\n');
 });

@@ -112,7 +112,15 @@ export const canDrainQueues: Check = async ({ members }, options) => {
           'its disk_free_limit is unknown, and --drain-queues needs it to block publishers. Stop the publishers yourself, and omit that option',
       }),
     );
-  const unread = (await filledQueues(via.member.node.api)).filter(({ consumers }) => consumers === 0);
+  const filled = await filledQueues(via.member.node.api);
+  const unknown = filled.filter(
+    ({ messages, consumers }) => typeof messages !== 'number' || typeof consumers !== 'number',
+  );
+  if (unknown.length > 0) {
+    const message = `--drain-queues needs the number of messages and consumers, and these queues lack statistics: ${namesOf(unknown)}. If they are new, retry in a few seconds. Otherwise enable the management statistics, or omit that option`;
+    found.push({ level: 'blocker', message });
+  }
+  const unread = filled.filter((queue) => queue.consumers === 0 && !unknown.includes(queue));
   if (unread.length > 0) {
     const message = `these queues have messages and no consumer, so they will not become empty: ${namesOf(unread)}. Start their consumers`;
     found.push({ level: 'blocker', message, override: 'queued-messages' });

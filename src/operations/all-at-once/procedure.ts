@@ -78,7 +78,7 @@ async function prepareOutage(engine: Engine): Promise<void> {
     }
     await runClusterState(engine, 'remember', async () => {
       await writeStopRecords(engine, false);
-      await outageLockOf(engine).moveToMachines();
+      await outageLockOf(engine).moveToMachines(engine.plan);
     });
   } catch (error) {
     // A paused run must not keep publishers out of a running cluster. After a takeover, the new owner decides.

@@ -36,13 +36,20 @@ export const planAllAtOnceRollback: Procedure['planRollback'] = async (engine, n
   const own = await surveys[engine.plan.nodes.indexOf(node)];
   const upgraded =
     engine.plan.nodes.find((planned) => planned.wasUp && getsPackage(planned)) ??
-    found.find(({ isFinal }) => isFinal)?.node;
+    found.find(({ isFinal }) => isFinal)?.node ??
+    uncheckedAfterInstall(engine, found);
   const words = own && describe(own, upgraded === undefined);
   if (own !== found[0]) return { words, go: async () => {} };
   if (upgraded === undefined) return { words, go: () => goBack(engine, found) };
   const reason = `No node is rolled back, because ${upgraded.name} may have run the new version.`;
   return { words: [reason, words ?? []].flat().join('\n'), go: () => keepNewVersion(engine, found, reason) };
 };
+
+/** Machines install in parallel. From then on, a start job or a reboot may have started an unreachable node. */
+function uncheckedAfterInstall({ plan }: Engine, found: readonly SurveyedNode[]): NodePlan | undefined {
+  if (!found.some(({ isInstallBegun }) => isInstallBegun)) return undefined;
+  return plan.nodes.find((planned) => getsPackage(planned) && !found.some(({ node }) => node === planned));
+}
 
 /** The engine asks for each node separately. */
 const surveysByRun = new WeakMap<Engine, readonly Promise<SurveyedNode>[]>();
@@ -51,6 +58,7 @@ interface SurveyedNode {
   readonly node: NodePlan;
   readonly runs: boolean;
   readonly onTarget: boolean;
+  readonly isInstallBegun: boolean;
   /** The run has changed its packages or its data. */
   readonly isChanged: boolean;
   /** The new version may have been up, or may have converted data that has no copy. */
@@ -66,9 +74,11 @@ async function surveyNode(engine: Engine, node: NodePlan): Promise<SurveyedNode>
   const first = await inspectNode(context);
   // An old broker that is starting may be waiting for the nodes that this abort starts.
   const { phase, onTarget, jobs } = first.phase === 'starting' && !first.onTarget ? first : await awaitIdle(context);
-  const facts = { node, onTarget, runs: phase === 'untouched' || phase === 'replaced' };
+  const hasOtherPackages = getsPackage(node) && !(await hasOldPackages(context));
+  const isInstallBegun = hasOtherPackages || jobs.install.state !== 'absent';
+  const facts = { node, onTarget, isInstallBegun, runs: phase === 'untouched' || phase === 'replaced' };
   if (!getsPackage(node)) return { ...facts, isChanged: false, isFinal: false };
-  const isChanged = !(await hasOldPackages(context)) || (wantsDataCopy(context) && (await hasDataCopy(context)));
+  const isChanged = hasOtherPackages || (wantsDataCopy(context) && (await hasDataCopy(context)));
   if (!onTarget) return { ...facts, isChanged, isFinal: false };
   const lacksCopy = node.dataElsewhere === true && changesSeries(node, engine.plan.options);
   const wasStarted = facts.runs || jobs.start.state === 'succeeded' || (lacksCopy && jobs.start.state !== 'absent');

@@ -9,7 +9,7 @@ import { openRunNodes } from './open-run-nodes.js';
 import type { NodePlan } from './plan.js';
 import { type Abort, hasTurns, type NodeAfterAbort, type Procedure, type Rollback } from './procedure.js';
 import { procedureOf } from './procedures.js';
-import { findResumableRun, lockMachine, nothingChanged } from './resume-run.js';
+import { confirmPrograms, findResumableRun, lockMachine, notePrograms, nothingChanged } from './resume-run.js';
 import { isPlanMissing } from './run-lock.js';
 
 /**
@@ -24,7 +24,9 @@ export async function abortRun(
 ): Promise<number> {
   const machineLock = await lockMachine(console, kind);
   try {
-    const { run, plan } = await findResumableRun(console, kind, takeOver, changed);
+    const found = await findResumableRun(console, kind, takeOver, changed);
+    if (!(await confirmPrograms(console, found))) return exitCodeOf({ outcome: 'paused' }, false);
+    const { run, plan } = found;
     const engine = openEngine(console, run, plan, await openRunNodes(console.cluster, plan.options));
     try {
       const abort = await planAbort(engine, takeOver);
@@ -33,6 +35,7 @@ export async function abortRun(
         return exitCodeOf({ outcome: 'paused' }, false);
       }
       await engine.lock.take(plan);
+      notePrograms(engine, found);
       return await rollBackAndRelease(engine, abort);
     } finally {
       engine.close();

@@ -9,6 +9,8 @@ import {
 } from '../../cluster/lock/lock-record.js';
 import { commandOf, mayBeStopped, type RunKind } from '../../cluster/lock/run-kind.js';
 import { CheckFailed, Interrupted, Locked } from '../../errors.js';
+import { visible } from '../../format/visible.js';
+import { quoteWords } from '../../ssh/quote.js';
 import { type OperationFlags, overridesOf, timeoutsOf } from '../operation-flags.js';
 import { withoutQueues } from './baseline.js';
 import { claimWithLock, claimWithoutLock } from './claim.js';
@@ -29,6 +31,8 @@ export interface ResumableRun {
   readonly run: string;
   /** Includes the progress known to this machine. */
   readonly plan: Plan;
+  /** Describes the hooks and custom commands of a plan that does not come from the local journal. */
+  readonly programs?: readonly string[];
 }
 
 /**
@@ -46,11 +50,14 @@ export async function resumeRun(
   try {
     const found = await findResumableRun(console, kind, takeOver, changed);
     assertPlanStored(found, takeOver);
+    // Scripts resume without --yes.
+    if (console.person && !(await confirmPrograms(console, found))) return exitCodeOf({ outcome: 'paused' }, false);
     const { run, plan } = found;
     const parties = await openRunNodes(console.cluster, plan.options);
     const engine = openEngine(console, run, plan, parties);
     try {
       await engine.lock.take(plan);
+      notePrograms(engine, found);
       journalChangedOptions(engine, changed);
       return exitCodeOf(await execute(engine, true), console.detailedExitCodes);
     } finally {
@@ -99,7 +106,34 @@ export async function findResumableRun(
   const recorded = recordedRuns(stateDirectory).find(({ run }) => run === held.run);
   if (!takeOver && claimWithLock(held, recorded) !== 'ours') throw lockedBy(held);
   if (takeOver) await assertOwnerGone(console, held, names);
-  return { run: held.run, plan: updatePlan(recorded?.plan ?? (await readStoredPlan(console, held)), recorded, held) };
+  const plan = updatePlan(recorded?.plan ?? (await readStoredPlan(console, held)), recorded, held);
+  return { run: held.run, plan, ...(recorded === undefined && { programs: describePrograms(plan.options) }) };
+}
+
+function describePrograms({ hookBefore, hookAfter, commands }: RunOptions): readonly string[] {
+  const line = (option: string, argv: readonly string[] | undefined, where: string | undefined) =>
+    argv ? [visible(`--${option}, on ${where === 'local' ? 'this machine' : 'the nodes'}: ${quoteWords(argv)}`)] : [];
+  return [
+    ...line('hook-before', hookBefore?.argv, hookBefore?.where),
+    ...line('hook-after', hookAfter?.argv, hookAfter?.where),
+    ...(['stage', 'stop', 'install', 'start', 'version'] as const).flatMap((name) =>
+      line(`${name}-command`, commands?.[name], commands?.where === 'node' ? 'node' : 'local'),
+    ),
+  ];
+}
+
+/** Asks before a stored plan's programs run. Call it before inspecting a node, which runs the version command. */
+export async function confirmPrograms(console: RunConsole, { run, programs = [] }: ResumableRun): Promise<boolean> {
+  if (programs.length === 0) return true;
+  const lines = [`The stored plan of run ${visible(run)} has these programs:`, ...programs.map((line) => `  ${line}`)];
+  if (await console.confirm([...lines, 'Allow them to run?'].join('\n'))) return true;
+  console.print('Nothing was changed: the run is still open.\n');
+  return false;
+}
+
+/** Shows and journals a stored plan's programs, also if nobody was asked. */
+export function notePrograms(engine: Engine, { programs = [] }: ResumableRun): void {
+  for (const line of programs) engine.emit({ event: 'note', message: `the stored plan has ${line}` });
 }
 
 /** The hint when there is no run to resume. A new run detects the work already done. */

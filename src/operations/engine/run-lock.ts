@@ -14,7 +14,7 @@ import {
 import { commandOf } from '../../cluster/lock/run-kind.js';
 import type { StateName } from '../../cluster/lock/state-name.js';
 import { CliError, Locked } from '../../errors.js';
-import { readUpgradePlan } from '../stopping/discover-members.js';
+import { readOutagePlan } from '../stopping/outage-lock.js';
 import type { RunConsole } from './engine.js';
 import type { Plan } from './plan.js';
 
@@ -191,8 +191,11 @@ export type PlanParameter = Omit<Plan, 'baseline'> & { readonly run?: string };
  * wrote no plan and changed nothing: the result then has no nodes, and only the lock needs removing.
  */
 export async function readStoredPlan({ cluster }: Pick<RunConsole, 'cluster'>, held: LockRecord): Promise<Plan> {
-  const onMachines = held.kind === 'upgrade-all-at-once' ? await readUpgradePlan(cluster, held) : undefined;
-  if (onMachines !== undefined) return onMachines;
+  if (held.kind === 'upgrade-all-at-once') {
+    const members = (await cluster.named(held.members)).map((node) => ({ name: node.name, node }));
+    const onMachines = await readOutagePlan(members, held.run);
+    if (onMachines !== undefined) return onMachines;
+  }
   const plan = asRecord(await getGlobalParameter(cluster.api, planParameter)) as unknown as Partial<PlanParameter>;
   const isOfRun = plan.run === undefined || plan.run === held.run;
   if (isOfRun && Array.isArray(plan.nodes) && plan.options !== undefined) return plan as Plan;

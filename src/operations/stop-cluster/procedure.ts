@@ -132,12 +132,12 @@ export const isRamNode = (name: string, survey: Survey | undefined): boolean =>
 /** Writes the stop record to every machine, so that the cluster can be started from anywhere. */
 export async function writeStopRecords({ plan, run, members, clock }: Engine, done: boolean): Promise<void> {
   const { user, host } = thisOwner();
-  const { baseline, ...upgrade } = plan;
+  const { baseline } = plan;
   const record: StopRecord = {
     ...{ version: 1, run, cluster: plan.cluster, by: `${user} on ${host}`, begun: new Date(clock.now()).toISOString() },
     ...{ order: plan.nodes.map(({ name }) => name), done },
     ...(baseline !== undefined && { baseline }),
-    ...(plan.options.kind === 'upgrade-all-at-once' && { upgrade }),
+    ...(plan.options.kind === 'upgrade-all-at-once' && { upgrade: true }),
   };
   await Promise.all(members.map((member) => writeStopRecord(member, record)));
 }

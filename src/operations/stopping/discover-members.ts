@@ -1,9 +1,7 @@
 import type { Cluster, Node } from '../../cluster/cluster.js';
-import type { LockRecord } from '../../cluster/lock/lock-record.js';
 import { memberNames } from '../../cluster/members.js';
 import { isFullName } from '../../config/node-name.js';
 import { CliError } from '../../errors.js';
-import type { Plan } from '../engine/plan.js';
 import { readStoppedMachine, type StoppedMachine } from './stopped-machine.js';
 import { mayBeUnreachable } from './unreachable.js';
 
@@ -54,11 +52,4 @@ async function tryReadMachine(node: Node): Promise<StoppedMachine | undefined> {
     if (!(error instanceof CliError)) throw error;
     return undefined;
   }
-}
-
-/** Returns the plan that an upgrade left on the machines for its outage, if any. */
-export async function readUpgradePlan(cluster: Cluster, { run, members }: LockRecord): Promise<Plan | undefined> {
-  const machines = await Promise.all((await cluster.named(members)).map(tryReadMachine));
-  const { upgrade, baseline } = machines.find((machine) => machine?.record?.run === run)?.record ?? {};
-  return upgrade && { ...upgrade, ...(baseline !== undefined && { baseline }) };
 }

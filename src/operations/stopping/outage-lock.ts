@@ -1,4 +1,5 @@
 import { parseJson } from '../../api/json.js';
+import { asRecord } from '../../api/shapes.js';
 import type { Clock } from '../../clock.js';
 import { heartbeatIntervalMs, type LockRecord, lockRecordOf } from '../../cluster/lock/lock-record.js';
 import type { StateName } from '../../cluster/lock/state-name.js';
@@ -22,6 +23,9 @@ export class OutageLock implements ClusterLock {
   readonly #taken = new Set<QueryableMember>();
   #record: LockRecord;
   #isOnMachines = false;
+  #hasLeftMachines = false;
+  /** The JSON that each machine stores with the lock. */
+  #planText = '';
   #stopBeating: () => void = () => {};
   /** Heartbeats and announcements must not overtake each other. */
   #writing: Promise<unknown> = Promise.resolve();
@@ -48,11 +52,12 @@ export class OutageLock implements ClusterLock {
     const held = await readOutageLock(this.#members);
     if (held?.run !== this.#record.run) return this.#inCluster.take(plan, from);
     this.#record = { ...held, ...this.#record, started: held.started };
-    await this.moveToMachines();
+    await this.moveToMachines(plan);
   }
 
   /** Throws if no machine stores the lock. */
-  async moveToMachines(): Promise<void> {
+  async moveToMachines(plan: Plan): Promise<void> {
+    this.#planText = JSON.stringify({ run: this.#record.run, plan });
     await this.#write('take');
     this.#inCluster.drop();
     this.#isOnMachines = true;
@@ -74,6 +79,7 @@ export class OutageLock implements ClusterLock {
     this.#stopBeating();
     await this.#write('delete');
     this.#isOnMachines = false;
+    this.#hasLeftMachines = true;
   }
 
   read(): Promise<LockRecord | undefined> {
@@ -106,6 +112,8 @@ export class OutageLock implements ClusterLock {
 
   async release(): Promise<void> {
     if (this.#isOnMachines) await this.#leaveMachines();
+    // An earlier process may have died while it removed the files.
+    else if (!this.#hasLeftMachines) await this.#changeFiles(this.#members, 'delete', this.#record);
     await this.#inCluster.release();
   }
 
@@ -134,7 +142,7 @@ export class OutageLock implements ClusterLock {
   /** Returns the failures of single machines. Throws Locked. */
   async #changeFiles(members: readonly QueryableMember[], action: LockAction, record: LockRecord): Promise<CliError[]> {
     const results = await Promise.allSettled(
-      members.map((member) => changeFile(member, action, record).then(() => this.#taken.add(member))),
+      members.map((member) => changeFile(member, action, record, this.#planText).then(() => this.#taken.add(member))),
     );
     const errors = results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []));
     const fatal = errors.find((error) => error instanceof Locked || !(error instanceof CliError));
@@ -145,18 +153,37 @@ export class OutageLock implements ClusterLock {
 
 type LockAction = 'take' | 'renew' | 'delete';
 
-/** Returns the newest lock on the reachable machines, if any. */
+/** Returns the newest lock on the reachable machines, unless one of them knows that its outage has ended. */
 export async function readOutageLock(members: readonly QueryableMember[]): Promise<LockRecord | undefined> {
-  const read = async (member: QueryableMember) => parseFile(member, (await runScript(member, ['read'])).stdout);
-  const found = await Promise.all(members.map((member) => read(member).catch(ifUnreachable(undefined))));
-  return found
-    .filter((record) => record !== undefined)
+  const texts = await readEach(members, 'read');
+  const lines = new Set(texts.flatMap((text) => text.split('\n')));
+  return members
+    .flatMap((member, index) => parseFile(member, texts[index] ?? '') ?? [])
+    .filter(({ run }) => !lines.has(`ended ${run}`))
     .toSorted((one, other) => Date.parse(other.heartbeat) - Date.parse(one.heartbeat))[0];
 }
 
-async function changeFile(member: QueryableMember, action: LockAction, record: LockRecord): Promise<void> {
+/** Returns the plan that a run keeps with its lock. It names programs to run, so only root may write it. */
+export async function readOutagePlan(members: readonly QueryableMember[], run: string): Promise<Plan | undefined> {
+  const stored = (await readEach(members, 'plan'))
+    .filter((text) => text !== '')
+    .map((text) => asRecord(JSON.parse(text)));
+  return stored.find((one) => one.run === run)?.plan as Plan | undefined;
+}
+
+/** An unreachable machine yields an empty text. */
+const readEach = (members: readonly QueryableMember[], action: 'read' | 'plan'): Promise<string[]> =>
+  Promise.all(members.map((member) => runScript(member, [action]).then(({ stdout }) => stdout, ifUnreachable(''))));
+
+async function changeFile(
+  member: QueryableMember,
+  action: LockAction,
+  record: LockRecord,
+  plan: string,
+): Promise<void> {
   const holder = `${record.run} ${record.owner.host} ${record.owner.pid}`;
-  const { code, stdout, stderr } = await runScript(member, [action, holder, JSON.stringify(record)]);
+  const input = action === 'take' ? `${plan}\n` : '';
+  const { code, stdout, stderr } = await runScript(member, [action, holder, JSON.stringify(record)], input);
   if (code === 0) return;
   const node = member.name;
   if (code !== 75) {
@@ -170,20 +197,34 @@ async function changeFile(member: QueryableMember, action: LockAction, record: L
 }
 
 function parseFile({ name }: QueryableMember, text: string): LockRecord | undefined {
-  const [, json = ''] = text.split('\n');
+  const [, json = ''] = text.split('\n').filter((line) => !line.startsWith('ended '));
   return json === '' ? undefined : lockRecordOf(parseJson(json), [name]);
 }
 
-const runScript = ({ name, node }: QueryableMember, words: readonly string[]) =>
-  runAsRoot(node.host, ['sh', '-c', outageLockScript, 'rabbitctl', name, ...words], { deadline: 60_000 });
+const runScript = ({ name, node }: QueryableMember, words: readonly string[], input = '') =>
+  runAsRoot(node.host, ['sh', '-c', outageLockScript, 'rabbitctl', name, ...words], { deadline: 60_000, input });
 
-/** $1 is the node, $2 the action. The file has two lines: the holder ($3) and the lock record ($4). */
+/**
+ * $1 is the node, $2 the action. The file has two lines: the holder ($3) and the lock record ($4). `take` reads the plan
+ * from stdin, as one line. `delete` notes the end of the outage, because an unreachable machine keeps its lock.
+ */
 export const outageLockScript = `
-umask 077; directory=/var/lib/rabbitctl/locks; file=$directory/$1
-show() { [ ! -e "$file" ] || cat "$file"; }
-[ "$2" != read ] || { show; exit; }
+umask 077; directory=/var/lib/rabbitctl/locks; file=$directory/$1; plan=$file+plan
+ended=/var/lib/rabbitctl/ended-outages-$1; end="ended \${3%% *}"
+show() { [ ! -e "$1" ] || cat "$1"; }
+keep() { sync "$1.new" && mv -f "$1.new" "$1"; }
+other_ends() { show "$ended" | { grep -vxF "$end" || [ $? = 1 ]; }; }
+[ "$2" != read ] || { show "$file"; show "$ended"; exit; }
+[ "$2" != plan ] || { show "$plan"; exit; }
 mkdir -p -m 755 /var/lib/rabbitctl && mkdir -p "$directory" && exec 9<"$directory" && flock -w 30 9 || exit 1
-[ "$2" != delete ] || exec rm -f "$file"
-[ "$2" = take ] || [ "$(show | head -1)" = "$3" ] || { show; exit 75; }
-printf '%s\\n' "$3" "$4" >"$file.new" && sync "$file.new" && mv -f "$file.new" "$file"
+case $2 in
+delete)
+  [ ! -e "$file" ] || { { other_ends && printf '%s\\n' "$end"; } >"$ended.new" && keep "$ended"; }
+  exec rm -f "$file" "$plan" "$plan.new" ;;
+take)
+  cat >"$plan.new" && [ "$(wc -l <"$plan.new")" -eq 1 ] && keep "$plan" || exit 1
+  [ ! -e "$ended" ] || { other_ends >"$ended.new" && keep "$ended"; } || exit 1 ;;
+esac
+[ "$2" = take ] || [ "$(show "$file" | head -1)" = "$3" ] || { show "$file"; exit 75; }
+printf '%s\\n' "$3" "$4" >"$file.new" && keep "$file"
 `;

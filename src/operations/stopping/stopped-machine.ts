@@ -2,7 +2,6 @@ import { CheckFailed } from '../../errors.js';
 import { findBroker } from '../../ssh/broker-scripts.js';
 import { runAsRabbitmq, runAsRoot } from '../../ssh/sudo.js';
 import type { Baseline } from '../engine/baseline.js';
-import type { Plan } from '../engine/plan.js';
 import type { Member, QueryableMember } from '../member.js';
 
 /** Cluster facts read from a node's machine, whether or not the cluster runs. */
@@ -101,8 +100,8 @@ export interface StopRecord {
   readonly done: boolean;
   /** The state of the cluster before the stop. */
   readonly baseline?: Baseline;
-  /** The plan, if `rolling-upgrade --all-at-once` stops the cluster. */
-  readonly upgrade?: Omit<Plan, 'baseline'>;
+  /** Set if `rolling-upgrade --all-at-once` stops the cluster. */
+  readonly upgrade?: true;
 }
 
 /** Stored beside the data, so that it survives a reboot. */

@@ -75,3 +75,15 @@ it.each([
   const node = member('a@mq1', { tools: { rabbitctl: { code: 0, stdout } } });
   expect(await readStoppedMachine(node.member)).toMatchObject({ khepri });
 });
+
+it.each([
+  [{}, true],
+  [{ messages: 3 }, true],
+  [{ messages: 3, consumers: 1 }, false],
+  [{ messages: 0 }, false],
+  [{ type: 'stream' }, false],
+])('--drain-queues lacks statistics for a queue with %j: %s', async (facts, lacks) => {
+  const of = three({ answers: { queues: [{ name: 'orders', vhost: '/', ...facts }] } });
+  const verdicts = await allAtOnceChecks['drain-queues']?.(of, upgradeTo('4.0.9', { drainQueues: true }));
+  expect(verdictLines(verdicts ?? []).some((line) => /^blocker.*lack statistics.*option$/.test(line))).toBe(lacks);
+});

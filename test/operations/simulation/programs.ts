@@ -66,9 +66,15 @@ const scripts: readonly (readonly [string, Program])[] = [
   ],
   [
     outageLockScript,
-    (_world, node, [, action, holder, record]) => {
+    (_world, node, [, action, holder, record], input) => {
       const stdout = node.outageLock ?? '';
-      if (action === 'read') return { stdout };
+      const { endedOutages = '', outagePlan = '' } = node;
+      const end = `ended ${holder?.split(' ')[0]}\n`;
+      if (action === 'read') return { stdout: stdout + endedOutages };
+      if (action === 'plan') return { stdout: outagePlan };
+      if (action !== 'renew') node.outagePlan = input;
+      if (action === 'take') node.endedOutages = endedOutages.replace(end, '');
+      if (action === 'delete' && stdout !== '') node.endedOutages = endedOutages + end;
       if (action === 'renew' && !stdout.startsWith(`${holder}\n`)) return { code: 75, stdout };
       node.outageLock = action === 'delete' ? undefined : `${holder}\n${record}\n`;
       return done;

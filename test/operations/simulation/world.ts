@@ -85,6 +85,8 @@ export interface SimulatedNode {
   /** The record that stop-cluster left on its machine. */
   stopRecord: string | undefined;
   outageLock?: string | undefined;
+  outagePlan?: string;
+  endedOutages?: string;
   /** Its data was restored from a backup. */
   restored: boolean;
   /** After that was left there. */
