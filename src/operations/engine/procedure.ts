@@ -87,6 +87,8 @@ export interface NodeStatusInput {
   readonly run: string;
   readonly node: NodePlan;
   readonly member: Member;
+  /** The plan is from the local journal. Otherwise its custom commands must not run: others can write a stored plan. */
+  readonly trusted: boolean;
   /** Done according to the journal. */
   readonly done: boolean;
   /** This node's turn has started but not finished. */

@@ -86,7 +86,8 @@ async function buildStatus(
     if (member === undefined) return { name, standing: 'half-way', problem: 'is no longer a member' };
     const done = recorded?.events.some((event) => event.event === 'node-done' && event.node === name) === true;
     const current = claim !== 'gone' && summary.node === name;
-    return nodeStatus({ plan, run: held?.run ?? recorded?.run ?? '', node, member, done, current, drained, seenBy });
+    const trusted = recorded !== undefined;
+    return nodeStatus({ plan, trusted, run: summary.run, node, member, done, current, drained, seenBy });
   });
   return { ...summary, nodes: await Promise.all(nodes) };
 }

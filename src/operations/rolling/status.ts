@@ -16,11 +16,11 @@ import { rollbackCommands } from './rollback.js';
 export async function rollingStatus(input: NodeStatusInput): Promise<NodeStatus> {
   const { plan, node, member, done, current, drained } = input;
   const { options } = plan;
-  const upgrade = isUpgrade(options.kind);
+  const asksVersion = isUpgrade(options.kind) && (input.trusted || options.commands === undefined);
   const [overview, probe, installed] = await Promise.allSettled([
     getOverview(member.node.api, identityColumns),
     member.service.probe(),
-    upgrade ? member.packages.installed() : undefined,
+    asksVersion ? member.packages.installed() : undefined,
   ]);
   const problem = [probe, installed].find((outcome) => outcome.status === 'rejected')?.reason;
   if (problem !== undefined && !(problem instanceof CliError)) throw problem;
@@ -39,7 +39,8 @@ export async function rollingStatus(input: NodeStatusInput): Promise<NodeStatus>
   const standing: NodeProgress =
     done || (replaced && !current && facts.running !== undefined) ? 'done' : untouched ? 'to-do' : 'half-way';
   // After a full stop, a single node must not go back.
-  const wayBack = down && options.kind === 'upgrade' ? await rollbackCommands(member, node, input) : undefined;
+  const wayBack =
+    down && asksVersion && options.kind === 'upgrade' ? await rollbackCommands(member, node, input) : undefined;
   return {
     ...{ ...facts, standing, service: probe.value.service },
     ...(installed.value !== undefined && { installed: installed.value.version }),
