@@ -204,7 +204,8 @@ export const bodies = (messages: readonly Message[]): readonly string[] =>
   messages.map(({ content }) => String(content));
 
 /** Enables the plugins of a migration on all members. Resolves to a function that undoes it. */
-export async function enablePlugins({ hosts }: Lab): Promise<() => Promise<void>> {
+export async function enablePlugins(lab: Lab): Promise<() => Promise<void>> {
+  const { hosts } = lab;
   const members = (await membersAt(hosts[0]?.address ?? '')).map(({ name }) => name);
   const undo = await Promise.all(
     hosts
@@ -218,6 +219,10 @@ export async function enablePlugins({ hosts }: Lab): Promise<() => Promise<void>
           if (code !== 0) throw new Error(`${host.name}: ${stderr}`);
         };
         await change('enable');
+        await until(`the statistics of ${host.name} to list the plugins`, async () => {
+          const node = await asAdministrator(lab, host)('GET', `nodes/${host.node}?columns=enabled_plugins`);
+          return missing.every((plugin) => JSON.stringify(node).includes(plugin));
+        });
         return () => change('disable');
       }),
   );
