@@ -23,6 +23,7 @@ const projects = ['unit-alone', 'unit', 'hosts', 'upgrade'];
 /** Longest first, by the start of their paths. */
 const longest = [
   'operations/simulation/rolling.test.ts',
+  'release/install.test.ts',
   'upgrade-hosts/matrix-',
   'upgrade-hosts/operations-',
   'upgrade-hosts/mirrored-release.test.ts',
@@ -40,6 +41,8 @@ const longest = [
   'parity/plugins.test.ts',
   'hosts/every-tag.test.ts',
   'hosts/examples.test.ts',
+  'hosts/migrate-queues',
+  'hosts/output.test.ts',
   'standalone/releases.test.ts',
   'hosts/cluster-operations.test.ts',
   'hosts/main-job.test.ts',

@@ -9,6 +9,10 @@ it('every command with its own run method has a test here', () => {
     .filter((file) => file.endsWith('.ts'))
     .filter((file) => readFileSync(join(folder, file), 'utf8').includes('async run('))
     .map((file) => file.replace(/\.ts$/, ''))
-    .filter((name) => !tests.some((text) => text.includes(`src/commands/${name}.js'`)));
+    .filter((name) => !tests.some((text) => isTestedIn(text, name)));
   expect(untested).toEqual([]);
 });
+
+/** The test imports the command's class, or runs its command line. */
+const isTestedIn = (text: string, name: string): boolean =>
+  text.includes(`src/commands/${name}.js'`) || text.includes(`run(['${name.replace('/', "', '")}'`);

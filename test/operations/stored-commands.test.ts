@@ -3,13 +3,13 @@ import { rollingStatus } from '../../src/operations/rolling/status.js';
 import { commandBroker, commandPackages } from '../../src/ssh/packages/command.js';
 
 it('status does not run the version command of a plan that is not from the local journal', async () => {
-  const ran = [];
-  const run = async (argv) => {
+  const ran: unknown[] = [];
+  const run = async (argv: unknown) => {
     ran.push(argv);
     return { code: 0, stdout: '4.0.5', stderr: '' };
   };
   const commands = { install: ['i'], stop: ['stop'], start: ['start'], version: ['print-version'], where: 'local' };
-  const target = { runner: { run }, node: 'rabbit@mq1', templates: commands };
+  const target = { runner: { run }, node: 'rabbit@mq1', templates: commands } as never;
   const status = await rollingStatus({
     trusted: false,
     plan: { options: { kind: 'upgrade', commands } },
@@ -19,6 +19,6 @@ it('status does not run the version command of a plan that is not from the local
       service: commandBroker(target, async () => undefined),
       packages: commandPackages(target),
     },
-  });
+  } as never);
   expect([status.standing, ran]).toEqual(['half-way', []]);
 });

@@ -47,7 +47,8 @@ test.each([
 test.each(Object.entries(deniedSince))('%s: denied from its version on, deprecated before', async (name, { since }) => {
   const judge = async (target: string) =>
     verdictLines(await deprecatedFeatures(three(uses(name)), upgradeTo(target)))[0];
-  expect(await judge(since)).toMatch(/^blocker: .*\[deprecated-features\]$/);
+  expect(await judge(since)).toMatch(/^blocker: .*\[deprecated-features\]$/s);
+  expect((await judge(since))?.includes('rabbitctl migrate-queues plan')).toBe(name === 'classic_queue_mirroring');
   expect(await judge('3.13.7')).toBe(`warning: ${name} is in use but deprecated: a later version will remove it`);
 });
 
