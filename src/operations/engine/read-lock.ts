@@ -1,14 +1,17 @@
 import { commandToType } from '../../advice.js';
 import { getGlobalParameter } from '../../api/parameters.js';
+import { asRecord } from '../../api/shapes.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { type LockRecord, lockParameter, lockRecordOf } from '../../cluster/lock/lock-record.js';
+import { type LockRecord, lockParameter, lockRecordOf, planParameter } from '../../cluster/lock/lock-record.js';
 import { mayBeStopped, type RunKind } from '../../cluster/lock/run-kind.js';
 import { memberNames } from '../../cluster/members.js';
 import { CliError, Unavailable } from '../../errors.js';
 import { discoverMembers } from '../stopping/discover-members.js';
 import { isRestoredLock } from '../stopping/lock.js';
-import { readOutageLock } from '../stopping/outage-lock.js';
+import { readOutageLock, readOutagePlan } from '../stopping/outage-lock.js';
 import { mayBeUnreachable } from '../stopping/unreachable.js';
+import type { Plan } from './plan.js';
+import type { PlanParameter } from './run-lock.js';
 
 /** The cluster's members and its lock, if held. */
 export interface LockSnapshot {
@@ -79,4 +82,26 @@ function rethrowWithStartHint(error: unknown): never {
     ...{ hint: hint === undefined ? startHint : `${hint}\n${startHint}`, reached, cause: error },
     ...(node !== undefined && { node }),
   });
+}
+
+/**
+ * Reads the plan from the cluster, for a process without the journal. If the owner died right after taking the lock, it
+ * wrote no plan and changed nothing: the result then has no nodes, and only the lock needs removing.
+ */
+export async function readStoredPlan(cluster: Cluster, held: LockRecord): Promise<Plan> {
+  if (held.kind === 'upgrade-all-at-once') {
+    const members = (await cluster.named(held.members)).map((node) => ({ name: node.name, node }));
+    const onMachines = await readOutagePlan(members, held.run);
+    if (onMachines !== undefined) return onMachines;
+  }
+  const plan = asRecord(await getGlobalParameter(cluster.api, planParameter)) as unknown as Partial<PlanParameter>;
+  const isOfRun = plan.run === undefined || plan.run === held.run;
+  if (isOfRun && Array.isArray(plan.nodes) && plan.options !== undefined) return plan as Plan;
+  return {
+    ...{ cluster: cluster.name, nodes: [], members: held.members },
+    options: {
+      ...{ kind: held.kind, soak: 0, parallelStage: 1, timeouts: {}, packages: 'auto', hold: false },
+      ...{ coldBackup: false, overrides: [], featureFlags: 'leave', khepri: false },
+    },
+  };
 }

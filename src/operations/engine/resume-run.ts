@@ -23,8 +23,8 @@ import { withProgress } from './node-progress.js';
 import { openEngine } from './open-engine.js';
 import { openRunNodes } from './open-run-nodes.js';
 import type { Plan } from './plan.js';
-import { readClusterLock } from './read-lock.js';
-import { isPlanMissing, lockedBy, readStoredPlan } from './run-lock.js';
+import { readClusterLock, readStoredPlan } from './read-lock.js';
+import { isPlanMissing, lockedBy } from './run-lock.js';
 import type { Override, RunOptions } from './run-options.js';
 
 export interface ResumableRun {
@@ -106,7 +106,7 @@ export async function findResumableRun(
   const recorded = recordedRuns(stateDirectory).find(({ run }) => run === held.run);
   if (!takeOver && claimWithLock(held, recorded) !== 'ours') throw lockedBy(held);
   if (takeOver) await assertOwnerGone(console, held, names);
-  const plan = updatePlan(recorded?.plan ?? (await readStoredPlan(console, held)), recorded, held);
+  const plan = updatePlan(recorded?.plan ?? (await readStoredPlan(console.cluster, held)), recorded, held);
   return { run: held.run, plan, ...(recorded === undefined && { programs: describePrograms(plan.options) }) };
 }
 

@@ -1,7 +1,6 @@
 import { commandToType } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
-import { asRecord } from '../../api/shapes.js';
 import type { Clock } from '../../clock.js';
 import {
   describeLockHolder,
@@ -14,8 +13,6 @@ import {
 import { commandOf } from '../../cluster/lock/run-kind.js';
 import type { StateName } from '../../cluster/lock/state-name.js';
 import { CliError, Locked } from '../../errors.js';
-import { readOutagePlan } from '../stopping/outage-lock.js';
-import type { RunConsole } from './engine.js';
 import type { Plan } from './plan.js';
 
 /** The lock methods that a run uses. */
@@ -185,28 +182,6 @@ export function lockedBy(held: LockRecord): Locked {
 
 /** The plan stored next to the lock. `run` is missing if an older rabbitctl wrote it. */
 export type PlanParameter = Omit<Plan, 'baseline'> & { readonly run?: string };
-
-/**
- * Reads the plan from the cluster, for a process without the journal. If the owner died right after taking the lock, it
- * wrote no plan and changed nothing: the result then has no nodes, and only the lock needs removing.
- */
-export async function readStoredPlan({ cluster }: Pick<RunConsole, 'cluster'>, held: LockRecord): Promise<Plan> {
-  if (held.kind === 'upgrade-all-at-once') {
-    const members = (await cluster.named(held.members)).map((node) => ({ name: node.name, node }));
-    const onMachines = await readOutagePlan(members, held.run);
-    if (onMachines !== undefined) return onMachines;
-  }
-  const plan = asRecord(await getGlobalParameter(cluster.api, planParameter)) as unknown as Partial<PlanParameter>;
-  const isOfRun = plan.run === undefined || plan.run === held.run;
-  if (isOfRun && Array.isArray(plan.nodes) && plan.options !== undefined) return plan as Plan;
-  return {
-    ...{ cluster: cluster.name, nodes: [], members: held.members },
-    options: {
-      ...{ kind: held.kind, soak: 0, parallelStage: 1, timeouts: {}, packages: 'auto', hold: false },
-      ...{ coldBackup: false, overrides: [], featureFlags: 'leave', khepri: false },
-    },
-  };
-}
 
 /** The process that wrote the lock died before it wrote the plan. */
 export const isPlanMissing = ({ nodes, toDo }: Plan): boolean => nodes.length === 0 && toDo === undefined;

@@ -12,8 +12,8 @@ import { openRunNodes } from './open-run-nodes.js';
 import type { Plan } from './plan.js';
 import { hasTurns } from './procedure.js';
 import { procedureOf } from './procedures.js';
-import { readClusterLock } from './read-lock.js';
-import { isPlanMissing, lockedBy, readStoredPlan } from './run-lock.js';
+import { readClusterLock, readStoredPlan } from './read-lock.js';
+import { isPlanMissing, lockedBy } from './run-lock.js';
 
 /**
  * Prints the status of this cluster's run, regardless of its owner, from the journal, the lock and the nodes. Changes
@@ -47,7 +47,7 @@ async function statusOf(
       ? unfinishedRun(stateDirectory, kind, { cluster: cluster.name, members: names })
       : recordedRuns(stateDirectory).find(({ run }) => run === held.run);
   if (held !== undefined) {
-    const plan = recorded?.plan ?? (await readStoredPlan(console, held));
+    const plan = recorded?.plan ?? (await readStoredPlan(console.cluster, held));
     return { status: await buildStatus(console, plan, held, recorded, claimWithLock(held, recorded)) };
   }
   if (recorded === undefined) return {};

@@ -1,6 +1,6 @@
 import type { Result } from '../../format/result.js';
-import { readClusterLock } from '../engine/read-lock.js';
-import { lockedBy, readStoredPlan } from '../engine/run-lock.js';
+import { readClusterLock, readStoredPlan } from '../engine/read-lock.js';
+import { lockedBy } from '../engine/run-lock.js';
 import type { RunOptions } from '../engine/run-options.js';
 import { type OperationInput, operation, withArguments } from '../operation.js';
 import { type Action, defaultOperationFlags, runOptionsOf } from '../operation-flags.js';
@@ -42,7 +42,7 @@ async function isBetweenRuns({ cluster, flags }: Input, vhost: string): Promise<
     readMigration(cluster, vhost),
   ]);
   if (held === undefined) return migration !== undefined && awaitsFinish(migration);
-  const running = (await readStoredPlan({ cluster }, held)).options.migration?.vhost ?? vhost;
+  const running = (await readStoredPlan(cluster, held)).options.migration?.vhost ?? vhost;
   if (flags.vhost !== undefined && running !== vhost) throw lockedBy(held);
   return false;
 }
