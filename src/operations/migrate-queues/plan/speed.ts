@@ -22,12 +22,12 @@ export interface Speed {
   readonly secondsPerQueue: number;
 }
 
-/** Rounded results of `measureSpeed` on one node with two busy cores; see docs/quorum-conversion.md. */
+/** Fitted to `npm run bench:migrate`, on the slow side; see docs/migrate-queues.md. */
 export const referenceSpeed: Speed = {
   source: 'reference',
-  messagesPerSecond: 1200,
-  bytesPerSecond: 20 * 2 ** 20,
-  secondsPerQueue: 0.35,
+  messagesPerSecond: 8000,
+  bytesPerSecond: 60 * 2 ** 20,
+  secondsPerQueue: 0.2,
 };
 
 export interface Backlog {
