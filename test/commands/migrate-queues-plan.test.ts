@@ -117,3 +117,11 @@ it('a failed measurement deletes its virtual host', async () => {
 it.each([{ into: 'new' }, { vhost: 'shop', into: 'shop' }])('refuses %j', (flags) => {
   expect(() => instanceOf(plan, { flags }).validate()).toThrow('--into needs');
 });
+
+it('sees a plugin that runs but is not in the statistics yet', () => {
+  const environment =
+    '[{rabbit,[{auth_backends,[rabbit_auth_backend_internal]}]},{rabbitmq_shovel,[{defaults,[{prefetch_count,1000}]}]}]';
+  const nodes = [{ ...node, enabled_plugins: ['rabbitmq_management'] }];
+  const { verdicts } = planned({}, { nodes, settings: [parseSettings(node.name, environment)] });
+  expect(verdicts.filter(({ level }) => level === 'blocker')).toEqual([]);
+});

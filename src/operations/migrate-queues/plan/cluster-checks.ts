@@ -76,11 +76,17 @@ function missingFlag({ disabledFlags }: MigrationSurvey): readonly RunFinding[] 
 }
 
 /** `enabled_plugins` lacks a plugin that another one brought in, so the running applications count too. */
-function missingPlugin({ nodes }: MigrationSurvey, plugin: string, alternative = plugin): readonly RunFinding[] {
+function missingPlugin(
+  { nodes, settings }: MigrationSurvey,
+  plugin: string,
+  alternative = plugin,
+): readonly RunFinding[] {
   const message = `${plugin} is not enabled\nEnable it: ${commandToType('plugins enable', [plugin], { 'all-nodes': true })}`;
   return nodes.flatMap(({ name = '', enabled_plugins = [], applications = [] }) => {
     const present = [...enabled_plugins, ...applications.map((application) => application.name)];
-    const isMissing = present.length > 0 && !present.includes(plugin) && !present.includes(alternative);
+    const current = settings.find(({ node }) => node === name)?.applications ?? [];
+    const isMissing =
+      present.length > 0 && ![...present, ...current].some((one) => one === plugin || one === alternative);
     return isMissing ? [{ level: 'blocker', node: name, message }] : [];
   });
 }

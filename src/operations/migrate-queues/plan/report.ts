@@ -152,5 +152,5 @@ export function speedText({ source, messagesPerSecond, bytesPerSecond, secondsPe
   const figures = `${messagesPerSecond} messages/s, ${sizeText(bytesPerSecond)}/s, ${secondsPerQueue.toFixed(2)} s a queue`;
   return source === 'measured'
     ? `Times use the speed measured on this cluster: ${figures}.`
-    : `Times use the reference speed of a small, busy test machine: ${figures}.\nTo measure this cluster with test messages: ${commandToType('migrate-queues plan', [], { measure: true })}`;
+    : `Times use the reference speed of a small test machine: ${figures}.\nTo measure this cluster with test messages: ${commandToType('migrate-queues plan', [], { measure: true })}`;
 }

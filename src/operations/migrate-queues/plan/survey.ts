@@ -42,6 +42,8 @@ export interface NodeSettings {
   /** The backends that grant access without the permissions of RabbitMQ's own database. */
   readonly externalAuthorisation?: readonly string[];
   readonly relaxedCheck?: boolean;
+  /** The running applications that have settings. Unlike the statistics, they include a plugin that was just enabled. */
+  readonly applications?: readonly string[];
 }
 
 export interface VhostSurvey extends VhostObjects {
@@ -163,5 +165,6 @@ export function parseSettings(node: string, environment: string): NodeSettings {
     node,
     externalAuthorisation: backends.filter((backend) => !backend.startsWith('rabbit_auth_backend_internal')),
     relaxedCheck: read('rabbit.quorum_relaxed_checks_on_redeclaration') === 'true',
+    applications: [...new Set(settings.map(({ name }) => name.replace(/\..*/, '')))],
   };
 }
