@@ -131,7 +131,7 @@ export async function confirmPrograms(console: RunConsole, { run, programs = [] 
   return false;
 }
 
-/** Shows and journals a stored plan's programs, also if nobody was asked. */
+/** Shows and journals a stored plan's programs, even if the run skipped the question. */
 export function notePrograms(engine: Engine, { programs = [] }: ResumableRun): void {
   for (const line of programs) engine.emit({ event: 'note', message: `the stored plan has ${line}` });
 }
