@@ -73,6 +73,8 @@ withLab('trixie', 'one node of a cluster', (lab) => {
     for (const name of kept) await publishAll(brokerOf(one), name, 100);
     await killedIn('join', 'add-node', three.name, '--allow-data-loss', '--with-replicas');
     expectDone(await operator.run('add-node', 'resume'));
+    // This fails on a node that has not joined the stream coordinator.
+    expect(await three.run(['rabbitmq-streams', 'stream_status', 'kept.stream'])).toMatchObject({ code: 0 });
     const all = [one.node, two.node, three.node].toSorted();
     expect(await replicas()).toEqual([all, all]);
     await expectAllMessages(three);

@@ -63,6 +63,8 @@ export async function awaitSync(context: NodeContext): Promise<void> {
     if (offline.length > 0) return `the replica of ${offline[0]?.name} is not online yet`;
     const behind = await engine.fromPeers(member, (peer) => lag.describe(copies, peer));
     if (behind !== undefined) return behind;
+    const unreadable = await describeUnreadableStreams(copies, member);
+    if (unreadable !== undefined) return unreadable;
     const { syncing, manual } = await engine.fromPeers(member, (peer) => listUnsyncedMirrors(member.name, peer));
     if (syncing.length > 0) return `mirrors of ${syncing.join(', ')} are synchronising`;
     if (manual.length > 0) unsynchronised = manual;
@@ -74,6 +76,23 @@ export async function awaitSync(context: NodeContext): Promise<void> {
   context.warn(
     `these mirrors on the node need manual synchronisation: ${unsynchronised.join(', ')}. For each: ${commandToType('sync_queue', ['NAME'])}`,
   );
+}
+
+/**
+ * A node closes the connections of stream consumers until it is a member of the stream coordinator, which adds one
+ * node every 30 s (rabbit_stream_coordinator:maybe_resize_coordinator_cluster/0). Until then, `stream_status` fails
+ * on that node too.
+ */
+async function describeUnreadableStreams(copies: readonly QueueCopies[], member: Member): Promise<string | undefined> {
+  const stream = copies.find(({ type }) => type === 'stream');
+  if (stream === undefined) return undefined;
+  try {
+    await fetchReplicaStatus(stream, member);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof CheckFailed)) throw error;
+    return `the node does not serve streams yet: ${error.message}`;
+  }
 }
 
 /**

@@ -1,4 +1,8 @@
 import { listQueues, type Queue } from '../../api/queues.js';
+import { asRecord } from '../../api/shapes.js';
+import { runsAtLeast } from '../../checks/node-queries.js';
+import { CliError } from '../../errors.js';
+import { parseToolJson } from '../../ssh/rabbitmqctl.js';
 import type { QueryableMember } from '../member.js';
 
 /** A queue or stream and the nodes that have a copy of it. */
@@ -21,8 +25,38 @@ export const listCopiesOn = async (node: string, via: QueryableMember): Promise<
   (await listAllCopies(via)).filter(({ members }) => members.includes(node));
 
 /** Returns all queues and streams, according to `via`. Throws API errors. */
-export const listAllCopies = async (via: QueryableMember): Promise<readonly QueueCopies[]> =>
-  copiesIn(await listQueues(via.node.api, undefined, columns));
+export async function listAllCopies(via: QueryableMember): Promise<readonly QueueCopies[]> {
+  const copies = copiesIn(await listQueues(via.node.api, undefined, columns));
+  const vhosts = new Set(copies.filter(({ type }) => type === 'stream').map(({ vhost }) => vhost));
+  if (vhosts.size === 0 || (await runsAtLeast(via, '3.13.0'))) return copies;
+  const current = new Map<string, ReadonlyMap<string, Placement>>();
+  for (const vhost of vhosts) current.set(vhost, await readPlacements(vhost, via));
+  return copies.map((queue) =>
+    queue.type === 'stream' ? { ...queue, ...current.get(queue.vhost)?.get(queue.name) } : queue,
+  );
+}
+
+type Placement = Pick<QueueCopies, 'members' | 'online'>;
+
+/**
+ * Asks the node tool where the replicas are, by queue name. Before 3.13, HTTP takes a stream's replicas from the
+ * statistics of all nodes, and a former leader's outdated entry can hide the current one for minutes
+ * (rabbit_mgmt_db:merge_data/3). Returns no entry if the tool does not answer: the statistics then remain the best source.
+ */
+async function readPlacements(vhost: string, { node }: QueryableMember): Promise<ReadonlyMap<string, Placement>> {
+  const placements = new Map<string, Placement>();
+  const args = ['list_queues', 'name', 'members', 'online', '--online', '--vhost', vhost, '--formatter', 'json'];
+  try {
+    const rows = parseToolJson((await node.tool('rabbitmqctl', args, { quiet: true, deadline: 30_000 })).stdout);
+    for (const { name, members, online } of Array.isArray(rows) ? rows.map(asRecord) : []) {
+      if (!Array.isArray(members) || !Array.isArray(online)) continue;
+      placements.set(String(name), { members: members.map(String), online: online.map(String) });
+    }
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+  }
+  return placements;
+}
 
 /** Converts queues listed with `columns`. Skips exclusive queues, which disappear with their clients. */
 export const copiesIn = (queues: readonly Queue[]): readonly QueueCopies[] =>

@@ -52,6 +52,14 @@ export function runOwnTool(
       return {};
     case 'quorum_status':
       return { stdout: JSON.stringify(placesOf(world, words[words.indexOf(command) + 1])) };
+    case 'list_queues':
+      return json(
+        world.queues.map(({ name, members }) => ({
+          name,
+          members,
+          online: members.filter((member) => serves(world.node(member))),
+        })),
+      );
     case 'stream_status':
       return { stdout: JSON.stringify(placesOf(world, words[words.indexOf(command) + 1])) };
     case 'restart_stream':
@@ -77,7 +85,7 @@ const commands = new Set([
   ...['check_if_node_is_quorum_critical', 'check_if_node_is_mirror_sync_critical'],
   'check_if_new_quorum_queue_replicas_have_finished_initial_sync',
   ...['list_users', 'authenticate_user', 'delete_user', 'change_password'],
-  ...['check_running', 'export_definitions', 'quorum_status', 'stream_status', ...membershipCommands],
+  ...['check_running', 'export_definitions', 'list_queues', 'quorum_status', 'stream_status', ...membershipCommands],
 ]);
 
 function clusterStatus(world: World, node: SimulatedNode) {
