@@ -125,3 +125,11 @@ it('sees a plugin that runs but is not in the statistics yet', () => {
   const { verdicts } = planned({}, { nodes, settings: [parseSettings(node.name, environment)] });
   expect(verdicts.filter(({ level }) => level === 'blocker')).toEqual([]);
 });
+
+it.each([
+  ['blocker', [parseSettings(node.name, '[{rabbit,[{auth_backends,[rabbit_auth_backend_internal]}]}]')]],
+  ['warning', []],
+])('does not pass the plugins of a node without statistics: %s', (level, settings) => {
+  const { verdicts } = planned({}, { nodes: [{ name: node.name }], settings });
+  expect(verdicts.filter(({ message }) => message.includes('rabbitmq_shovel'))).toMatchObject([{ level }]);
+});

@@ -82,12 +82,18 @@ function missingPlugin(
   alternative = plugin,
 ): readonly RunFinding[] {
   const message = `${plugin} is not enabled\nEnable it: ${commandToType('plugins enable', [plugin], { 'all-nodes': true })}`;
-  return nodes.flatMap(({ name = '', enabled_plugins = [], applications = [] }) => {
-    const present = [...enabled_plugins, ...applications.map((application) => application.name)];
+  return nodes.flatMap(({ name = '', running, enabled_plugins = [], applications = [] }): readonly RunFinding[] => {
     const current = settings.find(({ node }) => node === name)?.applications ?? [];
-    const isMissing =
-      present.length > 0 && ![...present, ...current].some((one) => one === plugin || one === alternative);
-    return isMissing ? [{ level: 'blocker', node: name, message }] : [];
+    const present = [...enabled_plugins, ...applications.map((application) => application.name), ...current];
+    if (running === false || present.includes(plugin) || present.includes(alternative)) return [];
+    if (present.length > 0) return [{ level: 'blocker', node: name, message }];
+    return [
+      {
+        level: 'warning',
+        node: name,
+        message: `it has no statistics, so rabbitctl could not check that ${plugin} is enabled`,
+      },
+    ];
   });
 }
 
