@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { makeAuthority, makeCertificate } from '../lab/certificates.js';
@@ -39,7 +39,13 @@ for (const suite of ['trixie', 'bullseye', 'bookworm', 'forky']) {
     afterAll(() => operator?.leave());
 
     test('create-cluster survives an abort, and a kill in every state', async () => {
-      const create = ['create-cluster', first.name, second.name, '--install', '--name', 'new', '--yes'];
+      const [definitions, password] = [join(operator.home, 'definitions.json'), join(operator.home, 'password')];
+      writeFileSync(definitions, JSON.stringify({ vhosts: [{ name: 'shop' }] }));
+      writeFileSync(password, defaultPassword);
+      const create = [
+        ...['create-cluster', first.name, second.name, '--install', '--name', 'new', '--definitions', definitions],
+        ...['--admin', 'boss', '--admin-password-file', password, '--guest', 'delete', '--yes'],
+      ];
       const resume = ['create-cluster', 'resume', '--yes'];
       await killAt(create, 'host-names', first);
       for (const state of ['install', 'configure']) await killAt(resume, state, first);
@@ -64,8 +70,12 @@ for (const suite of ['trixie', 'bullseye', 'bookworm', 'forky']) {
         return expectInstalled(first);
       }
       for (const state of joinStates) await killAt(resume, state, second);
-      for (const state of ['name', 'verify']) await killAt(resume, state);
+      await api(first, 'users/guest', 'PUT', { password: 'guest', tags: '' });
+      for (const state of ['name', 'import', 'admin', 'verify', 'release', 'guest']) await killAt(resume, state);
       expectDone(await operator.run(...resume));
+      expect(await api(first, 'vhosts/shop')).toMatchObject({ name: 'shop' });
+      expect(await api(first, 'users/boss')).toMatchObject({ tags: ['administrator'] });
+      expect(await api(first, 'users')).not.toContainEqual(expect.objectContaining({ name: 'guest' }));
       for (const host of [first, second]) await expectInstalled(host);
       expect((await operator.run(...create)).events.at(-1)).toMatchObject({ outcome: 'nothing-to-do' });
     });
