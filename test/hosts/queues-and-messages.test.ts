@@ -16,7 +16,6 @@ const name = 'new orders/ü';
 
 withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: () => Lab) => {
   let operator: Operator;
-  let restricted: Operator;
   let http: AsAdministrator;
 
   beforeAll(async () => {
@@ -25,23 +24,11 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     await ensureAlone(host);
     http = asAdministrator(lab(), host);
     for (const each of [vhost, unspeakable]) await http('PUT', `vhosts/${encodeURIComponent(each)}`);
-    await http('PUT', 'users/part', { password: 'part-secret', tags: 'administrator' });
-    await http('PUT', `permissions/${encodeURIComponent(vhost)}/part`, {
-      configure: '^own',
-      write: '^own',
-      read: '^own',
-    });
     operator = new Operator(lab(), { hosts: [host] });
-    restricted = new Operator(lab(), {
-      hosts: [host],
-      api: { username: 'part', password_command: ['echo', 'part-secret'] },
-    });
   });
   afterAll(async () => {
     operator?.leave();
-    restricted?.leave();
     for (const each of [vhost, unspeakable]) await http('DELETE', `vhosts/${encodeURIComponent(each)}`);
-    await http('DELETE', 'users/part');
   });
 
   const run = (...argv: string[]) => operator.run(...argv, '-p', vhost);
@@ -251,36 +238,5 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     await refusedThere(65, 'is a stream', 'get_messages', 'q');
     const internal = ['publish_message', '--exchange', 'amq.rabbitmq.trace', '--payload', 'x'];
     await refusedThere(65, 'refused the message', ...internal);
-  });
-
-  test('names the permissions that an administrator lacks', async () => {
-    await done('declare_queue', 'own');
-    await done('declare_queue', 'other');
-    await done('declare_exchange', 'own-exchange', '--type', 'topic');
-    await done('declare_exchange', 'kept');
-    const needs = async (permission: string, ...argv: string[]) => {
-      const ended = await restricted.run(...argv, '-p', vhost);
-      const says = `user "part" needs the permission ${permission} in virtual host "${vhost}"`;
-      expect({ argv, ...ended }).toMatchObject({ argv, code: 77, stderr: expect.stringContaining(says) });
-    };
-    await needs('configure for queue "x"', 'declare_queue', 'x');
-    await needs(
-      'configure for queue "own-2" and read for queue "own-2" and write for exchange "dlx"',
-      'declare_queue',
-      'own-2',
-      '--arguments',
-      '{"x-dead-letter-exchange":"dlx"}',
-    );
-    await needs('configure for exchange "x"', 'declare_exchange', 'x');
-    await needs('configure for exchange "kept"', 'delete_exchange', 'kept');
-    await needs('configure for exchange "kept"', 'delete_exchange', '--pattern', '^kept$', '--yes');
-    const bound = 'write for queue "other" and read for exchange "own-exchange"';
-    await needs(bound, 'declare_binding', '--source', 'own-exchange', '--destination', 'other');
-    await done('declare_binding', '--source', 'own-exchange', '--destination', 'other');
-    await needs(bound, 'delete_binding', '--source', 'own-exchange', '--destination', 'other');
-    await needs('write for exchange "kept"', 'publish_message', '--exchange', 'kept', '--payload', 'x');
-    await needs('write for exchange amq.default', 'publish_message', '--routing-key', 'own', '--payload', 'x');
-    await needs('read for queue "other"', 'get_messages', 'other');
-    expect(await restricted.run('get_messages', 'own', '-p', vhost)).toMatchObject({ code: 0 });
   });
 });

@@ -1,6 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { createServer, type Server as TcpServer } from 'node:net';
+import { type AddressInfo, createServer, type Server as TcpServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import ssh2 from 'ssh2';
@@ -46,8 +46,7 @@ describe('a misbehaving server', () => {
   async function listen(server: ssh2.Server | TcpServer, settings: Partial<SshSettings> = {}): Promise<Host> {
     servers.push(server);
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    const address = server.address();
-    const port = typeof address === 'object' && address ? address.port : 0;
+    const { port } = server.address() as AddressInfo;
     const host = openHost({
       host: '127.0.0.1',
       port,

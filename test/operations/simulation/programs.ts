@@ -9,6 +9,7 @@ import { toolScript } from '../../../src/ssh/tool-script.js';
 import { toolStops } from './invariants.js';
 import { beginJob, installer } from './jobs.js';
 import { stopBroker } from './machine.js';
+import { dataOf, machineFacts, pauseMinority, probed, shown } from './machine-answers.js';
 import { runOwnTool } from './own-tools.js';
 import type { Begun } from './simulated-host.js';
 import type { SimulatedNode, World } from './world.js';
@@ -225,47 +226,4 @@ function packages(world: World, node: SimulatedNode, verb: string, [word]: reado
     default:
       return unknown([verb]);
   }
-}
-
-const pauseMinority = 'cluster_partition_handling = pause_minority\n';
-
-const machineFacts = (conf: string) =>
-  ['', conf, '', '[rabbitmq_management].\n', '1000\n', '9000000\n', '9000000\n', '', 'usual\n'].join(
-    '\u0001rabbitctl\u0001\n',
-  );
-
-/** What a node's own data say of its cluster. */
-function dataOf(world: World, node: SimulatedNode): string {
-  const all = world.members.map(({ name }) => name).join();
-  const ran =
-    node.broker === undefined
-      ? node.ranWith
-      : world.members.filter(({ broker }) => broker !== undefined).map(({ name }) => name);
-  const lines = world.shape.khepri
-    ? ['flags [khepri_db].']
-    : [`members {[${all}],[${all}]}.`, `ran [${ran.join()}].`, 'flags [quorum_queue].'];
-  return [
-    ...lines,
-    ...(node.stopRecord === undefined ? [] : [`record ${node.stopRecord}`]),
-    ...(node.restored ? ['restored yes'] : []),
-    ...(node.startedSince ? ['started since'] : []),
-    '',
-  ].join('\n');
-}
-
-/** As systemd shows a transient unit that remains after its exit. */
-function shown(node: SimulatedNode, unit: string): string {
-  const job = node.jobs.get(unit);
-  if (job === undefined)
-    return 'LoadState=not-found\nActiveState=inactive\nSubState=dead\nExecMainStatus=0\nResult=success\n';
-  const [active, sub] = { running: ['active', 'running'], exited: ['active', 'exited'], failed: ['failed', 'failed'] }[
-    job.state
-  ];
-  return `LoadState=loaded\nActiveState=${active}\nSubState=${sub}\nExecMainStatus=${job.code}\nResult=success\n`;
-}
-
-function probed({ service, broker, registered }: SimulatedNode): string {
-  const process = broker === undefined ? '' : `Instance=${broker.instance}\nStartedAt=${broker.startedAt}\n`;
-  const name = registered ? 'Registered=yes\n' : '';
-  return `Runner=systemd\nService=rabbitmq-server.service\nActiveState=${service}\nResult=success\nMainPID=1\n${process}Processes=${broker === undefined ? 0 : 1}\n${name}`;
 }

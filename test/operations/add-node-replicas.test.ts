@@ -1,0 +1,85 @@
+import { describe, expect, it, vi } from 'vitest';
+import { Unavailable } from '../../src/errors.js';
+import { addNode } from '../../src/operations/add-node/procedure.js';
+import type { Plan } from '../../src/operations/engine/plan.js';
+import type { RunOptions } from '../../src/operations/engine/run-options.js';
+import { open, three } from './add-node-scene.js';
+import { endedOf, type Scene } from './simulation/scene.js';
+import type { SimulatedQueue } from './simulation/world.js';
+
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
+vi.mock('../../src/operations/engine/open-members.js', async () => {
+  const cluster = await import('./simulation/simulated-cluster.js');
+  return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
+});
+vi.mock('../../src/cluster/lock/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/lock/lock-record.js')>()),
+  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+}));
+
+describe('replicas', () => {
+  const queues = (of: Scene) => Object.fromEntries(of.world.queues.map(({ name, members }) => [name, members.length]));
+  const withStream = (more: Partial<RunOptions> = {}): Scene => {
+    const of = open(more);
+    of.world.queues.push({ name: 'log', type: 'stream', members: ['rabbit@mq1'], leader: 'rabbit@mq1' });
+    return of;
+  };
+
+  it('are added with --with-replicas, even if the node is already a member', async () => {
+    const of = withStream();
+    expect(await of.use('run')).toMatchObject({ code: 0 });
+    expect(queues(of)).toEqual({ q: 3, log: 1 });
+    const { hint, afterwards } = JSON.parse(endedOf(of).replace(/^.*?: /, ''));
+    expect(hint).toContain('  rabbitctl add-node --with-replicas rabbit@mq4\n');
+    expect(hint).toContain('  rabbitctl grow rabbit@mq4 all\n');
+    expect(hint).toContain('  rabbitctl add_replica log rabbit@mq4\n');
+    expect(afterwards).toMatchObject({
+      ...{ membersBefore: three, membersAfter: [...three, 'rabbit@mq4'], mayFail: 0 },
+      noMajorityToSpare: { count: 1, names: ['log'] },
+    });
+    expect(await of.useWith('run', { withReplicas: true })).toMatchObject({ code: 0 });
+    expect(queues(of)).toEqual({ q: 4, log: 2 });
+    expect(endedOf(of)).not.toContain('has no replica yet');
+    expect(of.world.story.filter((line) => line.endsWith('rabbit@mq4: reset'))).toHaveLength(1);
+    await of.useWith('run', { withReplicas: true });
+    expect(endedOf(of)).toContain('nothing-to-do');
+  });
+
+  it('are not assumed to exist if the queues cannot be listed', async () => {
+    const of = open();
+    expect(await of.use('run')).toMatchObject({ code: 0 });
+    const cutShort = () => {
+      throw new Unavailable('the list of queues was cut short');
+    };
+    of.world.queues.unshift(
+      Object.defineProperty({ ...of.world.queues[0] } as SimulatedQueue, 'name', { get: cutShort }),
+    );
+    expect(await of.useWith('run', { withReplicas: true })).toMatchObject({ code: 69 });
+    of.world.queues.shift();
+  });
+
+  it('are added on resume if the run asked for them', async () => {
+    const of = withStream({ withReplicas: true });
+    await of.use('run', { killedIn: 'grow' });
+    expect(await of.use('resume --take-over', {}, of.other)).toMatchObject({ code: 0 });
+    expect(queues(of)).toEqual({ q: 4, log: 2 });
+  });
+
+  it('are offered at a prompt if any are missing', async () => {
+    const asked: string[] = [];
+    const answer = (yes: boolean) => async (question: string) => {
+      asked.push(question);
+      return yes;
+    };
+    const plan = {
+      options: { kind: 'add-node' },
+      nodes: [{ name: 'rabbit@mq4' }],
+      replicasMissing: 2,
+    } as unknown as Plan;
+    expect((await addNode.choose?.(plan, answer(true)))?.options.withReplicas).toBe(true);
+    expect(await addNode.choose?.(plan, answer(false))).toBe(plan);
+    expect(asked).toHaveLength(2);
+    await addNode.choose?.({ ...plan, replicasMissing: 0 }, answer(true));
+    expect(asked).toHaveLength(2);
+  });
+});

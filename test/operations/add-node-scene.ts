@@ -1,0 +1,29 @@
+import { expect, onTestFinished } from 'vitest';
+import type { RunOptions } from '../../src/operations/engine/run-options.js';
+import { openScene, type Scene } from './simulation/scene.js';
+import { type SimulatedNode, serves } from './simulation/world.js';
+
+/** Three members and a standalone fourth node. */
+export function open(more: Partial<RunOptions> = {}, old = '4.0.5-1'): Scene {
+  const scene = openScene({
+    ...{ size: 4, shape: { old, new: old, khepri: false } },
+    options: { kind: 'add-node', nodes: ['rabbit@mq4'], overrides: [], ...more },
+  });
+  scene.world.queues.length = 0;
+  scene.world.queues.push({ name: 'q', type: 'quorum', members: three, leader: 'rabbit@mq1' });
+  scene.world.strangers.add('rabbit@mq4');
+  onTestFinished(() => {
+    scene.end();
+    expect(scene.world.violations).toEqual([]);
+  });
+  return scene;
+}
+
+export const three = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'];
+export const fourth = ({ world }: Scene): SimulatedNode => world.node('rabbit@mq4');
+
+export function expectJoined(of: Scene): void {
+  expect(of.world.strangers.size).toBe(0);
+  expect(of.world.nodes.every(serves)).toBe(true);
+  expect(of.world.parameters.size).toBe(0);
+}
