@@ -48,7 +48,7 @@ runs() {
 /** Prints how many bytes of archive $2 have arrived. */
 export const uploadedBytesScript = 'stat -c %s -- "$1/rabbitctl-$2.tar.gz" 2>/dev/null || echo 0';
 
-/** Unpacks the archive next to the existing data. */
+/** Unpacks the archive next to the existing data, with a marker file that holds the node's name. */
 const unpack = wrapAsRabbitmq(`
 home=$1 sum=$3 file=$1/rabbitctl-$2.tar.gz new=$1/rabbitctl-$2.new
 cd "$home" || exit
@@ -59,11 +59,16 @@ needs=$(( $(gzip -dc -- "$file" | wc -c) / 1024 )) free=$(df -Pk . | awk 'NR==2 
 mkdir -m 700 -- "$new" && tar -C "$new" -xzpf "$file" || { rm -rf -- "$new"; exit 1; }
 data=$new/var/lib/rabbitmq/mnesia
 [ -d "$data" ] || { rm -rf -- "$new"; echo 'the archive contains no data directory' >&2; exit 1; }
-: > "$data/rabbitctl-restored-$sum" && sync
+echo "$4" > "$data/rabbitctl-restored-$sum" && sync
 `);
 
+/** The shell function `marks_node FILE` says whether a marker file is about `$node`. The markers of 0.1.0 are empty. */
+const marksNode = `
+marks_node() { [ -e "$1" ] && { [ ! -s "$1" ] || grep -qxF -- "$node" "$1"; }; }
+`;
+
 // If another node shares the data directory, or $5 names a custom one, moves only the entries named after this node.
-const move = wrapAsRabbitmq(`${belongsToNode}
+const move = wrapAsRabbitmq(`${belongsToNode}${marksNode}
 node=$4 new=$1/rabbitctl-$2.new others=$5
 data=\${5:-mnesia} marks=\${5:+${dataHome}/}mnesia
 cd "$1" || exit
@@ -74,6 +79,7 @@ count=1; while [ -e "rabbitctl-$2.before-$count" ]; do count=$((count + 1)); don
 before=rabbitctl-$2.before-$count new=$new/var/lib/rabbitmq/mnesia
 if [ -n "$others" ]; then
   mkdir -m 700 "$before" || exit
+  for path in "$marks"/rabbitctl-restored-*; do ! marks_node "$path" || rm -f -- "$path" || exit; done
   for path in "$data"/*; do ! belongs_to_node "$path" || mv "$path" "$before/" || exit; done
   for path in "$new"/*; do ! belongs_to_node "$path" || mv -f "$path" "$data/" || exit; done
   mkdir -p "$marks" && mv -f "$new"/rabbitctl-restored-* "$marks/" || exit
@@ -108,10 +114,10 @@ ${move}
 `;
 
 /** Succeeds if the data of node $3 came from the archive with checksum $2 and no broker has written to it since. $4 is its custom base directory, if any. */
-export const isRestoredScript = `${belongsToNode}
-mark=$1/mnesia/rabbitctl-restored-$2 node=$3
-[ -e "$mark" ] || exit
-for path in "\${4:-$1/mnesia}"/*; do
+export const isRestoredScript = `${belongsToNode}${marksNode}
+mark=$1/mnesia/rabbitctl-restored-$2 node=$3 data=\${4:-$1/mnesia}
+marks_node "$mark" && [ -d "$data/$node" ] || exit
+for path in "$data"/*; do
   ! belongs_to_node "$path" || [ -z "$(find "$path" -newer "$mark" -type f -print -quit 2>/dev/null)" ] || exit
 done
 `;

@@ -51,7 +51,7 @@ const inside = (directory: string) => readFileSync(join(home, directory, 'data')
 beforeEach(() => {
   place = mkdtempSync(join(tmpdir(), 'rabbitctl-put-'));
   home = join(place, 'home');
-  for (const directory of ['bin', 'systemd/system', 'home/mnesia', 'then/var/lib/rabbitmq/mnesia'])
+  for (const directory of ['bin', 'systemd/system', 'home/mnesia', `then/var/lib/rabbitmq/mnesia/${node}`])
     mkdirSync(join(place, directory), { recursive: true });
   writeFileSync(join(home, 'mnesia/data'), 'today');
   writeFileSync(join(place, 'then/var/lib/rabbitmq/mnesia/data'), 'then');
@@ -131,7 +131,6 @@ it('does not touch the data of another running node on the machine', () => {
   };
   of(node);
   of('rabbit_2@here');
-  mkdirSync(join(place, `then/var/lib/rabbitmq/mnesia/${node}`));
   writeFileSync(join(place, `then/var/lib/rabbitmq/mnesia/${node}/data`), 'then');
   archive = execFileSync('tar', ['-C', join(place, 'then'), '-czf', '-', 'var']);
   sum = createHash('sha256').update(archive).digest('hex');
@@ -143,13 +142,40 @@ it('does not touch the data of another running node on the machine', () => {
   expect(run(isRestoredScript, [sum, node]).status).toBe(0);
 });
 
+it('counts only the latest backup of each node as restored', () => {
+  const neighbour = 'rabbit_2@here';
+  const restore = (name: string, text: string) => {
+    const data = join(place, 'then/var/lib/rabbitmq/mnesia', name);
+    mkdirSync(data, { recursive: true });
+    writeFileSync(join(data, 'data'), text);
+    execFileSync('touch', ['-d', '1 hour ago', join(data, 'data')]);
+    archive = execFileSync('tar', ['-C', join(place, 'then'), '-czf', '-', 'var']);
+    sum = createHash('sha256').update(archive).digest('hex');
+    send();
+    expect(run(replaceDataScript, [short(), sum, name]).status).toBe(0);
+    return [sum, name];
+  };
+  mkdirSync(join(home, 'mnesia', node));
+  const restored = [restore(neighbour, 'A'), restore(node, 'A'), restore(node, 'B'), [sum, neighbour]];
+  expect(restored.map((words) => run(isRestoredScript, words).status)).toEqual([0, 1, 0, 1]);
+});
+
+it('accepts the empty marker of 0.1.0, but no marker without data', () => {
+  send();
+  put();
+  writeFileSync(join(home, `mnesia/rabbitctl-restored-${sum}`), '');
+  expect(run(isRestoredScript, [sum, node]).status).toBe(0);
+  rmSync(join(home, 'mnesia', node), { recursive: true });
+  expect(run(isRestoredScript, [sum, node]).status).toBe(1);
+});
+
 it.each(['-b', '.example'])(
   'spares the node whose name adds %s, also when an older backup holds its data',
   (suffix) => {
     const names = [node, `${node}-plugins-expand`, `${node}${suffix}`, `${node}${suffix}-plugins-expand`];
     for (const [text, base] of Object.entries({ today: home, old: join(place, 'then/var/lib/rabbitmq') })) {
       for (const name of names) {
-        mkdirSync(join(base, 'mnesia', name));
+        mkdirSync(join(base, 'mnesia', name), { recursive: true });
         writeFileSync(join(base, 'mnesia', name, 'data'), text);
       }
     }
