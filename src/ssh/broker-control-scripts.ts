@@ -1,8 +1,8 @@
 import { findBroker, recordDirectory } from './broker-scripts.js';
 
 /**
- * Records how to restart a broker that is not a service: a shell script with the environment, directory and arguments
- * of its process. Given arguments, the script runs them instead, so that node tools find the broker's cookie.
+ * Records how to restart a broker that is not a service: a shell script with the environment, directory, open-file limit
+ * and arguments of its process. Given arguments, the script runs them instead, so that node tools find the broker's cookie.
  */
 const recordBroker = `
 quoted() { sed -z "s/'/'\\\\\\\\''/g; s/^/'/; s/\\$/'/" | tr '\\0' ' '; }
@@ -18,6 +18,7 @@ write_record() {
       echo "# How $node was started, by: $(stat -c %U "/proc/$pid")"
       sed -nz "/^SUDO_/d; /^\\(UID\\|EUID\\|PPID\\|SHELLOPTS\\|BASHOPTS\\)=/d; s/'/'\\\\\\\\''/g; s/^\\([A-Za-z_][A-Za-z0-9_]*\\)=\\(.*\\)\\$/export \\1='\\2'/p" "/proc/$pid/environ" | tr '\\0' '\\n'
       printf 'cd %s\\n' "$(readlink -n "/proc/$pid/cwd" | quoted)"
+      awk '/^Max open files/ { print "ulimit -Sn " $4 " 2>/dev/null || ulimit -Sn $(ulimit -Hn)" }' "/proc/$pid/limits"
       echo '[ $# = 0 ] || { PATH=\${ERL_LIBS%%:*}/../sbin:/usr/lib/rabbitmq/bin:$PATH; exec "$@"; }'
       case $output in
         "$record"* | /dev/* | *' (deleted)') ;;
@@ -85,6 +86,9 @@ if [ -n "$package" ] && ! { [ -x "$program" ] && [ -e "$package/sbin/rabbitmq-se
   set -- env $(sed -n '/^export PATH=/d; s,^export \\([A-Za-z0-9_]*\\)=.*/\\(rabbitmq_server\\|erts\\)-[0-9].*,-u \\1,p' "$record")
 fi
 [ -x "$program" ] || cannot "$node was started with $program, which no longer exists: start the node manually once"
+# Only root can raise the hard limit.
+files=$(sed -n 's/^ulimit -Sn \\([0-9]*\\) .*/\\1/p' "$record" | tail -1)
+[ "\${files:-0}" -le "$(ulimit -Hn)" ] || ulimit -Hn "$files"
 # Use a separate scope, so that the broker outlives the connection and the job that starts it.
 apart=; [ ! -d /run/systemd/system ] || apart='systemd-run --quiet --collect --scope'
 $apart setsid $(as_owner) sh -s -- "$@" \${1:+"$program"} <"$record" >"$record.output" 2>&1 &

@@ -7,6 +7,7 @@ import type { LabHost } from '../lab/lab-host.js';
 import {
   removeSecondBroker,
   second,
+  secondFileLimit,
   secondPorts,
   secondStartArgv,
   secondUnit,
@@ -37,9 +38,7 @@ function twoBrokers(lab: () => Lab, asService: boolean): void {
     await ensureCluster(one, two);
     node = await startSecondBroker(two, { asService });
     operator = new UpgradeOperator(lab());
-    const url = `http://${two.address}:${secondPorts.management}`;
-    const entry = `\n[clusters.lab.node."${node}"]\napi = { url = "${url}" }\nssh = { host = "${two.address}" }\n`;
-    appendFileSync(join(operator.home, 'config.toml'), entry);
+    appendFileSync(join(operator.home, 'config.toml'), configEntry(two));
     for (const step of [['stop_app'], ['join_cluster', one.node], ['start_app']]) {
       expect(await second(two, ...step), step.join(' ')).toMatchObject({ code: 0 });
     }
@@ -50,6 +49,11 @@ function twoBrokers(lab: () => Lab, asService: boolean): void {
     await Promise.all(lab().hosts.map((host) => host.reset()));
   });
 
+  const configEntry = (sshHost: LabHost) => `
+[clusters.lab.node."${node}"]
+api = { url = "http://${two.address}:${secondPorts.management}" }
+ssh = { host = "${sshHost.address}" }
+`;
   const command = (...argv: readonly string[]) => operator.run('-n', one.node, ...argv);
   /** The process of each broker of the second host, by the name that epmd has. */
   const brokers = async (): Promise<Readonly<Record<string, string>>> => {
@@ -83,7 +87,7 @@ function twoBrokers(lab: () => Lab, asService: boolean): void {
     expect(await ask('POST', `queues/%2F/${queue}/get`, all)).toMatchObject(messages);
   };
 
-  test('restart-node restarts only that node, with the same ports', async () => {
+  test('restart-node restarts only that node, with the same ports and limit of open files', async () => {
     const before = await brokers();
     await withTraffic({ ...lab(), hosts: [one, two] }, false, async () =>
       expectDone(await command('restart-node', node, '--yes', '--allow-low-capacity')),
@@ -93,6 +97,25 @@ function twoBrokers(lab: () => Lab, asService: boolean): void {
     expect(after['rabbit_2@']).not.toBe(before['rabbit_2@']);
     expect(after['rabbit_2@']).toMatch(/^\d+$/);
     expect((await second(two, 'status')).stdout).toContain(`port: ${secondPorts.amqp}, protocol: amqp`);
+    const limits = await two.run(['grep', 'open files', `/proc/${after['rabbit_2@']}/limits`]);
+    expect(limits.stdout).toMatch(new RegExp(`files +${secondFileLimit} `));
+  });
+
+  test.runIf(!asService)('a running broker that its supposed machine lacks does not count as stopped', async () => {
+    const misplaced = new UpgradeOperator(lab());
+    try {
+      appendFileSync(join(misplaced.home, 'config.toml'), configEntry(one));
+      const stop = ['-n', one.node, 'stop-node', node, '--yes', '--allow-unavailable-queues'];
+      const refused = await misplaced.run(...stop);
+      expect(refused).toMatchObject({ code: 69, stderr: expect.stringContaining('--stop-command') });
+      const ran = await misplaced.run(...stop, '--stop-command', 'sudo rabbitmqctl -n {node} stop');
+      expect(ran.code, ran.stderr).toBe(0);
+      await until(`${node} to end`, async () => Object.keys(await brokers()).length === 1);
+    } finally {
+      misplaced.leave();
+    }
+    const start = JSON.stringify(['sudo', ...secondStartArgv]);
+    expect(await command('start-node', node, '--start-command', start)).toMatchObject({ code: 0 });
   });
 
   test('stop-node and start-node leave the other broker running', async () => {

@@ -12,8 +12,14 @@ const settings = [
   `RABBITMQ_SERVER_START_ARGS=-rabbitmq_management listener [{port,${secondPorts.management}}]`,
 ];
 
+/** Its limit of open files, which no default has. */
+export const secondFileLimit = 4001;
+
 /** Starts the second broker without systemd; needs root. */
-export const secondStartArgv = ['env', '--chdir=/', ...settings, 'rabbitmq-server', '-detached'];
+export const secondStartArgv = [
+  ...['runuser', '-u', 'rabbitmq', '--', 'prlimit', `--nofile=${secondFileLimit}`],
+  ...['env', '--chdir=/', ...settings, '/usr/lib/rabbitmq/bin/rabbitmq-server', '-detached'],
+];
 
 export const secondUnit = 'rabbitmq-second.service';
 
@@ -25,6 +31,7 @@ NotifyAccess=all
 User=rabbitmq
 WorkingDirectory=/var/lib/rabbitmq
 TimeoutStartSec=600
+LimitNOFILE=${secondFileLimit}
 Environment=${settings.map((setting) => `"${setting}"`).join(' ')}
 ExecStart=/usr/lib/rabbitmq/bin/rabbitmq-server
 END

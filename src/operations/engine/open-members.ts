@@ -3,7 +3,7 @@ import type { ManagementApi } from '../../api/management-api.js';
 import { type ClusterNode, listNodes } from '../../api/nodes.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
 import { hostOf, isThisMachine, thisMachine } from '../../config/node-name.js';
-import { Defect, Unavailable } from '../../errors.js';
+import { CliError, Defect, Unavailable } from '../../errors.js';
 import { type BrokerService, nodeBroker } from '../../ssh/broker-service.js';
 import { directLauncher, machineLauncher } from '../../ssh/launcher.js';
 import { localHost } from '../../ssh/local.js';
@@ -50,24 +50,39 @@ export async function openOutsiders(
       ? packageMember(node, options)
       : {
           ...customCommandMember(node, commands, { anyNode: node.api, alone: true, here: false }),
-          service: machineProbedService(node, commands),
+          service: machineProbedService(node, cluster.nodes, commands),
         },
   );
 }
 
 /**
  * A broker that custom commands stop and start. It is probed on its machine, because peers cannot report on a joining
- * or leaving node or a stopped cluster. A stopped container is invisible to the probe.
+ * or leaving node or a stopped cluster. The probe sees neither a stopped container nor a broker on another machine, so
+ * HTTP tells the two apart.
  */
-function machineProbedService({ host, name }: Node, templates: CommandTemplates): BrokerService {
+function machineProbedService(node: Node, peers: readonly Node[], templates: CommandTemplates): BrokerService {
+  const { host, name } = node;
   return {
     probe: async () => {
       const seen = await nodeBroker(host, name).probe();
-      return seen.service === 'unknown' ? { ...seen, service: 'inactive' } : seen;
+      if (seen.service !== 'unknown') return seen;
+      const witnesses = [node, ...peers.filter((peer) => peer.name !== name)];
+      const answers = await Promise.all(witnesses.map(({ address }) => seesRunning(address, name)));
+      return answers.includes(true) ? { ...seen, service: 'active', processes: 1 } : { ...seen, service: 'inactive' };
     },
     stopArgv: fillTemplate(templates.stop, name),
     startArgv: fillTemplate(templates.start, name),
   };
+}
+
+/** False also if the API gives no answer, as in a stopped cluster. */
+async function seesRunning(api: ManagementApi, name: string): Promise<boolean> {
+  try {
+    return (await listNodes(api, ['name', 'running'])).some((node) => node.name === name && node.running === true);
+  } catch (error) {
+    if (error instanceof CliError) return false;
+    throw error;
+  }
 }
 
 function packageMember(node: Node, { packages }: RunOptions): Member {

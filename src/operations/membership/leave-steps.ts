@@ -191,8 +191,12 @@ const stop: Step<LeaveFacts> = {
       context.warn('its machine is unreachable: do not start its broker again with its current data');
       return;
     }
-    if (probe.service === 'inactive' || probe.service === 'failed') return;
     const managesService = context.engine.plan.options.packages !== 'command';
+    if (probe.service === 'inactive' || probe.service === 'failed') {
+      if (!managesService && probe.runner === undefined)
+        context.warn('its broker was not found on its machine, so --stop-command did not run: check that it is down');
+      return;
+    }
     if (managesService && (probe.service === 'unknown' || probe.runner === 'container')) {
       const reason =
         probe.runner === 'container' ? 'it is the main process of a container' : 'it was not found on its machine';
