@@ -49,6 +49,7 @@ export const sweepFiles = [
   'upgrade-hosts/mirrored-release.test.ts',
   'upgrade-hosts/not-starting.test.ts',
   'upgrade-hosts/operations-',
+  'upgrade-hosts/trial-sandbox.test.ts',
   'upgrade-hosts/tutorial.test.ts',
 ];
 

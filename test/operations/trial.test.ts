@@ -39,7 +39,7 @@ describe('texts of a machine', () => {
 describe('the verdict', () => {
   const failed: TrialRecord = {
     ...{ version: '4.3.6', events: [['configured']], console: 'BOOT FAILED', steps: [], environment: {} },
-    ...{ hiddenMounts: [], limit: undefined, seconds: 1, isPatch: false },
+    ...{ hiddenMounts: [], cutOff: undefined, seconds: 1, isPatch: false },
   };
   const booted = [['booted', '4.3.6', '29']] as const;
   const time = { isTime: true, text: 'time limit' };
@@ -50,20 +50,28 @@ describe('the verdict', () => {
 
   it.each<[string, Partial<TrialRecord>, boolean | undefined, string]>([
     ['an unexplained failure', {}, false, 'blocker'],
-    ['a slow boot', { limit: time, console: 'Starting broker...' }, undefined, 'warning'],
-    ['a failed boot that hangs', { limit: time }, false, 'blocker'],
+    ['a slow boot', { cutOff: time, console: 'Starting broker...' }, undefined, 'warning'],
+    ['a failed boot that hangs', { cutOff: time }, false, 'blocker'],
     ['a refused import', refused('<<"consumer-timeout">> is wrong', '0'), true, 'blocker'],
     ['a refused import in a patch', { ...refused('no', '0'), isPatch: true }, true, 'ok,warning'],
     ['a refused client in a patch', { ...refused('no', '0', '1'), isPatch: true }, true, 'warning,blocker'],
     ['an overloaded import', refused('{timeout,{gen_server,call}}', '0'), true, 'ok,warning'],
-    ['the memory limit', { limit: { isTime: false, text: 'memory limit' } }, undefined, 'warning'],
+    ['the memory limit', { cutOff: { isTime: false, text: 'memory limit' } }, undefined, 'warning'],
     ['a missing network', { console: 'BOOT FAILED\n{error,nxdomain}' }, undefined, 'warning'],
     ['an earlier network error', { console: 'nxdomain\nBOOT FAILED' }, false, 'blocker'],
     ['a needed hidden mount', { console: 'no /vault/key', hiddenMounts: ['/vault'] }, undefined, 'warning'],
+    ...["You've tried to set a,", 'Error transforming datatype for: a', 'Syntax error in /a.conf after line 1'].map(
+      (fault): [string, Partial<TrialRecord>, boolean, string] => [
+        `"${fault}" beside a hidden mount`,
+        { console: fault, events: [['file', '/a.conf', 'ssl_options.keyfile = /vault/key']], hiddenMounts: ['/vault'] },
+        false,
+        'blocker',
+      ],
+    ),
     ['another hidden mount', { hiddenMounts: ['/boot/efi'] }, false, 'blocker'],
     ['a path like a hidden mount', { console: '/etc/net/a /network', hiddenMounts: ['/net'] }, false, 'blocker'],
     ['a crash after the boot', { events: booted }, true, 'blocker'],
-    ['a limit after the boot', { events: booted, limit: time }, true, 'ok,warning'],
+    ['a limit after the boot', { events: booted, cutOff: time }, true, 'ok,warning'],
   ])('of %s', (_, record, boots, levels) => {
     const result = judgeTrial({ ...failed, ...record });
     expect([result.boots, result.findings.map(({ level }) => level).join()]).toEqual([boots, levels]);
@@ -115,14 +123,36 @@ describe('a failure of the trial itself', () => {
     ]);
   });
 
+  const tryWith = (sections: Record<string, string>, setup: Record<string, string> = {}) => {
+    const answers = [{ environ: 'ERL_LIBS=/opt/mq/plugins', memory: '4000000', ...setup }, sections];
+    const run = async () => ({ code: 0, stderr: '', stdout: printSections(answers.shift() ?? {}) });
+    const steps = definitionSteps({ policies: [{ name: 'ha' }] });
+    return runTrial({ name: 'rabbit@a', host: { run } as never }, { steps, seconds: 1, signal });
+  };
+
+  it.each(['killed', 'memory', 'time'])('keeps the faults that were found before the end: %s', async (limit) => {
+    const events = ['booted 4.3.6 29', 'refused 0 0 no'];
+    const report = events.map((event) => `${event.split(' ').map(btoa).join(' ')}\n`).join('');
+    expect((await tryWith({ limit, console: '', report })).findings).toEqual([
+      { level: 'blocker', message: expect.stringContaining('refuses 1 object') },
+      { level: 'warning', message: expect.stringContaining('not tried: the rest of the definitions') },
+    ]);
+  });
+
+  it.each([
+    ['0', 'memory limit of 1953 MiB'],
+    ['2', 'memory limit of 651 MiB'],
+    ['3', 'less than 1 GiB of memory available for each broker'],
+  ])('shares the memory with the trials of %s other brokers', async (neighbours, words) => {
+    expect((await tryWith({ limit: 'memory' }, { neighbours })).findings[0]?.message).toContain(words);
+  });
+
   it.each([
     [{ limit: 'killed', console: 'Starting broker...' }, 'was killed'],
     [{ limit: '', console: 'Starting broker...Killed\n' }, 'was killed'],
     [{ limit: '', console: 'BOOT FAILED /dev/shm/key.pem' }, 'cannot see the mount /dev/shm'],
   ])('is not tried: %j', async (sections, words) => {
-    const answers = [{ environ: 'ERL_LIBS=/opt/mq/plugins', memory: '4000000' }, sections];
-    const run = async () => ({ code: 0, stderr: '', stdout: printSections(answers.shift() ?? {}) });
-    expect(await runTrial({ name: 'rabbit@a', host: { run } as never }, { steps: [], seconds: 1, signal })).toEqual({
+    expect(await tryWith(sections)).toEqual({
       boots: undefined,
       findings: [{ level: 'warning', message: expect.stringContaining(words) }],
     });

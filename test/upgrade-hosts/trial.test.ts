@@ -204,12 +204,6 @@ log.syslog.ip = ${peer.address}`,
       expect([ran.code, ran.stdout + ran.stderr]).toEqual([code, expect.stringContaining(words)]);
     });
 
-    test('ends at its time limit', async () => {
-      await write('rabbitmq-env.conf', 'sleep 3601');
-      const ran = await operator.run('-n', host.node, 'check-config', '--timeout', '5');
-      expect(ran).toMatchObject({ code: 69, stderr: expect.stringContaining('time limit of 5 s') });
-    });
-
     test('offers the next step on a terminal', async () => {
       const child = operator.onTerminal('rolling-upgrade', 'plan');
       let screen = '';

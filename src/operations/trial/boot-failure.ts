@@ -33,6 +33,12 @@ export function explainBootFailure(
     .join('');
 }
 
+/** Whether the broker refuses a file's syntax, a key or a value's type. No missing mount, network or memory explains that. */
+export function refusesConfigText(console: string, files: readonly ConfigFile[]): boolean {
+  const text = brokerLines(console).join('\n');
+  return syntaxFaults(text, files).length > 0 || /You've tried to set |Error transforming datatype for: /.test(text);
+}
+
 /** Drops the banner, stack traces and routine messages. Without times and pids, equal failures of several nodes merge. */
 function brokerLines(console: string): readonly string[] {
   const lines = stripVTControlCharacters(console)

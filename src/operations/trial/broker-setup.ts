@@ -25,6 +25,8 @@ export interface BrokerSetup {
   /** The log files that the broker has open. */
   readonly logs: readonly string[];
   readonly availableKb: number;
+  /** How many other brokers run on the machine, outside containers and trials. */
+  readonly neighbours: number;
 }
 
 export const packagedServer = '/usr/lib/rabbitmq/bin/rabbitmq-server';
@@ -62,6 +64,7 @@ export async function readBrokerSetup(host: Host, node: string, signal: AbortSig
     lowPorts: /cap_net_bind_service/.test(unit.AmbientCapabilities ?? '') || text('ports') !== '',
     logs: text('logs').split('\n').filter(Boolean),
     availableKb: Number(text('memory')),
+    neighbours: Number(text('neighbours')),
   };
 }
 
@@ -84,6 +87,7 @@ section() { echo "$1 $(base64 -w0)"; }
 echo "$runner" | section runner
 echo "$pid" | section pid
 awk '/^MemAvailable:/ { print $2 }' /proc/meminfo | section memory
+for one in $other_pids; do readlink "/proc/$one/ns/pid"; done | grep -cxF "$(readlink /proc/self/ns/pid)" | section neighbours
 user=
 if [ -n "$service" ]; then
   user=$(systemctl show -p User --value "$service")

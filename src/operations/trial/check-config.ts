@@ -19,13 +19,15 @@ export async function checkConfig({ node, flags, signal, outputFormat }: CheckCo
   const seconds = Math.min(flags.timeout ?? defaultTimeouts.trial, longestSeconds);
   const { boots, findings } = await runTrial(node, { steps: [], seconds, signal });
   const messages = findings.map(({ message }) => message);
-  if (boots === true) {
+  // A broker may boot and then stop.
+  const fails = findings.some(({ level }) => level === 'blocker');
+  if (boots === true && !fails) {
     const [message = '', ...warnings] = messages;
     return value(outputFormat === 'text' ? messages.join('\n') : { node: node.name, boots, message, warnings });
   }
   const [problem, ...details] = messages.join('\n').split('\n');
   const facts = { node: node.name, ...(details.length > 0 && { hint: details.join('\n') }) };
-  throw new (boots === false ? DataError : Unavailable)(`${node.name}: ${problem}`, facts);
+  throw new (fails ? DataError : Unavailable)(`${node.name}: ${problem}`, facts);
 }
 
 /** Even with `--timeout infinity`, a trial ends. */

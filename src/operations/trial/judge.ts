@@ -2,7 +2,7 @@ import { counted } from '../../format/prose.js';
 import { redactText } from '../../ssh/redact.js';
 import type { RunFinding } from '../preflight/verdict.js';
 import type { AgentEvent } from './agent.js';
-import { explainBootFailure } from './boot-failure.js';
+import { explainBootFailure, refusesConfigText } from './boot-failure.js';
 import { type ConfigFile, secretHider } from './config-files.js';
 import { type Definition, type DefinitionStep, describeObject } from './definition-steps.js';
 
@@ -24,8 +24,8 @@ export interface TrialRecord {
   readonly steps: readonly DefinitionStep[];
   readonly environment: Readonly<Record<string, string>>;
   readonly hiddenMounts: readonly string[];
-  /** The limit that ended the trial. */
-  readonly limit: { readonly isTime: boolean; readonly text: string } | undefined;
+  /** What ended the trial early. `text` follows "the trial": `reached its time limit of 60 s`. */
+  readonly cutOff: { readonly isTime: boolean; readonly text: string } | undefined;
   readonly seconds: number;
 }
 
@@ -50,7 +50,7 @@ export function judgeTrial(record: TrialRecord): TrialResult {
   ];
   const gaps = [...new Set(failures.map((reason) => `a part of the trial failed: ${hide(reason)}`))];
   if (eventsOf(record, 'finished').length === 0) {
-    if (record.limit) gaps.push(`the rest of the definitions, because the trial reached its ${record.limit.text}`);
+    if (record.cutOff) gaps.push(`the rest of the definitions, because the trial ${record.cutOff.text}`);
     else {
       const message = `${broker} boots, but then stops${explainBootFailure(record.console, files, hide)}`;
       faults.push({ level: 'blocker', message });
@@ -72,9 +72,15 @@ const eventsOf = <Name extends AgentEvent[0]>({ events }: TrialRecord, name: Nam
   events.filter((event): event is Extract<AgentEvent, readonly [Name, ...string[]]> => event[0] === name);
 
 function judgeFailure(record: TrialRecord, files: readonly ConfigFile[], hide: Hide): TrialResult {
-  const { console, limit, version, hiddenMounts } = record;
-  if (limit?.isTime === false) return notTried(`the trial reached its ${limit.text} during the boot`);
+  const { console, cutOff, version, hiddenMounts } = record;
   const details = explainBootFailure(console, files, hide);
+  const broker = version === undefined ? 'the installed RabbitMQ' : `RabbitMQ ${version}`;
+  const failed: TrialResult = {
+    boots: false,
+    findings: [{ level: 'blocker', message: `${broker} does not boot${details}` }],
+  };
+  if (refusesConfigText(console, files)) return failed;
+  if (cutOff?.isTime === false) return notTried(`the boot did not finish, because the trial ${cutOff.text}`);
   const texts = [console, ...files.map(({ content }) => content.replace(/^\s*[#%].*/gm, ''))];
   const hidden = hiddenMounts.find((mount) => texts.some((text) => namesPath(text, mount)));
   if (hidden !== undefined) return notTried(`the trial cannot see the mount ${hidden}, and its boot failed${details}`);
@@ -82,13 +88,12 @@ function judgeFailure(record: TrialRecord, files: readonly ConfigFile[], hide: H
   if (needsNetwork && eventsOf(record, 'configured').length > 0) {
     return notTried(`the boot needs a service that the trial cannot reach${details}`);
   }
-  const broker = version === undefined ? 'the installed RabbitMQ' : `RabbitMQ ${version}`;
   const option = version === undefined ? '--timeout SECONDS' : '--state-timeout trial=SECONDS';
   // The trial has a low priority, so a busy machine can starve a good boot.
-  if (limit && !console.includes('BOOT FAILED')) {
-    return notTried(`${broker} did not finish its boot within the ${limit.text} (to raise it: ${option})${details}`);
+  if (cutOff && !console.includes('BOOT FAILED')) {
+    return notTried(`${broker} was still booting when the trial ${cutOff.text} (to raise it: ${option})${details}`);
   }
-  return { boots: false, findings: [{ level: 'blocker', message: `${broker} does not boot${details}` }] };
+  return failed;
 }
 
 /** Whether a text has the path or one below it. Many machines automount /net or /boot, which other paths may contain. */

@@ -4,7 +4,7 @@ import { runAsRoot } from '../../ssh/sudo.js';
 import { agent, parseReport } from './agent.js';
 import { type BrokerSetup, packagedServer, readBrokerSetup } from './broker-setup.js';
 import { type DefinitionStep, printSteps } from './definition-steps.js';
-import { judgeTrial, notTried, type TrialResult } from './judge.js';
+import { judgeTrial, notTried, type TrialRecord, type TrialResult } from './judge.js';
 import { launchFiles } from './launch-files.js';
 import { parseSections, printSections } from './machine-text.js';
 import { sandboxScript } from './sandbox-scripts.js';
@@ -36,8 +36,9 @@ export async function runTrial(
   if (target !== undefined && setup.server !== packagedServer) {
     return notTried(`the node runs ${setup.server}, which the package does not replace`);
   }
-  const limitKb = Math.min(Math.floor(setup.availableKb / 2), mostKb);
-  if (!(limitKb >= leastKb)) return notTried('the machine has less than 1 GiB of memory available');
+  // The trials of all brokers on a machine may run at the same time.
+  const limitKb = Math.min(Math.floor(setup.availableKb / 2 / (setup.neighbours + 1)), mostKb);
+  if (!(limitKb >= leastKb)) return notTried('the machine has less than 1 GiB of memory available for each broker');
   const values = [String(Math.ceil(seconds)), String(limitKb), setup.pid, ...(target?.unpackArgv ?? [])];
   const output = await runAsRoot(host, ['sh', '-c', sandboxScript, 'rabbitctl', ...values], {
     input: printSections({ ...launchFiles(name, setup), agent, steps: printSteps(steps) }),
@@ -48,10 +49,9 @@ export async function runTrial(
   const [console, limit] = [sections.get('console'), sections.get('limit')];
   // Older start scripts drop the exit code of the VM, but their shell names the signal.
   const isKilled = limit === 'killed' || /Killed$|: +\d+ Killed /m.test(console ?? '');
-  if (isKilled && limit !== 'memory') return notTried('the trial was killed, probably because memory ran short');
-  const limitText = limit === 'time' ? `time limit of ${seconds} s` : `memory limit of ${limitKb >> 10} MiB`;
+  const cutOff = cutOffOf(isKilled && limit !== 'memory' ? 'killed' : limit, seconds, limitKb);
   if (console === undefined) {
-    if (limit) return notTried(`the trial reached its ${limitText} before the broker started`);
+    if (cutOff) return notTried(`the broker did not start, because the trial ${cutOff.text}`);
     // The scripts print their own reason last, below the output of the program that failed.
     const lines = (sections.get('setup') ?? output.stderr).trim().split('\n').slice(-8);
     return notTried([lines.pop() || `the trial ended with exit code ${output.code}`, ...lines].join('\n'));
@@ -62,6 +62,13 @@ export async function runTrial(
     isPatch: target?.isPatch === true,
     // The scratch place covers /dev/shm.
     hiddenMounts: [...(sections.get('hidden')?.trim().split('\n') ?? []), '/dev/shm'],
-    limit: limit ? { isTime: limit === 'time', text: limitText } : undefined,
+    cutOff,
   });
+}
+
+function cutOffOf(limit: string | undefined, seconds: number, limitKb: number): TrialRecord['cutOff'] {
+  if (!limit) return undefined;
+  if (limit === 'time') return { isTime: true, text: `reached its time limit of ${seconds} s` };
+  if (limit === 'memory') return { isTime: false, text: `reached its memory limit of ${limitKb >> 10} MiB` };
+  return { isTime: false, text: 'was killed, probably for lack of memory' };
 }

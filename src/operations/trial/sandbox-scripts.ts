@@ -61,6 +61,8 @@ for address in $TRIAL_ADDRESSES; do
   case $address in *:*) at_once=nodad ;; *) at_once= ;; esac
   ip address replace "$address" dev $device $at_once || cannot "the private network refuses the address $address"
 done
+# With this setting, a listener may name a floating address that another machine holds.
+for setting in $TRIAL_NONLOCAL_BIND; do echo 1 >"$setting" || cannot "the private network refuses $setting"; done
 mount -n -t sysfs -o ro sysfs "$root/sys" || cannot 'the machine provides no private /sys'
 exec chroot "$root" sh ${trialDirectory}/launch
 `;
@@ -131,7 +133,8 @@ umask 022
 unset TMPDIR
 TRIAL_OUTSIDE=$(readlink /proc/self/ns/* \${broker:+"/proc/$broker/ns/mnt"})
 TRIAL_ADDRESSES=$(ip -o address show | awk '{ sub("/.*", "", $4) } $4 !~ /^(127\\.|::1$|fe80:)/ { print $4 }')
-export TRIAL_OUTSIDE TRIAL_ADDRESSES
+TRIAL_NONLOCAL_BIND=$(grep -lsx 1 /proc/sys/net/ipv[46]/ip_nonlocal_bind)
+export TRIAL_OUTSIDE TRIAL_ADDRESSES TRIAL_NONLOCAL_BIND
 echo 1000 >/proc/self/oom_score_adj || cannot 'the trial cannot raise its oom_score_adj, which protects the running broker'
 set -- unshare --mount --propagation private --pid --uts --ipc --mount-proc --fork --kill-child sh -c ${quoteWord(supervise)} rabbitctl-trial "$@"
 # A unit may have mounts of its own.

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { localHost } from '../../../src/ssh/local.js';
 import { dnfPackages } from '../../../src/ssh/packages/dnf.js';
-import { stageScript } from '../../../src/ssh/packages/dnf-scripts.js';
+import { stageScript, unpackScript } from '../../../src/ssh/packages/dnf-scripts.js';
 import { transcript } from './dnf-transcript.js';
 
 // Stubs for the programs that the scripts call. Each records its arguments and prints what the test sets.
@@ -31,6 +31,15 @@ test('the unit is masked before anything is installed, and nothing is downloaded
   expect(calls.filter((call) => call.startsWith('dnf --assumeyes'))).toEqual([
     'dnf --assumeyes --disableplugin=versionlock --setopt=keepcache=1 --cacheonly install rabbitmq-server-4.0.9-1.el8',
   ]);
+});
+
+test('a trial unpacks without package scripts, and only inside its sandbox', async () => {
+  const unpack = (place: string) =>
+    run(['sh', '-c', unpackScript.replace('/rabbitctl-trial', place), 'rabbitctl', '4.0.9-1.el8']);
+  expect((await unpack(join(directory, 'no-sandbox'))).code).not.toBe(0);
+  expect(called().filter((call) => call.includes('install'))).toEqual([]);
+  expect(await unpack(directory)).toMatchObject({ code: 0 });
+  expect(called().at(-1)).toMatch(/ --setopt=tsflags=noscripts,notriggers\S* install rabbitmq-server-4\.0\.9-1\.el8$/);
 });
 
 test('nothing is installed where the unit cannot be masked', async () => {
