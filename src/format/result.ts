@@ -36,6 +36,14 @@ export interface PassThroughResult {
   readonly writesFiles?: boolean;
   /** Only a node tool has this: it repeats a list as a table of these columns. */
   readonly asTable?: (columns: readonly string[]) => PassThroughResult;
+  /** Replaces `start` for `--output json`, if the report may be too long to hold as text. */
+  readonly longReport?: () => Promise<LongReport>;
+}
+
+export interface LongReport {
+  /** The members of a JSON object. A list may be an iterable that makes each item when it is read. */
+  readonly members: object;
+  readonly exitCode: number;
 }
 
 export interface Rows {

@@ -2,7 +2,7 @@ import type { Cluster } from '../cluster/cluster.js';
 import { compareDefinitions } from '../cluster/definitions/compare-definitions.js';
 import { type DiffClusters, loadDiffSource } from '../cluster/definitions/diff-source.js';
 import { differencesJson, differencesText } from '../cluster/definitions/difference-report.js';
-import { writePieces } from '../cluster/definitions/lazy-list.js';
+import { jsonPieces, writePieces } from '../cluster/definitions/lazy-list.js';
 import type { ObjectKind } from '../cluster/definitions/object-kinds.js';
 import { placeForComparison } from '../cluster/definitions/placement.js';
 import { lockParameter, planParameter } from '../cluster/lock/lock-record.js';
@@ -20,24 +20,34 @@ export interface DiffInput {
 
 /** Compares definitions, prints the differences and exits with 0 or 1. Ignores run locks on both sides. */
 export function runDiff(input: DiffInput, ignore: ReadonlySet<ObjectKind>): Result {
-  const { args, flags, cluster, signal, outputFormat } = input;
   return {
     kind: 'passed',
     verbatim: true,
     start: async (sink) => {
-      const clusters: DiffClusters = { own: cluster, other: (name) => input.otherCluster(name), signal };
-      const readOptions = { without: new Set([lockParameter, planParameter]) };
-      const [first, second] = await Promise.all([
-        loadDiffSource(args.first, clusters, readOptions),
-        loadDiffSource(args.second, clusters, readOptions),
-      ]);
-      const [one, other, vhost] = placeForComparison(first, second, flags.vhost);
-      const compareOptions = { ignorePasswords: flags['ignore-passwords'], ignore, vhost };
-      const differences = compareDefinitions(one, other, compareOptions);
-      const names = [first.name, second.name] as const;
-      const text = outputFormat === 'json' ? differencesJson(names, differences) : differencesText(names, differences);
-      await writePieces(sink, text);
-      return differences.length === 0 ? 0 : 1;
+      const { names, differences, exitCode } = await compare(input, ignore);
+      const isJson = input.outputFormat === 'json';
+      await writePieces(
+        sink,
+        isJson ? jsonPieces(differencesJson(names, differences)) : differencesText(names, differences),
+      );
+      return exitCode;
+    },
+    longReport: async () => {
+      const { names, differences, exitCode } = await compare(input, ignore);
+      return { members: differencesJson(names, differences), exitCode };
     },
   };
+}
+
+async function compare(input: DiffInput, ignore: ReadonlySet<ObjectKind>) {
+  const { args, flags, cluster, signal } = input;
+  const clusters: DiffClusters = { own: cluster, other: (name) => input.otherCluster(name), signal };
+  const readOptions = { without: new Set([lockParameter, planParameter]) };
+  const [first, second] = await Promise.all([
+    loadDiffSource(args.first, clusters, readOptions),
+    loadDiffSource(args.second, clusters, readOptions),
+  ]);
+  const [one, other, vhost] = placeForComparison(first, second, flags.vhost);
+  const differences = compareDefinitions(one, other, { ignorePasswords: flags['ignore-passwords'], ignore, vhost });
+  return { names: [first.name, second.name] as const, differences, exitCode: differences.length === 0 ? 0 : 1 };
 }

@@ -5,6 +5,7 @@ import type { PassThroughResult, PerNode, Result, Sink } from '../format/result.
 import type { Term } from '../format/term.js';
 import { visibleLines } from '../format/visible.js';
 import type { Answer } from './answer.js';
+import { longReportJson } from './long-report.js';
 import { type Reader, readResult } from './read-result.js';
 import { type Data, type DataObject, isList, isObject, toData } from './terms.js';
 import { ToolFailed } from './tool-output.js';
@@ -48,6 +49,11 @@ async function printOutput(result: Result, request: OutputRequest, sink: Sink): 
     wantsEvents: format === 'ndjson',
     emit: (items) => write(writer.add(items)),
   };
+  if (format === 'json' && result.kind === 'passed' && result.longReport !== undefined) {
+    const { members, exitCode } = await result.longReport();
+    for (const piece of longReportJson(members, answer.shape, reader.reading)) await write(piece);
+    return exitCode;
+  }
   try {
     const code = await (result.kind === 'perNode' ? readNodes(result, reader, format) : readResult(result, reader));
     await write(writer.end());

@@ -53,7 +53,7 @@ function streamedList(print: (item: Data, isFirst: boolean) => string, closing: 
 }
 
 /** JSON.stringify cannot print a bigint. */
-function indented(data: Data, margin: string): string {
+export function indented(data: Data, margin: string): string {
   if (typeof data !== 'object' || data === null || Object.keys(data).length === 0) return printJson(data);
   const inner = `${margin}  `;
   const lines = Object.entries(data).map(

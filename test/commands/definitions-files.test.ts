@@ -167,13 +167,19 @@ it('set_policy --dry-run without HTTP says that it checked nothing', async () =>
   expect([error, notes]).toEqual([undefined, ['Warning: policy p was not checked: no answer']]);
 });
 
-it('lists 120,000 differences with a heap of 40 MB', { timeout: 120_000 }, async () => {
-  const files = ['a', 'b'].map((vhost) =>
-    saved(`${vhost}.json`, { queues: Array.from({ length: 60_000 }, (_, name) => ({ vhost, name: `queue.${name}` })) }),
-  );
-  const [program = '', ...words] = programArgv(['diff-definitions', ...files, '--json'], await builtTool());
-  const env = { PATH: process.env.PATH, HOME: place, NODE_OPTIONS: '--max-old-space-size=40' };
-  const { status, stdout, stderr } = spawnSync(program, words, { env, encoding: 'utf8', maxBuffer: 2 ** 26 });
-  expect({ status, stderr }).toEqual({ status: 1, stderr: '' });
-  expect(JSON.parse(stdout).differences).toHaveLength(120_000);
-});
+it.each(['--json', '--output=json'])(
+  'lists 120,000 differences with a heap of 40 MB: %s',
+  { timeout: 180_000 },
+  async (option) => {
+    const files = ['a', 'b'].map((vhost) =>
+      saved(`${vhost}.json`, {
+        queues: Array.from({ length: 60_000 }, (_, name) => ({ vhost, name: `queue.${name}` })),
+      }),
+    );
+    const [program = '', ...words] = programArgv(['diff-definitions', ...files, option], await builtTool());
+    const env = { PATH: process.env.PATH, HOME: place, NODE_OPTIONS: '--max-old-space-size=40' };
+    const { status, stdout, stderr } = spawnSync(program, words, { env, encoding: 'utf8', maxBuffer: 2 ** 26 });
+    expect({ status, stderr }).toEqual({ status: 1, stderr: '' });
+    expect(JSON.parse(stdout).differences).toHaveLength(120_000);
+  },
+);

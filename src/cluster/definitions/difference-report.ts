@@ -3,7 +3,7 @@ import { visible } from '../../format/visible.js';
 import { redactText } from '../../ssh/redact.js';
 import { type Difference, type FieldDifference, isPassword } from './compare-definitions.js';
 import { canonicalJson, type DefinedObject } from './defined-objects.js';
-import { jsonPieces, type LazyList } from './lazy-list.js';
+import type { LazyList } from './lazy-list.js';
 import { kindSpecs } from './object-kinds.js';
 
 /** Formats differences like `diff`: - only in the first, + only in the second, ~ changed. Empty if there are none. */
@@ -20,13 +20,10 @@ const marks: Readonly<Record<Difference['change'], string>> = { removed: '-', ad
 const differenceLine = ({ object, fields }: Difference): string =>
   fields.length === 0 ? objectText(object) : `${objectText(object)}: ${fieldsText(fields)}`;
 
-/** Formats differences as JSON: `{"version":1,"equal":false,"first":…,"second":…,"differences":[…]}`. */
-export function differencesJson(
-  [first, second]: readonly [string, string],
-  differences: LazyList<Difference>,
-): Iterable<string> {
+/** Returns the report for JSON output. Its list is lazy. */
+export function differencesJson([first, second]: readonly [string, string], differences: LazyList<Difference>): object {
   const equal = differences.length === 0;
-  return jsonPieces({ version: 1, equal, first, second, differences: differences.map(differenceJson) });
+  return { version: 1, equal, first, second, differences: differences.map(differenceJson) };
 }
 
 /** `queue orders in shop`, `user bob`. */

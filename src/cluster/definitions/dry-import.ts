@@ -39,13 +39,15 @@ export async function dryRunImport(
     ]);
     return { kind: 'value', value: Object.fromEntries(members) as Term };
   }
+  const exitCode = fails ? 69 : 0;
   return {
     kind: 'passed',
     verbatim: true,
     start: async (sink) => {
       await writePieces(sink, json ? jsonPieces(dryRunJson(report)) : dryRunLines(report));
-      return fails ? 69 : 0;
+      return exitCode;
     },
+    longReport: async () => ({ members: dryRunJson(report), exitCode }),
   };
 }
 

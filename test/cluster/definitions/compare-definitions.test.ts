@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { compareDefinitions } from '../../../src/cluster/definitions/compare-definitions.js';
 import { differencesJson, differencesText } from '../../../src/cluster/definitions/difference-report.js';
+import { jsonPieces } from '../../../src/cluster/definitions/lazy-list.js';
 import { parseDefinitions, requireDefinitions } from '../../../src/cluster/definitions/read-definitions.js';
 
 const readDefinitions = (...input: Parameters<typeof parseDefinitions>) =>
@@ -97,8 +98,10 @@ describe('a difference', () => {
     expect(text).toContain('~ user u: different password or salt');
     expect(text).toContain('arguments.x-max-length 1 → 2');
     expect(text).toContain('amqp://u:***@mq1');
-    expect(`${text}${[...differencesJson(names, differences)].join('')}`).not.toMatch(/u:[12]@|"(one|two)"/);
-    expect(JSON.parse([...differencesJson(names, differences)].join(''))).toMatchObject({
+    expect(`${text}${[...jsonPieces(differencesJson(names, differences))].join('')}`).not.toMatch(
+      /u:[12]@|"(one|two)"/,
+    );
+    expect(JSON.parse([...jsonPieces(differencesJson(names, differences))].join(''))).toMatchObject({
       version: 1,
       equal: false,
       first: 'a',
