@@ -112,7 +112,7 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
     });
   });
 
-  test('exports, compares and backs up the definitions of a cluster named Köln', async () => {
+  test('exports, imports, compares and backs up the definitions of a cluster named Köln', async () => {
     await ask('PUT', 'cluster-name', { name: 'Köln' });
     try {
       const [file, directory] = [join(place, 'koeln.json'), join(place, 'koeln')];
@@ -120,6 +120,7 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
       expect(await run('export_definitions', file)).toMatchObject(byTool);
       expect(readFileSync(file, 'utf8')).toContain('"Köln"');
       expect(await run('import_definitions', file, '--dry-run')).toMatchObject(byTool);
+      expect(await run('import_definitions', file)).toMatchObject({ code: 0 });
       expect(await run('backup', directory)).toMatchObject(byTool);
       expect(await run('diff-definitions', directory)).toMatchObject(byTool);
       const refused = await run('--api-only', 'diff-definitions', file);

@@ -1,10 +1,12 @@
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
-import { runAndAct } from '../upgrade-hosts/run-with-fault.js';
-import { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
+import { expectDone, runAndAct } from '../upgrade-hosts/run-with-fault.js';
+import { toldBy, UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
 import { asAdministrator } from './as-administrator.js';
-import { ensureCluster } from './states.js';
+import { writeConfig } from './config-file.js';
+import { ensureAlone, ensureCluster } from './states.js';
 
 /** One restart of one node: a queue is deleted in it, its terminal is closed, and another account ends it. */
 withLab('trixie', 'a restart that is disturbed', (lab) => {
@@ -47,9 +49,40 @@ withLab('trixie', 'a restart that is disturbed', (lab) => {
     expect(await status()).toMatchObject({ standing: 'paused', claim: 'ours', state: 'verify' });
   });
 
+  test('health names the run, and advises nothing against it', async () => {
+    const { stdout } = await operator.run('-n', one.node, 'health');
+    expect(JSON.parse(stdout).run).toMatchObject({ kind: 'restart' });
+    expect(stdout).toContain('rolling-restart');
+  });
+
+  test('another cluster of the same name does not see the run', async () => {
+    const other = lab().hosts[2] as LabHost;
+    await ensureAlone(other);
+    const configFile = join(operator.home, 'other.toml');
+    writeConfig(configFile, lab(), { hosts: [other] });
+    const onOther = (...argv: readonly string[]) => operator.run('--config', configFile, 'rolling-restart', ...argv);
+    expect((await onOther('status')).stdout).not.toContain(two.node);
+    expect(await onOther('resume')).toMatchObject({ code: 69 });
+    expect(await status()).toMatchObject({ standing: 'paused', claim: 'ours' });
+  });
+
   test('status reports the run as over after another account finishes it', async () => {
     expect(await colleague.run(...restart('resume', '--allow-missing-queues'))).toMatchObject({ code: 0 });
     expect(await status()).toMatchObject({ standing: 'over', claim: 'gone', nodes: [{ standing: 'done' }] });
     expect(await operator.run(...restart('resume'))).toMatchObject({ code: 69 });
+  });
+
+  test('pauses while systemctl does not answer, and finishes afterwards', async ({ onTestFinished }) => {
+    const repair = async () => void (await two.run(['rm', '-f', '/usr/local/bin/systemctl']));
+    onTestFinished(repair);
+    const mute = '#!/bin/sh\necho Failed to connect to bus >&2\nexit 1\n';
+    const argv = restart('--nodes', two.node, '--allow-unavailable-queues', '--yes');
+    await runAndAct(operator, argv, { event: 'state', state: 'drain' }, async (child) => child.kill('SIGKILL'));
+    await two.run(['sh', '-c', 'cd /usr/local/bin; cat >systemctl; chmod 755 systemctl'], { input: mute });
+    const paused = await operator.run(...restart('resume', '--yes', '--state-timeout', 'stop=20'));
+    expect(paused.code, toldBy(paused)).toBe(75);
+    expect(toldBy(paused)).toContain('systemctl does not answer');
+    await repair();
+    expectDone(await operator.run(...restart('resume', '--yes', '--state-timeout', 'stop=300')));
   });
 });

@@ -7,6 +7,8 @@ import type { LabHost } from '../lab/lab-host.js';
 import { printInLoginShells, quietLoginShells } from '../lab/printing-shell.js';
 import { withLab } from '../lab/with-lab.js';
 import { runsTier } from '../tiers.js';
+import { countMessages, publishAll } from '../traffic/messages-kept.js';
+import { asAdministrator } from './as-administrator.js';
 import { clusterOfTwo } from './cluster-of-two.js';
 import { Operator } from './operator.js';
 import { runningMembers } from './states.js';
@@ -77,6 +79,9 @@ withLab('trixie', 'a login shell that prints', (lab) => {
       await newcomer.killBroker();
       await newcomer.run(['sh', '-c', `printf ANOTHERCOOKIE > ${cookie}`]);
       await newcomer.startBroker();
+      const broker = { address: member.address, username: lab().username, password: lab().password };
+      await asAdministrator(lab(), member)('PUT', 'queues/%2F/kept', { durable: true });
+      await publishAll(broker, 'kept', 100);
       const { code, stdout, stderr } = await operator.run(
         '-n',
         member.node,
@@ -89,6 +94,9 @@ withLab('trixie', 'a login shell that prints', (lab) => {
       const cookieOf = async (host: LabHost) => (await host.run(['cat', cookie])).stdout.trim();
       expect(await cookieOf(newcomer)).toBe(await cookieOf(member));
       expect(await runningMembers(member)).toContain(newcomer.node);
+      expect(
+        await countMessages({ ...broker, address: newcomer.address }, 'kept', { expected: 100, isStream: false }),
+      ).toBe(100);
     } finally {
       await quietLoginShells([newcomer]);
       await lab().reset();
