@@ -43,6 +43,20 @@ export interface Queue {
 export const listQueues = (...args: Parameters<typeof queueItems>): Promise<readonly Queue[]> =>
   collectItems(queueItems(...args));
 
+/**
+ * Like `listQueues` for cheap columns that include counts or `state`. The server omits a queue from such a list while it
+ * restarts or a mirror takes over. Here that queue is present, without these columns.
+ */
+export async function listEveryQueue(
+  api: ManagementApi,
+  vhost: string | undefined,
+  columns: readonly string[],
+): Promise<readonly Queue[]> {
+  const defined = columns.filter((column) => definitionColumns.has(column));
+  const lists = await Promise.all([listQueues(api, vhost, ['name', ...defined]), listQueues(api, vhost, columns)]);
+  return [...new Map(lists.flat().map((queue) => [JSON.stringify([queue.vhost, queue.name]), queue])).values()];
+}
+
 /** Streaming version of `listQueues`. */
 export function queueItems(api: ManagementApi, vhost: string | undefined, columns?: readonly string[]): Items<Queue> {
   const query = {

@@ -1,68 +1,11 @@
 import { expect, it } from 'vitest';
-import type { RequestOptions } from '../../src/api/management-api.js';
-import type { Queue } from '../../src/api/queues.js';
-import { NotFound } from '../../src/errors.js';
-import type { Engine } from '../../src/operations/engine/engine.js';
 import { lockOut } from '../../src/operations/migrate-queues/access.js';
 import { reopenVhost } from '../../src/operations/migrate-queues/finish.js';
 import { forwardExpired, moveToHolding, removeHolding } from '../../src/operations/migrate-queues/holding.js';
 import { abortInPlace, convertInPlace } from '../../src/operations/migrate-queues/in-place.js';
-import { MigrationRun } from '../../src/operations/migrate-queues/migration-run.js';
-import {
-  type Migration,
-  migrationParameter,
-  parameterValue,
-  temporaryName,
-} from '../../src/operations/migrate-queues/record.js';
+import { migrationParameter, temporaryName } from '../../src/operations/migrate-queues/record.js';
 import { planRun } from '../../src/operations/migrate-queues/run-plan.js';
-
-/** A run on 3.10.8 with the clients out. A shovel empties its source at once; a queue without a count is down. */
-function lockedOut(counts: Record<string, number | undefined>, changes: Partial<Migration> = {}, args = {}) {
-  const writes = new Map<string, unknown>();
-  const answers: Record<string, unknown> = {
-    'vhosts/shop': {},
-    'users/app': {},
-    'vhost-limits': [{ vhost: 'shop', value: { 'max-connections': 0 } }],
-    'exchanges/shop': [{ name: 'dead', internal: true }, { name: 'amq.topic' }],
-  };
-  const request = async (method: string, path: string, { body, query }: RequestOptions = {}) => {
-    const isDown = (name = '') => name in counts && counts[name] === undefined;
-    if (path.includes('/deleted') || isDown(path.split('/q/')[1])) throw new NotFound('not found');
-    if (method !== 'GET') {
-      const source = (body as { value?: Record<string, string> } | undefined)?.value?.['src-queue'];
-      if (source !== undefined) counts[source] = 0;
-      return void writes.set(`${method} ${path}`, body);
-    }
-    if (path === 'queues/shop')
-      return Object.entries(counts).flatMap(([name, messages]): Queue[] => {
-        if (!query?.enable_queue_totals) return [{ name }];
-        return messages === undefined ? [] : [{ name, messages, arguments: args }];
-      });
-    return answers[path] ?? writes.get(`PUT ${path}`) ?? (writes.has(`POST ${path}`) ? [{}] : []);
-  };
-  async function* items(path: string, options: RequestOptions) {
-    yield await request('GET', path, options);
-  }
-  let now = 0;
-  const engine = {
-    cluster: { api: { request, items } },
-    clock: { now: () => now, sleep: async (ms: number) => (now += ms) },
-    signal: new AbortController().signal,
-    lock: { check: async () => {}, announce: async () => {} },
-    stopwatch: { waited: 0, waiting: (work: () => unknown) => work() },
-    plan: { members: [], options: { overrides: [], timeouts: { 'move-in': 2 } } },
-    emit: () => {},
-  } as unknown as Engine;
-  const oldArguments = { 'x-dead-letter-exchange': 'dead' };
-  const record = {
-    ...{ way: 'in-place', vhost: 'shop', copies: [], counted: [], done: ['prepare', 'move-out'] },
-    queues: ['orders', 'mail'].map((name) => ({ name, oldArguments, before: {}, after: {} })),
-    bindings: [{ source: 'amq.topic', destination: 'orders', destination_type: 'queue' }],
-    access: { vhost: 'shop', since: 0, permissions: [{ user: 'app' }] },
-    ...changes,
-  } as unknown as Migration;
-  return { run: new MigrationRun(engine, record, '3.10.8', 'admin'), writes, answers };
-}
+import { clusterOf, lockedOut } from './migration-scene.js';
 
 it('sends what an entrance cannot route to a mirrored queue that refuses it, and removes that queue', async () => {
   const { run, writes } = lockedOut({ orders: 5 });
@@ -138,24 +81,12 @@ it('deletes no holding queue after a shortfall in move-in', async () => {
 });
 
 it('the plan of finish warns about delayed-message exchanges', async () => {
-  const { run, answers } = lockedOut({}, { way: 'beside', into: 'new', done: ['let-in'] });
-  Object.assign(answers, {
-    overview: {},
-    whoami: { name: 'admin' },
-    'vhosts/new': {},
-    nodes: [{ name: 'rabbit@mq1', running: false }],
-    'global-parameters': [{ name: migrationParameter('shop'), value: parameterValue(run.record, ['rabbit@mq1']) }],
-    'exchanges/shop': [
-      { name: 'later', type: 'x-delayed-message' },
-      { name: 'now', type: 'topic' },
-    ],
-  });
-  const cluster = {
-    api: run.api,
-    members: async () => [{ name: 'rabbit@mq1' }],
-    version: async () => ({ rabbitmq: run.version }),
-  };
-  const given = [cluster, { members: [] }, { overrides: [], migration: { vhost: 'shop', end: 'finish' } }];
+  const scene = lockedOut({}, { way: 'beside', into: 'new', done: ['let-in'] });
+  scene.answers['exchanges/shop'] = [
+    { name: 'later', type: 'x-delayed-message' },
+    { name: 'now', type: 'topic' },
+  ];
+  const given = [clusterOf(scene), { members: [] }, { overrides: [], migration: { vhost: 'shop', end: 'finish' } }];
   const { verdicts } = await planRun(...(given as unknown as Parameters<typeof planRun>));
   expect(verdicts).toContainEqual({
     check: 'exchanges',

@@ -1,7 +1,7 @@
 import { printJson } from '../../api/json.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
-import { listQueues, type Queue } from '../../api/queues.js';
+import { listEveryQueue, type Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
 import type { ClusterState } from '../../cluster/lock/state-name.js';
 import { type CliError, TimedOut, Unavailable } from '../../errors.js';
@@ -103,13 +103,8 @@ export class MigrationRun {
    * unacknowledged ones; it is absent if the queue is down. A quorum queue publishes its count every 5 s.
    */
   async queues(vhost = this.record.vhost): Promise<QueuesByName> {
-    const columns = ['type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy'];
-    // The list with counts omits a queue while it restarts or a mirror takes over. It must not pass for empty.
-    const lists = await Promise.all([
-      listQueues(this.api, vhost, columns),
-      listQueues(this.api, vhost, [...columns, 'messages']),
-    ]);
-    return new Map(lists.flat().map((queue) => [queue.name ?? '', queue]));
+    const columns = ['type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy', 'messages'];
+    return new Map((await listEveryQueue(this.api, vhost, columns)).map((queue) => [queue.name ?? '', queue]));
   }
 
   /** Like `queues`, but waits until each of the named queues has a count or does not exist. */

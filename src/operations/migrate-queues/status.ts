@@ -2,7 +2,7 @@ import { commandToType } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { emptyIfNotFound } from '../../api/not-found.js';
 import { listVhostPermissions } from '../../api/permissions.js';
-import { listQueues } from '../../api/queues.js';
+import { listEveryQueue } from '../../api/queues.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
 import { counted } from '../../format/prose.js';
@@ -48,7 +48,7 @@ export const awaitsFinish = ({ way, done, aborting }: Migration): boolean =>
 
 /** Uses the list of all queues, which an administrator can read while it is locked out of the virtual host. */
 export async function queuesOf(api: ManagementApi, vhost: string): Promise<QueuesByName> {
-  const all = await listQueues(api, undefined, ['type', 'auto_delete', 'exclusive', 'arguments', 'messages']);
+  const all = await listEveryQueue(api, undefined, ['type', 'auto_delete', 'exclusive', 'arguments', 'messages']);
   return new Map(all.filter((queue) => queue.vhost === vhost).map((queue) => [queue.name ?? '', queue]));
 }
 

@@ -5,7 +5,7 @@ import { getMessages } from '../../api/messages.js';
 import { listNodes } from '../../api/nodes.js';
 import { isFound, mapNotFound } from '../../api/not-found.js';
 import { listPolicies } from '../../api/policies.js';
-import { deleteQueue, listQueues, type Queue } from '../../api/queues.js';
+import { deleteQueue, listEveryQueue, listQueues, type Queue } from '../../api/queues.js';
 import { noSuchVhost } from '../../api/rabbitmqctl-errors.js';
 import {
   declareExchange,
@@ -70,7 +70,7 @@ export async function readTopology(api: ManagementApi, place: Place): Promise<To
  */
 export async function readReferences(api: ManagementApi, { vhost, name }: Place): Promise<readonly string[]> {
   const [queues, exchanges, policies] = await Promise.all([
-    listQueues(api, vhost, currentColumns),
+    listEveryQueue(api, vhost, currentColumns),
     collectItems(exchangeItems(api, vhost, ['name', 'arguments'])),
     listPolicies(api, vhost),
   ]);
@@ -95,14 +95,15 @@ export async function readReferences(api: ManagementApi, { vhost, name }: Place)
 /** These columns bypass the statistics. */
 const currentColumns = ['type', 'durable', 'auto_delete', 'arguments', 'messages', 'state'];
 
-/** Returns the shards in the order of their numbers. */
+/** Returns the shards in the order of their numbers, with their current counts or with the given statistics. */
 export async function readShards(
   api: ManagementApi,
   { vhost, name }: Place,
-  columns = currentColumns,
+  statistics?: readonly string[],
 ): Promise<readonly NamedQueue[]> {
   const numberOf = (queue: Queue) => parseShardName(queue.name)?.number ?? 0;
-  return (await listQueues(api, vhost, columns))
+  const queues = await (statistics ? listQueues(api, vhost, statistics) : listEveryQueue(api, vhost, currentColumns));
+  return queues
     .filter((queue): queue is NamedQueue => parseShardName(queue.name)?.name === name)
     .toSorted((one, other) => numberOf(one) - numberOf(other));
 }
@@ -201,7 +202,13 @@ export async function deleteShards(engine: Engine, withMessages: boolean): Promi
     engine.signal.throwIfAborted();
     if (!withMessages && (!isEmpty(shard) || (await hasUncountedMessage(api, vhost, shard))))
       throw new CheckFailed(`${shard.name} is no longer known to be empty, and was not deleted`);
-    await isFound(deleteQueue(api, vhost, shard.name, { ifEmpty: !withMessages && shard.type === 'classic' }));
+    const ifEmpty = !withMessages && shard.type === 'classic';
+    if (await isFound(deleteQueue(api, vhost, shard.name, { ifEmpty }))) continue;
+    // The server also answers "not found" for a queue that is down.
+    if ((await plannedShards(engine)).some(({ name }) => name === shard.name))
+      throw new CheckFailed(`${shard.name} does not answer, and was not deleted`, {
+        hint: 'Repeat this when it runs.',
+      });
   }
 }
 

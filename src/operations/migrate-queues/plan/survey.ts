@@ -8,7 +8,7 @@ import { hasStatisticsDisabled } from '../../../api/overview.js';
 import { listParameters } from '../../../api/parameters.js';
 import { listVhostPermissions, type Permission } from '../../../api/permissions.js';
 import { listPolicies } from '../../../api/policies.js';
-import { listQueues, type Queue } from '../../../api/queues.js';
+import { listEveryQueue, listQueues, type Queue } from '../../../api/queues.js';
 import { checkVhost, listVhosts, type Vhost } from '../../../api/vhosts.js';
 import { whoAmI } from '../../../api/who-am-i.js';
 import { askEach } from '../../../checks/each-node.js';
@@ -119,7 +119,16 @@ async function surveyVhost(api: ManagementApi, vhost: Vhost, hasStatistics: bool
 async function readQueues(api: ManagementApi, vhost: string, hasStatistics: boolean): Promise<readonly Queue[]> {
   const slow = ['messages', 'message_bytes', 'policy', 'operator_policy', 'slave_nodes', 'synchronised_slave_nodes'];
   const [queues, statistics] = await Promise.all([
-    listQueues(api, vhost, ['type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy', 'messages', 'state']),
+    listEveryQueue(api, vhost, [
+      'type',
+      'durable',
+      'auto_delete',
+      'exclusive',
+      'arguments',
+      'policy',
+      'messages',
+      'state',
+    ]),
     hasStatistics ? listQueues(api, vhost, slow) : [],
   ]);
   const byName = new Map(statistics.map((queue) => [queue.name, queue]));
@@ -132,6 +141,8 @@ async function readQueues(api: ManagementApi, vhost: string, hasStatistics: bool
       // 4.x omits a policy that a queue does not have.
       ...(known?.message_bytes !== undefined && { policy: null, operator_policy: null }),
       ...known,
+      // Only a queue that does not answer has neither a state nor a count.
+      ...(queue.messages === undefined && { state: 'down' }),
       ...queue,
       messages,
       message_bytes: Number.isFinite(bytes) ? bytes : undefined,
