@@ -98,6 +98,10 @@ async function declareBuffers(
   await reassignPolicies(run.api, vhost, run.version);
 }
 
+/** A quorum queue with a single active consumer refuses every fetch, even while it is empty. */
+export const refusesFetch = (queue: Queue): boolean =>
+  typeOfQueue(queue) === 'quorum' && queue.arguments?.['x-single-active-consumer'] === true;
+
 /** Only a fetch asks the leader of a quorum queue. It puts a message back, if there is one. */
 export async function leadersAreEmpty(
   { api }: MigrationRun,

@@ -6,6 +6,7 @@ import { listQueues, type Queue } from '../../api/queues.js';
 import { getVhost } from '../../api/vhosts.js';
 import { joinNames } from '../../checks/message-parts.js';
 import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
+import { isServing } from '../../cluster/shards.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import type { ClosingWords } from '../engine/procedure.js';
@@ -20,7 +21,7 @@ import {
   shovelsWithoutUser,
 } from './access.js';
 import { besideStates, copyTopology, federate, isDeclarable, nextCommands, stopFederation } from './beside.js';
-import { bufferOf, leadersAreEmpty, moveAcross, removeBuffers, returnBuffered } from './buffers.js';
+import { bufferOf, leadersAreEmpty, moveAcross, refusesFetch, removeBuffers, returnBuffered } from './buffers.js';
 import {
   awaitQuorumCounts,
   checkComplete,
@@ -112,7 +113,7 @@ async function moveRest(run: MigrationRun, from: string, to: string): Promise<tr
     return [...queues.values()].filter(isMovable);
   };
   await setConnectionLimit(api, from, undefined);
-  const quorum = async () => namesOf((await movable()).filter((queue) => typeOfQueue(queue) === 'quorum'));
+  const quorum = async () => (await movable()).filter((queue) => typeOfQueue(queue) === 'quorum');
   if ((await quorum()).length > 0) await awaitQuorumCounts(run);
   const found = new Map((await movable()).map((queue) => [queue.name ?? '', queue]));
   const sources = [...found.values()].filter((queue) => !isTemporary(queue));
@@ -131,10 +132,16 @@ async function moveRest(run: MigrationRun, from: string, to: string): Promise<tr
     sources.filter(isFull),
     new Map(targets.map(({ name, backlog }) => [name, backlog])),
   );
-  const answer = await leadersAreEmpty(run, from, await quorum());
+  const emptied = await quorum();
+  const answer = await leadersAreEmpty(run, from, namesOf(emptied.filter((queue) => !refusesFetch(queue))));
   if (answer !== true) return answer;
   await refuseAllConnections(run, from);
-  const refilled = namesOf((await movable()).filter(({ messages }) => messages !== 0));
+  // Without a fetch, the proof is a count that a running leader published after the last connection was closed.
+  if (emptied.some(refusesFetch)) await awaitQuorumCounts(run);
+  const last = await movable();
+  const leaderless = last.find((queue) => refusesFetch(queue) && !isServing(queue.state));
+  if (leaderless !== undefined) return `queue ${leaderless.name} does not answer`;
+  const refilled = namesOf(last.filter(isFull));
   return refilled.length === 0 || `messages still arrive in ${joinNames(refilled)}`;
 }
 

@@ -103,7 +103,7 @@ export class MigrationRun {
    * unacknowledged ones; it is absent if the queue is down. A quorum queue publishes its count every 5 s.
    */
   async queues(vhost = this.record.vhost): Promise<QueuesByName> {
-    const columns = ['type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy', 'messages'];
+    const columns = ['type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy', 'messages', 'state'];
     return new Map((await listEveryQueue(this.api, vhost, columns)).map((queue) => [queue.name ?? '', queue]));
   }
 

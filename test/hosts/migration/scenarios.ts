@@ -12,6 +12,9 @@ import { Traffic } from './traffic.js';
 
 const sweep = test.runIf(runsTier('all'));
 
+/** A quorum queue with this argument refuses every fetch. */
+const singleConsumer = { 'x-single-active-consumer': true };
+
 /** Describes the tests of migrate-queues for any version and number of nodes. The plugins must be enabled. */
 export function describeMigration(lab: () => Lab): void {
   let scene: Scene;
@@ -40,7 +43,10 @@ export function describeMigration(lab: () => Lab): void {
     const properties = { userId: scene.app, priority: 2, expiration: '86400000', messageId: 'id' };
     await scene.fill('empty', 0);
     await scene.fill('copies', 0, { args: { ...deadLetters, 'x-message-ttl': 86_400_000, 'x-max-priority': 9 } });
-    await scene.fill(backlog, 300, { args: { 'x-queue-mode': 'lazy' }, properties: { ...properties, CC: ['copies'] } });
+    await scene.fill(backlog, 300, {
+      args: { 'x-queue-mode': 'lazy', ...singleConsumer },
+      properties: { ...properties, CC: ['copies'] },
+    });
     await scene.client(async (channel) => {
       channel.sendToQueue('copies', Buffer.from('urgent'), { priority: 9 });
       await channel.assertExchange('brief', 'topic', { autoDelete: true });
@@ -101,6 +107,7 @@ export function describeMigration(lab: () => Lab): void {
       await until('federated messages', () => traffic.consumed.length > federated);
     traffic.places.publisher = scene.into;
     await scene.fill('late', 3);
+    await scene.fill('single', 0, { args: { 'x-queue-type': 'quorum', ...singleConsumer } });
     await scene.connect();
     const named = await killAfter(/"state":"lock-out"/, ['finish', '-p', scene.vhost]);
     expect(named).toMatch(new RegExp(`still connected to .*\\s+${scene.app} `));
@@ -118,7 +125,7 @@ export function describeMigration(lab: () => Lab): void {
   });
 
   sweep('beside: abort undoes finish, and then brings the messages back to the old virtual host', async () => {
-    await scene.fill('orders', 20);
+    await scene.fill('orders', 20, { args: singleConsumer });
     await ends(0, run('--into', scene.into));
     expect(await ends(69, run())).toContain('already being migrated');
     await killAfter(/^DELETE .*parameters\/shovel/, ['finish', '-p', scene.vhost]);
