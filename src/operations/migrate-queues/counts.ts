@@ -13,7 +13,8 @@ import { policyDefinitionOf } from './plan/window-checks.js';
 import { type ExpectedCount, limitOf } from './record.js';
 
 export interface Difference {
-  readonly hasTtl: boolean;
+  /** A message TTL can have expired messages between the two counts. */
+  readonly isTtlDue: boolean;
   /** Negative for a surplus. */
   readonly missing: number;
   readonly text: string;
@@ -22,11 +23,12 @@ export interface Difference {
 export const compareCounts = (
   expected: readonly ExpectedCount[],
   count: (name: string) => number,
+  now: number,
 ): readonly Difference[] =>
-  expected.flatMap(({ name, messages, hasTtl }) => {
+  expected.flatMap(({ name, messages, hasTtl, expiresFrom = Number.POSITIVE_INFINITY }) => {
     const found = count(name);
     const text = `${name} (${messages} before the move, ${found} after it)`;
-    return found === messages ? [] : [{ hasTtl, missing: messages - found, text }];
+    return found === messages ? [] : [{ isTtlDue: hasTtl || now >= expiresFrom, missing: messages - found, text }];
   });
 
 /** Repeats a comparison until nothing is missing or the quorum queues have had time to publish their counts. */
@@ -50,22 +52,22 @@ export async function awaitQuorumCounts(run: MigrationRun): Promise<void> {
   await run.engine.clock.sleep(quorumCountSeconds * 1000, run.engine.signal);
 }
 
-/** Throws CheckFailed if a queue without a message TTL lacks messages. */
+/** Throws CheckFailed if a queue lacks messages that no message TTL can have expired. */
 export function checkComplete(
   run: MigrationRun,
   differences: readonly Difference[],
   problem: string,
   explanation: string,
 ): void {
-  const unexplained = differences.filter(({ hasTtl, missing }) => missing > 0 && !hasTtl).map(({ text }) => text);
+  const unexplained = differences.filter(({ isTtlDue, missing }) => missing > 0 && !isTtlDue).map(({ text }) => text);
   if (unexplained.length > 0) refuseUnlessAllowed(run, `${problem}: ${joinNames(unexplained)}`, explanation);
 }
 
 /** Returns the number of missing messages. */
 export function reportDifferences(run: MigrationRun, differences: readonly Difference[]): number {
-  for (const { hasTtl, missing, text } of differences) {
+  for (const { isTtlDue, missing, text } of differences) {
     if (missing < 0) run.warn(`queue ${text} has gained messages: dead letters, or duplicates from a restarted shovel`);
-    else run.warn(`queue ${text} has fewer messages: ${hasTtl ? 'it has a message TTL' : 'they may have expired'}`);
+    else run.warn(`queue ${text} has fewer messages: ${isTtlDue ? 'it has a message TTL' : 'they may have expired'}`);
   }
   return sum(differences.map(({ missing }) => Math.max(0, missing)));
 }

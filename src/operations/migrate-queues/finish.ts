@@ -94,7 +94,7 @@ async function compareTargets(run: MigrationRun, from: string, to: string): Prom
       to,
     );
     isUsed = await hasClients(run, to);
-    return isUsed ? [] : compareCounts(expected, (name) => messagesIn(found, name));
+    return isUsed ? [] : compareCounts(expected, (name) => messagesIn(found, name), run.engine.clock.now());
   });
   if (isUsed) return { expected: undefined };
   const explanation = `No queue of ${from} was deleted. Messages may have expired, or been taken by a client that has left.`;
@@ -177,11 +177,11 @@ async function prepareTargets(run: MigrationRun, from: string, to: string, sourc
     const total = messages + messagesIn(targets, name);
     checkRoom(run, name, total, limitOf('max-length', target.arguments, policy));
     checkRoom(run, name, Math.round(total * size), limitOf('max-length-bytes', target.arguments, policy), 'byte');
-    const ttls = [
-      limitOf('message-ttl', target.arguments, policy),
-      limitOf('message-ttl', source.arguments, sourcePolicyOf(source)),
-    ];
-    const expected = { name, messages: total, hasTtl: ttls.some(Number.isFinite) };
+    const sourceTtl = limitOf('message-ttl', source.arguments, sourcePolicyOf(source));
+    const targetTtl = limitOf('message-ttl', target.arguments, policy);
+    const hasTtl = Number.isFinite(sourceTtl) || (Number.isFinite(targetTtl) && total > messages);
+    const expiresFrom = Number.isFinite(targetTtl) ? run.engine.clock.now() + targetTtl : undefined;
+    const expected = { name, messages: total, hasTtl, expiresFrom };
     return { name, expected, backlog: { messages, bytes: messages * size } };
   });
 }

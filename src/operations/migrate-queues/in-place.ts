@@ -33,7 +33,7 @@ import {
 import { isSilent, type MigrationRun, messagesIn, sum } from './migration-run.js';
 import { stopShovels } from './move.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
-import { limitOf, type Migration } from './record.js';
+import { type ExpectedCount, limitOf, type Migration } from './record.js';
 import { ofType, replaceQueues, restoreQueues, saveBindings } from './replace.js';
 
 /** Converts the queues under their own names. Each state can be repeated from any point at which it was interrupted. */
@@ -46,7 +46,7 @@ export async function convertInPlace(run: MigrationRun): Promise<ClosingWords> {
   await run.once('replace', async () => {
     checkComplete(
       run,
-      await compareWith(run, run.record.held),
+      await compareWith(run, run.record.held, inHolding),
       fewerHeld,
       `No further queue was deleted. ${lossCauses}`,
     );
@@ -89,7 +89,7 @@ async function moveOut(run: MigrationRun): Promise<Partial<Migration>> {
     await run.save({ counted: queues.map(({ name }) => messagesIn(found, name)) });
   }
   await moveToHolding(run, queues);
-  const differences = await compareWith(run, run.record.counted);
+  const differences = await compareWith(run, run.record.counted, inOldQueue);
   checkComplete(
     run,
     differences,
@@ -105,10 +105,11 @@ const fewerHeld = 'fewer messages are held than were counted';
 const lossCauses = 'Messages may have expired, or been transient on a node that restarted.';
 
 async function moveIn(run: MigrationRun): Promise<Partial<Migration>> {
-  const { held, missing = 0 } = run.record;
+  const { held, missing = 0, movingInSince = run.engine.clock.now() } = run.record;
+  if (run.record.movingInSince === undefined) await run.save({ movingInSince });
   await moveFromHolding(run);
   // The queues are new and have no consumers, so an old count can only be too low.
-  const differences = await settledDifferences(run, () => compareWith(run, held));
+  const differences = await settledDifferences(run, () => compareWith(run, held, inNewQueue(movingInSince)));
   checkComplete(
     run,
     differences,
@@ -119,20 +120,31 @@ async function moveIn(run: MigrationRun): Promise<Partial<Migration>> {
 }
 
 /** Compares earlier counts with the messages in each queue and its holding queues. */
-async function compareWith(run: MigrationRun, before: readonly number[] = []) {
+async function compareWith(run: MigrationRun, before: readonly number[] | undefined, expiryOf: Expiry) {
   const found = await countAll(run);
   return compareCounts(
     run.record.queues.map((queue, index) => ({
       name: queue.name,
-      messages: before[index] ?? 0,
-      hasTtl: hasTtl(queue),
+      messages: before?.[index] ?? 0,
+      ...expiryOf(queue),
     })),
     (name) => messagesIn(found, name) + heldFor(found, name),
+    run.engine.clock.now(),
   );
 }
 
-const hasTtl = ({ oldArguments, before }: PlannedQueue) =>
-  Number.isFinite(limitOf('message-ttl', oldArguments, before.definition));
+/** When a message TTL can expire a queue's messages. That depends on where they are between two counts. */
+type Expiry = (queue: PlannedQueue) => Pick<ExpectedCount, 'hasTtl' | 'expiresFrom'>;
+
+const inOldQueue: Expiry = ({ oldArguments, before }) => ({
+  hasTtl: Number.isFinite(limitOf('message-ttl', oldArguments, before.definition)),
+});
+
+const inHolding: Expiry = () => ({ hasTtl: false });
+
+const inNewQueue =
+  (since: number): Expiry =>
+  (queue) => ({ hasTtl: false, expiresFrom: since + limitOf('message-ttl', queue.arguments, queue.after.definition) });
 
 const maxLengthOf = (queue: PlannedQueue) => limitOf('max-length', queue.arguments, queue.after.definition);
 

@@ -36,6 +36,8 @@ export interface Migration {
   readonly counted?: readonly number[] | undefined;
   /** Messages held for each of `queues` since `move-out`. */
   readonly held?: readonly number[];
+  /** ms since 1970, before the first held message moved to its quorum queue. */
+  readonly movingInSince?: number;
   /** Queues whose messages pass through a buffer on their way to another virtual host. */
   readonly buffered?: readonly string[] | undefined;
   /** What the queues of the other virtual host must hold in the end. Absent if clients use it. */
@@ -48,8 +50,10 @@ export interface Migration {
 export interface ExpectedCount {
   readonly name: string;
   readonly messages: number;
-  /** A message TTL explains a lower count. */
+  /** Counted messages were in a queue with a message TTL. Their age is unknown, so they can expire at any time. */
   readonly hasTtl: boolean;
+  /** ms since 1970. From then on the target's message TTL, which starts on arrival, can expire moved messages. */
+  readonly expiresFrom?: number | undefined;
 }
 
 export interface SavedAccess {
