@@ -57,6 +57,7 @@ it.each<[string, ...Parameters<typeof planned>]>([
   ['queues', { queues: [{ ...orders, state: 'down' }] }],
   ['access', { permissions: [] }],
   ['access', { connections: [{ name: 'a -> b', user: 'ops' }] }],
+  ['access', { linksWithOwnLogin: [{ name: 'theirs' }], connections: [{ name: '<rabbit@mq1.1.2.0>', user: 'ops' }] }],
   ['access', {}, {}, { vhost: 'shop', into: 'taken' }],
   [
     'clients',
@@ -74,6 +75,11 @@ it.each<[string, ...Parameters<typeof planned>]>([
   ['selection', {}, {}, { policy: 'misspelt' }],
 ])('the check %s blocks (%#)', (check, ...given) => {
   expect(planned(...given).verdicts.filter(({ level }) => level === 'blocker')).toMatchObject([{ check }]);
+});
+
+it("warns about a connection inside a node with rabbitctl's login that no parameter explains", () => {
+  const { verdicts } = planned({ connections: [{ name: '<rabbit@mq1.1.2.0>', user: 'ops' }] });
+  expect(verdicts.filter(({ level }) => level !== 'ok')).toMatchObject([{ check: 'access', level: 'warning' }]);
 });
 
 it.each([{ pattern: '^ord' }, { policy: 'ha' }])(

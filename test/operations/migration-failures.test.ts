@@ -94,3 +94,18 @@ it('the plan of finish warns about delayed-message exchanges', async () => {
     message: expect.stringMatching(/delayed-message.*: later$/),
   });
 });
+
+it.each([
+  ['shovel', { 'src-uri': 'amqp://admin:pw@/shop' }, true],
+  ['shovel', { 'dest-uri': ['amqp://mq9', 'amqp://%61dmin:p%40w@/sho%70?heartbeat=5'] }, true],
+  ['federation-upstream', { uri: 'amqp://admin:pw@/shop' }, true],
+  ['shovel', { 'src-uri': 'amqp://admin:pw@/other' }, false],
+  ['shovel', { 'src-uri': 'amqp://admin:pw@mq9/shop' }, false],
+  ['shovel', { 'src-uri': 'amqp://app:pw@/shop' }, false],
+])("a %s with %j shares rabbitctl's login and blocks finish: %s", async (component, value, blocks) => {
+  const scene = lockedOut({}, { way: 'beside', into: 'new', done: ['let-in'] });
+  scene.answers.parameters = [{ component, name: 'theirs', vhost: 'other', value }];
+  const given = [clusterOf(scene), { members: [] }, { overrides: [], migration: { vhost: 'shop', end: 'finish' } }];
+  const { verdicts } = await planRun(...(given as unknown as Parameters<typeof planRun>));
+  expect(verdicts.some(({ level, message }) => level === 'blocker' && message.endsWith(': theirs'))).toBe(blocks);
+});

@@ -134,10 +134,11 @@ const pausedLogin = 'rabbitctl-migrate-paused:paused@';
 export function localVhostOf(uri: unknown): string | undefined {
   const match = /^amqps?:\/\/(?:\/([^?]*))?(?:\?.*)?$/.exec(String(uri).replace(`//${pausedLogin}`, '//'));
   if (match === null) return undefined;
-  return (match[1] ?? '/').replace(/(%[\da-f]{2})+/gi, (bytes) =>
-    Buffer.from(bytes.replaceAll('%', ''), 'hex').toString(),
-  );
+  return decoded(match[1] ?? '/');
 }
+
+const decoded = (text: string): string =>
+  text.replace(/(%[\da-f]{2})+/gi, (bytes) => Buffer.from(bytes.replaceAll('%', ''), 'hex').toString());
 
 const uriKeys = ['src-uri', 'dest-uri'];
 
@@ -146,6 +147,16 @@ export async function shovelsWithoutUser(api: ManagementApi, vhost: string): Pro
   return (await listParameters(api))
     .filter((parameter) => parameter.component === 'shovel' && !isTemporary(parameter))
     .filter(({ value }) => uriKeys.flatMap((key) => asRecord(value)[key]).some((uri) => localVhostOf(uri) === vhost));
+}
+
+/** True for a shovel or federation upstream that enters the virtual host as this user, with a URI that has no host. */
+export function entersAs({ component = '', value }: Parameter, vhost: string, user: string): boolean {
+  const enters = (uri: unknown) => {
+    const [, login, rest] = /^amqps?:\/\/([^:@/?]*)(?::[^@/?]*)?@(.*)$/.exec(String(uri)) ?? [];
+    return login !== undefined && decoded(login) === user && localVhostOf(`amqp://${rest}`) === vhost;
+  };
+  const uris = [...uriKeys, 'uri'].flatMap((key) => asRecord(value)[key]);
+  return /^(shovel|federation-upstream)$/.test(component) && uris.some(enters);
 }
 
 /** True for a shovel that cannot be kept out: with the protocol `local` it has a login, but no connection to close. */

@@ -145,8 +145,8 @@ async function planEnd(cluster: Cluster, migration: Migration, { overrides }: Ru
     ...about(
       'links',
       'blocker',
-      await shovelsWithoutUser(api, from),
-      `shovels still use ${from}; delete them or point them to ${to}`,
+      [...(await shovelsWithoutUser(api, from)), ...survey.vhosts.flatMap((vhost) => vhost.linksWithOwnLogin ?? [])],
+      `shovels or federation upstreams still use ${from}; delete them or point them to ${to}`,
     ),
     ...about(
       'queues',

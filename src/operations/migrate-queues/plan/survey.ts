@@ -17,7 +17,7 @@ import { settingsOfTerms } from '../../../checks/tables/config-settings.js';
 import type { Cluster } from '../../../cluster/cluster.js';
 import type { VhostObjects } from '../../../cluster/definitions/quorum/convert.js';
 import { collectItems } from '../../../items.js';
-import { dropsWhileKeptOut } from '../access.js';
+import { dropsWhileKeptOut, entersAs } from '../access.js';
 
 /** The facts that a migration is planned from. */
 export interface MigrationSurvey {
@@ -56,6 +56,8 @@ export interface VhostSurvey extends VhostObjects {
   readonly consumers: readonly Consumer[];
   /** Names of the shovels that read from an exchange and have an end in this virtual host. */
   readonly exchangeShovels?: readonly string[];
+  /** Shovels and federation upstreams that connect inside a node with rabbitctl's login. */
+  readonly linksWithOwnLogin?: readonly { readonly name: string }[];
 }
 
 /** Surveys one virtual host, or all. Only reads. Throws API errors, and DataError if the virtual host does not exist. */
@@ -83,6 +85,9 @@ export async function takeMigrationSurvey(cluster: Cluster, only: string | undef
       limits: limits.find(isOwn)?.value ?? {},
       connections: connections.filter(isOwn),
       channels: channels.filter(isOwn),
+      linksWithOwnLogin: parameters
+        .filter((one) => entersAs(one, vhost.name ?? '', user))
+        .map(({ name = '' }) => ({ name })),
       exchangeShovels: parameters
         .filter((one) => dropsWhileKeptOut(one, vhost.name ?? ''))
         .map(({ name = '' }) => name),

@@ -179,10 +179,11 @@ function access({ user, vhostNames }: MigrationSurvey, vhost: VhostSurvey, { int
   const own = vhost.permissions.find((permission) => permission.user === user);
   const hasAll = [own?.configure, own?.write, own?.read].every((pattern) => /^\^?\.\*\$?$/.test(pattern ?? ''));
   const grant = commandToType('set_permissions', [user, '.*', '.*', '.*'], { vhost: vhost.name });
-  // The name of a connection inside a node is a process id.
-  const sharing = vhost.connections.filter(
-    (connection) => connection.user === user && !connection.name?.startsWith('<'),
-  );
+  const { linksWithOwnLogin: links = [] } = vhost;
+  const connections = vhost.connections.filter((connection) => connection.user === user);
+  // The name of a connection inside a node is a process id. The HTTP API opens such ones too, to get or publish.
+  const inner = connections.filter(({ name }) => name?.startsWith('<'));
+  const sharing = [...connections.filter((connection) => !inner.includes(connection)), ...links];
   return [
     ...finding(!hasAll, 'blocker', `user ${user} lacks full permissions\nGrant them: ${grant}`),
     ...about(
@@ -190,6 +191,12 @@ function access({ user, vhostNames }: MigrationSurvey, vhost: VhostSurvey, { int
       sharing,
       `clients log in as ${user}, like rabbitctl, and cannot be kept out`,
       'Give rabbitctl an administrator of its own, with --username.',
+    ),
+    ...about(
+      'warning',
+      links.length === 0 ? inner : [],
+      `connections inside a node log in as ${user}, like rabbitctl`,
+      'If they belong to a static shovel, stop it first: it cannot be kept out.',
     ),
     ...finding(
       into !== undefined && vhostNames.includes(into),
