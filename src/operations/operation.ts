@@ -11,6 +11,7 @@ import { currentUpgradeKind } from './all-at-once/procedure.js';
 import { abortRun } from './engine/abort-run.js';
 import type { RunConsole } from './engine/engine.js';
 import { runsOf, stateDirectory } from './engine/journal.js';
+import type { Plan } from './engine/plan.js';
 import { changedOptionsOf, fixedOptionsIn, resumeRun } from './engine/resume-run.js';
 import type { RunOptions } from './engine/run-options.js';
 import { showPlan, startRun } from './engine/start-run.js';
@@ -59,9 +60,9 @@ export function withArguments(context: Omit<OperationInput, 'args'>, args: Opera
 
 /**
  * Dispatches an operation's subcommand. The Result holds rows, a report, or a task that resolves to an exit code. Calls
- * `options` only to plan a run, and throws its errors.
+ * `options` only to plan a run, and throws its errors. Without a lock, `resume` and `abort` take up the plan `adopted`.
  */
-export function operation(kind: RunKind, input: OperationInput, options: () => RunOptions): Result {
+export function operation(kind: RunKind, input: OperationInput, options: () => RunOptions, adopted?: Plan): Result {
   const { action = 'run', run } = input.args;
   if (action === 'history')
     return history(
@@ -72,7 +73,7 @@ export function operation(kind: RunKind, input: OperationInput, options: () => R
   return {
     kind: 'passed',
     verbatim: true,
-    start: (sink) => runAction(kind, action, input, consoleOf(kind, input, sink), options),
+    start: (sink) => runAction(kind, action, input, consoleOf(kind, input, sink), options, adopted),
   };
 }
 
@@ -82,6 +83,7 @@ async function runAction(
   { flags, outputFormat, note }: OperationInput,
   console: RunConsole,
   options: () => RunOptions,
+  adopted: Plan | undefined,
 ): Promise<number> {
   const unused = action === 'resume' || action === 'abort' ? fixedOptionsIn(flags) : [];
   if (unused.length > 0) note(`${action} keeps the options that the run began with, and ignores ${unused.join(', ')}`);
@@ -93,9 +95,9 @@ async function runAction(
     case 'run':
       return startRun(console, options());
     case 'resume':
-      return resumeRun(console, kind, flags['take-over'], changedOptionsOf(flags));
+      return resumeRun(console, kind, flags['take-over'], changedOptionsOf(flags), adopted);
     case 'abort':
-      return abortRun(console, kind, flags['take-over'], changedOptionsOf(flags));
+      return abortRun(console, kind, flags['take-over'], changedOptionsOf(flags), adopted);
     case 'status':
       return showStatus(console, kind, outputFormat === 'json');
   }

@@ -5,6 +5,7 @@ import { forwardExpired, moveToHolding, removeHolding } from '../../src/operatio
 import { abortInPlace, convertInPlace } from '../../src/operations/migrate-queues/in-place.js';
 import { migrationParameter, temporaryName } from '../../src/operations/migrate-queues/record.js';
 import { planRun } from '../../src/operations/migrate-queues/run-plan.js';
+import { migrationStatus } from '../../src/operations/migrate-queues/status.js';
 import { clusterOf, lockedOut } from './migration-scene.js';
 
 it('sends what an entrance cannot route to a mirrored queue that refuses it, and removes that queue', async () => {
@@ -108,4 +109,12 @@ it.each([
   const given = [clusterOf(scene), { members: [] }, { overrides: [], migration: { vhost: 'shop', end: 'finish' } }];
   const { verdicts } = await planRun(...(given as unknown as Parameters<typeof planRun>));
   expect(verdicts.some(({ level, message }) => level === 'blocker' && message.endsWith(': theirs'))).toBe(blocks);
+});
+
+it.each([
+  [false, ['run', 'abort']],
+  [true, ['abort']],
+])('status offers the commands for a migration without a lock (aborting: %s)', async (aborting, offered) => {
+  const { details = [] } = await migrationStatus(clusterOf(lockedOut({}, { aborting })));
+  expect(details.flatMap((line) => /migrate-queues (\w+) .*shop/.exec(line)?.[1] ?? [])).toEqual(offered);
 });

@@ -8,7 +8,9 @@ export default class MigrateQueuesAbort extends BaseCommand<typeof MigrateQueues
   static override readonly section = 'whole_cluster';
   static override summary = 'Ends a migration early: returns the messages and lets clients in';
   static override flags = {
-    vhost: rabbitctlOnly(option('after run --into: the old virtual host to go back to', 'p')),
+    vhost: rabbitctlOnly(
+      option('the virtual host whose run has lost its lock; after run --into: the old one to go back to', 'p'),
+    ),
     ...migrationFlags,
     ...openMigrationFlags,
   };

@@ -6,7 +6,7 @@ import type { Engine, RunConsole } from './engine.js';
 import { exitCodeOf } from './execute.js';
 import { openEngine } from './open-engine.js';
 import { openRunNodes } from './open-run-nodes.js';
-import type { NodePlan } from './plan.js';
+import type { NodePlan, Plan } from './plan.js';
 import { type Abort, hasTurns, type NodeAfterAbort, type Procedure, type Rollback } from './procedure.js';
 import { procedureOf } from './procedures.js';
 import { confirmPrograms, findResumableRun, lockMachine, notePrograms, nothingChanged } from './resume-run.js';
@@ -21,10 +21,11 @@ export async function abortRun(
   kind: RunKind,
   takeOver: boolean,
   changed = nothingChanged,
+  adopted?: Plan,
 ): Promise<number> {
   const machineLock = await lockMachine(console, kind);
   try {
-    const found = await findResumableRun(console, kind, takeOver, changed);
+    const found = await findResumableRun(console, kind, takeOver, changed, adopted);
     if (!(await confirmPrograms(console, found))) return exitCodeOf({ outcome: 'paused' }, false);
     const { run, plan } = found;
     const engine = openEngine(console, run, plan, await openRunNodes(console.cluster, plan.options));

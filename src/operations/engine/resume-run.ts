@@ -17,7 +17,7 @@ import { claimWithLock, claimWithoutLock } from './claim.js';
 import type { Engine, RunConsole } from './engine.js';
 import type { RunEvent } from './event.js';
 import { execute, exitCodeOf } from './execute.js';
-import { type RecordedRun, recordedRuns, throwNoRun, unfinishedRun } from './journal.js';
+import { newRunId, type RecordedRun, recordedRuns, throwNoRun, unfinishedRun } from './journal.js';
 import { MachineLock } from './machine-lock.js';
 import { withProgress } from './node-progress.js';
 import { openEngine } from './open-engine.js';
@@ -45,10 +45,11 @@ export async function resumeRun(
   kind: RunKind,
   takeOver: boolean,
   changed = nothingChanged,
+  adopted?: Plan,
 ): Promise<number> {
   const machineLock = await lockMachine(console, kind);
   try {
-    const found = await findResumableRun(console, kind, takeOver, changed);
+    const found = await findResumableRun(console, kind, takeOver, changed, adopted);
     assertPlanStored(found, takeOver);
     // Scripts resume without --yes.
     if (console.person && !(await confirmPrograms(console, found))) return exitCodeOf({ outcome: 'paused' }, false);
@@ -85,18 +86,23 @@ export async function lockMachine({ cluster, stateDirectory }: RunConsole, kind:
   return new MachineLock(stateDirectory, cluster.name, names);
 }
 
-/** Returns the run to resume, after ensuring that no other process owns it. Throws like `resumeRun`. */
+/**
+ * Returns the run to resume, after ensuring that no other process owns it. `adopted` is the plan of unfinished work that
+ * the cluster records without a lock; it gets a new run. Throws like `resumeRun`.
+ */
 export async function findResumableRun(
   console: RunConsole,
   kind: RunKind,
   takeOver: boolean,
   changed = nothingChanged,
+  adopted?: Plan,
 ): Promise<ResumableRun> {
   const { cluster, stateDirectory } = console;
   const { names, held } = await readClusterLock(cluster, kind);
   const updatePlan = (plan: Plan, recorded: RecordedRun | undefined, lock: LockRecord | undefined) =>
     withChangedOptions(withProgress(plan, recorded, lock), recorded?.events ?? [], changed);
   if (held === undefined) {
+    if (adopted !== undefined) return { run: newRunId(console.clock.now()), plan: adopted };
     const recorded = unfinishedRun(stateDirectory, kind, { cluster: cluster.name, members: names });
     if (recorded === undefined) return throwNoRun(kind, noRunHint(kind));
     if (!takeOver && (await claimWithoutLock(console, recorded)) === 'gone') throw missingLockError(recorded);

@@ -11,6 +11,7 @@ import type { ClusterState } from '../../cluster/lock/state-name.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { collectItems } from '../../items.js';
+import type { Plan } from '../engine/plan.js';
 import type { PlanResult } from '../engine/procedure.js';
 import type { RunOptions } from '../engine/run-options.js';
 import type { RunNodes } from '../member.js';
@@ -44,11 +45,21 @@ const statesOf: Readonly<Record<Migration['way'], readonly ClusterState[]>> = {
 /** Plans a run. Throws CheckFailed if the request does not fit the open migration of the virtual host. */
 export async function planRun(cluster: Cluster, { members }: RunNodes, options: RunOptions): Promise<PlanResult> {
   const { migration, details, verdicts } = await planWork(cluster, options);
-  const plan = {
-    ...{ cluster: cluster.name, options, nodes: [], members: members.map(({ name }) => name), details },
-    ...{ toDo: migration.queues.length === 0 ? [] : statesOf[migration.way], task: printJson(migration) },
+  return { plan: { ...planOf(cluster, members, options, migration), details }, verdicts };
+}
+
+/** The plan has the work of the migration but not its progress, which is true only as long as the record exists. */
+export function planOf(
+  cluster: Cluster,
+  members: readonly { readonly name: string }[],
+  options: RunOptions,
+  { way, vhost, into, queues, copies, defaultQueueType, predictedSeconds, borrowed = [] }: Migration,
+): Plan {
+  const task: Migration = { way, vhost, into, queues, copies, defaultQueueType, predictedSeconds, borrowed, done: [] };
+  return {
+    ...{ cluster: cluster.name, options, nodes: [], members: members.map(({ name }) => name) },
+    ...{ toDo: queues.length === 0 ? [] : statesOf[way], task: printJson(task) },
   };
-  return { plan, verdicts };
 }
 
 async function planWork(cluster: Cluster, options: RunOptions): Promise<Planned> {
@@ -66,7 +77,7 @@ async function planWork(cluster: Cluster, options: RunOptions): Promise<Planned>
     ];
     return { migration: open, details, verdicts: [] };
   }
-  if (end !== undefined && open.vhost === vhost) return planEnd(cluster, { ...open, way: end, done: [] }, options);
+  if (end !== undefined && open.vhost === vhost) return planEnd(cluster, { ...open, way: end }, options);
   throw new CheckFailed(`virtual host ${open.vhost} is already being migrated to ${open.into}`, {
     hint: nextCommands(open).join('\n'),
   });

@@ -33,7 +33,7 @@ export async function migrationStatus(cluster: Cluster, plan?: Plan): Promise<Ru
           ? []
           : awaitsFinish(migration)
             ? nextCommands(migration)
-            : [`Its run has lost the lock. To continue it: ${commandToType('migrate-queues run', [], { vhost })}`];
+            : ['Its run has lost the lock.', ...adoptingCommands(migration)];
       const lines = [...(await clientLines(cluster, migration)), ...queueLines(queues, into !== undefined), ...next];
       const title = `Virtual host ${vhost}, ${into === undefined ? 'in place' : `into ${into}`}`;
       return { queues, details: [title, ...lines.map((line) => `  ${line}`)] };
@@ -41,6 +41,12 @@ export async function migrationStatus(cluster: Cluster, plan?: Plan): Promise<Ru
   );
   return { details: parts.flatMap(({ details }) => details), queues: parts.flatMap(({ queues }) => queues) };
 }
+
+/** The commands that take up a migration whose run has lost the lock. */
+export const adoptingCommands = ({ vhost, aborting }: Migration): readonly string[] => [
+  ...(aborting ? [] : [`To continue it:  ${commandToType('migrate-queues run', [], { vhost })}`]),
+  `To abort it:     ${commandToType('migrate-queues abort', [], { vhost })}`,
+];
 
 /** True if both virtual hosts serve clients. No run is in progress then. */
 export const awaitsFinish = ({ way, done, aborting }: Migration): boolean =>

@@ -1,3 +1,5 @@
+import { joinNames } from '../../checks/message-parts.js';
+import { CheckFailed } from '../../errors.js';
 import type { Result } from '../../format/result.js';
 import { readClusterLock, readStoredPlan } from '../engine/read-lock.js';
 import { lockedBy } from '../engine/run-lock.js';
@@ -5,8 +7,9 @@ import type { RunOptions } from '../engine/run-options.js';
 import { type OperationInput, operation, withArguments } from '../operation.js';
 import { type Action, defaultOperationFlags, runOptionsOf } from '../operation-flags.js';
 import type { Selection } from './plan/vhost-plan.js';
-import { readMigration } from './record.js';
-import { awaitsFinish } from './status.js';
+import { type Migration, readMigration, readMigrations } from './record.js';
+import { planOf } from './run-plan.js';
+import { adoptingCommands, awaitsFinish } from './status.js';
 
 type EngineFlags = 'take-over' | 'detailed-exit-codes';
 
@@ -22,7 +25,10 @@ export async function migrationCommand(
   run?: string,
 ): Promise<Result> {
   const flags = { 'take-over': false, 'detailed-exit-codes': false, ...input.flags };
-  const { vhost = '/', pattern, policy, into, drop } = flags;
+  const { cluster } = input;
+  const { pattern, policy, into, drop } = flags;
+  const orphan = subcommand === 'resume' || subcommand === 'abort' ? await migrationWithoutLock(input) : undefined;
+  const vhost = orphan?.vhost ?? flags.vhost ?? '/';
   const goesBack = subcommand === 'abort' && (await isBetweenRuns(input, vhost));
   const end = subcommand === 'finish' ? 'finish' : goesBack ? 'return' : undefined;
   const action = subcommand === 'finish' || goesBack ? 'run' : subcommand;
@@ -32,7 +38,20 @@ export async function migrationCommand(
   });
   // A spread would call the getters of the context.
   const context = Object.assign(Object.create(input), { flags });
-  return operation('migrate-queues', withArguments(context, { action, run }), options);
+  const adopted = orphan && planOf(cluster, await cluster.members(), options(), orphan);
+  return operation('migrate-queues', withArguments(context, { action, run }), options, adopted);
+}
+
+/** Returns the unfinished migration whose lock was removed. Throws CheckFailed if there are several to choose from. */
+async function migrationWithoutLock({ cluster, flags }: Input): Promise<Migration | undefined> {
+  if ((await readClusterLock(cluster, 'migrate-queues')).held !== undefined) return undefined;
+  const found = (await readMigrations(cluster))
+    .filter((migration) => !awaitsFinish(migration))
+    .filter(({ vhost, into }) => flags.vhost === undefined || [vhost, into].includes(flags.vhost));
+  if (found.length <= 1) return found[0];
+  throw new CheckFailed(`several migrations have lost their lock: ${joinNames(found.map(({ vhost }) => vhost))}`, {
+    hint: found.flatMap(adoptingCommands).join('\n'),
+  });
 }
 
 /** True if the new virtual host is ready and no run is open. Throws Locked if --vhost names another than the open run's. */

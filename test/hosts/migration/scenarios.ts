@@ -35,6 +35,7 @@ export function describeMigration(lab: () => Lab): void {
     return ran.output;
   };
   const killAfter = (write: RegExp, argv = run()) => ends(137, argv, { afterWrite: (seen) => write.test(seen) });
+  const removeLock = () => scene.ask('DELETE', 'global-parameters/rabbitctl_lock');
   const contents = async (queue: string, vhost?: string) => bodies(await scene.drain(queue, vhost));
 
   test('in place under traffic, killed at both ends of every state and resumed from two machines', async () => {
@@ -81,15 +82,16 @@ export function describeMigration(lab: () => Lab): void {
     expect(await contents('copies')).toEqual(numbers(300));
   });
 
-  test('abort declares a deleted queue again, with its messages and bindings', async () => {
-    await scene.fill('orders', 50);
+  test.each(['kept', 'removed'])('abort declares a deleted queue again, with the lock %s', async (lock) => {
+    await scene.fill('orders', 50, { args: singleConsumer });
     await scene.client((channel) => channel.bindQueue('orders', 'amq.topic', '#'));
     const before = [await scene.surroundings(), await scene.in('GET', 'policies/V')];
     await killAfter(/^DELETE .*\/orders\?/);
     await expect(scene.connect()).rejects.toThrow();
-    expect(await ends(0, ['status'], { elsewhere: true })).toContain(
-      `orders: deleted and not yet declared again, 50 in ${temporaryName('orders', 'holding')}`,
-    );
+    if (lock === 'removed') await removeLock();
+    const status = await ends(0, ['status'], { elsewhere: true });
+    expect(status).toContain(`orders: deleted and not yet declared again, 50 in ${temporaryName('orders', 'holding')}`);
+    expect(status).toMatch(/To abort.*migrate-queues abort/);
     expect(await ends(76, ['abort', '--take-over'], { elsewhere: true })).toContain('no queue was converted');
     expect([await scene.surroundings(), await scene.in('GET', 'policies/V')]).toEqual(before);
     expect([await scene.types(), await contents('orders')]).toEqual([{ orders: 'classic' }, numbers(50)]);
@@ -193,7 +195,9 @@ export function describeMigration(lab: () => Lab): void {
       });
       const before = await scene.surroundings();
       expect(await killAfter(/"state":"move-in"/)).toMatch(/shovel theirs .* is paused/);
-      await scene.ask('DELETE', 'global-parameters/rabbitctl_lock');
+      await removeLock();
+      await ends(137, ['resume'], { elsewhere: true, afterWrite: (write) => write.includes('"state":"let-in"') });
+      await removeLock();
       expect(await ends(0, ['status'])).toContain('has lost the lock');
       await ends(0, run(), { elsewhere: true });
       expect([await scene.surroundings(), await contents('orders')]).toEqual([before, numbers(9)]);
