@@ -1,0 +1,53 @@
+import { expect, it } from 'vitest';
+import { reportedFeatures } from '../../src/checks/deprecated-features.js';
+import { staleMirrorsFinding } from '../../src/checks/mirrors.js';
+import { jsonText } from '../../src/cli/json-text.js';
+import importDefinitions from '../../src/commands/import_definitions.js';
+import setPolicy from '../../src/commands/set_policy.js';
+import { DataError } from '../../src/errors.js';
+import type { HealthReport } from '../../src/health/report.js';
+import { reportText } from '../../src/health/report-text.js';
+import { member } from '../operations/preflight/surveys.js';
+import { administrator, runCommand } from './fakes.js';
+
+const advice = 'rabbitctl migrate-queues plan';
+const definition = { 'ha-mode': 'all' };
+const refusal = new DataError('Validation failed\n\n[{<<"ha-mode">>,<<"all">>}] are not recognised policy settings');
+
+it('set_policy with ha-mode on 4.x names migrate-queues', async () => {
+  const { error } = await runCommand(setPolicy, {
+    args: { name: 'ha', pattern: '.', definition: jsonText(JSON.stringify(definition), 'definition') },
+    answers: { 'PUT policies/%2F/ha': refusal },
+  });
+  expect(error?.hint).toContain(advice);
+});
+
+it('import_definitions with ha-mode on 4.x names migrate-queues', async () => {
+  const policies = [{ vhost: '/', name: 'ha', pattern: '.', definition }];
+  const { error } = await runCommand(importDefinitions, {
+    flags: { format: 'json', vhost: undefined },
+    stdin: Buffer.from(JSON.stringify({ policies })),
+    answers: { ...administrator, 'GET vhosts': [], 'GET definitions': ['{}'], 'POST definitions': refusal },
+  });
+  expect(error?.hint).toContain(advice);
+});
+
+function healthText(version: string, parts: Partial<HealthReport>): string {
+  const nodes = [{ name: 'rabbit@mq1', running: true, version }];
+  const report = { cluster: 'prod', level: 'ok', nodes, findings: [], passed: [], notChecked: [], ...parts };
+  return reportText(report as HealthReport, false);
+}
+
+it('health names migrate-queues if the broker reports mirroring', async () => {
+  const answers = { 'deprecated-features/used': [{ name: 'classic_queue_mirroring' }] };
+  const findings = (await reportedFeatures(member('rabbit@mq1', { answers }).member)) ?? [];
+  expect(healthText('3.13.7', { findings })).toContain(advice);
+});
+
+it('health names migrate-queues for mirrors that are not synchronised', () => {
+  expect(healthText('3.10.8', { findings: [staleMirrorsFinding(['orders'])] })).toContain(advice);
+});
+
+it('health names migrate-queues if the broker cannot tell whether queues are mirrored', () => {
+  expect(healthText('3.10.8', { passed: ['deprecated-features'] })).toContain(advice);
+});
