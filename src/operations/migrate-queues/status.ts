@@ -2,7 +2,7 @@ import { commandToType } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { emptyIfNotFound } from '../../api/not-found.js';
 import { listVhostPermissions } from '../../api/permissions.js';
-import { listQueues } from '../../api/queues.js';
+import { listEveryQueue } from '../../api/queues.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { typeOfQueue } from '../../cluster/definitions/quorum/convert.js';
 import { counted } from '../../format/prose.js';
@@ -33,7 +33,7 @@ export async function migrationStatus(cluster: Cluster, plan?: Plan): Promise<Ru
           ? []
           : awaitsFinish(migration)
             ? nextCommands(migration)
-            : [`Its run has lost the lock. To continue it: ${commandToType('migrate-queues run', [], { vhost })}`];
+            : ['Its run has lost the lock.', ...adoptingCommands(migration)];
       const lines = [...(await clientLines(cluster, migration)), ...queueLines(queues, into !== undefined), ...next];
       const title = `Virtual host ${vhost}, ${into === undefined ? 'in place' : `into ${into}`}`;
       return { queues, details: [title, ...lines.map((line) => `  ${line}`)] };
@@ -42,13 +42,19 @@ export async function migrationStatus(cluster: Cluster, plan?: Plan): Promise<Ru
   return { details: parts.flatMap(({ details }) => details), queues: parts.flatMap(({ queues }) => queues) };
 }
 
+/** The commands that take up a migration whose run has lost the lock. */
+export const adoptingCommands = ({ vhost, aborting }: Migration): readonly string[] => [
+  ...(aborting ? [] : [`To continue it:  ${commandToType('migrate-queues run', [], { vhost })}`]),
+  `To abort it:     ${commandToType('migrate-queues abort', [], { vhost })}`,
+];
+
 /** True if both virtual hosts serve clients. No run is in progress then. */
 export const awaitsFinish = ({ way, done, aborting }: Migration): boolean =>
   way === 'beside' && done.includes('let-in') && !aborting;
 
 /** Uses the list of all queues, which an administrator can read while it is locked out of the virtual host. */
 export async function queuesOf(api: ManagementApi, vhost: string): Promise<QueuesByName> {
-  const all = await listQueues(api, undefined, ['type', 'auto_delete', 'exclusive', 'arguments', 'messages']);
+  const all = await listEveryQueue(api, undefined, ['type', 'auto_delete', 'exclusive', 'arguments', 'messages']);
   return new Map(all.filter((queue) => queue.vhost === vhost).map((queue) => [queue.name ?? '', queue]));
 }
 

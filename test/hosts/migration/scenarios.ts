@@ -12,6 +12,9 @@ import { Traffic } from './traffic.js';
 
 const sweep = test.runIf(runsTier('all'));
 
+/** A quorum queue with this argument refuses every fetch. */
+const singleConsumer = { 'x-single-active-consumer': true };
+
 /** Describes the tests of migrate-queues for any version and number of nodes. The plugins must be enabled. */
 export function describeMigration(lab: () => Lab): void {
   let scene: Scene;
@@ -32,6 +35,7 @@ export function describeMigration(lab: () => Lab): void {
     return ran.output;
   };
   const killAfter = (write: RegExp, argv = run()) => ends(137, argv, { afterWrite: (seen) => write.test(seen) });
+  const removeLock = () => scene.ask('DELETE', 'global-parameters/rabbitctl_lock');
   const contents = async (queue: string, vhost?: string) => bodies(await scene.drain(queue, vhost));
 
   test('in place under traffic, killed at both ends of every state and resumed from two machines', async () => {
@@ -40,7 +44,10 @@ export function describeMigration(lab: () => Lab): void {
     const properties = { userId: scene.app, priority: 2, expiration: '86400000', messageId: 'id' };
     await scene.fill('empty', 0);
     await scene.fill('copies', 0, { args: { ...deadLetters, 'x-message-ttl': 86_400_000, 'x-max-priority': 9 } });
-    await scene.fill(backlog, 300, { args: { 'x-queue-mode': 'lazy' }, properties: { ...properties, CC: ['copies'] } });
+    await scene.fill(backlog, 300, {
+      args: { 'x-queue-mode': 'lazy', ...singleConsumer },
+      properties: { ...properties, CC: ['copies'] },
+    });
     await scene.client(async (channel) => {
       channel.sendToQueue('copies', Buffer.from('urgent'), { priority: 9 });
       await channel.assertExchange('brief', 'topic', { autoDelete: true });
@@ -75,15 +82,16 @@ export function describeMigration(lab: () => Lab): void {
     expect(await contents('copies')).toEqual(numbers(300));
   });
 
-  test('abort declares a deleted queue again, with its messages and bindings', async () => {
-    await scene.fill('orders', 50);
+  test.each(['kept', 'removed'])('abort declares a deleted queue again, with the lock %s', async (lock) => {
+    await scene.fill('orders', 50, { args: singleConsumer });
     await scene.client((channel) => channel.bindQueue('orders', 'amq.topic', '#'));
     const before = [await scene.surroundings(), await scene.in('GET', 'policies/V')];
     await killAfter(/^DELETE .*\/orders\?/);
     await expect(scene.connect()).rejects.toThrow();
-    expect(await ends(0, ['status'], { elsewhere: true })).toContain(
-      `orders: deleted and not yet declared again, 50 in ${temporaryName('orders', 'holding')}`,
-    );
+    if (lock === 'removed') await removeLock();
+    const status = await ends(0, ['status'], { elsewhere: true });
+    expect(status).toContain(`orders: deleted and not yet declared again, 50 in ${temporaryName('orders', 'holding')}`);
+    expect(status).toMatch(/To abort.*migrate-queues abort/);
     expect(await ends(76, ['abort', '--take-over'], { elsewhere: true })).toContain('no queue was converted');
     expect([await scene.surroundings(), await scene.in('GET', 'policies/V')]).toEqual(before);
     expect([await scene.types(), await contents('orders')]).toEqual([{ orders: 'classic' }, numbers(50)]);
@@ -101,6 +109,7 @@ export function describeMigration(lab: () => Lab): void {
       await until('federated messages', () => traffic.consumed.length > federated);
     traffic.places.publisher = scene.into;
     await scene.fill('late', 3);
+    await scene.fill('single', 0, { args: { 'x-queue-type': 'quorum', ...singleConsumer } });
     await scene.connect();
     const named = await killAfter(/"state":"lock-out"/, ['finish', '-p', scene.vhost]);
     expect(named).toMatch(new RegExp(`still connected to .*\\s+${scene.app} `));
@@ -118,7 +127,7 @@ export function describeMigration(lab: () => Lab): void {
   });
 
   sweep('beside: abort undoes finish, and then brings the messages back to the old virtual host', async () => {
-    await scene.fill('orders', 20);
+    await scene.fill('orders', 20, { args: singleConsumer });
     await ends(0, run('--into', scene.into));
     expect(await ends(69, run())).toContain('already being migrated');
     await killAfter(/^DELETE .*parameters\/shovel/, ['finish', '-p', scene.vhost]);
@@ -186,7 +195,9 @@ export function describeMigration(lab: () => Lab): void {
       });
       const before = await scene.surroundings();
       expect(await killAfter(/"state":"move-in"/)).toMatch(/shovel theirs .* is paused/);
-      await scene.ask('DELETE', 'global-parameters/rabbitctl_lock');
+      await removeLock();
+      await ends(137, ['resume'], { elsewhere: true, afterWrite: (write) => write.includes('"state":"let-in"') });
+      await removeLock();
       expect(await ends(0, ['status'])).toContain('has lost the lock');
       await ends(0, run(), { elsewhere: true });
       expect([await scene.surroundings(), await contents('orders')]).toEqual([before, numbers(9)]);

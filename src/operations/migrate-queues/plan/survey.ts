@@ -8,7 +8,7 @@ import { hasStatisticsDisabled } from '../../../api/overview.js';
 import { listParameters } from '../../../api/parameters.js';
 import { listVhostPermissions, type Permission } from '../../../api/permissions.js';
 import { listPolicies } from '../../../api/policies.js';
-import { listQueues, type Queue } from '../../../api/queues.js';
+import { listEveryQueue, listQueues, type Queue } from '../../../api/queues.js';
 import { checkVhost, listVhosts, type Vhost } from '../../../api/vhosts.js';
 import { whoAmI } from '../../../api/who-am-i.js';
 import { askEach } from '../../../checks/each-node.js';
@@ -17,7 +17,7 @@ import { settingsOfTerms } from '../../../checks/tables/config-settings.js';
 import type { Cluster } from '../../../cluster/cluster.js';
 import type { VhostObjects } from '../../../cluster/definitions/quorum/convert.js';
 import { collectItems } from '../../../items.js';
-import { dropsWhileKeptOut } from '../access.js';
+import { dropsWhileKeptOut, entersAs } from '../access.js';
 
 /** The facts that a migration is planned from. */
 export interface MigrationSurvey {
@@ -56,6 +56,8 @@ export interface VhostSurvey extends VhostObjects {
   readonly consumers: readonly Consumer[];
   /** Names of the shovels that read from an exchange and have an end in this virtual host. */
   readonly exchangeShovels?: readonly string[];
+  /** Shovels and federation upstreams that connect inside a node with rabbitctl's login. */
+  readonly linksWithOwnLogin?: readonly { readonly name: string }[];
 }
 
 /** Surveys one virtual host, or all. Only reads. Throws API errors, and DataError if the virtual host does not exist. */
@@ -83,6 +85,9 @@ export async function takeMigrationSurvey(cluster: Cluster, only: string | undef
       limits: limits.find(isOwn)?.value ?? {},
       connections: connections.filter(isOwn),
       channels: channels.filter(isOwn),
+      linksWithOwnLogin: parameters
+        .filter((one) => entersAs(one, vhost.name ?? '', user))
+        .map(({ name = '' }) => ({ name })),
       exchangeShovels: parameters
         .filter((one) => dropsWhileKeptOut(one, vhost.name ?? ''))
         .map(({ name = '' }) => name),
@@ -119,7 +124,16 @@ async function surveyVhost(api: ManagementApi, vhost: Vhost, hasStatistics: bool
 async function readQueues(api: ManagementApi, vhost: string, hasStatistics: boolean): Promise<readonly Queue[]> {
   const slow = ['messages', 'message_bytes', 'policy', 'operator_policy', 'slave_nodes', 'synchronised_slave_nodes'];
   const [queues, statistics] = await Promise.all([
-    listQueues(api, vhost, ['type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy', 'messages', 'state']),
+    listEveryQueue(api, vhost, [
+      'type',
+      'durable',
+      'auto_delete',
+      'exclusive',
+      'arguments',
+      'policy',
+      'messages',
+      'state',
+    ]),
     hasStatistics ? listQueues(api, vhost, slow) : [],
   ]);
   const byName = new Map(statistics.map((queue) => [queue.name, queue]));
@@ -132,6 +146,8 @@ async function readQueues(api: ManagementApi, vhost: string, hasStatistics: bool
       // 4.x omits a policy that a queue does not have.
       ...(known?.message_bytes !== undefined && { policy: null, operator_policy: null }),
       ...known,
+      // Only a queue that does not answer has neither a state nor a count.
+      ...(queue.messages === undefined && { state: 'down' }),
       ...queue,
       messages,
       message_bytes: Number.isFinite(bytes) ? bytes : undefined,
