@@ -109,7 +109,8 @@ export function describeMigration(lab: () => Lab): void {
       await until('federated messages', () => traffic.consumed.length > federated);
     traffic.places.publisher = scene.into;
     await scene.fill('late', 3);
-    await scene.fill('single', 0, { args: { 'x-queue-type': 'quorum', ...singleConsumer } });
+    // Its counts cost each resume up to 22 s, so the sweeps leave it to the abort below.
+    if (!runsTier('all')) await scene.fill('single', 0, { args: { 'x-queue-type': 'quorum', ...singleConsumer } });
     await scene.connect();
     const named = await killAfter(/"state":"lock-out"/, ['finish', '-p', scene.vhost]);
     expect(named).toMatch(new RegExp(`still connected to .*\\s+${scene.app} `));
