@@ -74,7 +74,7 @@ withLab('trixie', 'one node of a cluster', (lab) => {
     await killedIn('join', 'add-node', three.name, '--allow-data-loss', '--with-replicas');
     expectDone(await operator.run('add-node', 'resume'));
     // This fails on a node that has not joined the stream coordinator.
-    expect(await three.run(['rabbitmq-streams', 'stream_status', 'kept.stream'])).toMatchObject({ code: 0 });
+    expect(await three.tool('rabbitmq-streams', ['stream_status', 'kept.stream'])).toMatchObject({ code: 0 });
     const all = [one.node, two.node, three.node].toSorted();
     expect(await replicas()).toEqual([all, all]);
     await expectAllMessages(three);
