@@ -1,6 +1,11 @@
 import { Ajv, type ValidateFunction } from 'ajv';
 import { expect } from 'vitest';
+import { splitCommandLine } from '../../src/cli/bridge.js';
+import { parseInput } from '../../src/cli/parse.js';
+import { answerOf } from '../../src/output/catalogue.js';
+import { formatOutput } from '../../src/output/print-output.js';
 import { outputSchema, type SchemaPart } from '../../src/output/schema.js';
+import { table } from '../cli/world.js';
 
 export const ajv = new Ajv({ strict: true, allErrors: true });
 const compiled = new Map<string, ValidateFunction>();
@@ -14,4 +19,20 @@ export function parseValid(text: string, command: string, part: SchemaPart = 'an
   validate(data);
   expect(validate.errors).toBeNull();
   return data;
+}
+
+/** Converts what a command line printed with --json as `-o json` does, and expects it to match the schema without losing a key. */
+export async function expectRegularOutput(argv: readonly string[], stdout: string, code: number): Promise<void> {
+  const { name = '', argv: words } = splitCommandLine(argv, table);
+  const answer = answerOf(name, await parseInput(await table.load(name), name, words));
+  const printed = { stdout: '', stderr: '' };
+  const recorded = formatOutput(
+    { kind: 'passed', start: async (sink) => Promise.resolve(sink('stdout', Buffer.from(stdout))).then(() => code) },
+    { format: 'json', answer, columns: [], tableHeaders: true },
+  );
+  await recorded.start((stream, chunk) => {
+    printed[stream] += Buffer.from(chunk).toString();
+  });
+  expect(printed.stderr, argv.join(' ')).not.toContain('--output omits');
+  parseValid(printed.stdout, name);
 }

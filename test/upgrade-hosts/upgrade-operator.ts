@@ -8,6 +8,7 @@ import { localEnvironment } from '../hosts/operator.js';
 import type { Lab } from '../lab/lab.js';
 import { until } from '../lab/until.js';
 import { programArgv } from '../program.js';
+import { runsTier } from '../tiers.js';
 
 export interface Ran {
   readonly code: number;
@@ -38,7 +39,11 @@ export class UpgradeOperator {
     const { child, ended } = this.start(argv);
     const tooLate = setTimeout(() => child.kill('SIGINT'), longest);
     try {
-      return await ended;
+      const ran = await ended;
+      // The sweeps hold every real answer against the schema of `-o json`. Loading the commands takes seconds.
+      if (runsTier('all') && ran.stdout !== '')
+        await (await import('../output/schemas.js')).expectRegularOutput(argv, ran.stdout, ran.code);
+      return ran;
     } finally {
       clearTimeout(tooLate);
     }
