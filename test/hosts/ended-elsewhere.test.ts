@@ -49,10 +49,9 @@ withLab('trixie', 'a restart that is disturbed', (lab) => {
     expect(await status()).toMatchObject({ standing: 'paused', claim: 'ours', state: 'verify' });
   });
 
-  test('health names the run, and advises nothing against it', async () => {
+  test('health names the paused run', async () => {
     const { stdout } = await operator.run('-n', one.node, 'health');
-    expect(JSON.parse(stdout).run).toMatchObject({ kind: 'restart' });
-    expect(stdout).toContain('rolling-restart');
+    expect(JSON.parse(stdout).run).toMatchObject({ command: 'rolling-restart', standing: 'paused', state: 'verify' });
   });
 
   test('another cluster of the same name does not see the run', async () => {
