@@ -59,7 +59,7 @@ withLab('trixie', 'the sandbox of a trial', (lab) => {
     const starts = await startsOn(host);
     expect(await check()).toMatchObject({ code: 69, stderr: expect.stringContaining('memory limit of 512 MiB') });
     expect(await host.run(['test', '-e', '/var/tmp/filler'])).toMatchObject({ code: 1 });
-    expect(await host.ctl('await_startup')).toMatchObject({ code: 0 });
+    expect(await operator.run('--api-only', 'list_vhosts')).toMatchObject({ code: 0 });
     expect(await startsOn(host)).toBe(starts);
   });
 
