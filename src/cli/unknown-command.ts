@@ -26,8 +26,7 @@ export function unknownCommand(
   const otherToolCommand = table.elsewhere?.(name);
   // `list queues` does not mean `rabbitmq-plugins list`.
   if (otherToolCommand !== undefined && !isPhrase) return notFound(name, otherToolCommand, '');
-  const synonym =
-    phrase ?? table.names.find((known) => known === `${name}s ${second}`) ?? listCommandFor(name, table.names);
+  const synonym = phrase ?? withCorrectedTopic(name, second, table.names) ?? listCommandFor(name, table.names);
   const tool = toolNamed(name, table);
   const subcommands = subcommandsOf(name, table.names);
   if (subcommands.length > 0) {
@@ -134,6 +133,13 @@ function isTypoOf(known: string, typed: string): boolean {
   if (known.startsWith(`${typed}_`) || known.endsWith(` ${typed}`)) return true;
   return editDistance(known.replaceAll('-', '_'), typed) <= (typed.length < 8 ? 1 : 2);
 }
+
+/** Corrects the first of two words and keeps the second, so that a mistyped `plan` never suggests `run`. */
+const withCorrectedTopic = (name: string, second: string | undefined, names: readonly string[]): string | undefined =>
+  names.find((known) => {
+    const [topic = '', subcommand] = known.split(' ');
+    return second !== undefined && subcommand === second && editDistance(topic, name) <= (name.length < 8 ? 1 : 2);
+  });
 
 /** Maps a bare plural noun to its list command: `users` to `list_users`. */
 const listCommandFor = (noun: string, names: readonly string[]): string | undefined =>

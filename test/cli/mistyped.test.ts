@@ -16,6 +16,12 @@ it.each<readonly [string, readonly string[], number, string]>([
     "Error: Command 'plugins enabel' not found.\n  Did you mean 'plugins enable'?\n",
   ],
   [
+    'a mistyped first word',
+    ['migrate-queus', 'plan'],
+    64,
+    "Error: Command 'migrate-queus' not found.\n  Did you mean 'migrate-queues plan'?\n",
+  ],
+  [
     'a second word alone',
     ['is_enabled', 'x'],
     64,
