@@ -73,8 +73,9 @@ api = { url = "http://127.0.0.1:${(proxy.address() as AddressInfo).port}", usern
     const drain = async (name: string) =>
       Promise.all((await list('queues', name)).map((shard) => takeAll(bench, `split/${shard.name}`)));
     const expectSpread = async (name: string) => {
-      const nodes = new Set((await list('queues', name)).map(({ node }) => node));
-      expect(nodes).toEqual(new Set(bench.members.map(({ node }) => node)));
+      const nodes = async () => new Set((await list('queues', name)).map(({ node }) => node));
+      // On 3.x, HTTP may list a new queue without its node.
+      await expect.poll(nodes, { timeout: 60_000 }).toEqual(new Set(bench.members.map(({ node }) => node)));
     };
 
     test('divides messages, lists them as one queue, and deletes them only on request', async () => {
