@@ -3,7 +3,7 @@ import type { ManagementApi } from '../../api/management-api.js';
 import { type ClusterNode, listNodes } from '../../api/nodes.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
 import { hostOf, isThisMachine, thisMachine } from '../../config/node-name.js';
-import { CliError, Defect, Unavailable } from '../../errors.js';
+import { CliError, Defect, Interrupted, Unavailable } from '../../errors.js';
 import { type BrokerService, nodeBroker } from '../../ssh/broker-service.js';
 import { directLauncher, machineLauncher } from '../../ssh/launcher.js';
 import { localHost } from '../../ssh/local.js';
@@ -75,12 +75,12 @@ function machineProbedService(node: Node, peers: readonly Node[], templates: Com
   };
 }
 
-/** False also if the API gives no answer, as in a stopped cluster. */
+/** False also if the API refuses the login or gives no answer, as in a stopped cluster. */
 async function seesRunning(api: ManagementApi, name: string): Promise<boolean> {
   try {
     return (await listNodes(api, ['name', 'running'])).some((node) => node.name === name && node.running === true);
   } catch (error) {
-    if (error instanceof CliError) return false;
+    if (error instanceof CliError && !(error instanceof Interrupted)) return false;
     throw error;
   }
 }

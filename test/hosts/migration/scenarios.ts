@@ -92,7 +92,8 @@ export function describeMigration(lab: () => Lab): void {
     const status = await ends(0, ['status'], { elsewhere: true });
     expect(status).toContain(`orders: deleted and not yet declared again, 50 in ${temporaryName('orders', 'holding')}`);
     expect(status).toMatch(/To abort.*migrate-queues abort/);
-    expect(await ends(76, ['abort', '--take-over'], { elsewhere: true })).toContain('no queue was converted');
+    const advised = lock === 'removed' ? ['abort', '--vhost', scene.vhost] : ['abort', '--take-over'];
+    expect(await ends(76, advised, { elsewhere: true })).toContain('no queue was converted');
     expect([await scene.surroundings(), await scene.in('GET', 'policies/V')]).toEqual(before);
     expect([await scene.types(), await contents('orders')]).toEqual([{ orders: 'classic' }, numbers(50)]);
   });
