@@ -8,7 +8,7 @@ import { randomArgv, randomly } from './random-argv.js';
 import { lastHosts } from './two-hosts.js';
 
 const runs = 10_000;
-/** As many argument lists to one command line: one program start each would take an hour. */
+/** Argument lists per remote command. One command for each list would take an hour. */
 const batch = 100;
 
 withLab('trixie', 'random arguments', (lab: () => Lab) => {
@@ -21,22 +21,22 @@ withLab('trixie', 'random arguments', (lab: () => Lab) => {
   afterAll(() => host?.close());
 
   /**
-   * Each list is one line of its own, which a shell of the host reads and itself prints, for ten thousand programs take minutes;
-   * that shell is given the lines as a quoted word, too.
+   * Makes a shell on the host print each list, one script line per list. It uses the built-in printf, because starting
+   * ten thousand programs takes minutes. The script itself is passed as a quoted argument too.
    */
-  async function there(lists: readonly (readonly string[])[]): Promise<readonly string[]> {
+  async function echoOnHost(lists: readonly (readonly string[])[]): Promise<readonly string[]> {
     const lines = lists.map((argv) => `${quoteWords(['printf', '%s\\0', ...argv])}; printf '\\n\\001\\0'`);
     const { stdout, stderr, code } = await host.run(['sh', '-c', lines.join('\n')]);
     expect({ stderr, code }).toEqual({ stderr: '', code: 0 });
     return stdout.split('\n\u0001\0').slice(0, -1);
   }
 
-  test(`${runs} lists come back from a shell of the host, to the last byte`, async () => {
+  test(`${runs} argument lists pass through a shell on the host unchanged`, async () => {
     const seed = Number(process.env.RABBITCTL_SEED ?? Date.now() % 1_000_000);
     const random = randomly(seed);
     for (let done = 0; done < runs; done += batch) {
       const lists = Array.from({ length: batch }, () => randomArgv(random));
-      const back = await there(lists);
+      const back = await echoOnHost(lists);
       expect(back.length, `RABBITCTL_SEED=${seed}`).toBe(batch);
       for (const [index, argv] of lists.entries()) {
         expect(back[index], `RABBITCTL_SEED=${seed}`).toBe(argv.map((word) => `${word}\0`).join(''));
@@ -44,7 +44,7 @@ withLab('trixie', 'random arguments', (lab: () => Lab) => {
     }
   });
 
-  test('100 kB of JSON in one argument', async () => {
+  test('passes 100 kB of JSON in one argument', async () => {
     const json = JSON.stringify({ text: `"'\\ $\`\n${'é日'.repeat(20_000)}` });
     expect(Buffer.byteLength(json)).toBeGreaterThan(100_000);
     const { stdout } = await host.run(['printf', '%s', json]);

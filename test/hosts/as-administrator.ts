@@ -1,7 +1,7 @@
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 
-/** Asks a host's management API as the lab's administrator; a status that is no success throws. `path` is encoded already. */
+/** Calls a host's management API as the lab's administrator. Throws on an error status. `path` must be URL-encoded. */
 export type AsAdministrator = (method: string, path: string, body?: unknown) => Promise<unknown>;
 
 export function asAdministrator(lab: Lab, host: LabHost): AsAdministrator {

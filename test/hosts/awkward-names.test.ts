@@ -13,7 +13,7 @@ import { lastHosts } from './two-hosts.js';
 
 const pipeline = `"$@" list_queues name messages --formatter json | jq -c 'map(.name)'`;
 
-withLab('trixie', 'queues of every awkward name, and the way to them', (lab: () => Lab) => {
+withLab('trixie', 'awkward queue names through tunnels, jump hosts and failover', (lab: () => Lab) => {
   let first: LabHost;
   let second: LabHost;
   let gateway: string;
@@ -24,7 +24,7 @@ withLab('trixie', 'queues of every awkward name, and the way to them', (lab: () 
     gateway = first.address.replace(/\d+$/, '1');
     await installMissing(['jq'], reportToStderr);
     await ensureCluster(first, second);
-    // On the second node, which stays up.
+    // Declare them on the second node, which stays up.
     await declareQueues(lab(), second, awkwardNames);
   });
   afterAll(async () => {
@@ -43,7 +43,7 @@ withLab('trixie', 'queues of every awkward name, and the way to them', (lab: () 
     expect((JSON.parse(listed.stdout) as string[]).toSorted()).toEqual(awkwardNames.toSorted());
   };
 
-  /** Two lines on stdin, two virtual hosts: no command of the loop reads what is meant for the next. */
+  /** Pipes two names into a shell loop. The first command must not consume the second name from stdin. */
   const expectLoopMakesBoth = async (operator: Operator) => {
     const loop = `printf 'loop a\\nloop b\\n' | while read v; do "$@" add_vhost "$v" || exit; done`;
     const { code, stdout, stderr } = await operator.shell(loop);
@@ -53,7 +53,7 @@ withLab('trixie', 'queues of every awkward name, and the way to them', (lab: () 
     });
     const names = (await toolSays(second, '--silent', 'list_vhosts')).trim().split('\n');
     expect(names.filter((name) => name.startsWith('loop'))).toEqual(['loop a', 'loop b']);
-    // No user has gained permissions there.
+    // Creating the virtual host gave no user permissions in it.
     expect((await toolSays(second, '--silent', 'list_permissions', '-p', 'loop a')).trim()).toBe('');
     for (const name of ['loop a', 'loop b']) await toolSays(second, 'delete_vhost', name);
   };
@@ -63,7 +63,7 @@ withLab('trixie', 'queues of every awkward name, and the way to them', (lab: () 
     await expectLoopMakesBoth(operatorWith());
   });
 
-  test("list_queues as text is that of the node's own tool", async () => {
+  test('list_queues prints the same text as the node tool', async () => {
     const { stdout, code } = await operatorWith().run('--silent', 'list_queues', 'name', 'messages');
     expect(code).toBe(0);
     const theirs = await second.ctl('--silent', 'list_queues', 'name', 'messages');
@@ -97,7 +97,7 @@ withLab('trixie', 'queues of every awkward name, and the way to them', (lab: () 
     }
   });
 
-  test('the first node hangs: the next one answers within the time limit', async () => {
+  test('fails over within the time limit if the first node hangs', async () => {
     await first.run(['pkill', '-STOP', 'beam.smp']);
     try {
       const { code, stdout, stderr } = await operatorWith().run('--timeout', '8', 'list_users');
@@ -111,7 +111,7 @@ withLab('trixie', 'queues of every awkward name, and the way to them', (lab: () 
     }
   });
 
-  test('no packet comes back from the first node: the next one answers', async () => {
+  test('fails over if the packets of the first node are lost', async () => {
     await loseTraffic(first.name, gateway);
     try {
       const { code, stderr } = await operatorWith().run('list_vhosts');
@@ -124,7 +124,7 @@ withLab('trixie', 'queues of every awkward name, and the way to them', (lab: () 
     }
   });
 
-  test('the first node is down: the next one answers, and one line says so', async () => {
+  test('fails over with a one-line notice if the first node is down', async () => {
     await first.killBroker();
     await expectAllNames(operatorWith(), expect.stringMatching(new RegExp(`^${first.node} does not answer .*\n$`)));
     await expectLoopMakesBoth(operatorWith());

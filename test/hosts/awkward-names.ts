@@ -26,10 +26,10 @@ export const awkwardNames: readonly string[] = [
   '🐇'.repeat(63),
 ];
 
-/** Makes these queues in the virtual host "/", led by this node. */
+/** Creates the queues in the virtual host "/", with this host's node as their leader. */
 export async function declareQueues(lab: Lab, host: LabHost, names: readonly string[]): Promise<void> {
   const authorization = `Basic ${Buffer.from(`${lab.username}:${lab.password}`).toString('base64')}`;
-  // An import keeps line breaks, which declaring a queue takes out of its name.
+  // An import keeps line breaks in a queue name; a declaration removes them.
   const queues = names.map((name) => ({ name, durable: true, auto_delete: false, arguments: {} }));
   const response = await fetch(`http://${host.address}:15672/api/definitions/%2F`, {
     method: 'POST',

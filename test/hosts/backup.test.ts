@@ -34,7 +34,7 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
   });
 
   const ask = (method: string, path: string, body?: object) => asAdministrator(lab(), one)(method, path, body);
-  /** Of this cluster: the config file lists hosts that are none of its members. */
+  /** Selects the cluster with -n, because the config file also lists hosts that are not members. */
   const run = (...argv: readonly string[]) => operator.run('-n', one.node, ...argv);
   const parameters = () => toolSays(one, 'list_global_parameters', '--quiet');
   const last = ({ code, events }: Ran) => {
@@ -89,7 +89,7 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
     });
     expect(await toolSays(one, 'list_queues', 'name', '--quiet')).not.toContain('orders');
     expect(await parameters()).not.toContain('rabbitctl_');
-    // Nor the data of nodes that run.
+    // It also refuses to restore data while the nodes run.
     expect((await run('restore', backup(), '--data', '--yes')).code).toBe(65);
   });
 
@@ -126,7 +126,7 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
       const refused = await run('--api-only', 'diff-definitions', file);
       expect(refused).toMatchObject({ code: 69, stderr: expect.stringContaining('while the cluster is named') });
     } finally {
-      // It has the name of its first node again, which stands in no definitions.
+      // Restores the default cluster name (that of the first node), which definitions do not contain.
       await ask('DELETE', 'global-parameters/cluster_name');
     }
   });
@@ -166,7 +166,7 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
     );
     const { username } = lab();
     const user = (await ask('GET', `users/${username}`)) as { readonly password_hash: string };
-    // The same password with another salt: no run can know that it is the same.
+    // Sets the same password with a new salt. The restore cannot tell that the password is unchanged.
     await ask('PUT', `users/${username}`, { password: lab().password, tags: 'administrator' });
     const refused = await run('restore', backup(), '--definitions', '--yes');
     await ask('PUT', `users/${username}`, { password_hash: user.password_hash, tags: 'administrator' });
@@ -212,7 +212,7 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
   });
 });
 
-/** Queue statistics are up to five seconds old. */
+/** Polls until the plan has `count` moves, because queue statistics are up to five seconds old. */
 async function untilMoves(ask: () => Promise<Ran>, count: number): Promise<unknown> {
   for (let tries = 0; ; tries++) {
     const plan = JSON.parse((await ask()).stdout) as { readonly moves: readonly unknown[] };

@@ -11,15 +11,15 @@ import { Operator } from './operator.js';
 import { expectRefusal } from './refusals.js';
 import { ensureAlone, outputOf } from './states.js';
 
-/** Not /tmp: the broker may have one of its own. */
+/** Not /tmp, because the broker may have a private /tmp. */
 const onHost = '/var/lib/rabbitmq';
 const listed = { code: 0, stderr: '', stdout: 'Listing vhosts ...\nname\n/\n' };
 
-withLab('trixie', 'a node that wants a client certificate', (lab: () => Lab) => {
+withLab('trixie', 'a node that requires a client certificate', (lab: () => Lab) => {
   let host: LabHost;
   const operators: Operator[] = [];
   const ours: string[] = [];
-  /** PEM files of two authorities: the one that the node trusts, and one that it has never heard of. */
+  /** Returns the path of a PEM file. The node trusts the CA `known` but not the CA `stranger`. */
   const file = (authority: 'known' | 'stranger', name: string) => join(operators[0]?.home ?? '', authority, name);
   const operator = (api: Readonly<Record<string, string>> = {}): Operator => {
     const trusted = ours.length === 0 ? {} : { ca: file('known', 'ca.pem') };
@@ -67,7 +67,7 @@ withLab('trixie', 'a node that wants a client certificate', (lab: () => Lab) => 
       `{versions, ['${version}']}`,
     ]);
 
-  describe.each(['tlsv1.2', 'tlsv1.3'])('and speaks %s alone', (version) => {
+  describe.each(['tlsv1.2', 'tlsv1.3'])('with only %s', (version) => {
     beforeAll(() => speak(version));
 
     test('logs in with a certificate and key from the config file or from options', async () => {
@@ -76,10 +76,10 @@ withLab('trixie', 'a node that wants a client certificate', (lab: () => Lab) => 
       expect(await operator().run('--cert', cert, '--key', key, ...listVhosts)).toEqual(listed);
     });
 
-    test('a write is done once', async () => {
-      const with_ = operator(clientOf('known'));
+    test('adds and deletes a virtual host', async () => {
+      const withCertificate = operator(clientOf('known'));
       for (const command of ['add_vhost', 'delete_vhost'])
-        expect(await with_.run('--api-only', command, `behind ${version}`)).toMatchObject({ code: 0 });
+        expect(await withCertificate.run('--api-only', command, `behind ${version}`)).toMatchObject({ code: 0 });
     });
 
     test('explains how to specify a missing certificate', async () => {
@@ -106,7 +106,7 @@ withLab('trixie', 'a node that wants a client certificate', (lab: () => Lab) => 
     });
   });
 
-  describe('and speaks TLS 1.2 alone, where 1.3 is the least', () => {
+  describe('with only TLS 1.2, when rabbitctl requires 1.3', () => {
     beforeAll(() => speak('tlsv1.2'));
     const says = ['does not support TLSv1.3 or later', 'tls_min_version = "TLSv1.2" allows the older version'];
 
@@ -124,12 +124,12 @@ withLab('trixie', 'a node that wants a client certificate', (lab: () => Lab) => 
     });
   });
 
-  describe('and speaks TLS 1.3 alone, where that is the least', () => {
+  describe('with only TLS 1.3, when rabbitctl requires 1.3', () => {
     beforeAll(() => speak('tlsv1.3'));
 
     test('connects', async () => {
-      const least = { ...clientOf('known'), tls_min_version: 'TLSv1.3' };
-      expect(await operator(least).run(...listVhosts)).toEqual(listed);
+      const minimum = { ...clientOf('known'), tls_min_version: 'TLSv1.3' };
+      expect(await operator(minimum).run(...listVhosts)).toEqual(listed);
     });
   });
 });

@@ -6,8 +6,8 @@ import { ensureCluster } from './states.js';
 import { lastHosts } from './two-hosts.js';
 
 /**
- * The last two hosts of a lab are one cluster while the tests of a block run, and two blank nodes after them. `take` gets
- * both and an operator who knows both, before the first test. What a block undoes by an `afterAll` of its own comes first.
+ * Adds hooks that cluster the last two hosts of a lab before the tests of a block and reset them afterwards. Before the
+ * first test, `take` receives both hosts and an operator for them. The block's own `afterAll` runs before the reset.
  */
 export function clusterOfTwo(
   lab: () => Lab,

@@ -59,7 +59,7 @@ withLab('trixie', 'one node of a cluster', (lab) => {
       expect([name, count]).toEqual([name, 100]);
     }
   };
-  /** In the order of `kept`. */
+  /** Returns the members of each queue in `kept`, in that order. */
   const replicas = async () => {
     const rows = (await asAdministrator(lab(), one)('GET', 'queues?columns=name,members')) as {
       readonly name: string;

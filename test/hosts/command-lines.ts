@@ -1,13 +1,13 @@
 import { readdirSync, readFileSync } from 'node:fs';
 
 export interface CommandLineWatch {
-  /** Ends the watch; the command lines that held one of the secrets. */
+  /** Stops watching, and returns the command lines that contained a secret. */
   end(): readonly string[];
 }
 
 /**
- * Looks at all command lines again and again. The hosts of the lab are on this machine:
- * their processes are seen here too, whichever process namespace they are in.
+ * Polls the command lines of all processes. The lab's hosts run on this machine, so /proc shows their processes too,
+ * whatever their PID namespace.
  */
 export function watchCommandLines(secrets: readonly string[]): CommandLineWatch {
   const found = new Set<string>();

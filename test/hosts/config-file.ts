@@ -11,11 +11,11 @@ export interface ConfigOptions {
   readonly hosts: readonly LabHost[];
   readonly api?: ConfigValues;
   readonly ssh?: ConfigValues;
-  /** The file says nothing of user and password. */
+  /** Omits the user and password from the file. */
   readonly anonymous?: boolean;
 }
 
-/** A config file for some hosts of a lab; `api` and `ssh` are laid over what leads there. */
+/** Writes a config file for some hosts of a lab. `api` and `ssh` override the lab's connection settings. */
 export function writeConfig(file: string, lab: Lab, { hosts, api, ssh, anonymous }: ConfigOptions): void {
   const nodes = hosts.map(({ node }) => node);
   const password = api?.password_command ? {} : { password_file: lab.passwordFile };
@@ -37,7 +37,7 @@ ${overrides.join('')}`;
   writeFileSync(file, text, { mode: 0o600 });
 }
 
-/** Strings, truth values and lists look the same in JSON and TOML. */
+/** Strings, booleans and lists have the same syntax in JSON and TOML. */
 function inlineTable(values: ConfigValues): string {
   const entries = Object.entries(values).map(
     ([key, value]) => `${key} = ${isTable(value) ? inlineTable(value) : JSON.stringify(value)}`,

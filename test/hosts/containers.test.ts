@@ -18,7 +18,7 @@ describe.skipIf(reason)(`a node in a container${reason ? `: skipped, this machin
   let container: EngineContainer;
   let scratch: Scratch;
   let port: number;
-  /** Config files by where the container is. */
+  /** One operator for each location of the container. */
   const operators = new Map<string, Operator>();
   const places = ['here', 'on the far side of SSH'];
 
@@ -72,7 +72,7 @@ describe.skipIf(reason)(`a node in a container${reason ? `: skipped, this machin
       await gone('timer:sleep(600000)');
     });
 
-    test('streams end with Ctrl-C, inside too', async () => {
+    test('Ctrl-C ends a stream locally and in the container', async () => {
       const command = new Watched(operatorOf(place).start('-n', container.node, 'log_tail_stream'));
       await begun('log_tail_stream');
       command.child.kill('SIGINT');
@@ -86,7 +86,7 @@ describe.skipIf(reason)(`a node in a container${reason ? `: skipped, this machin
       await shell.says(/1> $/);
       shell.child.stdin.write('io:columns().\r');
       await shell.says('{ok,100}');
-      // The width alone: stty sets rows and columns one after the other, and Podman may miss the second of two sizes.
+      // Change only the width: stty sets rows and columns separately, and Podman may miss the second change.
       await operator.resizeTerminal(40, 71);
       await expect
         .poll(() => {
@@ -112,7 +112,7 @@ describe.skipIf(reason)(`a node in a container${reason ? `: skipped, this machin
       );
     };
 
-    test.each(places)('%s: arguments, directory and variables arrive as they are', async (place) => {
+    test.each(places)('%s: arguments, directory and variables arrive unchanged', async (place) => {
       const host = await open(place);
       const echo = await host.run(['printf', '%s\\0', ...awkwardArguments]);
       expect(echo.stdout.split('\0').slice(0, -1)).toEqual(awkwardArguments);

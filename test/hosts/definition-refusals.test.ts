@@ -78,7 +78,7 @@ function dryRunAndImport(lab: () => Lab, withCommands: boolean): void {
   const importing = (...words: readonly string[]) => operator.run('import_definitions', ...words);
   const queue = (place: string, name = 'orders') => objectOf(['queues', {}], place, name);
 
-  test('both name a missing user, and the import lists what it left', async () => {
+  test('the dry run and the import name a missing user, and the import lists what is missing', async () => {
     const name = `${vhost}-half`;
     const permission = objectOf(['permissions', { user: 'ghost' }], name, '');
     const file = saved({ vhosts: [{ name }], permissions: [permission], queues: [queue(name)] });
@@ -93,7 +93,7 @@ function dryRunAndImport(lab: () => Lab, withCommands: boolean): void {
     });
   });
 
-  test('the export of one virtual host goes into that of -p, or the one that it names', async () => {
+  test('imports a virtual host export into the -p virtual host, or else the one in the file', async () => {
     const [from, to] = [`${vhost}-from`, `${vhost}-to`];
     const policies = [objectOf(['policies', {}], from, 'short')];
     await http('POST', 'definitions', { vhosts: [{ name: from }], queues: [queue(from)], policies });
@@ -109,7 +109,7 @@ function dryRunAndImport(lab: () => Lab, withCommands: boolean): void {
     expect(await operator.run('diff-definitions', file)).toMatchObject({ code: 0, stdout: '' });
   });
 
-  test('an internal exchange is verified without permissions, and both respect a queue limit', async () => {
+  test('verifies an internal exchange without permissions; dry run and import obey a queue limit', async () => {
     const name = `${vhost}-full`;
     const exchanges = [objectOf(['exchanges', { internal: true }], name, 'inner')];
     expect(await importing(saved({ vhosts: [{ name }], exchanges }), '--verify')).toMatchObject({
@@ -161,7 +161,7 @@ function dryRunAndImport(lab: () => Lab, withCommands: boolean): void {
     expect(await wrongPredictions(linkCases, 'link')).toEqual([]);
   });
 
-  test.runIf(runsTier('all')).each([9, 11, 18])('both treat a file of %i MB alike', async (megabytes) => {
+  test.runIf(runsTier('all')).each([9, 11, 18])('the dry run and the import agree on %i MB', async (megabytes) => {
     const file = saved({ queues: [], padding: 'x'.repeat(megabytes * 1e6) });
     const { code } = await importing(file, '--dry-run');
     expect(await importing(file)).toMatchObject({ code });

@@ -14,7 +14,7 @@ interface Item {
   readonly says: string;
 }
 
-withLab('trixie', 'what doctor finds of ports, disks and machines', (lab: () => Lab) => {
+withLab('trixie', 'doctor with faults in ports, disks and machines', (lab: () => Lab) => {
   let first: LabHost;
   let second: LabHost;
   const undo: (() => Promise<unknown>)[] = [];
@@ -37,9 +37,9 @@ withLab('trixie', 'what doctor finds of ports, disks and machines', (lab: () => 
     operator.leave();
     const [node] = (JSON.parse(stdout) as { nodes: { first: Item | null; branches: { items: Item[] }[] }[] }).nodes;
     const items = (node?.branches ?? []).flatMap((branch) => branch.items);
-    const of = (wanted: string) =>
+    const itemsIn = (wanted: string) =>
       items.filter(({ state }) => state === wanted).map(({ name, says }) => `${name}: ${says}`);
-    return { code, first: node?.first?.name, failed: of('failed'), warned: of('warning') };
+    return { code, first: node?.first?.name, failed: itemsIn('failed'), warned: itemsIn('warning') };
   };
 
   test('finds a blocked distribution port and a blocked HTTP port', async () => {
@@ -66,7 +66,7 @@ withLab('trixie', 'what doctor finds of ports, disks and machines', (lab: () => 
       sh(second, `rm -f ${date}; umount ${small}; [ ! -e /root/sudoers ] || mv /root/sudoers /etc/sudoers.d/ops`),
     );
     await sh(second, `printf '#!/bin/sh\\nexec /usr/bin/date -d "+1 hour" "$@"\\n' > ${date}; chmod 755 ${date}`);
-    // Mounted over the data of the running broker, which keeps its open files.
+    // The mount hides the data of the running broker, which keeps its open files.
     await sh(second, `mount -t tmpfs -o size=8m tmpfs ${small}`);
     const { code, failed, warned } = await doctor();
     expect({ code, failed }).toEqual({ code: 69, failed: [expect.stringMatching(/^disk: 8 MB free/)] });

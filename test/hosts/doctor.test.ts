@@ -34,7 +34,7 @@ withLab('trixie', 'doctor', (lab: () => Lab) => {
     return { code, first: node?.first?.name, bad, items };
   };
 
-  /** Runs a line on the second host, then the doctor, then the line that undoes it. */
+  /** Runs `line` on the second host, then doctor, then `undo`. */
   const during = async (line: string, undo: string, ...argv: readonly string[]) => {
     outputOf(line, await second.run(['sh', '-c', line]));
     try {
@@ -79,7 +79,7 @@ withLab('trixie', 'doctor', (lab: () => Lab) => {
   });
 
   const dpkg = '/var/lib/dpkg/status';
-  /** As dpkg itself leaves it there. */
+  /** Runs doctor while dpkg's status file has this change, written as dpkg would write it. */
   const packageWith = (change: string) =>
     during(
       `cp -p ${dpkg} /root/dpkg-status; sed -i '/^Package: rabbitmq-server$/,/^$/ ${change}' ${dpkg}`,
@@ -101,17 +101,17 @@ withLab('trixie', 'doctor', (lab: () => Lab) => {
   });
 
   test.runIf(runsTier('all'))('finds a running node that is missing from epmd', async () => {
-    // The node itself puts it right when it looks again, a minute later at most.
+    // The node registers with epmd again at its next check, within a minute.
     const leave =
       'timer:send_after(30000, rabbit_epmd_monitor, check), sys:replace_state(erl_epmd, fun(S) -> gen_tcp:close(element(2, S)), setelement(2, S, -1) end), ok.';
     await toolSays(second, 'eval', leave);
     const { first: reason, bad } = await doctor();
     expect({ reason, bad }).toEqual({ reason: 'epmd', bad: ['epmd: knows no node'] });
-    await until('epmd to know it again', async () => (await second.ctl('ping')).code === 0);
+    await until('the node to register with epmd again', async () => (await second.ctl('ping')).code === 0);
     expect((await doctor()).bad).toEqual([]);
   });
 
-  test('a wrong password, and a user without tags', async () => {
+  test('finds a wrong password and a user without tags', async () => {
     const file = join(operator.home, 'wrong');
     writeFileSync(file, 'wrong\n', { mode: 0o600 });
     expect(await doctor('--password-file', file)).toMatchObject({ code: 69, first: 'login' });

@@ -8,7 +8,7 @@ import { asAdministrator } from './as-administrator.js';
 import { writeConfig } from './config-file.js';
 import { ensureAlone, ensureCluster } from './states.js';
 
-/** One restart of one node: a queue is deleted in it, its terminal is closed, and another account ends it. */
+/** During one restart of a node, a queue is deleted, the terminal closes, and another account finishes the run. */
 withLab('trixie', 'a restart that is disturbed', (lab) => {
   let [one, two] = [] as unknown as [LabHost, LabHost];
   let operator: UpgradeOperator;

@@ -6,7 +6,7 @@ import { TaggedHost } from './tagged-host.js';
 import { wrongAnswers } from './wrong-answers.js';
 
 // Each user gets the result, or an error that names the required tag. One test per version lists all wrong answers.
-// The other versions are asked by `npm run test:parity`, as most rows of the parity table are.
+// `npm run test:parity` tests the other versions, as it does for most rows of the parity table.
 const suites = runsTier('all') ? ['trixie', 'bookworm', 'bullseye', 'forky'] : ['trixie'];
 for (const suite of suites) {
   withLab(suite, 'every command over HTTP as a user with each tag', (lab) => {
@@ -20,7 +20,7 @@ for (const suite of suites) {
       expect([...(await wrongAnswers(host, reads)), ...(await wrongAnswers(host, writes))]).toEqual([]);
     });
 
-    // Their requests are the same in every version.
+    // These operations send the same requests in every version.
     test.runIf(suite === 'trixie' && runsTier('all'))('operations of a whole cluster', async () => {
       expect(await wrongAnswers(host, wholeCluster)).toEqual([]);
     });

@@ -1,10 +1,10 @@
 import { commands } from '../surface/snapshot.js';
 
-// Which examples of help are run on hosts, and why the others are only parsed (test/cli/examples.test.ts).
+// Lists the help examples that run on hosts, and why the others are only parsed (test/cli/examples.test.ts).
 
 const words = (all: string): readonly string[] => all.trim().split(/\s+/);
 
-/** Commands in an order in which each finds what it needs; `plugins_list` is `plugins list`. */
+/** Commands in dependency order. `plugins_list` stands for `plugins list`. */
 const story = words(`
   add_vhost add_user authenticate_user set_user_tags set_permissions set_permissions_globally set_topic_permissions
   declare_exchange declare_queue declare_binding publish_message get_messages peek
@@ -39,7 +39,7 @@ const story = words(`
   delete_exchange delete_user delete_vhost
   stop_app reset join_cluster start_app`).map((name) => name.replace(/^(plugins|generate)_/, '$1 '));
 
-/** Of commands in the story these lines are not run. */
+/** Examples that are not run although their command is in the story. */
 const leftOut: readonly (readonly [reason: string, lines: RegExp])[] = [
   [
     'they restart, stop, restore or reset nodes, which test/upgrade-hosts covers; only their plans are run',
@@ -83,15 +83,15 @@ const notInStory: Readonly<Record<string, readonly string[]>> = {
     close_connection eval_file consume_event_stream log_tail_stream observer remote_shell`),
 };
 
-export interface Told {
+export interface Example {
   readonly name: string;
   readonly line: string;
-  /** Why it is only parsed. */
+  /** Why the example is parsed but not run. */
   readonly reason?: string;
 }
 
-/** Every example: first those of the story, in its order. */
-export const examples: readonly Told[] = [
+/** All examples. Those of the story come first, in the story's order. */
+export const examples: readonly Example[] = [
   ...story.flatMap((name) =>
     linesOf(name).map((line) => {
       const reason = leftOut.find(([, lines]) => lines.test(line))?.[0];

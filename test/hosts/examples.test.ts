@@ -54,14 +54,14 @@ withLab('trixie', 'examples of help', (lab: () => Lab) => {
     await ensureAlone(...hosts());
   });
 
-  /** As with rabbitmqctl, no user has permissions in a new virtual host. */
-  const furnished = async () => {
+  /** Grants permissions in the new virtual host (add_vhost grants none, like rabbitmqctl), and declares a stream. */
+  const prepareVhost = async () => {
     await http('PUT', `permissions/shop/${lab().username}`, { configure: '.*', write: '.*', read: '.*' });
     await http('PUT', 'queues/shop/events', { durable: true, arguments: { 'x-queue-type': 'stream' } });
   };
 
-  /** The names of these hosts for those in the examples, and for jq, which is not everybody's, what reads as much. */
-  const here = (line: string): string => {
+  /** Adapts an example to the lab: substitutes its host names, and replaces jq, which may be missing, with cat. */
+  const forLab = (line: string): string => {
     const named = line
       .replaceAll(/rabbit@mq(\d)/g, (_, digit: string) => nodes[Math.min(Number(digit), 3) - 1] ?? '')
       .replaceAll(/\bmq(\d)\b/g, (_, digit: string) => hosts()[(Math.min(Number(digit), 3) - 1) as 0].name)
@@ -80,11 +80,11 @@ withLab('trixie', 'examples of help', (lab: () => Lab) => {
   };
 
   test.each(examples.filter(({ reason }) => reason === undefined).map(({ line }) => line))('%s', async (line) => {
-    // The minute that its example gives it is over by now.
+    // The declare_queue example lets this queue expire after a minute, so declare it again.
     if (line.includes(' delete_queue scratch ')) await http('PUT', 'queues/%2F/scratch', { auto_delete: true });
-    const ran = await operator.shell(here(line));
+    const ran = await operator.shell(forLab(line));
     expect(ran).toMatchObject({ code: 0, stderr: expect.not.stringContaining('Error') });
-    if (line.includes(' add_vhost ')) await furnished();
+    if (line.includes(' add_vhost ')) await prepareVhost();
   });
 
   test('completion fetches names from the cluster', async () => {
@@ -95,7 +95,7 @@ withLab('trixie', 'examples of help', (lab: () => Lab) => {
       [['=ev', 'delete_exchange'], /^events\n/m],
       [['=', '-p'], /^\/\n/m],
     ] as const) {
-      // A cluster that is slow to answer holds up no prompt: the next TAB knows.
+      // Completion does not wait for a slow cluster; a later TAB gets the names.
       const offered = async () => (await operator.run('__complete', 'fish', ...words)).stdout;
       await expect.poll(offered, { timeout: 120_000 }).toMatch(expected);
     }

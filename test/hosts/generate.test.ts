@@ -24,7 +24,7 @@ import { lastHosts } from './two-hosts.js';
 
 const plugins = ['rabbitmq_prometheus', 'rabbitmq_mqtt'];
 
-withLab('trixie', 'generate, by the tools that read it', (lab: () => Lab) => {
+withLab('trixie', 'generated configurations, checked by the tools that read them', (lab: () => Lab) => {
   let host: LabHost;
   let operator: Operator;
   let promtool = '';
@@ -59,7 +59,7 @@ withLab('trixie', 'generate, by the tools that read it', (lab: () => Lab) => {
   const start = (...argv: readonly [string, ...string[]]): void => {
     children.push(spawn(argv[0], argv.slice(1), { stdio: 'ignore' }));
   };
-  /** A message goes through that port and comes back. */
+  /** Waits until an AMQP connection through the port succeeds. */
   const throughPort = async (port: number): Promise<void> => {
     const { username, password } = lab();
     await until(`AMQP through port ${port}`, async () => {
@@ -113,20 +113,22 @@ withLab('trixie', 'generate, by the tools that read it', (lab: () => Lab) => {
     expect(await (await fetch(`http://${target}/metrics`)).text()).toContain('rabbitmq_identity_info');
   });
 
-  test('all three accept every protocol, TLS, IPv6 and unusual names', async () => {
+  test('haproxy, nginx and promtool accept every protocol, TLS, IPv6 and unusual names', async () => {
     const members = [...three, 'rabbit@10.0.0.9'];
     const hosts = Object.fromEntries(members.map((name, at) => [name, at === 0 ? '[fe80::1]' : `10.0.0.${at + 1}`]));
-    const of = await clusterServices({
+    const cluster = await clusterServices({
       ...clusterOf(members.flatMap(listenersOf), { members, hosts }),
       name: 'ä "b\n{',
     });
-    const services = selectServices(of, { protocols: undefined, usual: protocolNames, ports: {} });
+    const services = selectServices(cluster, { protocols: undefined, usual: protocolNames, ports: {} });
     const options = { bindAddress: '::', maxConnections: 10_000 };
-    expect(await tryRun(['haproxy', '-c', '-f', file('all.cfg', haproxy(of, services, options))])).toMatchObject({
+    expect(await tryRun(['haproxy', '-c', '-f', file('all.cfg', haproxy(cluster, services, options))])).toMatchObject({
       code: 0,
     });
-    expect(await tryRun(['nginx', '-t', '-c', nginxFile(nginx(of, services, options))])).toMatchObject({ code: 0 });
-    // It wants the CA's file to be there.
+    expect(await tryRun(['nginx', '-t', '-c', nginxFile(nginx(cluster, services, options))])).toMatchObject({
+      code: 0,
+    });
+    // promtool requires the CA file to exist.
     const metrics = {
       job: 'a: "b"',
       interval: 500,
@@ -134,7 +136,7 @@ withLab('trixie', 'generate, by the tools that read it', (lab: () => Lab) => {
       tls: true,
       caFile: file('ca.pem', ''),
     };
-    const yml = file('all.yml', prometheus(of, metrics));
+    const yml = file('all.yml', prometheus(cluster, metrics));
     expect(await tryRun([promtool, 'check', 'config', '--syntax-only', yml])).toMatchObject({ code: 0 });
   });
 
@@ -169,7 +171,7 @@ withLab('trixie', 'generate, by the tools that read it', (lab: () => Lab) => {
   });
 });
 
-/** One program of a large package: unpacked, and not installed. */
+/** Returns the path of promtool. Unpacks its large package instead of installing it. */
 async function unpackedPromtool(): Promise<string> {
   const directory = join(labRoot, 'prometheus');
   const program = join(directory, 'usr/bin/promtool');

@@ -99,7 +99,7 @@ withLab('trixie', 'the cluster of generate compose', (lab) => {
     }
   });
 
-  test('returns after all nodes are killed, and health --every reports each state', async ({ onTestFinished }) => {
+  test('recovers after all nodes are killed, and health --every reports each state', async ({ onTestFinished }) => {
     const first = lab().host(`${lab().prefix}1`);
     const login = ['--username', 'admin', '--password-file', path('password'), '--api-only'];
     const checks = ['--skip', 'disk,deprecated-features', '-p', 'shop', '--queues', 'orders'];

@@ -9,7 +9,7 @@ export interface Found {
 }
 
 /** Runs `health --json` and parses the report. */
-export const healthAsked =
+export const healthRunner =
   (operator: Operator) =>
   async (...argv: readonly string[]) => {
     const { code, stdout } = await operator.run('health', '--json', ...argv);
@@ -20,6 +20,6 @@ export const healthAsked =
     return { code, level, findings, passed, notChecked: not_checked };
   };
 
-/** `warning quorum rabbit@mq1`, sorted. */
-export const told = (findings: readonly Found[]): readonly string[] =>
+/** Returns one sorted line per finding, such as `warning quorum rabbit@mq1`. */
+export const summarize = (findings: readonly Found[]): readonly string[] =>
   findings.map(({ level, check, node }) => [level, check, node].filter(Boolean).join(' ')).toSorted();

@@ -4,20 +4,20 @@ import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { toolSays } from './states.js';
 
-/** AMQP clients that make a node have something to tell. */
+/** Connects AMQP clients that cause health findings on a node. */
 export async function clientsOf(lab: Lab, first: LabHost) {
   await toolSays(first, 'set_permissions', lab.username, '.*', '.*', '.*');
   const open = async () => {
     const { address: hostname } = first;
     const opened = await connect({ hostname, username: lab.username, password: lab.password, protocol: 'amqp' });
-    // The node goes away under it.
+    // Tests stop the node while the connection is open.
     opened.on('error', () => {});
     return opened;
   };
   const connection = await open();
   const channel = await connection.createChannel();
   return {
-    /** Three messages, two of them taken and not acknowledged. */
+    /** Declares a queue with three messages, two of them delivered but unacknowledged. */
     longQueue: async () => {
       await channel.assertQueue('long', { durable: true });
       for (let count = 0; count < 3; count++) channel.sendToQueue('long', Buffer.from('x'));
@@ -26,9 +26,9 @@ export async function clientsOf(lab: Lab, first: LabHost) {
     },
     replicatedQueue: () =>
       channel.assertQueue('replicated', { durable: true, arguments: { 'x-queue-type': 'quorum' } }),
-    /** Deprecated: neither durable nor exclusive. */
+    /** Declares a deprecated kind of queue: neither durable nor exclusive. */
     transientQueue: () => channel.assertQueue('transient', { durable: false }),
-    /** Connections and channels that come and go, until it is stopped. */
+    /** Opens and closes connections and channels until `stop` is called. */
     churn: () => {
       let going = true;
       const ended = (async () => {

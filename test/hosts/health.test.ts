@@ -5,7 +5,7 @@ import type { LabHost } from '../lab/lab-host.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
 import { clusterOfTwo } from './cluster-of-two.js';
-import { healthAsked, told } from './health-asked.js';
+import { healthRunner, summarize } from './health-asked.js';
 import { clientsOf } from './health-clients.js';
 import type { Operator } from './operator.js';
 import { outputOf, toolSays } from './states.js';
@@ -14,12 +14,12 @@ withLab('trixie', 'health', (lab: () => Lab) => {
   let first: LabHost;
   let second: LabHost;
   let operator: Operator;
-  let health: ReturnType<typeof healthAsked>;
+  let health: ReturnType<typeof healthRunner>;
   let clients: Awaited<ReturnType<typeof clientsOf>> | undefined;
 
   clusterOfTwo(lab, (cluster) => {
     ({ first, second, operator } = cluster);
-    health = healthAsked(operator);
+    health = healthRunner(operator);
   });
   afterAll(async () => {
     await clients?.close();
@@ -64,7 +64,7 @@ withLab('trixie', 'health', (lab: () => Lab) => {
   test('reports each problem with its node and level', async () => {
     clients = await clientsOf(lab(), first);
     await Promise.all([clients.longQueue(), clients.replicatedQueue(), clients.transientQueue()]);
-    await Promise.all([memoryAlarm(first), littleDisk(second), strangeClock(second), expiringCertificate(first)]);
+    await Promise.all([memoryAlarm(first), littleDisk(second), skewClock(second), expiringCertificate(first)]);
     await toolSays(second, 'eval', 'rabbit_networking:stop_tcp_listener(5672).');
     const options = ['--queue-length', '2', '--unacknowledged', '1', '--certificates', '5', '--disk', '40000'];
     const churning = clients.churn();
@@ -82,10 +82,10 @@ withLab('trixie', 'health', (lab: () => Lab) => {
       `warning quorum ${first.node}`,
       `warning quorum ${second.node}`,
     ].toSorted();
-    const report = await until('the statistics of all of it', async () => {
+    const report = await until('the statistics to show every problem', async () => {
       const found = await health(...options, '--connection-churn', '0.1', '--channel-churn', '0.1');
-      if (told(found.findings).join() === wanted.join()) return found;
-      throw new Error(`found ${told(found.findings).join('; ')}`);
+      if (summarize(found.findings).join() === wanted.join()) return found;
+      throw new Error(`found ${summarize(found.findings).join('; ')}`);
     });
     await churning.stop();
     expect(report.code).toBe(2);
@@ -95,23 +95,23 @@ withLab('trixie', 'health', (lab: () => Lab) => {
     expect(message('queue-length')).toContain('long (3)');
     expect(message('clock')).toMatch(/(59|60)(\.\d)? s ahead/);
     expect(message('certificates')).toContain('in 3 days');
-    // The broker itself looks every now and then for virtual hosts that are down, and starts them.
+    // The broker periodically restarts virtual hosts that are down.
     await until('the virtual host to stay down', async () => {
       await vhostDown(second);
-      return told((await health(...options)).findings).includes(`critical vhosts ${second.node}`);
+      return summarize((await health(...options)).findings).includes(`critical vhosts ${second.node}`);
     });
   });
 
   test('reports a partition on both sides, and still reports it after the network recovers', async () => {
     await second.partitionFrom([first]);
-    // Else it takes net_ticktime until they know, and seven seconds for each try to find each other again.
+    // Without this, the nodes notice the partition only after net_ticktime, and each reconnection attempt takes 7 s.
     const part = 'application:set_env(kernel, net_setuptime, 1), erlang:disconnect_node(hd(nodes())).';
     await Promise.all([first, second].map((host) => toolSays(host, 'eval', part)));
     const apart = [`critical partitions ${first.node}`, `critical partitions ${second.node}`];
-    const partitions = async () => told((await health()).findings).filter((line) => line.includes('partitions'));
+    const partitions = async () => summarize((await health()).findings).filter((line) => line.includes('partitions'));
     expect(await partitions()).toEqual(apart);
     await lab().heal();
-    await until('the nodes to see that they were apart', async () => {
+    await until('the nodes to report the partition', async () => {
       const { partitions: seen } = JSON.parse(await toolSays(first, 'cluster_status', '--formatter', 'json'));
       return JSON.stringify(seen).includes(second.node);
     });
@@ -124,20 +124,20 @@ withLab('trixie', 'health', (lab: () => Lab) => {
       '--skip',
       'partitions,alarms,certificates,clock,quorum,deprecated-features,disk',
     );
-    expect({ code, found: told(findings) }).toEqual({
+    expect({ code, found: summarize(findings) }).toEqual({
       code: 2,
       found: ['critical leaders', `critical running ${second.node}`],
     });
     expect(findings.find(({ check }) => check === 'leaders')?.message).toContain('replicated');
     await first.stopBroker();
-    const nobody = await health('--skip', 'clock');
-    expect(told(nobody.findings)).toEqual([`critical reach ${first.node}`, `critical reach ${second.node}`]);
+    const allDown = await health('--skip', 'clock');
+    expect(summarize(allDown.findings)).toEqual([`critical reach ${first.node}`, `critical reach ${second.node}`]);
   });
 });
 
 const memoryAlarm = (host: LabHost) => toolSays(host, 'set_vm_memory_high_watermark', 'absolute', '1MB');
 
-/** The limit comes within 20 GB of what is free, which goes up and down with all else on the machine. */
+/** Sets the disk limit 20 GB below the free space. The margin is wide because other processes use the same disk. */
 const littleDisk = (host: LabHost) =>
   toolSays(
     host,
@@ -145,14 +145,14 @@ const littleDisk = (host: LabHost) =>
     'Free = rabbit_disk_monitor:get_disk_free(), rabbit_disk_monitor:set_disk_free_limit(Free - 20000000000).',
   );
 
-/** A container has the clock of its machine: what tells the time there tells another one. */
-const strangeClock = async (host: LabHost) => {
+/** Replaces `date` with a script that is 60 s ahead, because a container shares the clock of its machine. */
+const skewClock = async (host: LabHost) => {
   const script = '#!/bin/sh\nexec /usr/bin/date -d "+60 seconds" "$@"\n';
   const write = 'cat > /usr/local/bin/date && chmod 755 /usr/local/bin/date';
   outputOf(write, await host.run(['sh', '-c', write], { input: script }));
 };
 
-/** A listener of its own with a certificate that ends in three days and an hour. */
+/** Starts an extra TLS listener whose certificate expires in just under four days. */
 const expiringCertificate = async (host: LabHost) => {
   const directory = '/var/lib/rabbitmq';
   const files = ['-keyout', `${directory}/soon.key`, '-out', `${directory}/soon.pem`];

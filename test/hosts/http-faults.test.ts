@@ -46,7 +46,7 @@ withLab('trixie', 'HTTP faults of a real node', (lab: () => Lab) => {
     }
   });
 
-  test('a node whose name does not resolve', async () => {
+  test('reports a host name that does not resolve', async () => {
     const said = await refused(
       ['-n', 'rabbit@no-such.invalid', 'list_users'],
       69,
@@ -62,11 +62,11 @@ withLab('trixie', 'HTTP faults of a real node', (lab: () => Lab) => {
     await refused(['-n', 'rabbit@no-such.invalid', 'stop_app'], 69, /no-such\.invalid/);
   });
 
-  test('an answer that takes longer than --timeout', async () => {
+  test('exits with 75 if the answer takes longer than --timeout', async () => {
     await host.run(['systemctl', 'kill', '--signal=STOP', 'rabbitmq-server.service']);
     try {
       const ended = await operator.run('--timeout', '2', 'list_users');
-      // As with the real tool, what it was about to do is on stdout.
+      // Like rabbitmqctl, it has already printed the banner on stdout.
       expect(ended).toMatchObject({ code: 75, stdout: 'Listing users ...\n' });
       expect(ended.stderr).toMatch(literally(`${host.address}:15672`));
       expect(ended.stderr).toMatch(/within 2 s/);

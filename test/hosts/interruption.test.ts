@@ -9,7 +9,7 @@ import { lastHosts } from './two-hosts.js';
 
 const tail = 'log_tail_stream';
 
-withLab('bookworm', 'commands that somebody ends early', (lab: () => Lab) => {
+withLab('bookworm', 'interrupted commands', (lab: () => Lab) => {
   let host: LabHost;
   let operator: Operator;
 
@@ -21,7 +21,7 @@ withLab('bookworm', 'commands that somebody ends early', (lab: () => Lab) => {
   });
   afterAll(() => operator?.leave());
 
-  /** Written to the broker's log until it comes out at the other end. */
+  /** Writes `words` to the broker's log until the command prints them. */
   const logUntilSeen = async (command: Watched, words: string) => {
     const early = command.ended.then((ended) =>
       Promise.reject(new Error(`it ended by itself: ${JSON.stringify(ended)}`)),
@@ -34,7 +34,7 @@ withLab('bookworm', 'commands that somebody ends early', (lab: () => Lab) => {
     expect(command.stdout).toContain(words);
   };
 
-  test('Ctrl-C ends log_tail_stream with 130, here and on the host', async () => {
+  test('Ctrl-C ends log_tail_stream with 130, and ends the tool on the host', async () => {
     const command = new Watched(operator.start(tail));
     await logUntilSeen(command, 'seen from outside');
     command.child.kill('SIGINT');
@@ -65,7 +65,7 @@ withLab('bookworm', 'commands that somebody ends early', (lab: () => Lab) => {
   });
 
   test('--duration ends log_tail_stream by itself', async () => {
-    // The tool itself sometimes trips over its own end: 1, "no connection".
+    // The node tool itself sometimes fails when the duration ends, with exit code 1 and "no connection".
     expect([0, 1]).toContain((await operator.run(tail, '--duration', '1')).code);
     await untilGone(host, tail);
   });

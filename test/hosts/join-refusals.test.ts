@@ -54,7 +54,7 @@ function joinRefusals(suite: string, lab: () => Lab): void {
 
   test('fails to join itself, an unknown node, or a node with another cookie', async () => {
     await toolSays(host, 'stop_app');
-    // From now on this node knocks at the other one with a cookie that is not the other one's.
+    // From now on, this node connects to the other one with a wrong cookie.
     await toolSays(host, 'eval', `erlang:set_cookie('${other.node}', wrong), erlang:disconnect_node('${other.node}').`);
     try {
       await refusedLikeTheTool(host.node, /cannot cluster node with itself/);
@@ -68,14 +68,14 @@ function joinRefusals(suite: string, lab: () => Lab): void {
     expect(await members(host)).toEqual([host.node]);
   });
 
-  test('without SSH there is no way to join, and the error says so', async () => {
+  test('fails with --api-only, and names that option', async () => {
     const ended = await operator.run('--api-only', '-n', host.node, 'join_cluster', other.node);
     expect(ended.code).not.toBe(0);
     expect(ended.stderr).toMatch(/--api-only/);
   });
 }
 
-/** Not the clock and the process id of the tool, which differ from run to run. */
+/** Normalises the text, removing parts that differ between runs, such as the time and the tool's process id. */
 const wordsOf = (text: string): string =>
   withoutEscapes(text)
     .replaceAll(/\d\d:\d\d:\d\d\.\d+/g, 'TIME')

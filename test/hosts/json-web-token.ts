@@ -4,12 +4,12 @@ import { createSign, generateKeyPairSync } from 'node:crypto';
 export class Issuer {
   readonly #pair = generateKeyPairSync('rsa', { modulusLength: 2048 });
 
-  /** For those who check. */
+  /** The key that verifies the tokens, as PEM. */
   get publicKey(): string {
     return this.#pair.publicKey.export({ type: 'spki', format: 'pem' }).toString();
   }
 
-  /** A token as RabbitMQ reads them (RS256), good for so many seconds. */
+  /** Returns an RS256 token for RabbitMQ that expires after `seconds`. */
   issue(subject: string, scopes: readonly string[], seconds = 300): string {
     const expiry = Math.floor(Date.now() / 1000) + seconds;
     const claims = { sub: subject, aud: 'rabbitmq', scope: scopes, exp: expiry };

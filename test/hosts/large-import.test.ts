@@ -71,13 +71,13 @@ withLab('trixie', 'a file of 100 MB, over TLS', (lab: () => Lab) => {
     await once(out, 'finish');
   }
 
-  /** Imports it; the most memory that our process had meanwhile, in bytes. */
+  /** Imports the file, and returns the peak memory of rabbitctl in bytes. */
   async function importing(name: string): Promise<number> {
     const child = operator.start('--api-only', 'import_definitions', file(name));
     const watched = new Watched(child);
     let most = 0;
     const timer = setInterval(() => {
-      most = Math.max(most, residentMost(child.pid));
+      most = Math.max(most, peakMemory(child.pid));
     }, 20);
     const { code, stdout, stderr } = await watched.ended.finally(() => clearInterval(timer));
     expect({ name, code, stderr }).toEqual({ name, code: 0, stderr: '' });
@@ -93,7 +93,7 @@ withLab('trixie', 'a file of 100 MB, over TLS', (lab: () => Lab) => {
     expect(large - small).toBeLessThan(70 * megabyte);
   });
 
-  test('as gzip too', async () => {
+  test('is imported from a gzip file', async () => {
     await http('DELETE', 'queues/%2F/last-large').catch(() => {});
     await importing('large.gz');
     expect(await http('GET', 'queues/%2F/last-large')).toMatchObject({ name: 'last-large' });
@@ -106,8 +106,8 @@ withLab('trixie', 'a file of 100 MB, over TLS', (lab: () => Lab) => {
   });
 });
 
-/** VmHWM: the kernel remembers the most; 0 for a process that has ended. */
-function residentMost(pid: number | undefined): number {
+/** Returns the peak resident memory (VmHWM) of a process, or 0 if it has ended. */
+function peakMemory(pid: number | undefined): number {
   try {
     const found = /^VmHWM:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1];
     return Number(found ?? 0) * 1024;

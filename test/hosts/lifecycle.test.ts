@@ -8,7 +8,7 @@ import { runningOn, Watched } from './processes.js';
 import { members, toolSays } from './states.js';
 
 /** Destructive commands. Each test continues from the state that the previous one left. */
-withLab('trixie', 'nodes that are stopped and forced', (lab: () => Lab) => {
+withLab('trixie', 'stop, shutdown, wait, force_boot and force_reset', (lab: () => Lab) => {
   let first: LabHost;
   let second: LabHost;
   let operator: Operator;
@@ -51,7 +51,7 @@ withLab('trixie', 'nodes that are stopped and forced', (lab: () => Lab) => {
     expect(stdout).toContain("Applications 'rabbit_and_plugins' are running");
   });
 
-  test('wait ends with the tool’s own codes', async () => {
+  test('wait exits with the codes of the node tool', async () => {
     expect(await on(second, 'wait')).toMatchObject({ code: 64 });
     expect(await on(second, 'wait', '--pid', '999999', '-t', '5')).toMatchObject({ code: 69 });
     expect(await on(second, 'wait', '/no/such/file', '-t', '1')).toMatchObject({ code: 75 });
@@ -59,7 +59,7 @@ withLab('trixie', 'nodes that are stopped and forced', (lab: () => Lab) => {
 
   test('force_boot refuses a running node, and lets a node start without its peer', async () => {
     expect(await on(first, 'force_boot')).toMatchObject({ code: 64 });
-    // The one that stopped last would have to come first.
+    // Without force_boot, the node that stopped last would have to start first.
     await first.stopBroker();
     await second.stopBroker();
     expect(await on(first, 'force_boot')).toMatchObject({ code: 0, stdout: '', stderr: '' });
@@ -68,7 +68,7 @@ withLab('trixie', 'nodes that are stopped and forced', (lab: () => Lab) => {
     await second.startBroker();
   });
 
-  test('force_reset is refused while the application runs, and tells the cluster nothing', async () => {
+  test('force_reset is refused while the application runs, and does not notify the cluster', async () => {
     await toolSays(second, 'add_vhost', 'forgotten');
     expect(await on(second, 'force_reset')).toMatchObject({ code: 64 });
     expect(await on(second, 'stop_app')).toMatchObject({ code: 0 });

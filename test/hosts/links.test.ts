@@ -8,7 +8,7 @@ import { writeConfig } from './config-file.js';
 import { pluginBench, publishKey, takeAll } from './plugin-bench.js';
 
 const password = 'SEC p@ss:/?#%"\\$&+é€ RET';
-/** The pieces of the password as text, and as a list of bytes. */
+/** Matches parts of the password, as text or as a list of bytes. */
 const leak = /SEC|RET|83,\s*69,\s*67/;
 
 for (const suite of runsTier('all') ? ['bullseye', 'bookworm', 'trixie', 'forky'] : ['trixie'])

@@ -12,7 +12,7 @@ import { localEnvironment } from './operator.js';
 const reason = labUnavailable();
 const title = `nodes of one machine${reason ? `: skipped, this machine ${reason}` : ''}`;
 
-/** Each test goes on where the one before it ended. */
+/** Each test continues from the state that the previous one left. */
 describe.skipIf(reason)(title, () => {
   let brokers: LocalBrokers;
   const run = (...argv: readonly string[]): Promise<Finished> =>
@@ -42,7 +42,7 @@ describe.skipIf(reason)(title, () => {
       expect(await ok('-n', `test_rabbit_${number}`, 'list_vhosts', '--silent')).toBe(`/\nof-node-${number}\n`);
       expect(await runningAt(`test_rabbit_${number}`)).toEqual([nameOf(number)]);
     }
-    // HTTP alone cannot know the port of a node in no cluster: an error, and never the neighbour's answer.
+    // Over HTTP alone, the port of an unclustered node is unknown. It must fail, not print the neighbour's answer.
     const only = ['-n', 'test_rabbit_2', '--api-only', 'list_vhosts', '--silent'];
     expect(await run(...only)).toMatchObject({
       code: 69,
@@ -52,7 +52,7 @@ describe.skipIf(reason)(title, () => {
     expect(await ok('--url', 'http://localhost:15673', ...only)).toBe('/\nof-node-2\n');
   });
 
-  test('they form a cluster through this machine, without SSH', async () => {
+  test('the nodes form a cluster without SSH', async () => {
     for (const number of [2, 3]) {
       await ok('-n', `test_rabbit_${number}`, 'stop_app');
       await ok('-n', `test_rabbit_${number}`, 'reset');
@@ -92,7 +92,7 @@ describe.skipIf(reason)(title, () => {
     await ok('-n', 'test_rabbit_2', 'start_app');
   });
 
-  test('without systemd, restart-node and stop-node know the process of exactly that node', async () => {
+  test('without systemd, restart-node and stop-node affect only the process of the given node', async () => {
     const before = await pidsOf(brokers.names);
     await ok('-n', 'test_rabbit_1', 'restart-node', nameOf(3), '--yes', '--allow-low-capacity');
     const after = await pidsOf(brokers.names);

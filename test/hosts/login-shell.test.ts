@@ -13,7 +13,7 @@ import { clusterOfTwo } from './cluster-of-two.js';
 import { Operator } from './operator.js';
 import { runningMembers } from './states.js';
 
-withLab('trixie', 'a login shell that prints', (lab) => {
+withLab('trixie', 'the output of a login shell', (lab) => {
   let hosts: readonly LabHost[] = [];
   let place = '';
   const operators = new Map<string, Operator>();
@@ -24,7 +24,7 @@ withLab('trixie', 'a login shell that prints', (lab) => {
   beforeAll(async () => {
     await printInLoginShells(hosts);
     place = mkdtempSync(join(tmpdir(), 'rabbitctl-login-shell-'));
-    // ssh2 has no KnownHostsCommand, so the system's ssh is turned to.
+    // ssh2 does not support KnownHostsCommand, so this option makes rabbitctl use the system's ssh.
     const configFile = join(place, 'ssh_config');
     writeFileSync(configFile, `Include ${lab().sshConfigFile}\nHost *\n  KnownHostsCommand /bin/true\n`);
     for (const [way, ssh] of [['ssh2', {}] as const, ['ssh', { config_file: configFile }] as const]) {

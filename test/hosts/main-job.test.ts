@@ -8,7 +8,7 @@ import { ensureAlone, members, outputOf, runningMembers, toolSays } from './stat
 
 for (const suite of runsTier('all') ? ['bookworm', 'trixie'] : ['trixie']) withLab(suite, 'the main job', mainJob);
 
-/** Each test goes on where the one before it ended. */
+/** Each test continues from the state that the previous one left. */
 function mainJob(lab: () => Lab): void {
   let operator: Operator;
   let first: LabHost;
@@ -22,7 +22,7 @@ function mainJob(lab: () => Lab): void {
   });
   afterAll(async () => {
     operator?.leave();
-    // The second is out of the cluster without knowing it, the third has lost its users.
+    // The second node does not know that it was removed from the cluster. The third has lost its users.
     await Promise.all([
       second.reset(),
       members(third)
@@ -32,7 +32,7 @@ function mainJob(lab: () => Lab): void {
   });
 
   const done = async (...argv: readonly string[]) => {
-    // The tool of 3.10 logs to stderr while it joins, so what stands there is its own affair.
+    // The node tool of 3.10 logs to stderr while it joins, so stderr is not checked.
     expect({ argv, ...(await operator.run(...argv)) }).toMatchObject({ argv, code: 0 });
   };
 
@@ -49,21 +49,21 @@ function mainJob(lab: () => Lab): void {
   // HTTP reports a newly started node a few seconds late.
   const soon = { timeout: 120_000, interval: 500 };
 
-  test('cluster_status prints the text of the node itself', async () => {
+  test('cluster_status prints the same text as the node tool', async () => {
     const theirs = sortedWithinSections(await toolSays(second, 'cluster_status'));
     const ours = async () =>
       sortedWithinSections(outputOf('ours', await operator.run('-n', second.node, 'cluster_status')));
     await expect.poll(ours, soon).toEqual(theirs);
   });
 
-  test('cluster_status prints the JSON of the node itself', async () => {
+  test('cluster_status prints the same JSON as the node tool', async () => {
     const argv = ['cluster_status', '--formatter', 'json'];
     const theirs = comparable(await toolSays(second, ...argv));
     const ours = async () => comparable(outputOf('ours', await operator.run('-n', second.node, ...argv)));
     await expect.poll(ours, soon).toEqual(theirs);
   });
 
-  test('cluster_status prints the Erlang term that operators know', async () => {
+  test('cluster_status prints the Erlang term of the node tool, or the classic term over HTTP', async () => {
     const argv = ['cluster_status', '--formatter', 'erlang'];
     const [ours, theirs, classic] = await Promise.all([
       operator.run('-n', second.node, ...argv),
@@ -107,11 +107,11 @@ function hostsOf({ hosts }: Lab): [LabHost, LabHost, LabHost] {
   return [first, second, third];
 }
 
-/** The node lists listeners in whatever order it has them. */
+/** Sorts the lines of each section, because the node lists listeners in no fixed order. */
 const sortedWithinSections = (text: string): readonly string[] =>
   text.split('\n\n').map((section) => section.split('\n').toSorted().join('\n'));
 
-/** The same value whatever the order of keys, and of lists that have none. */
+/** Parses JSON, and sorts its keys and lists for comparison. */
 function comparable(json: string): unknown {
   return JSON.parse(withoutMagenta(json), (_key, value: unknown) => {
     if (Array.isArray(value)) return value.map((item) => JSON.stringify(item)).toSorted();
@@ -120,5 +120,5 @@ function comparable(json: string): unknown {
   });
 }
 
-/** Up to 3.12 the colour of a maintenance state is in the JSON. */
+/** Removes colour codes. Up to 3.12, the JSON contains them around the maintenance state. */
 const withoutMagenta = (json: string): string => json.replaceAll(/\\u001b\[[0-9;]*m/gi, '');

@@ -1,20 +1,20 @@
 import type { LabHost } from '../lab/lab-host.js';
 import { outputOf, toolSays } from './states.js';
 
-/** The management API answers on the node's own loopback only, as behind a firewall; without a restart. */
+/** Binds the management API to the node's loopback address, as if behind a firewall. The broker keeps running. */
 export async function closeToOutside(host: LabHost): Promise<void> {
   await listen(host, '[{port, 15672}, {ip, "127.0.0.1"}]');
 }
 
-/** The management API as the lab starts it. */
+/** Restores the lab's default listener of the management API. */
 export async function openToAll(host: LabHost): Promise<void> {
   await listen(host, '[{port, 15672}]');
   await host.awaitBroker();
 }
 
 /**
- * The management API over TLS too, on 15671; the files are on the host. `more` are further settings of the listener, as
- * management.ssl.* names them in rabbitmq.conf: `{verify, verify_peer}`.
+ * Adds a TLS listener on 15671 to the management API. `certificate` and `key` are paths on the host. `more` holds
+ * further listener settings, named as under management.ssl.* in rabbitmq.conf: `{verify, verify_peer}`.
  */
 export async function speakTls(
   host: LabHost,
@@ -27,7 +27,7 @@ export async function speakTls(
   await host.awaitBroker();
 }
 
-/** The management API below a path, or again at the root; without a restart of the broker. */
+/** Sets or removes the path prefix of the management API. The broker keeps running. */
 export async function answerBelow(host: LabHost, prefix: string | undefined): Promise<void> {
   const unset = 'application:unset_env(rabbitmq_management, path_prefix)';
   await restarted(host, prefix === undefined ? unset : set('path_prefix', `"${prefix}"`));
@@ -49,9 +49,9 @@ async function restarted(host: LabHost, ...changes: readonly string[]): Promise<
   await toolSays(host, 'eval', `${expressions.join(', ')}.`);
 }
 
-/** The plugin is off or on; the tool waits until it is. */
+/** Enables or disables the management plugin, and waits for the change to take effect. */
 export async function managementPlugin(host: LabHost, state: 'enable' | 'disable'): Promise<void> {
-  // As root, by Debian's own wrapper: since 4.0 the tool itself does not find its plugins.
+  // Runs Debian's wrapper as root, because since 4.0 the tool does not find its plugins without it.
   outputOf(
     `${host.name}: rabbitmq-plugins ${state}`,
     await host.run(['rabbitmq-plugins', state, 'rabbitmq_management']),

@@ -9,7 +9,7 @@ import { Operator } from './operator.js';
 import { Watched } from './processes.js';
 import { ensureAlone } from './states.js';
 
-/** When it began and when it ended, by the one clock that all hosts of a lab share. */
+/** An expression that returns its start and end times. All hosts of a lab share one clock. */
 const span = '{erlang:system_time(millisecond), timer:sleep(4000), erlang:system_time(millisecond)}.';
 
 interface Span {
@@ -21,15 +21,15 @@ withLab('trixie', 'many nodes at once', (lab: () => Lab) => {
   let hosts: readonly LabHost[];
   let names: readonly string[];
   let operator: Operator;
-  /** Seconds until a host that says nothing is given up. */
-  const patience = 8;
+  /** The SSH connection timeout, in seconds. */
+  const connectTimeout = 8;
 
   beforeAll(async () => {
     hosts = lab().hosts.slice(-3);
     await ensureAlone(...hosts);
     names = hosts.map(({ node }) => node);
     const config = join(lab().directory, 'ssh_config.patience');
-    writeFileSync(config, `Host *\n  ConnectTimeout ${patience}\nInclude ${lab().sshConfigFile}\n`);
+    writeFileSync(config, `Host *\n  ConnectTimeout ${connectTimeout}\nInclude ${lab().sshConfigFile}\n`);
     operator = new Operator(lab(), { hosts, ssh: { config_file: config } });
   });
   afterAll(() => operator?.leave());
@@ -49,7 +49,7 @@ withLab('trixie', 'many nodes at once', (lab: () => Lab) => {
     expect(Math.max(...found.map(({ start }) => start))).toBeLessThan(Math.min(...found.map(({ end }) => end)));
   });
 
-  test('--parallel 1: one after the other', async () => {
+  test('--parallel 1 runs one node at a time', async () => {
     const { code, stdout } = await operator.run('eval', span, '--nodes', names.join(','), '--parallel', '1');
     expect(code).toBe(0);
     const found = spans(stdout).toSorted((one, other) => one.start - other.start);
@@ -59,13 +59,13 @@ withLab('trixie', 'many nodes at once', (lab: () => Lab) => {
     }
   });
 
-  describe('with one of them out of reach', () => {
+  describe('with one unreachable node', () => {
     let lost: LabHost;
     let reached: readonly LabHost[];
 
     beforeAll(async () => {
       [lost, ...reached] = hosts as [LabHost, ...LabHost[]];
-      // Its answers to this machine, the first of the subnet, go nowhere.
+      // Drops the host's packets to this machine, which has the first address of the subnet.
       await loseTraffic(lost.name, lost.address.replace(/\d+$/, '1'));
     });
     afterAll(() => findTraffic(lost.name));
@@ -80,14 +80,14 @@ withLab('trixie', 'many nodes at once', (lab: () => Lab) => {
       for (const { node } of reached) await command.says(`${node}: ${node}\n`);
       expect(over).toBe(false);
       const { code, stdout, stderr } = await command.ended;
-      expect(Date.now() - begun).toBeGreaterThanOrEqual(patience * 1000);
+      expect(Date.now() - begun).toBeGreaterThanOrEqual(connectTimeout * 1000);
       expect(code).toBe(69);
       expect(stdout.trimEnd().split('\n').toSorted()).toEqual(reached.map(({ node }) => `${node}: ${node}`).toSorted());
       expect(stderr).toContain(`${lost.node}: Error: `);
       expect(stderr.trimEnd().split('\n').at(-1)).toBe(`Failed on 1 of 3 nodes: ${lost.node} (exit code 69)`);
     });
 
-    test('JSON has its error beside the answers of the others', async () => {
+    test('JSON has the error of that node beside the answers of the others', async () => {
       const { code, stdout, stderr } = await operator.run('is_booting', '--json', '--nodes', names.join(','));
       expect(stdout, stderr).not.toBe('');
       const answers = JSON.parse(stdout) as Record<string, Record<string, unknown>>;

@@ -42,7 +42,7 @@ withLab('bookworm', 'on-node', (lab: () => Lab) => {
     expect(listed).toMatchObject({ code: 0, stdout: 'rabbitmq_management\n' });
   });
 
-  test('--all-nodes marks each line with its node, and gives JSON by node', async () => {
+  test('--all-nodes marks each line with its node, and groups JSON by node', async () => {
     const argv = ['on-node', '--all-nodes', '--', 'rabbitmqctl', 'eval', 'node().'];
     const { code, stdout } = await operator.run(...argv);
     const lines = stdout.trimEnd().split('\n').toSorted();

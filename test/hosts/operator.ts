@@ -18,7 +18,7 @@ export class Operator {
   readonly configFile = join(this.home, 'config.toml');
   readonly #env: NodeJS.ProcessEnv;
 
-  /** The config file leads to hosts of a lab, or is what stands here. */
+  /** Writes a config file for hosts of a lab, or one with the given text. */
   constructor(...config: [lab: Lab, options: ConfigOptions] | [text: string]) {
     if (config.length === 1) writeFileSync(this.configFile, config[0], { mode: 0o600 });
     else writeConfig(this.configFile, ...config);
@@ -33,7 +33,7 @@ export class Operator {
     return tryRun(programArgv(argv), { input, env: { ...this.#env, ...env }, deadline: 200 });
   }
 
-  /** A shell line in which "$@" is rabbitctl. */
+  /** Runs a shell line in which "$@" is rabbitctl. */
   shell(line: string): Promise<Finished> {
     return tryRun(['sh', '-c', line, 'sh', ...programArgv([])], { env: this.#env, deadline: 200 });
   }
@@ -43,7 +43,7 @@ export class Operator {
     return startWith(this.#env, programArgv(argv));
   }
 
-  /** On a terminal of its own: what is typed there and what is seen there are the child's stdin and stdout. */
+  /** Starts a command on a pseudo-terminal. The child's stdin is the keyboard, and its stdout is the screen. */
   onTerminal(...argv: readonly string[]): ChildProcessWithoutNullStreams {
     return this.#inScript(
       `stty rows 40 cols 100; tty > '${this.#ttyName}'; exec ${programArgv(argv).map(quoted).join(' ')}`,

@@ -94,7 +94,7 @@ function describeOutput(lab: () => Lab, version: string): void {
     });
   });
 
-  test('a pid has the form of the table', async () => {
+  test('a pid looks the same in JSON and in the table', async () => {
     const { stdout } = await rabbitctl('list_connections', 'pid', '--silent');
     expect(await answer('list_connections pid')).toEqual([{ pid: stdout.trim() }]);
   });

@@ -34,7 +34,7 @@ withLab('trixie', 'commands that change the user of rabbitctl itself', (lab: () 
   ])('%j', async (argv, says) => {
     const ours = await operator.runAs(login, ...argv);
     expect(ours.stderr).toMatch(says);
-    // The same once more as the tool does it, on the same state.
+    // Repeats the command with the node tool, from the same state.
     await host.ctl('add_user', 'me', 'old');
     const theirs = await host.ctl(...argv);
     expect({ code: ours.code, stdout: ours.stdout }).toEqual({ code: theirs.code, stdout: theirs.stdout });

@@ -8,7 +8,7 @@ import { expectRefusal } from './refusals.js';
 import { ensureAlone } from './states.js';
 import { lastHosts } from './two-hosts.js';
 
-withLab('trixie', 'a management API below a path of its own', (lab: () => Lab) => {
+withLab('trixie', 'a management API with a path prefix', (lab: () => Lab) => {
   let host: LabHost;
   const operators: Operator[] = [];
   const operator = (url: string): Operator => {
@@ -28,13 +28,13 @@ withLab('trixie', 'a management API below a path of its own', (lab: () => Lab) =
     for (const one of operators) one.leave();
   });
 
-  test.each(['/mq/prod', '/mq/prod/'])('is read and written where the address has %s', async (prefix) => {
+  test.each(['/mq/prod', '/mq/prod/'])('reads and writes if the URL ends in %s', async (prefix) => {
     const ours = operator(`http://{host}:15672${prefix}`);
     const set = await ours.run('--api-only', 'set_policy', '-p', '/', 'below', '^below/', '{"max-length":7}');
     expect(set, set.stderr).toMatchObject({ code: 0 });
     const list = await ours.run('--api-only', 'list_policies', '-p', '/', '--json');
     expect(JSON.parse(list.stdout)).toMatchObject([{ name: 'below', pattern: '^below/' }]);
-    // About this very node, which is asked who it is first.
+    // For a command about one node, rabbitctl first asks the API which node answers.
     expect(await ours.run('--api-only', '-n', host.node, 'check_virtual_hosts')).toMatchObject({ code: 0 });
     expect(await ours.run('--api-only', 'clear_policy', '-p', '/', 'below')).toMatchObject({ code: 0 });
   });

@@ -14,7 +14,7 @@ export interface PluginBench {
   operator: Operator;
 }
 
-/** Adds hooks that enable plugins and create virtual hosts, and undo both. The result is filled before the first test. */
+/** Adds hooks that enable plugins and create virtual hosts, and undo both. `beforeAll` fills in the result. */
 export function pluginBench(lab: () => Lab, plugins: () => readonly string[], vhosts: readonly string[]): PluginBench {
   const bench = {} as PluginBench;
   const nodes = async () => (await bench.ask('GET', 'nodes')) as { name: string; enabled_plugins: string[] }[];

@@ -6,7 +6,7 @@ import { Operator } from './operator.js';
 import { ensureAlone, outputOf } from './states.js';
 import { lastHosts } from './two-hosts.js';
 
-withLab('bookworm', 'a command that a plugin of somebody adds', (lab: () => Lab) => {
+withLab('bookworm', 'a command from a third-party plugin', (lab: () => Lab) => {
   let host: LabHost;
   let operator: Operator;
 
@@ -29,11 +29,11 @@ withLab('bookworm', 'a command that a plugin of somebody adds', (lab: () => Lab)
 
   test('runs on the given node with unchanged output', async () => {
     const argv = ['greet', "all of 'you' é", '--formatter', 'json'];
-    // Since 4.0 Debian's tool does not look there by itself.
+    // Since 4.0, Debian's rabbitmqctl does not search the plugins directory by default.
     const inPlugins = `exec rabbitmqctl --plugins-dir "${plugins}" "$@"`;
     const theirs = await host.run(['sh', '-c', inPlugins, 'sh', ...argv]);
     expect(theirs).toMatchObject({ code: 0, stdout: expect.stringContaining(`of 'you' é, says ${host.node}`) });
-    // It is somewhat like `reset`, which is no reason not to ask.
+    // `greet` resembles `reset`, but rabbitctl must still ask the node instead of assuming a typo.
     for (const words of [
       ['-n', host.node, ...argv],
       [...argv, '-n', host.node],
@@ -50,8 +50,8 @@ withLab('bookworm', 'a command that a plugin of somebody adds', (lab: () => Lab)
   test('rejects wrong arguments and unknown commands like the node tool', async () => {
     const { code, stderr } = await operator.run('-n', host.node, 'greet');
     expect({ code, stderr }).toEqual({ code: 64, stderr: expect.stringContaining('not enough arguments') });
-    const nobody = await operator.run('-n', host.node, 'wxyz_of_nobody');
-    expect(nobody.code).toBe(64);
+    const unknown = await operator.run('-n', host.node, 'wxyz_of_nobody');
+    expect(unknown.code).toBe(64);
     // Without -n, rabbitctl asks no node.
     expect((await operator.run('greet', 'you')).stderr).toContain("Command 'greet' not found");
   });
@@ -65,7 +65,7 @@ const application = `{application, greeting, [{description, "Greets"}, {vsn, "1.
   {registered, []}, {applications, [kernel, stdlib, rabbit]}]}.
 `;
 
-/** As plugins written in Erlang have theirs. */
+/** The command's module, in the form that Erlang plugins use. */
 const source = `-module('${module}').
 -behaviour('Elixir.RabbitMQ.CLI.CommandBehaviour').
 -export([usage/0, validate/2, merge_defaults/2, banner/2, run/2, switches/0, aliases/0, output/2, scopes/0]).

@@ -42,7 +42,7 @@ export async function untilRunning(host: LabHost, words: string): Promise<void> 
   await until(`${words} to run on ${host.name}`, async () => (await runningOn(host, words)).length > 0, { every: 100 });
 }
 
-/** Nothing may be left of what we started there. */
+/** Waits until no command line on the host contains these words. */
 export async function untilGone(host: LabHost, words: string): Promise<void> {
   const gone = async () => (await runningOn(host, words)).length === 0;
   await until(`${words} to end on ${host.name}`, gone);

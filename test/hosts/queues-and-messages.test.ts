@@ -11,7 +11,7 @@ import { Watched } from './processes.js';
 import { ensureAlone } from './states.js';
 
 const vhost = 'a b/c';
-const unspeakable = 'ü';
+const nonAsciiVhost = 'ü';
 const name = 'new orders/ü';
 
 withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: () => Lab) => {
@@ -23,12 +23,12 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     if (host === undefined) throw new Error('a lab has a host');
     await ensureAlone(host);
     http = asAdministrator(lab(), host);
-    for (const each of [vhost, unspeakable]) await http('PUT', `vhosts/${encodeURIComponent(each)}`);
+    for (const each of [vhost, nonAsciiVhost]) await http('PUT', `vhosts/${encodeURIComponent(each)}`);
     operator = new Operator(lab(), { hosts: [host] });
   });
   afterAll(async () => {
     operator?.leave();
-    for (const each of [vhost, unspeakable]) await http('DELETE', `vhosts/${encodeURIComponent(each)}`);
+    for (const each of [vhost, nonAsciiVhost]) await http('DELETE', `vhosts/${encodeURIComponent(each)}`);
   });
 
   const run = (...argv: string[]) => operator.run(...argv, '-p', vhost);
@@ -47,7 +47,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     ['classic', ['--no-durable', '--auto-delete'], { durable: false, auto_delete: true }],
     ['quorum', ['--arguments', '{"x-max-length":10}'], { durable: true, arguments: { 'x-max-length': 10 } }],
     ['stream', [], { durable: true, auto_delete: false }],
-  ])('declares a %s queue, and the same again', async (type, options, wanted) => {
+  ])('declares a %s queue idempotently', async (type, options, wanted) => {
     const argv = ['declare_queue', `${name} ${type}`, '--queue-type', type, ...options];
     await done(...argv);
     await done(...argv);
@@ -121,7 +121,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     expect(await json(...argv, '--dry-run')).toEqual(both);
     expect(await json(...argv, '--yes')).toEqual(both);
     expect(await json(...argv, '--yes')).toEqual([]);
-    // The server's own are left out of what matches everything.
+    // A pattern that matches everything skips the built-in exchanges.
     expect((await json('delete_exchange', '--pattern', '.*', '--dry-run')).map((row) => row.name)).toContain('other');
     await done('delete_exchange', 'other', '--dry-run');
     await done('delete_exchange', 'other');
@@ -136,7 +136,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     ['nothing', '\r', 0, 2],
     ['Ctrl-C', '\u0003', 130, 2],
     ['yes', 'y\r', 0, 0],
-  ])('a delete by pattern asked on a terminal: %s', async (_, typed, code, left) => {
+  ])('a delete by pattern prompts on a terminal; answer: %s', async (_, typed, code, left) => {
     const names = ['asked-1', 'asked-2'];
     for (const exchange of names) await done('declare_exchange', exchange);
     const argv = ['delete_exchange', '--pattern', '^asked-'];
@@ -219,7 +219,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     await refused(64, 'cannot be combined', ...send, '--file', 'x');
     await refused(65, 'cannot be read: ENO', 'publish_message', '--file', '/dev/null/nothing');
     await refused(65, 'There is no queue "none"', 'get_messages', 'none');
-    // A stream that has only just been declared may have no leader yet, and the server then says 500.
+    // A new stream may have no leader yet, and the server then answers 500.
     await until('the stream to answer', async () => (await run('get_messages', 'slow')).code === 65);
     await refused(65, 'not supported by stream queues', 'get_messages', 'slow');
     await refused(64, '--count must be at least 1', 'get_messages', 'none', '--count', '0');
@@ -227,11 +227,11 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
 
   test('explains refusals that the server cannot encode', async () => {
     const refusedThere = async (code: number, says: string, ...argv: string[]) =>
-      expect({ argv, ...(await operator.run(...argv, '-p', unspeakable)) }).toMatchObject({
+      expect({ argv, ...(await operator.run(...argv, '-p', nonAsciiVhost)) }).toMatchObject({
         ...{ argv, code },
         stderr: expect.stringContaining(says),
       });
-    await operator.run('declare_queue', 'q', '--queue-type', 'stream', '-p', unspeakable);
+    await operator.run('declare_queue', 'q', '--queue-type', 'stream', '-p', nonAsciiVhost);
     await refusedThere(65, 'queue "q" already exists with different properties', 'declare_queue', 'q');
     await refusedThere(65, 'queue "x" was refused', 'declare_queue', 'x', '--arguments', '{"x-max-length":"a"}');
     await refusedThere(65, 'There is no exchange "x"', 'declare_binding', '--source', 'x', '--destination', 'q');

@@ -142,12 +142,12 @@ function conversion(lab: () => Lab): void {
     await connection.close();
   }
 
-  test('clients that declare a converted queue fare as predicted', async () => {
+  test('predicts which client declarations of a converted queue succeed', async () => {
     await compareDeclarations(undefined, false);
     if (hasFeature(version, 'default_queue_type')) await compareDeclarations('quorum', false);
   });
 
-  test.runIf(runsTier('all'))('and so they do with the relaxed check', async ({ skip, onTestFinished }) => {
+  test.runIf(runsTier('all'))('predicts declarations with the relaxed check', async ({ skip, onTestFinished }) => {
     if (!hasRelaxedCheck(version)) skip();
     await toolSays(host, 'eval', 'application:set_env(rabbit, quorum_relaxed_checks_on_redeclaration, true).');
     onTestFinished(

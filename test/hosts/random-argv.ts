@@ -1,4 +1,4 @@
-/** Numbers from 0 to 1 that are the same for the same seed (mulberry32). */
+/** Returns a seeded generator of numbers from 0 to 1 (mulberry32). */
 export function randomly(seed: number): () => number {
   let state = seed;
   return () => {
@@ -9,7 +9,7 @@ export function randomly(seed: number): () => number {
   };
 }
 
-/** Up to six words of up to a dozen pieces, with all that means something to one shell or another. */
+/** Returns up to six random words of up to a dozen pieces, including the special characters of various shells. */
 export function randomArgv(random: () => number): readonly string[] {
   const below = (limit: number) => Math.floor(random() * limit);
   const piece = (): string => {
@@ -26,7 +26,7 @@ export function randomArgv(random: () => number): readonly string[] {
         return letters[below(letters.length)] ?? '';
     }
   };
-  // A line of its own is the mark between two lists: no word may hold it.
+  // A newline followed by \u0001 separates two lists, so no word may contain that sequence.
   const word = () =>
     Array.from({ length: below(12) }, piece)
       .join('')

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import type { Operator } from './operator.js';
 
-/** Runs a command that must end with this code, print nothing on stdout and say all of this on stderr. */
+/** Expects a command to exit with `code`, print nothing on stdout, and print all of `says` on stderr. */
 export async function expectRefusal(
   operator: Operator,
   argv: readonly string[],

@@ -48,7 +48,7 @@ withLab('trixie', 'options for scripts', (lab) => {
     return () => withoutHttp.leave();
   });
 
-  /** A CI job: one URL, no config file, no SSH. The address of the lab's bridge makes rabbitctl try the nodes' names. */
+  /** A CI job: one URL, no config file, no SSH. With the lab's bridge address, rabbitctl tries the nodes' names. */
   async function job(address = first.address.replace(/\d+$/, '1')) {
     const url = `http://${address}:${await closedPort()}`;
     const login = { RABBITCTL_USERNAME: lab().username, RABBITCTL_PASSWORD: lab().password };
@@ -92,7 +92,7 @@ withLab('trixie', 'options for scripts', (lab) => {
       });
   });
 
-  test('--retry waits for the balancer, and a node that never answers there is a gap', async () => {
+  test('--retry waits for the balancer, and reports a node that it cannot reach through it', async () => {
     const { url, env, ask } = await job();
     const worlds = ['add_vhost late', 'cluster_status', 'health --disk 1'].map((line) => {
       const world = new World({ env });
@@ -133,7 +133,7 @@ withLab('trixie', 'options for scripts', (lab) => {
       expect((await succeeds(tool, line)).stderr).toMatch(/Asking the node.*Ignored because/s);
   });
 
-  test('--all-vhosts gives the same sorted rows both ways', async () => {
+  test('--all-vhosts gives the same sorted rows over HTTP and by the node tool', async () => {
     for (const ask of [http, tool])
       expect((await succeeds(ask, 'list_queues --all-vhosts name messages --filter messages<1')).stdout).toBe(
         'Listing queues for all vhosts ...\nvhost\tname\tmessages\n/\tz\t0\nbüro\t10\t0\nbüro\tü,"b\t0\n',
@@ -141,7 +141,7 @@ withLab('trixie', 'options for scripts', (lab) => {
     for (const list of lists) await succeeds(http, `${list} --all-vhosts`);
   });
 
-  test.runIf(runsTier('all')).each(['', ' --json'])('every refusal of the node tool%s', async (format) => {
+  test.runIf(runsTier('all')).each(['', ' --json'])('--if-exists accepts each tool refusal%s', async (format) => {
     const others = [
       `delete_member nix ${first.node}`,
       `delete_replica nix ${first.node}`,

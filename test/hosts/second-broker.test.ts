@@ -25,7 +25,7 @@ import { ensureCluster, runningMembers, toolSays } from './states.js';
 withLab('trixie', 'a second broker on one machine', (lab) => twoBrokers(lab, false));
 if (runsTier('all')) withLab('trixie', 'two services on one machine', (lab) => twoBrokers(lab, true));
 
-/** Two members on one machine, of which systemd runs one or both: each operation stops and starts the one that is meant, and no other. */
+/** Two members share a machine, and systemd runs one or both. Each operation must affect only the given node. */
 function twoBrokers(lab: () => Lab, asService: boolean): void {
   let [one, two] = [] as unknown as [LabHost, LabHost];
   let operator: UpgradeOperator;
@@ -55,7 +55,7 @@ api = { url = "http://${two.address}:${secondPorts.management}" }
 ssh = { host = "${sshHost.address}" }
 `;
   const command = (...argv: readonly string[]) => operator.run('-n', one.node, ...argv);
-  /** The process of each broker of the second host, by the name that epmd has. */
+  /** Returns the process id of each broker on the second host, by its epmd name. */
   const brokers = async (): Promise<Readonly<Record<string, string>>> => {
     const { stdout } = await two.run([
       ...[
@@ -73,7 +73,7 @@ ssh = { host = "${sshHost.address}" }
     );
   };
 
-  /** Publishes messages before `work` and expects them afterwards. The HTTP API answers once the queue has confirmed. */
+  /** Publishes messages before `work` and expects them afterwards. The HTTP API waits for the queue to confirm. */
   const withConfirmedMessages = async (queue: string, work: () => Promise<void>) => {
     const ask = asAdministrator(lab(), one);
     const messages = ['a', 'b', 'c'].map((payload) => ({ payload }));
@@ -101,7 +101,7 @@ ssh = { host = "${sshHost.address}" }
     expect(limits.stdout).toMatch(new RegExp(`files +${secondFileLimit} `));
   });
 
-  test.runIf(!asService)('a running broker that its supposed machine lacks does not count as stopped', async () => {
+  test.runIf(!asService)('a broker configured with the wrong machine does not count as stopped', async () => {
     const misplaced = new UpgradeOperator(lab());
     try {
       appendFileSync(join(misplaced.home, 'config.toml'), configEntry(one));
@@ -156,7 +156,7 @@ ssh = { host = "${sshHost.address}" }
     },
   );
 
-  test('stop-cluster and start-cluster: both are stopped, and both are started as they were', async () => {
+  test('stop-cluster stops both brokers, and start-cluster starts each the way it ran before', async () => {
     await withConfirmedMessages('outlives-stop', async () => {
       expectDone(await command('stop-cluster', '--yes'));
       expect(await brokers()).toEqual({});

@@ -44,7 +44,7 @@ withLab('trixie', 'passwords', (lab: () => Lab) => {
     await mayLogIn('alice', newPassword);
   });
 
-  test('add_user asks for it on a terminal, and does not echo it', async () => {
+  test('add_user prompts for the password on a terminal, and does not echo it', async () => {
     const command = new Watched(byFile.onTerminal('add_user', 'alice'));
     await command.says('Password: ');
     command.child.stdin.write(`${newPassword}\r`);
@@ -71,7 +71,7 @@ withLab('trixie', 'passwords', (lab: () => Lab) => {
     expect(await toolSays(host, 'list_users')).not.toContain('alice');
   });
 
-  test('no command line, here or on the host, holds a secret; nor does --debug', async () => {
+  test('no secret appears in local or remote command lines, or in --debug output', async () => {
     const secrets = [lab().password, newPassword];
     const watch = watchCommandLines(secrets);
     const password = readFileSync(lab().passwordFile, 'utf8');

@@ -2,8 +2,8 @@ import type { LabHost } from '../lab/lab-host.js';
 import { outputOf } from './states.js';
 
 /**
- * The broker's data move to a file system of 200 MB, of which all but 20 MB are then taken: less than RabbitMQ wants.
- * The function takes that away again and leaves the broker stopped, with the data of before.
+ * Moves the broker's data to a 200 MB file system and fills all but 20 MB, which is below RabbitMQ's limit. Returns a
+ * function that removes the file system and leaves the broker stopped, with its original data.
  */
 export async function onSmallDisk(host: LabHost): Promise<() => Promise<void>> {
   const sh = async (line: string) => outputOf(line, await host.run(['sh', '-ec', line]));

@@ -30,7 +30,7 @@ withLab('bookworm', 'SSH faults of a real host', (lab: () => Lab) => {
     operators.push(operator);
     return operator;
   };
-  /** A command that needs SSH and nothing of the broker. */
+  /** A command that needs SSH but not the broker. */
   let version: readonly string[] = [];
   const refused = (operator: Operator, code: number, argv: readonly string[], ...says: readonly (string | RegExp)[]) =>
     expectRefusal(operator, argv, code, host.address, ...says);
@@ -85,7 +85,7 @@ withLab('bookworm', 'SSH faults of a real host', (lab: () => Lab) => {
     for (const user of ['pwsudo', 'nosudo']) {
       await refused(operatorWith({ user }), 77, version, /^Error: sudo on .*requires a password/, /\/etc\/sudoers\.d/);
     }
-    // Without SSH there is no other way to answer, so HTTP goes on.
+    // A command that HTTP can answer does not need sudo.
     expect(await operatorWith({ user: 'nosudo' }).run('list_vhosts', '-q')).toMatchObject({ code: 0, stderr: '' });
   });
 
@@ -128,7 +128,7 @@ withLab('bookworm', 'SSH faults of a real host', (lab: () => Lab) => {
   });
 });
 
-/** As ssh-keygen shows the key that the host offers. */
+/** Returns the fingerprint of the host's key, as ssh-keygen prints it. */
 async function fingerprint(host: LabHost): Promise<string> {
   const listed = await host.run(['ssh-keygen', '-lf', '/etc/ssh/ssh_host_ed25519_key.pub']);
   const [, key] = outputOf('ssh-keygen', listed).split(' ');

@@ -19,7 +19,7 @@ const keyTypes: Readonly<Record<string, readonly string[]>> = {
   'an RSA key in PEM': ['-t', 'rsa', '-b', '3072', '-m', 'PEM'],
 };
 
-/** Tests the sshd of a Debian release. Their OpenSSH versions differ in algorithms, processes and limits. */
+/** Tests the sshd of a Debian release. The releases' OpenSSH versions differ in algorithms, processes and limits. */
 export function describeSshd(lab: () => Lab): void {
   describe('sshd', () => {
     let directory: string;
@@ -43,7 +43,7 @@ export function describeSshd(lab: () => Lab): void {
       return one;
     }
 
-    /** Lets ops in with this line of authorized_keys, too; with none, as before. */
+    /** Restores the original authorized_keys of ops, and appends `line`. */
     async function authorize(line: string): Promise<void> {
       const [one] = lastHosts(lab());
       const keys = '/home/ops/.ssh/authorized_keys';
@@ -52,14 +52,14 @@ export function describeSshd(lab: () => Lab): void {
       expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
     }
 
-    /** A new key pair; its private file. */
+    /** Generates a key pair, and returns the path of the private key. */
     function keygen(name: string, words: readonly string[]): string {
       const file = join(directory, name);
       execFileSync('ssh-keygen', ['-q', '-N', '', '-C', name, ...words, '-f', file]);
       return file;
     }
 
-    test.each(Object.entries(keyTypes))('lets in with %s', async (name, words) => {
+    test.each(Object.entries(keyTypes))('logs in with %s', async (name, words) => {
       const file = keygen(name.replaceAll(' ', '-'), words);
       await authorize(readFileSync(`${file}.pub`, 'utf8'));
       const { stdout } = await open({ identity: [file] }).run(['id', '-un']);
@@ -87,7 +87,7 @@ export function describeSshd(lab: () => Lab): void {
       expect(await host.run(['sh', '-c', 'kill -KILL $$'])).toMatchObject({ code: 137 });
     });
 
-    test('hands arguments over as they are', async () => {
+    test('passes arguments unchanged', async () => {
       const { stdout } = await host.run(['printf', '%s\\0', ...awkwardArguments]);
       expect(stdout.split('\0').slice(0, -1)).toEqual(awkwardArguments);
     });
@@ -109,7 +109,7 @@ export function describeSshd(lab: () => Lab): void {
       await until('both to end', async () => (await there()) === '0');
     });
 
-    test('gives a terminal', async () => {
+    test('allocates a terminal', async () => {
       let seen = '';
       const onOutput = (_stream: string, chunk: Uint8Array) => {
         seen += Buffer.from(chunk).toString();
@@ -118,7 +118,7 @@ export function describeSshd(lab: () => Lab): void {
       expect(seen.replaceAll('\r', '')).toBe('24 80\nboth\n');
     });
 
-    test('tunnels, and is a jump host', async () => {
+    test('works as a tunnel and as a jump host', async () => {
       const [, other] = lastHosts(lab());
       const tunnel = await host.connect('127.0.0.1', 15672);
       tunnel.write('GET / HTTP/1.0\r\n\r\n');

@@ -34,7 +34,7 @@ export async function ensureCluster(first: LabHost, second: LabHost): Promise<vo
   await second.awaitBroker();
 }
 
-/** A node without companions; whatever else it holds may stay. */
+/** Resets each host unless it is a single-node cluster. A single node keeps its data. */
 export async function ensureAlone(...hosts: readonly LabHost[]): Promise<void> {
   await Promise.all(
     hosts.map(async (host) => {
@@ -52,7 +52,7 @@ interface Status {
   readonly running: readonly string[];
 }
 
-/** Over HTTP, for a tool costs a second of processor time; by the tool where that is not answered. */
+/** Asks over HTTP, because a node tool costs a second of CPU time. Falls back to the tool if HTTP fails. */
 async function status(host: LabHost): Promise<Status> {
   const nodes = await membersAt(host.address).catch(() => undefined);
   if (nodes === undefined) {

@@ -122,7 +122,7 @@ withLab('trixie', 'sudoers lines of docs/ssh.md', (lab: () => Lab) => {
     });
   });
 
-  test('rolling: root', async () => {
+  test('the rolling line allows rolling-restart plan', async () => {
     await allow(lines.get('rolling') ?? '');
     const { code, stdout } = await on('rolling-restart', 'plan');
     expect({ code, stdout }).toMatchObject({ code: 0 });

@@ -8,7 +8,7 @@ export interface Line {
   readonly before?: readonly Request[];
   /** A path that must return a non-empty list after the setup. */
   readonly listed?: string;
-  /** It closes the administrator's connection, which is there before. */
+  /** The command closes the administrator's connection, so the setup opens one. */
   readonly closes?: true;
   /** The exit code for a permitted user; 0 by default. */
   readonly result?: number;
@@ -16,11 +16,13 @@ export interface Line {
   readonly overHttp?: string;
   /** The first version that needs the node tool again. */
   readonly overHttpUntil?: string;
-  /** The tag it needs where that is not the one that `help` names (src/cli/help/requirements.ts): always, or in these versions. */
+  /**
+   * The required tag, if it differs from the one in `help` (src/cli/help/requirements.ts). May be given per version.
+   */
   readonly tag?: Tag | Readonly<Record<string, Tag>>;
-  /** Another one that may be named: what its first question needs, or what comes after it. */
+  /** Another tag that the error may name, because an earlier or later request of the command needs it. */
   readonly mayName?: Tag;
-  /** It needs SSH beside HTTP, which everybody has here. */
+  /** The command needs SSH as well as HTTP. Every test user has SSH access. */
   readonly needsSsh?: true;
 }
 
@@ -50,7 +52,7 @@ const shovel: Request = [
 /** Fails for every user, because RabbitMQ no longer mirrors queues. */
 const mirrorsNothing: Line = { result: 69 };
 
-/** Command lines that change nothing, with a semicolon between. */
+/** Command lines that change nothing, separated by semicolons. */
 export const reads: Lines = {
   ...each(`
     await_online_nodes 1; await_startup; check_for_quorum_queues_without_an_elected_leader .*;
@@ -74,7 +76,7 @@ export const reads: Lines = {
     await_online_synchronized_mirror; check_if_node_is_mirror_sync_critical; check_protocol_listener amqp`,
     { overHttp: '3.8.10' },
   ),
-  // Before there were checks over HTTP, what is known of the nodes had to tell.
+  // 3.8.9 lacks these HTTP health checks, so the commands read the node statistics, which need the monitoring tag.
   ...each('alarms; check_alarms; check_port_listener 5672', { tag: { '3.8.9': 'monitoring' } }),
   check_local_alarms: { tag: { '3.8.9': 'monitoring' }, overHttpUntil: '4.3.0' },
   'list_user_limits --global': { tag: { '3.10.8': 'management', '4.0.5': 'management' } },
@@ -96,7 +98,7 @@ export const reads: Lines = {
   ),
 };
 
-/** Those that change something, each on what is its own. */
+/** Command lines that change something. Each works on objects from its own setup. */
 export const writes: Lines = {
   'add_user w w': { before: [gone('users/w')] },
   'authenticate_user w w': { before: [user], tag: 'none' },
@@ -137,7 +139,7 @@ export const writes: Lines = {
   'declare_binding --source amq.topic --destination w --routing-key k': { before: [queue] },
   'delete_binding --source amq.topic --destination w --routing-key k': { before: [queue, binding] },
   'sync_queue w': { before: [['PUT', 'policies/%2F/w', mirrors], queue] },
-  // HTTP does not tell whether there was anything to stop.
+  // HTTP does not report whether a synchronisation was running.
   'cancel_sync_queue w': { before: [['PUT', 'policies/%2F/w', mirrors], queue], overHttp: 'never' },
   'delete_queue w': { before: [gone('policies/%2F/w'), queue] },
   'add_super_stream orders --partitions 1': {
@@ -163,7 +165,7 @@ export const writes: Lines = {
     tag: { '3.8.9': 'monitoring', '3.10.8': 'monitoring', '4.0.5': 'monitoring' },
     mayName: 'administrator',
   },
-  // To know that there is none, to see them is enough.
+  // Listing the links shows that this one is missing, and needs only the monitoring tag.
   'restart_federation_link none': { result: 69, tag: 'monitoring', mayName: 'administrator' },
   'close_connection CONNECTION over': { closes: true },
   'close_all_connections over': { closes: true },
@@ -189,7 +191,7 @@ export const wholeCluster: Lines = {
   }),
   // The backup itself needs more rights than its plan.
   'backup plan DIRECTORY/backup': { tag: 'monitoring', mayName: 'administrator', needsSsh: true },
-  // Its leaders have nowhere to go: it is alone.
+  // The plan is blocked: a single node has no peer to take over its queue leaders.
   'drain-node plan NODE': { tag: 'administrator', needsSsh: true, result: 69 },
 };
 

@@ -14,7 +14,7 @@ import { type AsAdministrator, asAdministrator } from './as-administrator.js';
 import type { Line, Request } from './tagged-commands.js';
 import { type Tag, TaggedUsers, tags } from './tagged-users.js';
 
-/** The first host of a lab, with something of everything that is the administrator's, and a user with each tag. */
+/** The first host of a lab, with one user per tag, and objects of each kind that belong to the administrator. */
 export class TaggedHost {
   readonly #directory = mkdtempSync(join(tmpdir(), 'rabbitctl-tags-'));
   readonly #lab: Lab;
@@ -40,18 +40,18 @@ export class TaggedHost {
     const http = asAdministrator(lab, host);
     for (const [name, type] of Object.entries(queuesOf(lab.version)))
       await http('PUT', `queues/%2F/${name}`, { durable: true, arguments: { 'x-queue-type': type } });
-    // The users with tags have no permissions there.
+    // The tagged users have no permissions in this virtual host.
     await http('PUT', 'vhosts/hidden', {});
     await http('PUT', 'vhost-limits/hidden/max-connections', { value: 7 });
     const prepared = new TaggedHost(lab, host, http, await TaggedUsers.create(lab, host, http));
     await prepared.#connect();
-    // Each list comes from a cache of its own, which on a busy host may be from before.
+    // Each list has its own cache, which may be stale on a busy host.
     for (const list of ['consumers', 'connections', 'channels'])
       await until(`${list} to be listed`, async () => ((await http('GET', list)) as unknown[]).length > 0);
     // The node reports plugins with its statistics. Until then, connection lists say that their plugin is disabled.
-    await until('its plugins', async () => {
-      const told = JSON.stringify(await http('GET', 'nodes?columns=enabled_plugins'));
-      return pluginsOf(lab.version).every((plugin) => told.includes(`"${plugin}"`));
+    await until('the node to report its plugins', async () => {
+      const reported = JSON.stringify(await http('GET', 'nodes?columns=enabled_plugins'));
+      return pluginsOf(lab.version).every((plugin) => reported.includes(`"${plugin}"`));
     });
     return prepared;
   }
@@ -94,7 +94,7 @@ export class TaggedHost {
     return needsSsh ? this.#users.runAnyWay(tag, ...words) : this.#users.run(tag, ...words);
   }
 
-  /** Capitals stand for what each host has of its own. */
+  /** Replaces the upper-case placeholders with this host's values. */
   #named(word: string): string {
     return word
       .replace(/^NODE$/, this.#host.node)
@@ -105,7 +105,7 @@ export class TaggedHost {
   }
 
   async #makeReady({ before = [], listed, closes }: Line): Promise<void> {
-    for (const [method, path, body] of before) await orGone(method, this.#http(method, path, body));
+    for (const [method, path, body] of before) await ignoreMissing(method, this.#http(method, path, body));
     const isListed = async (path: string) => ((await this.#http('GET', path)) as unknown[]).length > 0;
     if (listed !== undefined) await until(`${listed} to have something`, () => isListed(listed));
     if (!closes) return;
@@ -114,7 +114,7 @@ export class TaggedHost {
     await until('a connection to be listed', () => isListed('connections?disable_stats=true'));
   }
 
-  /** The administrator consumes, on a connection of its own. */
+  /** Opens a new connection on which the administrator consumes. */
   async #connect(): Promise<void> {
     const { username, password } = this.#lab;
     this.#connection = await connect({ hostname: this.#host.address, username, password });
@@ -144,7 +144,7 @@ const queuesOf = (version: string): Readonly<Record<string, string>> => ({
 });
 
 /** Ignores a DELETE of an object that is missing or that this version does not support. */
-const orGone = (method: Request[0], asked: Promise<unknown>): Promise<unknown> =>
+const ignoreMissing = (method: Request[0], asked: Promise<unknown>): Promise<unknown> =>
   asked.catch((error: unknown) => {
     if (method !== 'DELETE' || !/: 40[45] /.test(String(error))) throw error;
   });

@@ -9,7 +9,7 @@ import { Operator } from './operator.js';
 export const tags = ['none', 'management', 'policymaker', 'monitoring', 'administrator'] as const;
 export type Tag = (typeof tags)[number];
 
-/** One user with each tag, who may do everything in the virtual host /. */
+/** One user per tag, each with full permissions in the virtual host /. */
 export class TaggedUsers {
   readonly #lab: Lab;
   readonly #node: string;
@@ -30,7 +30,7 @@ export class TaggedUsers {
     return users;
   }
 
-  /** Over HTTP alone; in this process where that is possible, for there are thousands of these. */
+  /** Runs a command over HTTP only. Runs it in this process if possible, because there are thousands of calls. */
   async run(tag: Tag, ...argv: readonly string[]): Promise<Finished> {
     const words = ['--api-only', ...argv];
     const operator = this.#operator(tag);
@@ -38,7 +38,7 @@ export class TaggedUsers {
     return runOursHere({ ...this.#lab, configFile: operator.configFile }, this.#node, words);
   }
 
-  /** Over SSH too. */
+  /** Runs a command that may also use SSH. */
   runAnyWay(tag: Tag, ...argv: readonly string[]): Promise<Finished> {
     return this.#operator(tag).run(...argv);
   }
@@ -49,7 +49,7 @@ export class TaggedUsers {
 
   #operator(tag: Tag): Operator {
     const operator = this.#operators.get(tag);
-    if (operator === undefined) throw new Error(`nobody has the tag ${tag}`);
+    if (operator === undefined) throw new Error(`no user has the tag ${tag}`);
     return operator;
   }
 }

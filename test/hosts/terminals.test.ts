@@ -12,18 +12,18 @@ const ctrlC = '\u0003';
 /** The shell's answer, as opposed to the echoed input. */
 const columns = (count: number) => `{ok,${count}}`;
 
-// The newest system and Erlang: what ends a program there is not what it was.
+// Uses the newest Debian and Erlang, because they differ from older releases in what ends a program.
 withLab('forky', 'terminals', (lab: () => Lab) => {
   let host: LabHost;
   let operator: Operator;
   let bySystemsSsh: Operator;
 
   beforeAll(async () => {
-    // Of that suite a lane may have one host only.
+    // A lab of this suite may have only one host.
     [host] = lab().hosts as [LabHost];
     await ensureAlone(host);
     operator = new Operator(lab(), { hosts: [host] });
-    // An option that ssh2 does not have makes the system's ssh the way to the host.
+    // ssh2 does not support this option, so rabbitctl uses the system's ssh.
     const config = join(operator.home, 'ssh_config');
     writeFileSync(config, `Host *\n  VerifyHostKeyDNS yes\nInclude ${lab().sshConfigFile}\n`);
     bySystemsSsh = new Operator(lab(), { hosts: [host], ssh: { config_file: config } });
@@ -36,7 +36,7 @@ withLab('forky', 'terminals', (lab: () => Lab) => {
   const onTerminal = (...argv: readonly string[]) => new Watched(operator.onTerminal('-n', host.node, ...argv));
 
   test.each(['ssh2', 'the system’s ssh'])(
-    'remote_shell by %s: our window is its window, whatever its size',
+    'remote_shell over %s follows the size of the local terminal',
     async (way) => {
       const theirs = way === 'ssh2' ? operator : bySystemsSsh;
       const shell = new Watched(theirs.onTerminal('-n', host.node, '--debug', 'remote_shell'));
@@ -45,7 +45,7 @@ withLab('forky', 'terminals', (lab: () => Lab) => {
       shell.child.stdin.write('io:columns().\r');
       await shell.says(columns(100));
       await theirs.resizeTerminal(30, 71);
-      // The shell learns of it a moment later.
+      // The shell gets the new size a moment later.
       await expect
         .poll(() => {
           shell.child.stdin.write('io:columns().\r');
@@ -64,7 +64,7 @@ withLab('forky', 'terminals', (lab: () => Lab) => {
     const shell = onTerminal('remote_shell');
     await shell.says(/1> $/);
     shell.child.stdin.write(ctrlC);
-    // The tools end with it; on the host itself it is the same.
+    // Ctrl-C ends the node tool, as it does when the tool runs directly on the host.
     expect(await shell.ended).toMatchObject({ code: 130 });
     await untilGone(host, 'remote_shell');
   });
@@ -85,7 +85,7 @@ withLab('forky', 'terminals', (lab: () => Lab) => {
     await untilGone(host, 'observer');
   });
 
-  test.each(['consume_event_stream', 'log_tail_stream'])('Ctrl-C ends %s with 130, there too', async (name) => {
+  test.each(['consume_event_stream', 'log_tail_stream'])('Ctrl-C ends %s with 130, also on the host', async (name) => {
     const stream = onTerminal(name);
     await untilRunning(host, name);
     stream.child.stdin.write(ctrlC);
@@ -96,7 +96,7 @@ withLab('forky', 'terminals', (lab: () => Lab) => {
   test('consume_event_stream prints events as they happen', async () => {
     const stream = onTerminal('consume_event_stream', '--pattern', 'vhost.*');
     await untilRunning(host, 'consume_event_stream');
-    // It is there before it listens.
+    // The process exists before it subscribes, so repeat the event until it is printed.
     await expect
       .poll(async () => {
         await host.ctl('add_vhost', 'seen');

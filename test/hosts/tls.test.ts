@@ -12,12 +12,12 @@ import { expectRefusal } from './refusals.js';
 import { ensureAlone, outputOf } from './states.js';
 import { lastHosts } from './two-hosts.js';
 
-withLab('bookworm', 'a node that speaks TLS', (lab: () => Lab) => {
+withLab('bookworm', 'a node with TLS', (lab: () => Lab) => {
   let host: LabHost;
   let operator: Operator;
   const file = (name: string) => join(operator.home, name);
 
-  // Not /tmp: the broker may have one of its own.
+  // Not /tmp, because the broker may have a private /tmp.
   const directory = '/var/lib/rabbitmq';
 
   beforeAll(async () => {
@@ -25,7 +25,7 @@ withLab('bookworm', 'a node that speaks TLS', (lab: () => Lab) => {
     await ensureAlone(host);
     operator = new Operator(lab(), { hosts: [host], api: { url: 'https://{host}:15671' } });
     await installMissing(['openssl'], () => {});
-    // A certificate that is its own authority, for a name that is not the node's address.
+    // Self-signed certificates for a name other than the node's address.
     const subject = ['-subj', '/CN=broker.internal', '-addext', 'subjectAltName=DNS:broker.internal'];
     for (const name of ['broker', 'stranger']) {
       const files = ['-keyout', file(`${name}.key`), '-out', file(`${name}.pem`)];

@@ -17,8 +17,8 @@ const plugin = 'rabbitmq_auth_backend_oauth2';
 const secret = 'cl1ent-S3cret';
 const all = ['rabbitmq.tag:administrator', 'rabbitmq.configure:*/*', 'rabbitmq.write:*/*', 'rabbitmq.read:*/*'];
 
-/** A real broker that knows the issuer's key; the server of tokens is made up, its tokens are not. */
-withLab('trixie', 'a node that takes tokens', (lab: () => Lab) => {
+/** A real broker trusts the issuer's key. The authorization server is a mock, but its tokens are properly signed. */
+withLab('trixie', 'a node that accepts OAuth tokens', (lab: () => Lab) => {
   const issuer = new Issuer();
   let host: LabHost;
   const atEnd: (() => unknown)[] = [];

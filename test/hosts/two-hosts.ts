@@ -1,7 +1,7 @@
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 
-/** The last two hosts of a lab: enough for most tests here. */
+/** Returns the last two hosts of a lab. Most tests need no more. */
 export function lastHosts({ prefix, hosts }: Lab): [LabHost, LabHost] {
   const [one, other] = hosts.slice(-2);
   if (!one || !other) throw new Error(`lab ${prefix} has fewer than two hosts`);

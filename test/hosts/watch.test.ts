@@ -65,7 +65,7 @@ withLab('trixie', 'watch', (lab: () => Lab) => {
     const [file, page] = ['night.ndjson', 'out.html'].map((name) => join(operator.home, name)) as [string, string];
     // A newly started broker reports its memory a few seconds late.
     const last = async () => records((await operator.run('watch', '--for', '1s', '--interval', '1')).stdout).at(-1);
-    await until('both to tell of their memory', async () =>
+    await until('both nodes to report their memory', async () =>
       (await last())?.nodes.every(({ memory }) => memory.used !== null),
     );
     const live = await operator.run('watch', '--for', '3s', '--interval', '1', '--record', file, '--report', page);

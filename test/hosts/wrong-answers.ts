@@ -7,9 +7,9 @@ import type { TaggedHost } from './tagged-host.js';
 import { type Tag, tags } from './tagged-users.js';
 
 /**
- * Tries each line as a user with each tag, where the host's version has the command: a text for each answer that is neither
- * what was asked for nor the name of the tag that helps, and for each list that is shorter than the administrator's without
- * a word about it.
+ * Runs each line that the host's version supports as a user with each tag, and describes every wrong answer. An answer
+ * is wrong if it neither gives the result nor names the missing tag, or if it is a list that is shorter than the
+ * administrator's and does not say so.
  */
 export async function wrongAnswers(host: TaggedHost, lines: Lines): Promise<readonly string[]> {
   const wrong: string[] = [];
@@ -53,9 +53,9 @@ function faultOf({ code, stderr }: Finished, tag: Tag, expected: Expected): stri
   const isDone = code === result && !isLeftToTool;
   // For a user without tags, the error may name management first.
   const helps = (name: Tag) => ['management', other, needed].includes(name) && !suffices(tag, name);
-  const isTold = code === 77 && named.some(helps);
-  // The version, or what there is, may be asked first.
-  const isRight = byTool ? isLeftToTool || isTold : suffices(tag, needed) ? isDone : isTold;
+  const namesMissingTag = code === 77 && named.some(helps);
+  // A command that needs the node tool may first query the version or the objects, and fail there for lack of a tag.
+  const isRight = byTool ? isLeftToTool || namesMissingTag : suffices(tag, needed) ? isDone : namesMissingTag;
   return isRight ? undefined : `needs ${needed}, but it ended with ${code}: ${stderr.trim()}`;
 }
 

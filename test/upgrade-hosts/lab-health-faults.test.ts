@@ -1,7 +1,7 @@
 import { connect } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { clusterOfTwo } from '../hosts/cluster-of-two.js';
-import { type Found, healthAsked, told } from '../hosts/health-asked.js';
+import { type Found, healthRunner, summarize } from '../hosts/health-asked.js';
 import { managementPlugin } from '../hosts/management-port.js';
 import type { Operator } from '../hosts/operator.js';
 import { onSmallDisk } from '../hosts/small-disk.js';
@@ -12,16 +12,16 @@ import type { LabHost } from '../lab/lab-host.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
 
-withLab('trixie', 'what health finds of nodes and machines', (lab: () => Lab) => {
+withLab('trixie', 'health with faults in nodes and machines', (lab: () => Lab) => {
   let first: LabHost;
   let second: LabHost;
   let operator: Operator;
-  let health: ReturnType<typeof healthAsked>;
+  let health: ReturnType<typeof healthRunner>;
   const undo: (() => Promise<unknown>)[] = [];
 
   clusterOfTwo(lab, (cluster) => {
     ({ first, second, operator } = cluster);
-    health = healthAsked(operator);
+    health = healthRunner(operator);
   });
   afterEach(async () => {
     for (const step of undo.splice(0).toReversed()) await step();
@@ -34,11 +34,11 @@ withLab('trixie', 'what health finds of nodes and machines', (lab: () => Lab) =>
   test('distinguishes suspended listeners from a drained node', async () => {
     await toolSays(second, 'eval', 'rabbit_maintenance:suspend_all_client_listeners().');
     const { findings } = await health(...quiet);
-    expect(told(findings)).toEqual([`critical reach ${second.node}`]);
+    expect(summarize(findings)).toEqual([`critical reach ${second.node}`]);
     expect(adviceOf(findings)).toContain(`rabbitctl -n ${second.node} resume_listeners`);
     outputOf('drain', await second.tool('rabbitmq-upgrade', ['drain']));
     const drained = await health(...quiet);
-    expect({ code: drained.code, found: told(drained.findings) }).toEqual({
+    expect({ code: drained.code, found: summarize(drained.findings) }).toEqual({
       code: 1,
       found: [`warning maintenance ${second.node}`],
     });
@@ -50,7 +50,7 @@ withLab('trixie', 'what health finds of nodes and machines', (lab: () => Lab) =>
     undo.push(() => openPorts(second.name));
     await closePort(second.name, 15672);
     const { findings } = await health(...quiet, '--timeout', '3');
-    expect(told(findings)).toEqual([`critical reach ${second.node}`]);
+    expect(summarize(findings)).toEqual([`critical reach ${second.node}`]);
     expect(findings[0]?.message).toContain('is running according to its peers, but does not answer: no connection');
     expect(adviceOf(findings)).toContain('firewall');
   });
@@ -59,22 +59,22 @@ withLab('trixie', 'what health finds of nodes and machines', (lab: () => Lab) =>
     undo.push(() => signalBroker(second, 'CONT'));
     await signalBroker(second, 'STOP');
     const { code, findings, notChecked } = await health(...quiet, '--timeout', '4');
-    expect({ code, found: told(findings) }).toEqual({ code: 2, found: [`critical reach ${second.node}`] });
+    expect({ code, found: summarize(findings) }).toEqual({ code: 2, found: [`critical reach ${second.node}`] });
     expect(findings[0]?.message).toContain(
       `hangs: its port accepts connections but does not answer, and ${first.node}`,
     );
     expect(notChecked).toMatchObject([{ check: 'reach', node: first.node }]);
   });
 
-  test('an expired certificate, a feature flag that is off, little memory and another version, all at once', async () => {
-    await until('the frozen one to be back', async () => (await health(...quiet)).findings.length === 0);
+  test('reports an expired certificate, a disabled feature flag, low memory and mixed versions', async () => {
+    await until('the frozen broker to recover', async () => (await health(...quiet)).findings.length === 0);
     await expiredCertificate(second);
     const flag =
       'rabbit_feature_flags:inject_test_feature_flags(#{late_flag => #{stability => stable, provided_by => rabbit}}).';
     for (const host of [first, second]) await toolSays(host, 'eval', flag);
     await otherVersion(second, '4.0.9');
     const { findings } = await health(...quiet, '--memory', '0.1');
-    expect(told(findings)).toEqual([
+    expect(summarize(findings)).toEqual([
       `critical certificates ${second.node}`,
       `warning memory ${first.node}`,
       `warning memory ${second.node}`,
@@ -84,7 +84,7 @@ withLab('trixie', 'what health finds of nodes and machines', (lab: () => Lab) =>
     expect(says('certificates')).toContain('expired on 2024-01-02');
     expect(says('versions')).toContain(`4.0.9 on ${second.node}`);
     await otherVersion(second, lab().version);
-    // Not asked while versions differ.
+    // health skips the feature flags while versions differ.
     const off = (await health(...quiet)).findings.find(({ check }) => check === 'feature-flags');
     expect(off).toMatchObject({ level: 'warning', message: expect.stringContaining('late_flag') });
   });
@@ -93,7 +93,7 @@ withLab('trixie', 'what health finds of nodes and machines', (lab: () => Lab) =>
     const part = 'erlang:set_cookie(node(), other), [erlang:disconnect_node(Node) || Node <- nodes()].';
     await toolSays(second, 'eval', part);
     const { findings } = await health(...skip('certificates,feature-flags,quorum'));
-    expect(told(findings)).toEqual([`critical partitions ${first.node}`, `critical partitions ${second.node}`]);
+    expect(summarize(findings)).toEqual([`critical partitions ${first.node}`, `critical partitions ${second.node}`]);
     expect(adviceOf(findings)).toContain('cookie');
   });
 
@@ -107,12 +107,12 @@ withLab('trixie', 'what health finds of nodes and machines', (lab: () => Lab) =>
     undo.push(() => limit(`rm ${settings}/few.conf`));
     await limit(`mkdir -p ${settings} && printf '[Service]\nLimitNOFILE=400\n' > ${settings}/few.conf`);
     const sockets = Array.from({ length: 340 }, () => connect(5672, second.address).on('error', () => {}));
-    const found = await until('its statistics', async () => {
+    const found = await until('the statistics to show the sockets', async () => {
       const { findings } = await health(...skip('certificates,feature-flags,quorum,partitions'));
       return findings.length > 0 && findings;
     });
     for (const socket of sockets) socket.destroy();
-    expect(told(found)).toEqual([expect.stringMatching(`^(warning|critical) file-descriptors ${second.node}$`)]);
+    expect(summarize(found)).toEqual([expect.stringMatching(`^(warning|critical) file-descriptors ${second.node}$`)]);
     expect(found[0]?.message).toMatch(/uses (8[5-9]|9\d|100) % of its file descriptors/);
   });
 
@@ -123,19 +123,19 @@ withLab('trixie', 'what health finds of nodes and machines', (lab: () => Lab) =>
       const { findings } = await health('--skip', 'clock,feature-flags,quorum,partitions');
       return findings.some(({ check }) => check === 'alarms') && findings;
     });
-    expect(told(full)).toEqual([`critical alarms ${second.node}`]);
+    expect(summarize(full)).toEqual([`critical alarms ${second.node}`]);
     await managementPlugin(second, 'disable');
-    const off = await until('its peer to know', async () => {
+    const off = await until('the peer to report the disabled plugin', async () => {
       const { findings } = await health(...skip('alarms,feature-flags,quorum,partitions'));
       return findings.some(({ level }) => level === 'warning') && findings;
     });
-    expect(told(off)).toEqual([`warning reach ${second.node}`]);
+    expect(summarize(off)).toEqual([`warning reach ${second.node}`]);
   });
 
   test('reports a reset node that its peers still list', async () => {
     await second.reset();
     const { findings } = await health(...quiet);
-    expect(told(findings)).toEqual([`critical members ${second.node}`]);
+    expect(summarize(findings)).toEqual([`critical members ${second.node}`]);
   });
 });
 
@@ -143,7 +143,7 @@ async function signalBroker(host: LabHost, signal: 'STOP' | 'CONT'): Promise<voi
   outputOf(signal, await host.run(['pkill', `-${signal}`, '-x', '-u', 'rabbitmq', 'beam.smp']));
 }
 
-/** A listener of its own, with a certificate of another year. */
+/** Starts an extra TLS listener with an expired certificate. */
 async function expiredCertificate(host: LabHost): Promise<void> {
   const directory = '/var/lib/rabbitmq';
   const key = [
@@ -165,7 +165,7 @@ async function expiredCertificate(host: LabHost): Promise<void> {
 
 /** Makes the node report another version. */
 async function otherVersion(host: LabHost, version: string): Promise<void> {
-  // The sixth of `#appl{}` is its vsn; the table is the controller's own.
+  // Element 6 of the `#appl{}` record is its vsn. Only the application controller may write to the table.
   const insert = `[{Key, App}] = ets:lookup(ac_tab, {loaded, rabbit}), ets:insert(ac_tab, {Key, setelement(6, App, "${version}")})`;
   const change = `sys:replace_state(application_controller, fun(State) -> ${insert}, State end), ok.`;
   await toolSays(host, 'eval', change);

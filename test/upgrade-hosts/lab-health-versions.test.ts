@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { asAdministrator } from '../hosts/as-administrator.js';
 import { clusterOfTwo } from '../hosts/cluster-of-two.js';
-import { healthAsked, told } from '../hosts/health-asked.js';
+import { healthRunner, summarize } from '../hosts/health-asked.js';
 import type { Operator } from '../hosts/operator.js';
 import { toolSays } from '../hosts/states.js';
 import type { Lab } from '../lab/lab.js';
@@ -29,35 +29,38 @@ for (const [suite, release] of [
         const asked = await health('--skip', 'clock,disk');
         return asked.findings.length > 0 && asked;
       });
-      expect({ code: report.code, found: told(report.findings) }).toEqual({ code: 1, found: ['warning mirrors'] });
+      expect({ code: report.code, found: summarize(report.findings) }).toEqual({ code: 1, found: ['warning mirrors'] });
       expect(report.findings[0]?.message).toContain('mirrored');
       await toolSays(first, 'sync_queue', 'mirrored');
-      await until('it to be told no more', async () => (await health('--skip', 'clock,disk')).findings.length === 0);
+      await until('the finding to disappear', async () => (await health('--skip', 'clock,disk')).findings.length === 0);
     });
   });
 }
 
 withOwnLab({ suite: 'forky', hosts: 2, prefix: 'hk' }, 'the metadata store of RabbitMQ 4.3.6', (lab) => {
   const cluster = pair(lab);
-  // Of two nodes each is needed, all the time.
+  // With two nodes, each is always quorum-critical.
   const skipped = ['--skip', 'clock,disk,quorum'];
 
   test('reports the store until it is initialised', async () => {
     const { second, health } = cluster();
     expect((await health(...skipped)).findings).toEqual([]);
-    // As it is while a node that boots waits for its store.
+    // Simulates a booting node that waits for its metadata store.
     const isUp = (up: boolean) =>
       toolSays(second, 'eval', `persistent_term:put({rabbit_db, node(), initialisation_finished}, ${up}).`);
     await isUp(false);
     const { code, findings } = await health(...skipped);
     await isUp(true);
-    expect({ code, found: told(findings) }).toEqual({ code: 2, found: [`critical metadata-store ${second.node}`] });
+    expect({ code, found: summarize(findings) }).toEqual({
+      code: 2,
+      found: [`critical metadata-store ${second.node}`],
+    });
     expect(findings[0]?.advice).toContain('metadata_store_status');
     expect((await health(...skipped)).findings).toEqual([]);
   });
 });
 
-/** Both hosts of a lab as one cluster, and health asked of it. */
+/** Clusters both hosts of a lab. The returned function gives the hosts and a runner for `health`. */
 function pair(lab: () => Lab) {
   let first: LabHost;
   let second: LabHost;
@@ -65,5 +68,5 @@ function pair(lab: () => Lab) {
   clusterOfTwo(lab, (cluster) => {
     ({ first, second, operator } = cluster);
   });
-  return () => ({ first, second, health: healthAsked(operator) });
+  return () => ({ first, second, health: healthRunner(operator) });
 }

@@ -8,8 +8,8 @@ import type { Scene } from './scene.js';
 export const backlog = 'größe 注文 / 1';
 
 /**
- * Kills a run at each point that it has not passed yet, and resumes it on the other machine. Returns the points. The
- * sweeps kill after every distinct write, and check each time that `status` accounts for the backlog.
+ * Kills a run at each new point and resumes it on the other machine, until it finishes. Returns the points. In the
+ * sweeps, it kills after every distinct write, and checks each time that `status` accounts for the backlog.
  */
 export async function killEverywhere(
   scene: Scene,

@@ -77,7 +77,7 @@ export function describeLosses(lab: () => Lab): void {
       expect(await ends(0, ['resume', '--allow-missing-messages'])).toContain('1 message expired or went missing');
     });
 
-    test('finish pauses on a shortfall, and says what it proves once a client is there', async () => {
+    test('finish pauses on a shortfall, and explains the skipped comparison once a client connects', async () => {
       await scene.fill('orders', 5);
       await scene.fill('orders', 3, { properties: { expiration: 1 } });
       await ends(0, on('run', '--into', scene.into));

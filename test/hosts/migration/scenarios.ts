@@ -110,7 +110,7 @@ export function describeMigration(lab: () => Lab): void {
       await until('federated messages', () => traffic.consumed.length > federated);
     traffic.places.publisher = scene.into;
     await scene.fill('late', 3);
-    // Its counts cost each resume up to 22 s, so the sweeps leave it to the abort below.
+    // Counting this queue's messages costs each resume up to 22 s, so the sweeps cover it in the abort test below.
     if (!runsTier('all')) await scene.fill('single', 0, { args: { 'x-queue-type': 'quorum', ...singleConsumer } });
     await scene.connect();
     const named = await killAfter(/"state":"lock-out"/, ['finish', '-p', scene.vhost]);

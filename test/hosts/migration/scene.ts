@@ -13,7 +13,7 @@ import { until } from '../../lab/until.js';
 import { type AsAdministrator, asAdministrator } from '../as-administrator.js';
 import { Operator } from '../operator.js';
 
-/** Sees a write that the broker has performed, as `METHOD path body`, before rabbitctl does. True kills rabbitctl. */
+/** Receives each write as `METHOD path body`, before rabbitctl gets the answer. Returning true kills rabbitctl. */
 export type AfterWrite = (write: string) => boolean | Promise<boolean>;
 
 const everything = { configure: '.*', write: '.*', read: '.*' };
@@ -88,7 +88,7 @@ export class Scene {
     return this.ask(method, path.replace(/\bV\b/, encodeURIComponent(vhost)), body) as Promise<T>;
   }
 
-  /** Runs a subcommand of migrate-queues. `elsewhere` is another machine and administrator. A killed one has code 137. */
+  /** Runs a migrate-queues subcommand. `elsewhere` uses the other machine and administrator. A kill gives code 137. */
   async migrate(
     argv: readonly string[],
     { afterWrite, elsewhere = false }: { afterWrite?: AfterWrite; elsewhere?: boolean } = {},
@@ -158,7 +158,7 @@ export class Scene {
     return Object.fromEntries(queues.map(({ name, type }) => [name, type]));
   }
 
-  /** All that a migration in place must leave as it was. */
+  /** Returns the objects that a migration in place must not change. */
   async surroundings(): Promise<readonly string[]> {
     const paths = [
       'vhosts/V/permissions',

@@ -43,7 +43,7 @@ export class Traffic {
     await until('new messages to be consumed', () => this.consumed.some((number) => number > first));
   }
 
-  /** Throws unless every confirmed message is consumed. The order is that of first deliveries of confirmed messages. */
+  /** Throws unless every confirmed message is consumed. `inOrder` considers only the first delivery of each. */
   async finish(): Promise<{ duplicates: number; inOrder: boolean }> {
     await this.flows();
     this.#running.publisher = false;
