@@ -53,7 +53,7 @@ export async function withKeptMessages(lab: Lab, types: readonly string[], work:
   }
 }
 
-/** Each host has this package, without a hold, a lock file or a stop record. */
+/** Expects each host to have this package version, and no hold, lock file or stop record. */
 export async function expectCleanlyOn({ hosts }: Lab, version: string): Promise<void> {
   for (const host of hosts) {
     expect(await installedOn(host)).toBe(`install ok installed ${version}`);

@@ -16,8 +16,8 @@ import { withOwnLab } from '../lab/with-own-lab.js';
 import { runsTier } from '../tiers.js';
 
 /**
- * Suites by how their apt differs: before 3, apt keeps the file names of a repository of files. That one upgrades 3.8.9, too
- * (mirrored-release.test.ts); all of it is asked of it by `npm run test:upgrade:all`.
+ * One suite per apt behaviour: before version 3, apt keeps the file names of a file repository. That older apt also
+ * upgrades 3.8.9 in mirrored-release.test.ts. `npm run test:upgrade:all` runs all tests of this file against it.
  */
 const suites = [
   ...(runsTier('all') ? [{ suite: 'bullseye', later: 'bookworm', prefix: 'apta' }] : []),
@@ -44,11 +44,11 @@ describe.each(suites)('apt of $suite', ({ suite, later, prefix }) => {
     });
     afterAll(() => host?.close());
 
-    /** The broker is down, the package as it was, nothing is downloaded. */
+    /** Stops the broker, restores the original packages and empties the download cache. */
     beforeEach(async () => {
       await machine().run(['sh', '-c', bringBack]);
       await machine().run(['systemctl', 'stop', 'rabbitmq-server']);
-      // A broker that had to be killed, on a machine that is busy, would count as failed for all that follows.
+      // On a busy machine systemd may have to kill the broker, and the unit would stay failed in later tests.
       await machine().run(['systemctl', 'reset-failed', 'rabbitmq-server']);
       await done(apt.restoreArgv(before));
       await machine().run([
@@ -90,7 +90,7 @@ describe.each(suites)('apt of $suite', ({ suite, later, prefix }) => {
       expect(await apt.installed()).toMatchObject({ version: patch, held: true });
       expect(await said('apt-mark', 'showauto')).toBe(automatic);
       expect(await said('tail', '-n', '1', '/etc/default/rabbitmq-server')).toBe('# mine');
-      // And once more, as a run that was cut off would.
+      // Installs again, as a resumed run would.
       await done(apt.installArgv(patch));
     });
 
@@ -100,7 +100,7 @@ describe.each(suites)('apt of $suite', ({ suite, later, prefix }) => {
       const renew = 'mv /srv/repository/Packages /srv/ && touch /srv/repository/Packages && apt-get update';
       await machine().run(['sh', '-c', renew]);
       await expect(apt.changes(patch)).rejects.toThrow('cannot install');
-      // A run that goes on stages once more.
+      // A resumed run stages again.
       await apt.stage(patch);
       await done(apt.installArgv(patch));
       expect((await apt.installed()).version).toBe(patch);
@@ -184,7 +184,7 @@ describe.each(suites)('apt of $suite', ({ suite, later, prefix }) => {
   });
 });
 
-/** As when a mirror is down: the lists still name what they have. */
+/** Simulates a mirror that is down: the package lists stay, but the files are gone. */
 const takeDown = 'mkdir -p /srv/away && mv /srv/repository/*.deb /srv/away/';
 const bringBack = '[ ! -d /srv/away ] || { mv /srv/away/*.deb /srv/repository/; rmdir /srv/away; }';
 

@@ -9,11 +9,11 @@ export interface Versions {
   readonly present: string;
   readonly patch1: string;
   readonly patch2: string;
-  /** Its post-install fails. */
+  /** A version whose post-install script fails. */
   readonly broken: string;
 }
 
-/** One cluster of all hosts, every node with the present package, and a repository with higher revisions of it. */
+/** Clusters all hosts on the present package version, and publishes higher revisions in their repository. */
 export async function freshCluster(lab: Lab): Promise<Versions> {
   const files = [...(await presentPackages(lab.suite)), ...(await patchedPackages(lab.suite))];
   await lab.heal();
@@ -29,7 +29,7 @@ export async function freshCluster(lab: Lab): Promise<Versions> {
   return versions;
 }
 
-/** That package, installed and running, whatever was there; nothing is done when it is so. */
+/** Ensures that this package version is installed and the broker runs. Does not reinstall the same version. */
 export async function putBack(host: LabHost, version: string): Promise<void> {
   const { code, stdout, stderr } = await host.run(['sh', '-c', putBackScript, 'sh', version]);
   if (code !== 0) throw new Error(`${host.name}: ${version} cannot be put back: ${stderr || stdout}`);
@@ -42,13 +42,13 @@ export async function installedOn(host: LabHost): Promise<string> {
   return stdout.trim();
 }
 
-/** How often systemd has started the broker on that host since it booted. */
+/** Returns how often systemd has started the broker since the host booted. */
 export async function startsOn(host: LabHost): Promise<number> {
   const { stdout } = await host.run(['journalctl', '-u', 'rabbitmq-server', '-o', 'cat', '--no-pager']);
   return stdout.split('\n').filter((line) => line.startsWith('Starting ')).length;
 }
 
-/** How often apt has installed the broker there: lines of dpkg's log. */
+/** Returns how often the broker's package was installed on the host, according to dpkg's log. */
 export async function installsOn(host: LabHost): Promise<number> {
   const { stdout } = await host.run([
     'sh',

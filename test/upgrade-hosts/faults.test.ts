@@ -30,7 +30,7 @@ withLab('trixie', 'faults in the middle of a run', (lab) => {
     if (task.result?.state === 'fail') await makeWhole(lab());
   });
 
-  /** These have the present package, all others the higher revision. */
+  /** Installs the present package on these hosts, and the higher revision on all others. */
   const behind = (...which: readonly LabHost[]) => {
     const names = new Set(which.map(({ name }) => name));
     return Promise.all(
@@ -40,7 +40,7 @@ withLab('trixie', 'faults in the middle of a run', (lab) => {
   const upgrade = (...more: readonly string[]) => ['rolling-upgrade', '--to', versions.patch1, '--yes', ...more];
   const restartOfTwo = () => ['rolling-restart', '--nodes', `${hosts.one.node},${hosts.two.node}`, '--yes'];
 
-  test('post-install fails: pauses with the output of apt, the other nodes serve, abort restores the old package', async () => {
+  test('a failed post-install pauses with the output of apt; other nodes serve, and abort rolls back', async () => {
     await behind(...lab().hosts);
     const ran = await operator.run('rolling-upgrade', '--to', versions.broken, '--yes');
     const ended = pausedIn(ran, 'install');
@@ -79,7 +79,7 @@ withLab('trixie', 'faults in the middle of a run', (lab) => {
     await expectWhole(lab());
   });
 
-  test.runIf(runsTier('all'))('SSH is cut during install: installed once, started once', async () => {
+  test.runIf(runsTier('all'))('installs and starts only once if SSH is cut during install', async () => {
     await behind(hosts.three);
     const before = await touchesOf(hosts.three);
     const moment = { event: 'state', state: 'install', host: hosts.three } as const;
@@ -110,7 +110,7 @@ withLab('trixie', 'faults in the middle of a run', (lab) => {
     const ended = pausedIn(ran, 'stop', hosts.three);
     expect(ended.message).toContain(`${hosts.two.node} is down`);
     expect(ended.hint).toContain('back in service');
-    // A run that is paused keeps the package held.
+    // A paused run keeps the package on hold, so the package status is not compared.
     const { starts, installs } = before;
     expect(await touchesOf(hosts.three)).toMatchObject({ starts, installs });
     await expectServing(lab(), hosts.three);
@@ -121,7 +121,7 @@ withLab('trixie', 'faults in the middle of a run', (lab) => {
     await expectWhole(lab());
   });
 
-  test.runIf(runsTier('all'))('Ctrl-C while a node is being stopped: 130, and resume starts it once', async () => {
+  test.runIf(runsTier('all'))('Ctrl-C during a stop exits with 130, and resume starts the node once', async () => {
     await behind(hosts.three);
     const before = await touchesOf(hosts.three);
     const moment = { event: 'state', state: 'stop', host: hosts.three } as const;
@@ -156,7 +156,7 @@ withLab('trixie', 'faults in the middle of a run', (lab) => {
       await next.stopSsh();
     });
     const last = ran.events.at(-1);
-    // Its turn may have begun before it was gone.
+    // The node's turn may have begun before its sshd stopped.
     const reason = last?.event === 'ended' && last.reason === 'drain' ? 'drain' : 'gate';
     const ended = pausedIn(ran, reason, next);
     expect(Object.values(ended.nodes).toSorted()).toEqual(['done', 'to-do']);

@@ -9,7 +9,7 @@ export async function stateOf(lab: Lab) {
   if (first === undefined) throw new Error('a lab without hosts');
   const [hosts, parameters] = await Promise.all([
     Promise.all(lab.hosts.map(hostState)),
-    // The lock, the plan and drained nodes are seen by all alike.
+    // All nodes see the same lock, plan and drained nodes, so asking one is enough.
     asAdministrator(lab, first)('GET', 'global-parameters'),
   ]);
   return { hosts, parameters };

@@ -131,7 +131,7 @@ for (const suite of ['trixie', 'bullseye', 'bookworm', 'forky']) {
       });
     });
 
-    /** Kills a job's state while the job runs on the machine, and other states at their start. */
+    /** Kills the run during the job of `install` or `start`, or at the beginning of any other state. */
     async function killAt(argv: readonly string[], state: string, host?: LabHost): Promise<void> {
       const event = state === 'install' || state === 'start' ? 'waiting' : 'state';
       const ran = await operator.start(argv, (now, child) => {

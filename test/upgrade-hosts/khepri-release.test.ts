@@ -12,7 +12,7 @@ withOwnLab({ suite: 'forky', hosts: 3, prefix: 'uf' }, 'RabbitMQ 4.3.6', (lab) =
   let versions: Versions | undefined;
 
   beforeAll(async () => {
-    // A restart needs no packages, which take minutes to make.
+    // Only the upgrade test needs the packages, which take minutes to build.
     if (runsTier('all')) versions = await freshCluster(lab());
     else await lab().formCluster();
     operator = new UpgradeOperator(lab());

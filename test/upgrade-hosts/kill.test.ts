@@ -5,8 +5,10 @@ import { type MiddleNode, middleNode, statesOf } from './middle-node.js';
 import { expectDone } from './run-with-fault.js';
 import { UpgradeOperator } from './upgrade-operator.js';
 
-/** One state after another in one run. Each by itself, at both of its ends, other versions and SSH that is cut: see matrix.ts. */
-withLab('trixie', 'kill -9 in the middle of a node', (lab) => {
+/**
+ * Kills one run in several states. matrix.ts tests each state alone, at both ends, on other versions and without SSH.
+ */
+withLab('trixie', 'kill -9 during the turn of a node', (lab) => {
   let operator: UpgradeOperator;
   let middle: MiddleNode;
 
@@ -21,7 +23,7 @@ withLab('trixie', 'kill -9 in the middle of a node', (lab) => {
   });
 
   // CI runs the group with the installation, which continues on the machine after the kill.
-  const groups = inTurn(statesOf('trixie'), 4).filter((states) => runsTier('all') || states.includes('install'));
+  const groups = roundRobin(statesOf('trixie'), 4).filter((states) => runsTier('all') || states.includes('install'));
   test.each(groups)('repeats nothing after kills at the start of %s, %s, %s and %s', async (...states) => {
     const resume = ['rolling-upgrade', 'resume', '--yes'];
     for (const [index, state] of states.entries())
@@ -43,6 +45,6 @@ withLab('trixie', 'kill -9 in the middle of a node', (lab) => {
   });
 });
 
-/** Every state once, those of one group far from each other: `groups` runs are killed as often as there are states in one. */
-const inTurn = (states: readonly string[], groups: number): readonly (readonly string[])[] =>
+/** Deals the states round-robin into `groups` groups, so that the states of one group are far apart. */
+const roundRobin = (states: readonly string[], groups: number): readonly (readonly string[])[] =>
   Array.from({ length: groups }, (_, first) => states.filter((_state, index) => index % groups === first));

@@ -14,7 +14,7 @@ import { expectDone, runAndAct } from './run-with-fault.js';
 import { UpgradeOperator } from './upgrade-operator.js';
 import { expectWhole } from './whole-cluster.js';
 
-/** The data of a whole cluster: copied one node at a time while it serves, and put back while it is stopped. */
+/** Backs up a cluster's data one node at a time while it serves, and restores the data while it is stopped. */
 withLab('trixie', 'a cold backup', (lab) => coldBackup(lab, false));
 for (const [suite, release] of [
   ['bookworm', '3.10.8'],
@@ -104,7 +104,7 @@ function coldBackup(lab: () => Lab, withSecrets: boolean): void {
     await runAndAct(operator, argv, { event: 'node-done' }, async (child) => child.kill('SIGKILL'));
     const { code, events } = await operator.run(...argv);
     expect({ code, last: events.at(-1) }).toMatchObject({ code: 0, last: { event: 'ended', outcome: 'done' } });
-    // The data have the lock of the run that copied them, which goes with the start.
+    // The restored data contains the lock of the backup run. start-cluster removes it.
     expectDone(await operator.run('start-cluster', '--yes'));
     expect(await ask('GET', 'global-parameters')).not.toContainEqual(
       expect.objectContaining({ name: expect.stringMatching(/^rabbitctl_/) }),

@@ -28,7 +28,7 @@ describe.skipIf(reason)(`hosts${reason ? `: skipped, this machine ${reason}` : '
   });
   afterAll(() => lab?.down());
 
-  test('are real systems, with the version that the base system says', async () => {
+  test('run real services, with the RabbitMQ version of their base system', async () => {
     for (const host of lab.hosts) {
       // Not `is-system-running`: on a busy machine an irrelevant unit may have failed.
       const { stdout } = await host.run(['systemctl', 'is-active', 'rabbitmq-server', 'ssh', 'dbus']);
@@ -37,7 +37,7 @@ describe.skipIf(reason)(`hosts${reason ? `: skipped, this machine ${reason}` : '
     }
   });
 
-  test('let ops, pwsudo and nosudo in with the generated files, and only ops become root', async () => {
+  test('accept SSH logins of ops, pwsudo and nosudo, and give only ops sudo without a password', async () => {
     expect((await ssh(`${prefix}1`, 'sudo', '-n', 'id', '-u')).stdout).toBe('0\n');
     expect((await ssh(`ops@${lab.hosts[1]?.address}`, 'hostname')).stdout).toBe(`${prefix}2\n`);
     for (const user of ['pwsudo', 'nosudo']) {
@@ -67,7 +67,7 @@ describe.skipIf(reason)(`hosts${reason ? `: skipped, this machine ${reason}` : '
     expect(await members(2)).toEqual([`rabbit@${prefix}2`]);
   });
 
-  test('lose each other in a partition, but not this machine', async () => {
+  test('cannot reach each other in a partition, but stay reachable from this machine', async () => {
     const [first, ...others] = lab.hosts;
     await first?.partitionFrom(others);
     expect((await reach(1, 2)).code).toBe(124);
@@ -78,7 +78,7 @@ describe.skipIf(reason)(`hosts${reason ? `: skipped, this machine ${reason}` : '
     expect((await reach(1, 2)).stdout).toMatch(/^SSH-/);
   });
 
-  test('go on without sshd, and with sshd but without a broker', async () => {
+  test('run the broker without sshd, and sshd without the broker', async () => {
     const host = lab.host(`${prefix}1`);
     await host.stopSsh();
     expect((await ssh(host.name, 'true')).code).toBe(255);
@@ -106,7 +106,7 @@ describe.skipIf(reason)(`hosts${reason ? `: skipped, this machine ${reason}` : '
   });
 });
 
-/** Processes, mounts, links, namespaces and control groups of a lab. */
+/** Lists the processes, mounts, network links, namespaces and control groups of a lab. */
 function traces(prefix: string): string[] {
   const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
   const lists = [

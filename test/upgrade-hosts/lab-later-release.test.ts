@@ -4,7 +4,7 @@ import { publish } from '../lab/repository.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
 
 withOwnLab({ suite: 'bullseye', hosts: 1, prefix: 'ul' }, 'a repository with the next Debian release', (lab) => {
-  test('takes a host to its RabbitMQ and back, without a network', async () => {
+  test('upgrades RabbitMQ on a host and downgrades it again, without a network', async () => {
     const [host] = lab().hosts;
     const present = await presentPackages('bullseye');
     const later = await packagesOf('bullseye', 'bookworm');

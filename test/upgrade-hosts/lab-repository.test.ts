@@ -22,7 +22,7 @@ withLab('trixie', 'a repository of the hosts', (lab) => {
     expect(others).toEqual([]);
   });
 
-  test('has everything that any of them needs, without a network', async () => {
+  test('serves the dependencies of every version without a network', async () => {
     for (const version of (await versions()) ?? []) {
       expect(await apt('install', '--download-only', '--allow-downgrades', `rabbitmq-server=${version}`)).toMatchObject(
         {

@@ -29,7 +29,7 @@ withLab('trixie', 'a saved cluster', (lab) => {
   });
 });
 
-/** A quorum queue with one message. */
+/** Declares a quorum queue and publishes one message to it. */
 function publishOne(lab: Lab, queue: string): Promise<void> {
   return withChannel(lab, async (channel) => {
     await channel.assertQueue(queue, { durable: true, arguments: { 'x-queue-type': 'quorum' } });

@@ -29,7 +29,7 @@ withLab('trixie', 'traffic', (lab) => {
   });
 });
 
-/** Takes messages of others for a second. */
+/** Consumes and discards the messages of a queue for one second. */
 async function rob(url: string, queue: string): Promise<void> {
   const connection = await connect(url);
   const channel = await connection.createChannel();

@@ -5,7 +5,10 @@ import { type MiddleNode, middleNode, statesOf } from './middle-node.js';
 import { expectDone, runAndAct } from './run-with-fault.js';
 import { UpgradeOperator } from './upgrade-operator.js';
 
-/** Every state of the middle node: killed at both of its ends, and without SSH in it. One file per release, to run side by side. */
+/**
+ * Tests each state of the middle node with a kill at its start, a kill at its end, and a lost SSH connection. Each
+ * release has its own test file, so that the releases run in parallel.
+ */
 export function describeMatrix(suite: string): void {
   withOwnLab({ suite, hosts: 3, prefix: `um${suite.slice(0, 2)}` }, 'the middle node', (lab) => {
     let operator: UpgradeOperator;

@@ -9,27 +9,27 @@ import { freshCluster, putBack, type Versions } from './cluster-of-lab.js';
 import { isAt, type Moment, touchesOf } from './run-with-fault.js';
 import type { Running, UpgradeOperator } from './upgrade-operator.js';
 
-/** Every state that a node has, with hooks, a backup and a soak. */
+/** Returns the states of a node's turn in a run with hooks, a backup and a soak. */
 export function statesOf(suite: string): readonly string[] {
   const hasMirrors = suite === 'bullseye' || suite === 'bookworm';
   return nodeStates.filter((state) => hasMirrors || state !== 'await-mirrors');
 }
 
-/** The middle node of a cluster in which all others are at the target already. */
+/** The middle node of a cluster whose other nodes already have the target version. */
 export interface MiddleNode {
   readonly host: LabHost;
   readonly target: string;
-  /** Behind again, and how often it was started and installed so far. */
+  /** Reinstalls the old version, and records the node's counts of starts and installations. */
   readonly putBehind: () => Promise<void>;
-  /** An upgrade of it, or the resume of one, killed at that moment. */
+  /** Runs `argv` (by default `upgrade`), and kills it when this node reaches `moment`. */
   readonly killedAt: (
     operator: UpgradeOperator,
     moment: Omit<Moment, 'host'>,
     argv?: readonly string[],
   ) => Promise<void>;
-  /** The command line of such an upgrade. */
+  /** The command line that upgrades the node. */
   readonly upgrade: readonly string[];
-  /** It is at the target; since it was put behind, it was started once, and installed once. No lock is left. */
+  /** Expects the target version, exactly one start and one installation since `putBehind`, and no lock. */
   readonly expectDoneOnce: () => Promise<void>;
   readonly end: () => void;
 }
@@ -38,13 +38,13 @@ export async function middleNode(lab: Lab): Promise<MiddleNode> {
   const versions: Versions = await freshCluster(lab);
   const [first, host, last] = lab.hosts;
   if (first === undefined || host === undefined || last === undefined) throw new Error('three hosts are needed');
-  // On a fresh 3.8.9 the management agent's own flags are off, and would stop an upgrade.
+  // On a fresh 3.8.9 node, the management agent's feature flags are disabled, which would block an upgrade.
   if (lab.suite === 'bullseye') {
     for (const flag of ['drop_unroutable_metric', 'empty_basic_get_metric'])
       await host.ctl('enable_feature_flag', flag);
   }
   for (const other of [first, last]) await putBack(other, versions.patch1);
-  // Of a run that was killed, the definitions and the archive of the node.
+  // Receives the definitions and the node's archive, which a killed run leaves behind.
   const backups = mkdtempSync(join(tmpdir(), 'rabbitctl-kill-'));
   const upgrade = [
     ...['rolling-upgrade', '--to', versions.patch1, '--yes', '--soak', '3'],

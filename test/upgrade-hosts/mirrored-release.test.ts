@@ -21,7 +21,7 @@ withOwnLab({ suite: 'bullseye', hosts: 3, prefix: 'ub' }, 'RabbitMQ 3.8.9', (lab
     await publish(lab(), [...(await presentPackages('bullseye')), ...files]);
     later = await versionIn(files.find((file) => /\/rabbitmq-server_/.test(file)) ?? '');
     operator = new UpgradeOperator(lab());
-    // The management agent's own flags are off on a fresh node, and would stop an upgrade.
+    // On a fresh node, the management agent's feature flags are disabled, which would block an upgrade.
     for (const flag of ['drop_unroutable_metric', 'empty_basic_get_metric']) {
       await lab().hosts[0]?.ctl('enable_feature_flag', flag);
     }
@@ -30,7 +30,7 @@ withOwnLab({ suite: 'bullseye', hosts: 3, prefix: 'ub' }, 'RabbitMQ 3.8.9', (lab
 
   describeSshd(lab);
 
-  test.runIf(runsTier('all'))('a rolling restart loses nothing of a quorum queue and of a mirrored one', async () => {
+  test.runIf(runsTier('all'))('a rolling restart loses no message of a quorum or a mirrored queue', async () => {
     const ran = await withTraffic(lab(), true, () => operator.run('rolling-restart', '--yes'));
     printShare('3.8.9 restart', ran.events);
     expect({ code: ran.code, last: ran.events.at(-1) }, ran.stderr).toMatchObject({

@@ -10,7 +10,7 @@ import { withTraffic } from './traffic-through.js';
 import { toldBy, UpgradeOperator } from './upgrade-operator.js';
 import { expectServing } from './whole-cluster.js';
 
-/** 4.0.5 → 4.3.6 is no supported hop: the new broker changes the node's data, and then does not boot. */
+/** 4.0.5 → 4.3.6 is an unsupported upgrade: the new broker changes the node's data, and then does not boot. */
 withLab('trixie', 'a broker that does not start after its upgrade', (lab) => {
   let operator: UpgradeOperator;
   let versions: Versions;
@@ -21,7 +21,8 @@ withLab('trixie', 'a broker that does not start after its upgrade', (lab) => {
   beforeAll(async () => {
     versions = await freshCluster(lab());
     saved = await saveCluster(lab());
-    // Without, it would take the metadata of all nodes along, which no option allows.
+    // Without Khepri, the first upgraded node would migrate the metadata of all nodes. No option overrides that
+    // blocker.
     for (const host of lab().hosts.slice(0, 1))
       await toolSays(host, 'enable_feature_flag', '--experimental', 'khepri_db');
     const files = await packagesOf('trixie', 'forky');
@@ -31,7 +32,7 @@ withLab('trixie', 'a broker that does not start after its upgrade', (lab) => {
   });
   afterAll(async () => {
     operator?.leave();
-    // Packages of the later suite stay behind otherwise.
+    // Otherwise the packages of the later suite would stay installed.
     await saved?.layBack();
   });
 
@@ -60,7 +61,7 @@ withLab('trixie', 'a broker that does not start after its upgrade', (lab) => {
     expect(JSON.stringify(node.wayBack)).toContain(`rabbitmq-server=${versions.present}`);
   });
 
-  test('abort puts packages and data back, and ends clean', async () => {
+  test('abort restores packages and data, and all nodes serve', async () => {
     const ran = await withTraffic(lab(), false, () => operator.run('rolling-upgrade', 'abort', '--yes'));
     expect(ran.code, toldBy(ran)).toBe(76);
     expect(ran.events.at(-1)).toMatchObject({ event: 'ended', outcome: 'aborted' });
@@ -68,7 +69,7 @@ withLab('trixie', 'a broker that does not start after its upgrade', (lab) => {
     expect(await Promise.all(lab().hosts.map(installedOn))).toEqual([wanted, wanted, wanted]);
     const { stdout } = await operator.run('cluster_status');
     expect(JSON.parse(stdout).running_nodes.toSorted()).toEqual(lab().hosts.map(({ node }) => node));
-    // By a node that had lost its metadata the administrator would not be let in.
+    // A node that had lost its metadata would refuse the administrator's login.
     for (const host of lab().hosts) await expectServing(lab(), host);
     const kept = await first?.run(['sh', '-c', 'ls -d /var/lib/rabbitmq/rabbitctl-*']);
     // The data that the new version changed is kept for the operator.

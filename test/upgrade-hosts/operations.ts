@@ -12,7 +12,10 @@ import { countMessages, publishAll } from '../traffic/messages-kept.js';
 import { expectDone, runAndAct } from './run-with-fault.js';
 import { UpgradeOperator } from './upgrade-operator.js';
 
-/** Four hosts of one release: a cluster is made of them, a node is replaced, alive and dead, one is removed, all are stopped. */
+/**
+ * Tests one release on four hosts: creates a cluster, replaces a running and a dead node, removes a node, then stops
+ * and starts the cluster.
+ */
 export function describeOperations(suite: string, release: string): void {
   withOwnLab({ suite, hosts: 4, prefix: `o${suite[0]}${suite[1]}` }, `RabbitMQ ${release}`, (lab) =>
     operations(lab, release),
@@ -64,7 +67,7 @@ function operations(lab: () => Lab, release: string): void {
   };
   const replicated = release === '3.8.9' ? ['quorum'] : ['quorum', 'stream'];
 
-  test('create-cluster: refuses a different cookie, copies it on request, and resumes after a kill during the import', async () => {
+  test('create-cluster: refuses another cookie, syncs it on request, and resumes a killed import', async () => {
     const [one, two, three] = hosts;
     for (const host of [two, three]) await host.run(['sh', '-c', anotherCookie]);
     const refused = await command('create-cluster', one.node, two.node, three.node, '--yes');
@@ -72,7 +75,7 @@ function operations(lab: () => Lab, release: string): void {
     expect(refused.events).toContainEqual(expect.objectContaining({ check: 'cookie', level: 'blocker' }));
     const definitions = file('definitions.json', JSON.stringify({ vhosts: [{ name: 'shop' }] }));
     const password = file('password', 'a-secret-of-the-test');
-    const gifts = [
+    const setupOptions = [
       '--definitions',
       definitions,
       '--admin',
@@ -82,7 +85,7 @@ function operations(lab: () => Lab, release: string): void {
       '--guest',
       'delete',
     ];
-    const all = ['create-cluster', one.node, two.node, three.node, '--sync-cookie', '--name', 'made', ...gifts];
+    const all = ['create-cluster', one.node, two.node, three.node, '--sync-cookie', '--name', 'made', ...setupOptions];
     await killedIn('import', ...all);
     expectDone(await command('create-cluster', 'resume'));
     await expectMembers(one, two, three);
@@ -155,13 +158,13 @@ function operations(lab: () => Lab, release: string): void {
     expectDone(ended);
     await expectMembers(one, two, three);
     const left = Object.entries(await replicas(one)).filter(([, nodes]) => nodes.includes(four.node));
-    const told = ended.events.filter(({ event }) => event === 'warning').map((event) => JSON.stringify(event));
-    // Its stream coordinator asks the dead one to stop the replica, every ten seconds and for good.
-    const keepsTheDead = release === '3.10.8';
-    expect(left.map(([name]) => name)).toEqual(keepsTheDead ? ['kept-stream'] : []);
-    expect(told.some((text) => text.includes('as a replica of kept-stream'))).toBe(keepsTheDead);
-    // Of four replicas, one of them gone, a second one that is down would be too many.
-    if (keepsTheDead) await asAdministrator(lab(), one)('DELETE', 'queues/%2F/kept-stream');
+    const warnings = ended.events.filter(({ event }) => event === 'warning').map((event) => JSON.stringify(event));
+    // The stream coordinator of 3.10.8 asks the dead node to stop its replica every ten seconds, forever.
+    const keepsDeadReplica = release === '3.10.8';
+    expect(left.map(([name]) => name)).toEqual(keepsDeadReplica ? ['kept-stream'] : []);
+    expect(warnings.some((text) => text.includes('as a replica of kept-stream'))).toBe(keepsDeadReplica);
+    // One of the stream's four replicas is dead, so it would lose its majority when the next test stops a node.
+    if (keepsDeadReplica) await asAdministrator(lab(), one)('DELETE', 'queues/%2F/kept-stream');
   });
 
   test('remove-node: removes a dead node, resuming after a kill', async () => {
@@ -189,12 +192,12 @@ function operations(lab: () => Lab, release: string): void {
     await expectMembers(one, two);
   });
 
-  /** The others know it; that may take as long as the net tick. */
+  /** Waits until `by` sees `host` as down, which may take up to net_ticktime. */
   const seenDown = (by: LabHost, host: LabHost) =>
     until(`${by.name} sees ${host.name} down`, async () => !(await runningMembers(by)).includes(host.node));
 }
 
-/** As it was before it was ever a member. */
+/** Resets the host to a blank node that was never a member. */
 async function fresh(host: LabHost): Promise<void> {
   await host.reset();
 }

@@ -1,8 +1,8 @@
 import type { RunEvent } from '../../src/operations/engine/event.js';
 
 /**
- * The benchmark of a run: how much of it was our own, and how much the nodes' stopping, installing, starting and catching
- * up. Never part of pass or fail.
+ * Prints rabbitctl's share of a run's duration. The rest is spent waiting for nodes to stop, install, start and catch
+ * up. This benchmark never fails a test.
  */
 export function printShare(name: string, events: readonly RunEvent[]): void {
   const ended = events.at(-1);

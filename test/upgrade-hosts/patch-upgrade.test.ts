@@ -49,7 +49,7 @@ withLab('trixie', 'a rolling upgrade within a series', (lab) => {
     expect(held.map(({ stdout }) => stdout)).toEqual(['', '', '']);
   });
 
-  test('a second time there is nothing to do', async () => {
+  test('a second run has nothing to do', async () => {
     const { code, events } = await operator.run(
       ...['rolling-upgrade', '--to', versions.patch1, '--yes', '--detailed-exit-codes'],
     );

@@ -36,15 +36,15 @@ withLab('trixie', 'a run that is refused', (lab) => {
 
   const publishAll = async (...more: readonly string[]) =>
     publish(lab(), [...(await presentPackages(lab().suite)), ...(await patchedPackages(lab().suite)), ...more]);
-  const asks = async (target: string, user?: string) => {
+  const tryUpgrade = async (target: string, user?: string) => {
     const operator = new UpgradeOperator(lab(), user);
     undo.push(async () => operator.leave());
     return operator.run('rolling-upgrade', '--to', target, '--yes');
   };
-  /** Runs it as it stands, and nothing is touched. */
+  /** Runs an upgrade, expects it to change nothing, and returns its blockers. */
   const refused = async (target = versions.patch1, user?: string): Promise<readonly Blocker[]> => {
     const before = await stateOf(lab());
-    const ran = await asks(target, user);
+    const ran = await tryUpgrade(target, user);
     expect(await stateOf(lab())).toEqual(before);
     return blockersOf(ran);
   };
@@ -52,13 +52,13 @@ withLab('trixie', 'a run that is refused', (lab) => {
   test.runIf(runsTier('all'))('4.0 → 4.3: names the supported path and the override', async () => {
     undo.push(() => publishAll());
     await publishAll(...(await packagesOf('trixie', 'forky')));
-    const [blocker] = of('path', await refused('4.3.6'));
+    const [blocker] = fromCheck('path', await refused('4.3.6'));
     expect(blocker?.message).toContain('4.0 → 4.2 → 4.3');
     expect(blocker?.override).toBe('unsupported-path');
   });
 
   test('a downgrade, which no option allows', async () => {
-    const [lower] = of('path', await refused('4.0.4'));
+    const [lower] = fromCheck('path', await refused('4.0.4'));
     expect(lower).toMatchObject({ message: expect.stringContaining('4.0.5 → 4.0.4 is a downgrade') });
     expect(lower).not.toHaveProperty('override');
   });
@@ -75,14 +75,14 @@ withLab('trixie', 'a run that is refused', (lab) => {
     const watermark = (value: string) => toolSays(hosts.two, 'set_vm_memory_high_watermark', value);
     undo.push(() => watermark('0.6'));
     await watermark('0.00001');
-    const [blocker] = of('alarms', await refused());
+    const [blocker] = fromCheck('alarms', await refused());
     expect(blocker?.message).toContain(`${hosts.two.node} has a memory alarm`);
   });
 
   test.runIf(runsTier('all'))('a node that is down', async () => {
     undo.push(() => hosts.three.startBroker());
     await hosts.three.stopBroker();
-    expect(of('membership', await refused())).toMatchObject([
+    expect(fromCheck('membership', await refused())).toMatchObject([
       { node: hosts.three.node, message: expect.stringContaining('is down') },
     ]);
   });
@@ -90,7 +90,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
   test('a quorum queue with one replica: names the queue and the override', async () => {
     undo.push(() => deleteQueue('lonely'));
     await declareQueue('lonely', { 'x-quorum-initial-group-size': 1 });
-    expect(of('quorum', await refused())).toMatchObject([
+    expect(fromCheck('quorum', await refused())).toMatchObject([
       { lasting: 'structural', message: expect.stringContaining('lonely'), override: 'unavailable-queues' },
     ]);
   });
@@ -99,7 +99,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
     undo.push(() => deleteQueue('wounded'));
     await declareQueue('wounded', {});
     await toolSays(hosts.three, 'eval', `ra:stop_server(quorum_queues, {'%2F_wounded', node()}).`);
-    const found = of('quorum', await refused());
+    const found = fromCheck('quorum', await refused());
     expect(found.map(({ node }) => node)).toEqual(expect.arrayContaining([hosts.one.node, hosts.two.node]));
     for (const blocker of found) {
       expect(blocker).toMatchObject({ lasting: 'transient', message: expect.stringContaining('wounded') });
@@ -108,7 +108,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
   });
 
   test('a version that the repository does not have', async () => {
-    const found = of('packages', await refused('4.0.9'));
+    const found = fromCheck('packages', await refused('4.0.9'));
     expect(found.map(({ node }) => node).toSorted()).toEqual(lab().hosts.map(({ node }) => node));
     expect(found[0]?.message).toContain('4.0.9');
   });
@@ -134,7 +134,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
   test.each(runsTier('all') ? ['nosudo', 'pwsudo'] : ['nosudo'])(
     'a login that cannot become root: %s',
     async (user) => {
-      const found = of('reach', await refused(versions.patch1, user));
+      const found = fromCheck('reach', await refused(versions.patch1, user));
       expect(found.map(({ node }) => node).toSorted()).toEqual(lab().hosts.map(({ node }) => node));
       expect(found[0]?.message).toContain('sudo');
     },
@@ -143,7 +143,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
   test('a disk too small for the packages: names the node, and the option', async () => {
     undo.push(() => hosts.two.run(['umount', '/var/cache/apt/archives']));
     await hosts.two.run(['mount', '-t', 'tmpfs', '-o', 'size=50m', 'tmpfs', '/var/cache/apt/archives']);
-    expect(of('disk', await refused())).toMatchObject([
+    expect(fromCheck('disk', await refused())).toMatchObject([
       { node: hosts.two.node, message: expect.stringContaining('50 MB'), override: 'small-disk' },
     ]);
   });
@@ -155,7 +155,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
     const argv = ['rolling-upgrade', '--to', versions.patch1, '--yes', '--hook-before', 'sleep 60'];
     await runAndAct(other, argv, { event: 'state', state: 'hook-before' }, async (child) => {
       const { hosts: before } = await stateOf(lab());
-      const { code, stderr } = await asks(versions.patch1);
+      const { code, stderr } = await tryUpgrade(versions.patch1);
       const { hosts: after } = await stateOf(lab());
       child.kill('SIGKILL');
       expect({ code, stderr }).toEqual({ code: 75, stderr: expect.stringContaining(`process ${child.pid}`) });
@@ -169,7 +169,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
     undo.push(() => three.stopBroker());
     undo.push(() => lab().heal());
     await three.partitionFrom([one, two]);
-    // Else it takes net_ticktime until they know.
+    // Without this, the nodes notice the partition only after net_ticktime.
     await toolSays(three, 'eval', `[erlang:disconnect_node(N) || N <- nodes()].`);
     for (const host of [one, two]) await toolSays(host, 'eval', `erlang:disconnect_node('${three.node}').`);
     await until('both sides to be alone', async () => {
@@ -181,7 +181,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
       const { partitions } = JSON.parse(await toolSays(one, 'cluster_status', '--formatter', 'json'));
       return JSON.stringify(partitions).includes(three.node);
     });
-    const found = of('membership', await refused()).map(({ node, message }) => `${node} ${message}`);
+    const found = fromCheck('membership', await refused()).map(({ node, message }) => `${node} ${message}`);
     expect(found.join('\n')).toContain(`${one.node} does not see ${three.node}: the cluster is partitioned`);
   });
 
@@ -192,7 +192,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
     await lab().reset();
     await lab().formCluster();
     await Promise.all(lab().hosts.map((host) => host.run(['sh', '-c', withFlags])));
-    const [blocker] = of('flags', await refused());
+    const [blocker] = fromCheck('flags', await refused());
     expect(blocker?.message).toMatch(/stable feature flags are off: .*enable_feature_flag/s);
     expect(blocker?.override).toBe('flags-off');
   });
@@ -213,13 +213,13 @@ function blockersOf({ code, stderr, events }: Ran): readonly Blocker[] {
   return events.filter((event): event is Blocker => event.event === 'verdict' && event.level === 'blocker');
 }
 
-/** Those of one check; there is one at least. */
-function of(check: string, blockers: readonly Blocker[]): readonly Blocker[] {
+/** Returns the blockers of one check, and expects at least one. */
+function fromCheck(check: string, blockers: readonly Blocker[]): readonly Blocker[] {
   expect(blockers.map((blocker) => blocker.check)).toContain(check);
   return blockers.filter((blocker) => blocker.check === check);
 }
 
-/** As a node that was upgraded from an earlier version: only what the release requires is on. */
+/** Enables only the required feature flags, as on a node that was upgraded from an earlier version. */
 const withoutFlags = `
 mkdir -p /run/systemd/system/rabbitmq-server.service.d
 echo '[Service]\nEnvironment=RABBITMQ_FEATURE_FLAGS=' > /run/systemd/system/rabbitmq-server.service.d/flags.conf

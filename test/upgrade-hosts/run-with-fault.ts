@@ -5,7 +5,7 @@ import type { LabHost } from '../lab/lab-host.js';
 import { installedOn, installsOn, startsOn } from './cluster-of-lab.js';
 import type { Ran, UpgradeOperator } from './upgrade-operator.js';
 
-/** An event of a run, of whichever node when none is named. */
+/** An event of a run. Without `host`, it matches the event of any node. */
 export interface Moment {
   readonly event: RunEvent['event'];
   readonly state?: string;
@@ -14,11 +14,11 @@ export interface Moment {
 
 export function isAt(now: RunEvent, { event, state, host }: Moment): boolean {
   if (now.event !== event) return false;
-  const told = now as { readonly state?: string; readonly node?: string };
-  return (state === undefined || told.state === state) && (host === undefined || told.node === host.node);
+  const fields = now as { readonly state?: string; readonly node?: string };
+  return (state === undefined || fields.state === state) && (host === undefined || fields.node === host.node);
 }
 
-/** Makes a fault at the first such moment. The run stands still meanwhile: it might be over before the fault is there. */
+/** Injects a fault at the first matching event. Suspends the run meanwhile, so that it cannot finish first. */
 export async function runWithFault(
   operator: UpgradeOperator,
   argv: readonly string[],
@@ -35,7 +35,7 @@ export async function runWithFault(
   });
 }
 
-/** Does something at the first such moment, while the run goes on. */
+/** Calls `act` at the first matching event, while the run continues. */
 export async function runAndAct(
   operator: UpgradeOperator,
   argv: readonly string[],
@@ -58,7 +58,7 @@ export async function runAndAct(
   return ran;
 }
 
-/** It has ended with 75 for that reason, at that node; says what it said last. */
+/** Expects the run to have paused (exit code 75) for this reason, at this host if given. Returns its last event. */
 export function pausedIn(ran: Ran, reason: string, host?: LabHost): Extract<RunEvent, { readonly event: 'ended' }> {
   const ended = ran.events.at(-1);
   expect({ ended, blockers: blockersOf(ran) }, ran.stderr).toMatchObject({
@@ -72,7 +72,7 @@ export function pausedIn(ran: Ran, reason: string, host?: LabHost): Extract<RunE
 
 export function expectDone(ran: Ran): void {
   const last = ran.events.at(-1);
-  // Why it is not, which the comparison leaves out.
+  // Adds the run's message to a failure, because the comparison omits it.
   const why = last?.event === 'ended' ? `${last.message} ` : '';
   const blockers = blockersOf(ran).map((blocker) => JSON.stringify(blocker));
   expect(last, [why, ...blockers, ran.stderr].join('\n')).toMatchObject({ event: 'ended', outcome: 'done' });

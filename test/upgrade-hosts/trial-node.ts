@@ -33,14 +33,14 @@ export async function shellOn(host: LabHost, script: string, input = ''): Promis
   return stdout.trim();
 }
 
-/** Gives trials on these hosts the normal priority, because other tests keep the processor busy. Returns the undoing. */
+/** Runs trials on these hosts at normal priority, because other tests keep the CPU busy. Returns an undo function. */
 export async function hurryTrials(hosts: readonly LabHost[]): Promise<() => Promise<unknown>> {
   const nice = '#!/bin/sh\n[ $# -gt 0 ] || exec /usr/bin/nice\nshift 2\nexec "$@"\n';
   await Promise.all(hosts.map((host) => shellOn(host, 'cd /usr/local/bin; cat >nice; chmod 755 nice', nice)));
   return () => Promise.all(hosts.map((host) => shellOn(host, 'rm /usr/local/bin/nice')));
 }
 
-/** Everything that a trial could leave or change on a host: processes, mounts, units, packages, files. */
+/** Lists what a trial could leave or change on a host: processes, mounts, units, packages and files. */
 export const tracesOn = (host: LabHost): Promise<string> =>
   shellOn(
     host,

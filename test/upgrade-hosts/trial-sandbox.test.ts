@@ -63,7 +63,7 @@ withLab('trixie', 'the sandbox of a trial', (lab) => {
     expect(await startsOn(host)).toBe(starts);
   });
 
-  test('takes a listener on a floating address only if the machine would', async ({ onTestFinished }) => {
+  test('accepts a listener on a floating address only if the machine does', async ({ onTestFinished }) => {
     const allowBind = async (value: number) =>
       void (await shellOn(host, `unshare --mount-proc sysctl net.ipv4.ip_nonlocal_bind=${value}`));
     const undoHurry = await hurryTrials([host]);

@@ -216,7 +216,7 @@ log.syslog.ip = ${peer.address}`,
       expect(screen).toContain(`${present} → ${present}+patch2`);
     });
 
-    test('joins the blockers of a blocked run', async () => {
+    test('lists a failed trial with the other blockers of a run', async () => {
       await write('rabbitmq.conf', 'heartbeet = 30');
       const ran = await operator.run('rolling-upgrade', '--to', later, '--yes');
       expect(ran).toMatchObject({ code: 69, stdout: expect.stringMatching(/✗ path.*✗ trial/s) });

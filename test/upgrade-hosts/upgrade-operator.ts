@@ -34,13 +34,13 @@ export class UpgradeOperator {
     };
   }
 
-  /** To its end; what takes longer than a test may is ended before that, so that the test can say what it waited for. */
+  /** Runs a command to its end. Interrupts it just before the test's timeout, so that the failure shows the cause. */
   async run(...argv: readonly string[]): Promise<Ran> {
     const { child, ended } = this.start(argv);
     const tooLate = setTimeout(() => child.kill('SIGINT'), longest);
     try {
       const ran = await ended;
-      // The sweeps hold every real answer against the schema of `-o json`. Loading the commands takes seconds.
+      // Only the sweeps validate each answer against the `-o json` schema, because loading the commands takes seconds.
       if (runsTier('all') && ran.stdout !== '')
         await (await import('../output/schemas.js')).expectRegularOutput(argv, ran.stdout, ran.code);
       return ran;
@@ -59,7 +59,7 @@ export class UpgradeOperator {
     await until(`${planArgv.join(' ')} to find no blocker`, isUnblocked, { seconds: 180, every: 1000 });
   }
 
-  /** With `onEvent` one may act as soon as something has happened. */
+  /** Starts a command. `onEvent` receives each event as soon as it is printed. */
   start(argv: readonly string[], onEvent?: (event: RunEvent, child: ChildProcess) => void): Running {
     const skipsTrial = !this.withTrial && argv.includes('rolling-upgrade') && argv.includes('--to');
     const [program = '', ...rest] = programArgv([...argv, ...(skipsTrial ? ['--skip-trial'] : []), '--json']);
@@ -71,7 +71,7 @@ export class UpgradeOperator {
       line += text;
       const lines = line.split('\n');
       line = lines.pop() ?? '';
-      // Reports and lists are JSON, too, but no events.
+      // Reports and lists are JSON too, but they are not events.
       for (const whole of lines.filter((text) => text.startsWith('{"version":1,"time"'))) {
         const event = JSON.parse(whole) as RunEvent;
         events.push(event);
@@ -92,10 +92,10 @@ export class UpgradeOperator {
   }
 }
 
-/** In ms; tests have 1200 s. */
+/** The time limit of a command, in ms. Tests time out after 1200 s. */
 const longest = 1_140_000;
 
-/** For the message of a test that failed: the errors, and the last of the events. */
+/** Returns stderr and the last events of a run, for the message of a failed test. */
 export function toldBy({ stderr, events }: Ran): string {
   return [stderr, ...events.slice(-25).map((event) => JSON.stringify(event))].join('\n');
 }

@@ -5,20 +5,21 @@ import type { LabHost } from '../lab/lab-host.js';
 import { until } from '../lab/until.js';
 
 /**
- * All run, by the word of each; none is drained, nothing is alarmed or held, and no run has left a lock. Asked over HTTP, for
- * a tool costs a second of processor time each; what a node tells of itself there is up to five seconds old.
+ * Expects every node to report all nodes as running, not drained and without alarms, and expects no package hold or
+ * lock. Asks over HTTP, because each node tool costs a second of CPU time. It polls, because the statistics are up to
+ * five seconds old.
  */
 export async function expectWhole(lab: Lab): Promise<void> {
   const { hosts } = lab;
   const whole = hosts.map(({ node }) => ({ ...inService, name: node }));
   const columns = Object.keys({ name: '', ...inService }).join();
   const seen = hosts.map(async (host) => {
-    await until(`every node to be in service by the word of ${host.name}`, async () => {
+    await until(`${host.name} to report every node in service`, async () => {
       const nodes = (await asAdministrator(lab, host)('GET', `nodes?columns=${columns}`)) as readonly {
         readonly name: string;
       }[];
-      const told = nodes.map((node) => ({ ...notTold, ...node }));
-      expect(told.toSorted((one, other) => one.name.localeCompare(other.name))).toEqual(whole);
+      const reported = nodes.map((node) => ({ ...defaults, ...node }));
+      expect(reported.toSorted((one, other) => one.name.localeCompare(other.name))).toEqual(whole);
       return true;
     });
     expect((await host.run(['apt-mark', 'showhold'])).stdout).toBe('');
@@ -26,8 +27,8 @@ export async function expectWhole(lab: Lab): Promise<void> {
   await Promise.all([...seen, expectNoLock(lab)]);
 }
 
-/** By 3.x, of which none is drained where this is asked. */
-const notTold = { being_drained: false };
+/** 3.x may omit being_drained. No 3.x node is drained when tests call `expectWhole`. */
+const defaults = { being_drained: false };
 const inService = { running: true, being_drained: false, mem_alarm: false, disk_free_alarm: false };
 
 async function expectNoLock(lab: Lab): Promise<void> {
@@ -35,7 +36,7 @@ async function expectNoLock(lab: Lab): Promise<void> {
     expect(JSON.stringify(await asAdministrator(lab, host)('GET', 'global-parameters'))).not.toContain('rabbitctl_');
 }
 
-/** It runs and takes clients, by its peers' word and by a message that a quorum queue of all nodes confirms through it. */
+/** Expects the node to be running and not drained, and to pass a confirmed message through a new quorum queue. */
 export async function expectServing(lab: Lab, host: LabHost): Promise<void> {
   const ask = asAdministrator(lab, host);
   expect(await ask('GET', `nodes/${host.node}?columns=running,being_drained`)).toEqual({
@@ -54,7 +55,7 @@ export async function expectServing(lab: Lab, host: LabHost): Promise<void> {
   await ask('DELETE', queue);
 }
 
-/** After a test that failed: everything is started, and nothing of its run is left. Packages are put back elsewhere. */
+/** Cleans up after a failed test: starts and revives all nodes, and removes the lock. Does not restore packages. */
 export async function makeWhole({ hosts }: Lab): Promise<void> {
   await Promise.all(hosts.map((host) => host.startSsh()));
   for (const host of hosts) {
@@ -72,5 +73,5 @@ export async function makeWhole({ hosts }: Lab): Promise<void> {
   await Promise.all([...locks, ...inService]);
 }
 
-/** RabbitMQ's own default. */
+/** RabbitMQ's default free disk space limit. */
 export const usualLimit = '50MB';
