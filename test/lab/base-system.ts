@@ -20,7 +20,7 @@ const users = [
   { name: 'nosudo', sudo: '' },
 ];
 
-/** Mounts that systemd cannot make in a container, and would call itself degraded for. */
+/** systemd cannot mount these in a container and would report itself as degraded. */
 const masked = ['dev-hugepages.mount', 'sys-fs-fuse-connections.mount'];
 
 /** Part of the cache's file name, so that a changed recipe makes a new base system. */
@@ -31,19 +31,19 @@ const recipe = createHash('sha256')
 
 export interface BaseSystem {
   readonly directory: string;
-  /** RabbitMQ's, as this suite carries it today. */
+  /** The RabbitMQ version that the suite currently ships. */
   readonly version: string;
 }
 
 export const loginUsers: readonly string[] = users.map(({ name }) => name);
 
-/** This suite cannot be had here: no mirror carries it, or none is reached. */
+/** No reachable mirror has this suite. */
 export class SuiteUnavailable extends Error {}
 
-/** A Debian of this suite with RabbitMQ, made once and kept between runs. Never written to: hosts lie over it. */
+/** Builds a Debian root with RabbitMQ once and caches it. It stays read-only: each host mounts an overlay on it. */
 export async function baseSystem(suite: string, report: Report): Promise<BaseSystem> {
   const directory = join(labRoot, 'base', `${suite}-${recipe}`);
-  // Two suites may be made at once, one suite only by one process.
+  // Different suites may be built concurrently, but only one process builds each.
   await withLock(join(labRoot, 'base', `${suite}.lock`), async () => {
     if (existsSync(directory)) return;
     const seconds = stopwatch();
@@ -61,11 +61,11 @@ export async function baseSystem(suite: string, report: Report): Promise<BaseSys
   return { directory, version: rabbitVersion(directory) };
 }
 
-/** Throws SuiteUnavailable when no mirror gives it. */
+/** Throws SuiteUnavailable if no mirror has the suite. */
 export async function debootstrap(suite: string, directory: string, what: readonly string[]): Promise<void> {
   const options = [...what, '--aptopt=Acquire::Check-Valid-Until "false"'];
   const failures: string[] = [];
-  // mmdebstrap's own mirror first, then the one that this machine installs from.
+  // Tries mmdebstrap's default mirror first, then this machine's mirror.
   for (const mirror of [[], ...(await machineMirror())]) {
     const { code, stderr } = await tryRun(['mmdebstrap', ...options, suite, directory, ...mirror]);
     if (code === 0) return;
@@ -75,7 +75,7 @@ export async function debootstrap(suite: string, directory: string, what: readon
   throw new SuiteUnavailable(`${suite}: skipped, no base system can be made: ${[...new Set(failures)].join('; ')}`);
 }
 
-/** The address from which this machine gets Debian's main component, if it says so. */
+/** The URL of this machine's mirror for Debian's main component, if apt reports one. */
 export async function machineMirror(): Promise<string[][]> {
   const format = '$(ORIGIN) $(COMPONENT) $(REPO_URI)';
   const { stdout } = await tryRun(['apt-get', 'indextargets', '--format', format, 'Created-By: Packages']);
@@ -86,14 +86,14 @@ export async function machineMirror(): Promise<string[][]> {
 
 async function addUsers(root: string): Promise<void> {
   for (const { name, sudo } of users) {
-    // "*" is a password that nothing matches, in an account that is not locked: keys work.
+    // "*" matches no password but does not lock the account, so keys work.
     await run(['chroot', root, 'useradd', '--create-home', '--shell', '/bin/bash', '--password', '*', name]);
     await run(['chroot', root, 'install', '-d', '-o', name, '-g', name, '-m', '700', `/home/${name}/.ssh`]);
     if (sudo) writeFileSync(join(root, 'etc/sudoers.d', name), sudo, { mode: 0o440 });
   }
 }
 
-/** For the service, by its manager: the broker's own files are as its package has them. */
+/** Disables busy waiting through systemd's default environment, so the broker's files stay as packaged. */
 function calmBrokers(root: string): void {
   const directory = join(root, 'etc/systemd/system.conf.d');
   mkdirSync(directory, { recursive: true });

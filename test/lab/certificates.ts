@@ -6,7 +6,7 @@ import { labPlaces } from './places.js';
 
 const elliptic = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-days', '30'];
 
-/** A CA of the lab's own, and for each host a certificate for its name and its address. */
+/** Creates a CA for the lab, and a certificate for each host's name and address. */
 export async function makeCertificates(lab: LabRecord): Promise<void> {
   const { directory } = labPlaces(lab.prefix);
   await makeAuthority(directory, `rabbitctl lab ${lab.prefix}`);
@@ -14,13 +14,13 @@ export async function makeCertificates(lab: LabRecord): Promise<void> {
     await makeCertificate(directory, name, `DNS:${name}, DNS:localhost, IP:${address}`);
 }
 
-/** ca.pem and ca.key in that directory. */
+/** Writes ca.pem and ca.key to the directory. */
 export async function makeAuthority(directory: string, name: string): Promise<void> {
   const files = ['-keyout', join(directory, 'ca.key'), '-out', join(directory, 'ca.pem')];
   await run(['openssl', 'req', '-x509', ...elliptic, '-subj', `/CN=${name}`, ...files]);
 }
 
-/** NAME.pem and NAME.key, signed by the authority of the directory; `alternatives` are `DNS:mq1, IP:10.0.0.1`. */
+/** Writes NAME.pem and NAME.key, signed by the directory's CA. Example of `alternatives`: `DNS:mq1, IP:10.0.0.1`. */
 export async function makeCertificate(directory: string, name: string, alternatives: string): Promise<void> {
   const file = (ending: string) => join(directory, `${name}.${ending}`);
   const [caFile, caKey] = ['ca.pem', 'ca.key'].map((each) => join(directory, each)) as [string, string];

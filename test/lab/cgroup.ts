@@ -2,8 +2,8 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync } from 'nod
 import { join } from 'node:path';
 
 /**
- * A group of its own for one host, in each hierarchy that systemd uses.
- * Without it all hosts would share our group, and the systemd of one would count and kill processes of another.
+ * Creates a control group for the host in each hierarchy that systemd uses. Otherwise all hosts would share our group,
+ * and one host's systemd would count and kill another host's processes.
  */
 export function makeControlGroups(host: string): string[] {
   const groups = controlGroups(host);
@@ -11,17 +11,17 @@ export function makeControlGroups(host: string): string[] {
   return groups;
 }
 
-/** Removes what a host leaves behind; its processes are gone by now. */
+/** Call it after the host's processes have ended. */
 export function removeControlGroups(host: string): void {
   for (const group of controlGroups(host)) if (existsSync(group)) removeTree(group);
 }
 
-/** The groups of one host; without a name, the groups that those of all hosts are in. */
+/** The control groups of one host. Without a name, returns the parent groups of all hosts. */
 export function controlGroups(host = ''): string[] {
   return mountPoints().map((mountPoint) => join(mountPoint, 'rabbitctl-lab', host));
 }
 
-/** Where the unified hierarchy is mounted, and the old one that carries names only, if there is one. */
+/** The mount points of the unified hierarchy and, if present, the legacy `name=systemd` hierarchy. */
 function mountPoints(): string[] {
   return readFileSync('/proc/self/mounts', 'utf8')
     .split('\n')
@@ -37,7 +37,7 @@ function removeTree(group: string): void {
   removeOnceEmpty(group);
 }
 
-/** The kernel takes a process out of its group a moment after it has ended: on a busy machine that can last. */
+/** Retries, because the kernel removes an ended process from its group with a delay that grows on a busy machine. */
 function removeOnceEmpty(group: string): void {
   for (let tries = 0; ; tries++) {
     try {

@@ -14,14 +14,14 @@ export interface StartOptions {
   readonly deadline?: number | undefined;
 }
 
-/** Runs a program to its end; any exit code but 0 is an error that carries what the program said. */
+/** Runs a program and returns its stdout. Throws an error with the program's output if the exit code is not 0. */
 export async function run(argv: readonly string[], options: StartOptions = {}): Promise<string> {
   const { stdout, stderr, code } = await tryRun(argv, options);
   if (code !== 0) throw new Error(`${argv.join(' ')} ended with ${code}: ${(stderr || stdout).trim()}`);
   return stdout;
 }
 
-/** Runs a program to its end and hands back whatever came of it. */
+/** Runs a program and returns its output and exit code, even if it fails. */
 export function tryRun(argv: readonly string[], options: StartOptions = {}): Promise<Finished> {
   const [program = '', ...rest] = argv;
   return new Promise((resolve, reject) => {

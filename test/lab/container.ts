@@ -7,10 +7,10 @@ import { namespaceOf } from './network.js';
 import { hostPlaces } from './places.js';
 import { until } from './until.js';
 
-/** Lays the host's root together: what it writes goes to its own layer, never to the base system. */
+/** Mounts the host's root as an overlay. The host writes to its own layer, never to the base system. */
 export async function mountRoot(prefix: string, host: string, base: string): Promise<string> {
   const { upper, work, root } = hostPlaces(prefix, host);
-  // The layer's own directory becomes the host's "/", which everybody must be able to enter.
+  // The upper directory becomes the host's "/", which all users must be able to enter.
   for (const directory of [upper, work, root]) mkdirSync(directory, { recursive: true, mode: 0o755 });
   const layers = `lowerdir=${base},upperdir=${upper},workdir=${work}`;
   await run(['mount', '-t', 'overlay', 'rabbitctl-lab', '-o', layers, root]);
@@ -21,7 +21,7 @@ export async function unmountRoot(prefix: string, host: string): Promise<void> {
   const { root } = hostPlaces(prefix, host);
   const isMounted = () => readFileSync('/proc/self/mounts', 'utf8').includes(` ${root} `);
   if (!isMounted()) return;
-  // The kernel lets go of a host's files a moment after its last process.
+  // The kernel releases a host's files shortly after its last process ends.
   await until(`${root} to be unmounted`, async () => (await tryRun(['umount', root])).code === 0 || !isMounted());
 }
 
@@ -40,15 +40,15 @@ export async function boot(prefix: string, host: string): Promise<void> {
   await once(child, 'spawn');
   child.unref();
   await until(`${host} to boot`, () => child.exitCode !== null || leader(prefix, host) !== undefined);
-  if (child.exitCode !== null) throw new Error(`${host} does not boot: ${lastWords(prefix, host)}`);
+  if (child.exitCode !== null) throw new Error(`${host} does not boot: ${consoleTail(prefix, host)}`);
 }
 
-/** Ends the host at once, as if its plug were pulled, and clears away what it had from this machine. */
+/** Kills the host like a power failure, and removes its control groups and runtime files. */
 export async function pullPlug(prefix: string, host: string): Promise<void> {
   const supervisor = supervisorOf(prefix, host);
   if (supervisor !== undefined) {
     const first = leader(prefix, host);
-    // With the host's first process all others go; then systemd-nspawn ends by itself.
+    // Killing the host's init kills all its processes; then systemd-nspawn exits.
     if (first !== undefined) kill(first);
     else kill(supervisor);
     await until(`${host} to be off`, () => supervisorOf(prefix, host) === undefined, { every: 50 });
@@ -57,8 +57,8 @@ export async function pullPlug(prefix: string, host: string): Promise<void> {
   rmSync(`/run/systemd/nspawn/propagate/${machineName(host)}`, { recursive: true, force: true });
 }
 
-/** The end of what the host wrote to its console. */
-export function lastWords(prefix: string, host: string): string {
+/** The last lines of the host's console output. */
+export function consoleTail(prefix: string, host: string): string {
   return readFileSync(hostPlaces(prefix, host).console, 'utf8').trim().split(/\r?\n/).slice(-10).join('\n');
 }
 
@@ -71,7 +71,7 @@ export function runInside(prefix: string, host: string, argv: readonly string[],
   return tryRun([...enter(prefix, host), ...argv], options);
 }
 
-/** The beginning of a command line that goes on inside the host. */
+/** The prefix that runs a command inside the host. */
 export function enter(prefix: string, host: string): string[] {
   const first = leader(prefix, host);
   if (first === undefined) throw new Error(`${host} is off`);
@@ -95,7 +95,7 @@ function nspawnCommand(prefix: string, host: string): string[] {
   ];
 }
 
-/** The pid of systemd-nspawn: the one that boots this host's root, whichever process started it. */
+/** The pid of the systemd-nspawn that runs this host, whichever process started it. */
 function supervisorOf(prefix: string, host: string): number | undefined {
   const end = `\0--directory\0${hostPlaces(prefix, host).root}\0`;
   return processes().find((pid) => {
@@ -108,7 +108,7 @@ function supervisorOf(prefix: string, host: string): number | undefined {
   });
 }
 
-/** The pid, seen from here, of the host's first process. */
+/** The pid of the host's init process in this machine's pid namespace. */
 function leader(prefix: string, host: string): number | undefined {
   const supervisor = supervisorOf(prefix, host);
   return supervisor === undefined ? undefined : processes().find((pid) => isInit(pid, supervisor));

@@ -33,7 +33,7 @@ export function installMissing(packages: readonly string[], report: Report): Pro
   });
 }
 
-/** Installs packages that bring a service, and leaves the service alone: not started now, nor at the next boot. */
+/** Installs packages without starting their service, now or at the next boot. */
 export async function installWithoutStarting(
   packages: readonly string[],
   service: string,
@@ -42,7 +42,7 @@ export async function installWithoutStarting(
   const policy = '/usr/sbin/policy-rc.d';
   if ((await Promise.all(packages.map(isInstalled))).every(Boolean)) return;
   const ours = !existsSync(policy);
-  // 101 tells the packages' scripts that nothing may be started.
+  // Exit code 101 forbids package scripts to start services.
   if (ours) writeFileSync(policy, '#!/bin/sh\nexit 101\n', { mode: 0o755 });
   try {
     await installMissing(packages, report);

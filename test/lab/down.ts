@@ -7,7 +7,7 @@ import { removeBridge, removeHostNetwork } from './network.js';
 import { labPlaces, labRoot } from './places.js';
 import type { Report } from './report.js';
 
-/** Ends a lab's hosts and removes all there was of them; does nothing when that has happened already. */
+/** Stops a lab's hosts and removes their networks and files. Does nothing if the lab is already down. */
 export async function takeDown(lab: LabRecord): Promise<void> {
   await withLock(join(labRoot, `down-${lab.prefix}.lock`), async () => {
     if (readRecord(lab.prefix)?.id !== lab.id) return;
@@ -17,12 +17,12 @@ export async function takeDown(lab: LabRecord): Promise<void> {
       await removeHostNetwork(name);
     }
     await removeBridge(lab.prefix);
-    // The record goes last, with everything else: until here a second attempt can finish the work.
+    // Removes the record last, so that a second attempt can finish an interrupted cleanup.
     rmSync(labPlaces(lab.prefix).directory, { recursive: true });
   });
 }
 
-/** Takes down the labs whose process died without doing so. */
+/** Takes down the labs whose owner process has died. */
 export async function clearLeftBehind(report: Report): Promise<void> {
   for (const lab of allRecords().filter(isLeftBehind)) {
     report(`${lab.prefix}: taking down what an earlier run left behind`);

@@ -7,10 +7,10 @@ import { labRoot } from './places.js';
 import type { Report } from './report.js';
 import { until } from './until.js';
 
-/** Podman's default runtime, crun, does not start where runc does. */
+/** Podman's default runtime, crun, fails to start on machines where runc works. */
 const podman = ['podman', '--runtime', 'runc'];
 
-/** A container of Podman over a base system, with a broker in it: no network, no systemd, no SSH. */
+/** A Podman container that runs a broker on a base system, without network, systemd or SSH. */
 export class EngineContainer {
   readonly name: string;
   readonly node: string;
@@ -38,7 +38,7 @@ export class EngineContainer {
     return container;
   }
 
-  /** Runs a program inside, as root; any exit code is an answer. */
+  /** Runs a program in the container as root. Does not throw on a non-zero exit code. */
   run(argv: readonly string[]): Promise<Finished> {
     return tryRun([...this.exec, ...argv]);
   }
@@ -57,7 +57,7 @@ export class EngineContainer {
     await run([
       ...[...podman, 'run', '--detach', '--name', this.name, '--hostname', this.name],
       ...['--add-host', `${this.name}:127.0.0.1`, '--network=none'],
-      // More than this machine's own container allows would be refused.
+      // The limits must not exceed those of the container that this machine may itself run in.
       ...['--ulimit', 'nofile=1024:1024', '--ulimit', 'nproc=1000:1000'],
       ...['--rootfs', root, 'sleep', 'infinity'],
     ]);

@@ -1,8 +1,8 @@
 /**
- * For an Erlang VM that shares its processors with many others: it does not wait busily. 3.8.9's brokers do, of themselves, and
- * three take one and a half cores; so do all tools, for a third of their processor time.
+ * Disables busy waiting in an Erlang VM that shares its processors. By default three 3.8.9 brokers use 1.5 cores for
+ * busy waiting, and every node tool spends a third of its CPU time on it.
  */
 export const calm = '+sbwt none +sbwtdcpu none +sbwtdio none';
 
-/** With one scheduler of each kind and small tables a tool starts faster, too; what it does is the same. */
+/** One scheduler of each kind and small tables also make a node tool start faster, with the same behaviour. */
 export const calmTool = `+S 1:1 +SDcpu 1:1 +SDio 1 +P 4096 +Q 4096 ${calm}`;

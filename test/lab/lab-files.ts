@@ -4,13 +4,13 @@ import { run } from './child-process.js';
 import type { LabRecord } from './lab-record.js';
 import { hostPlaces, labPlaces } from './places.js';
 
-/** Makes the key with which all users of all hosts may log in. */
+/** Creates the SSH key that all users of all hosts accept. */
 export async function makeLoginKey(prefix: string): Promise<void> {
   const { keyFile } = labPlaces(prefix);
   await run(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-C', `rabbitctl lab ${prefix}`, '-f', keyFile]);
 }
 
-/** Writes the files with which ssh and rabbitctl find the hosts of a lab. Host keys exist by now. */
+/** Writes the files that ssh and rabbitctl need to reach a lab's hosts. The host keys must already exist. */
 export function writeLabFiles(lab: LabRecord): void {
   const places = labPlaces(lab.prefix);
   const write = (file: string, text: string) => writeFileSync(file, text, { mode: 0o600 });
@@ -46,7 +46,7 @@ function knownHosts({ prefix, hosts }: LabRecord): string {
     .join('');
 }
 
-/** Names need not resolve on this machine: each node's addresses are given. */
+/** Lists each node's address, so host names need not resolve on this machine. */
 function rabbitctlConfig({ prefix, hosts, username, tls }: LabRecord): string {
   const places = labPlaces(prefix);
   const scheme = tls ? 'https' : 'http';

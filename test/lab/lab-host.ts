@@ -13,12 +13,12 @@ const calmEnvironment = `echo '${calmTools}' >> /etc/environment
 echo 'Defaults env_file=/etc/environment' > /etc/sudoers.d/environment`;
 
 /**
- * Up to 3.12, every run of a tool starts a second Erlang VM which does nothing but start epmd (rabbit_nodes_common's
- * ensure_epmd). Half of all that tests started were those; this does the same without a VM.
+ * Up to 3.12, every run of a node tool starts a second Erlang VM only to start epmd (rabbit_nodes_common's
+ * ensure_epmd). Those were half of all VMs that the tests started. This line starts epmd without a VM.
  */
 const startEpmd = 'case "$*" in *"-sname epmd-starter-"*) exec epmd -daemon ;; esac';
 
-/** One host that is up: a machine of its own as far as RabbitMQ, systemd and sshd can tell. */
+/** A running host. To RabbitMQ, systemd and sshd it looks like a separate machine. */
 export class LabHost {
   /** `mq1`. */
   readonly name: string;
@@ -36,23 +36,23 @@ export class LabHost {
     this.#record = record;
   }
 
-  /** Runs a program on the host as root, without SSH; any exit code is an answer. */
+  /** Runs a program on the host as root, without SSH. Does not throw on a non-zero exit code. */
   run(argv: readonly string[], options: StartOptions = {}): Promise<Finished> {
     return runInside(this.#lab.prefix, this.name, argv, options);
   }
 
-  /** Runs one of RabbitMQ's own tools as its own user, as an operator on the host would. */
+  /** Runs a node tool as the user rabbitmq, as an operator on the host would. */
   tool(name: string, argv: readonly string[], options: StartOptions = {}): Promise<Finished> {
     const asRabbitmq = ['runuser', '-u', 'rabbitmq', '--', 'env', 'HOME=/var/lib/rabbitmq', calmTools];
     return this.run([...asRabbitmq, `/usr/lib/rabbitmq/bin/${name}`, ...argv], options);
   }
 
-  /** The host's own rabbitmqctl; any exit code is an answer. */
+  /** Runs the host's rabbitmqctl. Does not throw on a non-zero exit code. */
   ctl(...argv: readonly string[]): Promise<Finished> {
     return this.tool('rabbitmqctl', argv);
   }
 
-  /** Tools that are run over SSH, with sudo or without, are calm, too: for tests, not where their speed is measured. */
+  /** Applies `calmTool` to node tools that run over SSH, with or without sudo. Do not use it in benchmarks. */
   async calmTools(): Promise<void> {
     const script = `${calmEnvironment}
 sed -i '1a ${startEpmd}' /usr/lib/erlang/bin/erl /usr/lib/erlang/erts-*/bin/erl`;
@@ -72,7 +72,7 @@ ${calmEnvironment}`;
     if (code !== 0) throw new Error(`${this.name}: cannot remove RabbitMQ: ${stderr.trim()}`);
   }
 
-  /** No SSH connection is accepted from now on, and those that stand are cut. */
+  /** Stops sshd and cuts the open SSH connections. */
   async stopSsh(): Promise<void> {
     // A socket unit, where there is one, would start the daemon again.
     await this.run(['systemctl', 'stop', 'ssh.socket', 'ssh.service']);
@@ -84,7 +84,7 @@ ${calmEnvironment}`;
     await this.awaitSsh();
   }
 
-  /** The broker dies without a word, and systemd does not start it again. */
+  /** Kills the broker with SIGKILL and keeps systemd from restarting it. */
   async killBroker(): Promise<void> {
     await this.run(['systemctl', 'kill', '--signal=KILL', 'rabbitmq-server.service']);
     await this.#systemctl('stop', 'rabbitmq-server.service');
@@ -99,7 +99,7 @@ ${calmEnvironment}`;
     await this.awaitBroker();
   }
 
-  /** Packets between this host and those are lost from now on; this machine still reaches all of them. */
+  /** Drops all packets between this host and `others`. This machine still reaches all of them. */
   async partitionFrom(others: readonly LabHost[]): Promise<void> {
     for (const other of others) {
       await loseTraffic(this.name, other.address);
@@ -107,7 +107,7 @@ ${calmEnvironment}`;
     }
   }
 
-  /** Takes back every partition of this host; the other side's half is taken back by Lab.heal(). */
+  /** Stops dropping this host's outgoing packets. `Lab.heal()` does so for both sides. */
   async forgetPartitions(): Promise<void> {
     await findTraffic(this.name);
   }
@@ -141,7 +141,7 @@ ${calmEnvironment}`;
     return isOn(this.#lab.prefix, this.name);
   }
 
-  /** Back to a blank single node, whatever a test did to the broker, its files or sshd. */
+  /** Restores a blank single node, whatever a test did to the broker, its files or sshd. */
   async reset(): Promise<void> {
     await this.forgetPartitions();
     if (!this.isOn()) await boot(this.#lab.prefix, this.name);
@@ -153,12 +153,12 @@ ${calmEnvironment}`;
     await this.addAdministrator();
   }
 
-  /** Makes the lab's administrator on a blank node. */
+  /** Creates the lab's administrator on a blank node. */
   async addAdministrator(): Promise<void> {
     await addAdministrator(this.address, this.#lab);
   }
 
-  /** Many starts in a row are no reason to refuse one more. */
+  /** Resets systemd's start rate limit first, because tests start units many times in a row. */
   async #start(unit: string): Promise<void> {
     await this.run(['systemctl', 'reset-failed', unit]);
     await this.#systemctl('start', unit);

@@ -20,15 +20,15 @@ export interface LabRecord {
   readonly base: string;
   readonly subnet: string;
   readonly tls: boolean;
-  /** The administrator that is there besides guest. */
+  /** The administrator that exists in addition to guest. */
   readonly username: string;
   readonly password: string;
   readonly hosts: readonly HostRecord[];
-  /** The process with which the lab ends; none for labs started by hand. */
+  /** The lab ends with this process. Labs started by hand have no owner. */
   readonly owner?: ProcessIdentity;
 }
 
-/** The pid may have been reused. */
+/** Includes the start time, because pids are reused. */
 export interface ProcessIdentity {
   readonly pid: number;
   readonly started: string;
@@ -48,7 +48,7 @@ export function readRecord(prefix: string): LabRecord | undefined {
   }
 }
 
-/** Every lab of which there are files, up or left behind. */
+/** The records of all labs, running or left behind. */
 export function allRecords(): LabRecord[] {
   try {
     return readdirSync(labsDirectory).flatMap((prefix) => readRecord(prefix) ?? []);
@@ -61,7 +61,7 @@ export function thisProcess(): ProcessIdentity {
   return { pid: process.pid, started: startOf(process.pid) ?? '' };
 }
 
-/** A lab whose process has died was left behind. */
+/** A lab is left behind if its owner process has died. */
 export function isLeftBehind({ owner }: LabRecord): boolean {
   return owner !== undefined && !isRunning(owner);
 }
@@ -70,7 +70,7 @@ export function isRunning({ pid, started }: ProcessIdentity): boolean {
   return startOf(pid) === started;
 }
 
-/** The 22nd field of /proc/PID/stat; the second one, in parentheses, may contain anything. */
+/** Reads the start time, field 22 of /proc/PID/stat. Field 2, in parentheses, may contain any character. */
 function startOf(pid: number): string | undefined {
   try {
     const text = readFileSync(`/proc/${pid}/stat`, 'utf8');

@@ -13,18 +13,18 @@ import { labPlaces } from './places.js';
 import { disableBroker, provision } from './provision.js';
 import { type Report, reportToStderr, stopwatch } from './report.js';
 import { endWithThisProcess } from './watcher.js';
-import { allowWatches } from './watches.js';
+import { raiseInotifyLimit } from './watches.js';
 
 export interface LabOptions {
   /** A Debian release: bullseye, bookworm, trixie, forky. */
   readonly suite: string;
-  /** How many; 3 when not given. */
+  /** The number of hosts; 3 by default. */
   readonly hosts?: number;
-  /** The hosts are named PREFIX1, PREFIX2 …; letters only; mq when not given. Two labs at a time need two prefixes. */
+  /** Names the hosts PREFIX1, PREFIX2 … Letters only; mq by default. Concurrent labs need different prefixes. */
   readonly prefix?: string;
-  /** Whether all hosts have the same Erlang cookie; they do when not given. */
+  /** Whether all hosts have the same Erlang cookie; shared by default. */
   readonly cookies?: 'shared' | 'different';
-  /** The management API over TLS too, on 15671, with a CA of the lab's own. */
+  /** Also serves the management API over TLS on port 15671, with the lab's own CA. */
   readonly tls?: boolean;
   /** Hosts without RabbitMQ and Erlang that cannot resolve each other. */
   readonly bare?: boolean;
@@ -33,7 +33,7 @@ export interface LabOptions {
   readonly report?: Report;
 }
 
-/** Hosts that are up, and the files with which one reaches them. */
+/** Running hosts, and the files needed to reach them. */
 export interface Lab {
   readonly suite: string;
   readonly version: string;
@@ -51,17 +51,17 @@ export interface Lab {
   /** Only with `tls`. */
   readonly caFile: string | undefined;
   host(name: string): LabHost;
-  /** Takes back every partition. */
+  /** Removes all network partitions. */
   heal(): Promise<void>;
-  /** Every broker a blank single node again, every sshd answering, every partition healed. */
+  /** Resets every broker to a blank single node, starts sshd and removes all partitions. */
   reset(): Promise<void>;
-  /** Joins all others to the first host; they must be blank and have one cookie. */
+  /** Joins the other hosts to the first. They must be blank and share a cookie. */
   formCluster(): Promise<void>;
-  /** Ends all hosts and removes whatever there was of them. */
+  /** Stops all hosts and removes their networks and files. */
   down(): Promise<void>;
 }
 
-/** Names and subnets are the machine's, wherever a lab keeps its files. */
+/** One lock for the whole machine: labs in different directories share its names and subnets. */
 const claimLock = '/run/rabbitctl-lab.lock';
 
 /** Starts hosts and waits until SSH and the management API of each answer. */
@@ -71,7 +71,7 @@ export async function upLab(options: LabOptions): Promise<Lab> {
   const report = options.report ?? reportToStderr;
   await installMissing(['mmdebstrap', 'systemd-container', 'iproute2', 'openssh-client', 'openssl'], report);
   await clearLeftBehind(report);
-  allowWatches(report);
+  raiseInotifyLimit(report);
   const base = await baseSystem(options.suite, report);
   const record = await claim(options, base);
   const stopWatching = endWithThisProcess('lab', record.prefix, record.id);
@@ -89,13 +89,13 @@ export async function upLab(options: LabOptions): Promise<Lab> {
   return openLab(ownerless);
 }
 
-/** A lab that is up, whichever process started it. */
+/** Opens a running lab, whichever process started it. */
 export function findLab(prefix: string): Lab | undefined {
   const record = readRecord(prefix);
   return record && openLab(record);
 }
 
-/** Writes the record: from now on prefix, names and subnet are this lab's. */
+/** Writes the record, which reserves the prefix, the host names and the subnet. */
 function claim(options: LabOptions, base: { directory: string; version: string }): Promise<LabRecord> {
   const { suite, hosts = 3, prefix = 'mq', cookies = 'shared', tls = false } = options;
   if (!/^[a-z]{1,8}$/.test(prefix)) throw new Error(`"${prefix}" is no prefix: one to eight small letters`);

@@ -12,13 +12,13 @@ export function brokersDirectory(id: string): string {
   return join(tmpdir(), `rabbitctl-brokers-${id}`);
 }
 
-/** Part of the environment of every process we start, and of the epmd that these start: so we know them again. */
+/** An environment variable that identifies the brokers we start and the epmd that they start. */
 export function marker(id: string): NodeJS.ProcessEnv {
   const { pid, started } = thisProcess();
   return { [variable]: `${id} ${pid} ${started}` };
 }
 
-/** Ends whatever process carries this marker, and removes the data. */
+/** Kills all processes with this marker and removes their data. */
 export async function clearBrokers(id: string): Promise<void> {
   await until('the local brokers to end', () => {
     const pids = marked().filter((process) => process.id === id);
@@ -28,7 +28,7 @@ export async function clearBrokers(id: string): Promise<void> {
   rmSync(brokersDirectory(id), { recursive: true, force: true });
 }
 
-/** Ends the brokers whose starter died without doing so. */
+/** Kills the brokers whose owner process has died. */
 export async function clearBrokersLeftBehind(report: Report): Promise<void> {
   const left = new Set(marked().flatMap(({ id, owner }) => (isRunning(owner) ? [] : [id])));
   for (const id of left) {
@@ -66,6 +66,6 @@ function kill(pid: number): void {
   try {
     process.kill(pid, 'SIGKILL');
   } catch {
-    // Gone already, with its parent.
+    // The process has already ended with its parent.
   }
 }

@@ -1,7 +1,7 @@
 import { chownSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Writes a broker's files into its directory, and says what its environment must be to use those and no others. */
+/** Writes a broker's files to its directory. Returns the environment that makes it use only those files. */
 export function writeLocalBrokerFiles(
   directory: string,
   { name, amqpPort, managementPort }: { name: string; amqpPort: number; managementPort: number },
@@ -17,8 +17,8 @@ export function writeLocalBrokerFiles(
   const plugins = join(directory, 'enabled_plugins');
   writeFileSync(plugins, '[rabbitmq_management].\n');
   own(plugins);
-  const nothing = join(directory, 'rabbitmq-env.conf');
-  writeFileSync(nothing, '');
+  const emptyEnvFile = join(directory, 'rabbitmq-env.conf');
+  writeFileSync(emptyEnvFile, '');
   return {
     PATH: '/usr/sbin:/usr/bin:/sbin:/bin',
     LANG: 'C.UTF-8',
@@ -28,7 +28,7 @@ export function writeLocalBrokerFiles(
     RABBITMQ_DIST_PORT: String(amqpPort + 20_000),
     RABBITMQ_CONFIG_FILE: settings,
     RABBITMQ_ENABLED_PLUGINS_FILE: plugins,
-    RABBITMQ_CONF_ENV_FILE: nothing,
+    RABBITMQ_CONF_ENV_FILE: emptyEnvFile,
     RABBITMQ_MNESIA_BASE: join(directory, 'data'),
     RABBITMQ_LOG_BASE: join(directory, 'log'),
     RABBITMQ_SCHEMA_DIR: join(directory, 'schema'),

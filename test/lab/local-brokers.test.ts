@@ -18,7 +18,7 @@ describe.skipIf(reason)(`brokers on this machine${reason ? `: skipped, this mach
   });
   afterAll(() => brokers?.stop());
 
-  test('are nodes of their own, then a cluster', async () => {
+  test('start as single nodes and can form a cluster', async () => {
     const [first = '', second = ''] = brokers.names;
     expect(await running(second)).toEqual([second]);
     await brokers.formCluster();

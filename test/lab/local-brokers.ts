@@ -14,29 +14,29 @@ import { until } from './until.js';
 import { endWithThisProcess } from './watcher.js';
 
 export interface LocalBrokerOptions {
-  /** The first broker's AMQP port, the next ones follow; 5672 when not given. */
+  /** The first broker's AMQP port; 5672 by default. The other brokers use the following ports. */
   readonly amqpPort?: number;
-  /** The first broker's management port, the next ones follow; 15672 when not given. */
+  /** The first broker's management port; 15672 by default. The other brokers use the following ports. */
   readonly managementPort?: number;
   /** The prefix of the node names; test_rabbit by default. */
   readonly name?: string;
   readonly report?: Report;
 }
 
-/** Brokers on this machine, as a developer starts them for a cluster without hosts. */
+/** Brokers that run directly on this machine, like a developer's local cluster. */
 export interface LocalBrokers {
-  /** `test_rabbit_1@machine`, as the brokers call themselves. */
+  /** The node names: `test_rabbit_1@machine`. */
   readonly names: readonly string[];
   readonly amqpPorts: readonly number[];
   readonly managementPorts: readonly number[];
   readonly version: string;
-  /** Where their data and logs are. */
+  /** Contains their data and logs. */
   readonly directory: string;
-  /** Debian's own rabbitmqctl, as user rabbitmq, on one of them; any exit code is an answer. */
+  /** Runs Debian's rabbitmqctl on one broker as the user rabbitmq. Does not throw on a non-zero exit code. */
   ctl(name: string, ...argv: readonly string[]): Promise<Finished>;
-  /** Joins all others to the first. */
+  /** Joins the other brokers to the first. */
   formCluster(): Promise<void>;
-  /** Ends the brokers, and the epmd that came along with them. */
+  /** Kills the brokers and the epmd that they started. */
   stop(): Promise<void>;
 }
 

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 
-/** Runs the action while no other process on this machine holds the same lock. The kernel frees it when we die. */
+/** Runs the action under a machine-wide lock. The kernel releases the lock if this process dies. */
 export async function withLock<T>(file: string, action: () => Promise<T>): Promise<T> {
   mkdirSync(dirname(file), { recursive: true });
   const holder = spawn('flock', [file, 'cat'], { stdio: ['pipe', 'pipe', 'inherit'] });

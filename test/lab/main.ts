@@ -129,12 +129,12 @@ async function brokers([count = '3']: readonly string[]): Promise<void> {
   await local.stop();
 }
 
-/** Not for people: clears up after the process at the other end of stdin. */
+/** Internal command: cleans up after the process at the other end of stdin has ended. */
 async function watch([kind, which = '', id]: readonly string[]): Promise<void> {
   await processToEnd(process.stdin);
   if (kind === 'brokers') return clearBrokers(which);
   const lab = readRecord(which);
-  // A lab that outlives its process has no owner by now.
+  // A lab that should outlive its process has no owner at this point.
   if (lab?.id === id && lab?.owner) await takeDown(lab);
 }
 

@@ -1,4 +1,4 @@
-/** Who asks a host's management API; the answer is of no interest here but for its status. */
+/** A login for a host's management API. */
 export interface Credentials {
   readonly username: string;
   readonly password: string;
@@ -6,17 +6,17 @@ export interface Credentials {
 
 const guest: Credentials = { username: 'guest', password: 'guest' };
 
-/** Whether the API of this host answers; it says the version. */
+/** Returns the RabbitMQ version. Throws if the management API does not answer. */
 export async function rabbitVersionAt(address: string, port = 15672): Promise<string> {
   const overview = await ask(`${address}:${port}`, 'GET', '/overview', guest);
   const { rabbitmq_version: version } = (await overview.json()) as { rabbitmq_version: string };
   return version;
 }
 
-/** A member of a cluster as its nodes know it from each other, which is not up to five seconds old as most of `/nodes` is. */
+/** The fields of `/nodes` that are always current. Most others are up to five seconds old. */
 export interface Member {
   readonly name: string;
-  /** Up to 4.2 some hold nothing on disk: `ram`. */
+  /** `ram` nodes keep nothing on disk and exist up to 4.2. */
   readonly type: 'disc' | 'ram';
   readonly running: boolean;
 }
@@ -26,7 +26,7 @@ export async function membersAt(address: string): Promise<readonly Member[]> {
   return (await nodes.json()) as readonly Member[];
 }
 
-/** Makes an administrator who may do everything in the vhost /. */
+/** Creates an administrator with full permissions in the vhost /. */
 export async function addAdministrator(address: string, { username, password }: Credentials): Promise<void> {
   const api = `${address}:15672`;
   const everything = { configure: '.*', write: '.*', read: '.*' };
@@ -34,11 +34,11 @@ export async function addAdministrator(address: string, { username, password }: 
   await ask(api, 'PUT', `/permissions/%2F/${username}`, guest, everything);
 }
 
-async function ask(api: string, method: string, path: string, who: Credentials, body?: object): Promise<Response> {
-  const authorization = `Basic ${Buffer.from(`${who.username}:${who.password}`).toString('base64')}`;
+async function ask(api: string, method: string, path: string, login: Credentials, body?: object): Promise<Response> {
+  const authorization = `Basic ${Buffer.from(`${login.username}:${login.password}`).toString('base64')}`;
   const response = await fetch(`http://${api}/api${path}`, {
     method,
-    // On a line that is kept a request fails where the broker closes it in that moment.
+    // No keep-alive: a request fails if the broker closes the idle connection at that moment.
     headers: { authorization, 'content-type': 'application/json', connection: 'close' },
     ...(body ? { body: JSON.stringify(body) } : {}),
     signal: AbortSignal.timeout(30_000),

@@ -1,8 +1,8 @@
 import { runsTier } from '../tiers.js';
 
 /**
- * The shared labs that test files need, in the form of RABBITCTL_LABS. Labs start before any test file is loaded, so this
- * reads the files' source text: `describeRows` needs every suite, and `withLab` the suites that the file names.
+ * The shared labs that test files need, in the form of RABBITCTL_LABS. Labs start before any test file is loaded, so
+ * this reads the files' source text: `describeRows` needs every suite, and `withLab` the suites that the file names.
  */
 export function neededLabs(sources: readonly string[]): string {
   // One lab of trixie for each worker. For the other suites, a file waits until a lab is free.

@@ -4,11 +4,11 @@ import { run, tryRun } from './child-process.js';
 /** Labs get 10.213.0.0/24, 10.213.1.0/24 and so on; this machine is .1 in each. */
 export const subnets = Array.from({ length: 250 }, (_, index) => `10.213.${index}`);
 
-/** Interface names have room for 15 characters. */
+/** Interface names are limited to 15 characters. */
 export const bridgeOf = (prefix: string) => `rlbr-${prefix}`;
 export const namespaceOf = (host: string) => `rl-${host}`;
 
-/** The lab subnets that no interface of this machine uses. */
+/** The first lab subnet that no interface of this machine uses. */
 export async function freeSubnet(): Promise<string> {
   const taken = await run(['ip', '-4', '-oneline', 'addr', 'show']);
   const free = subnets.find((subnet) => !taken.includes(` ${subnet}.`));
@@ -16,7 +16,7 @@ export async function freeSubnet(): Promise<string> {
   return free;
 }
 
-/** The wire that the hosts of one lab and this machine are on. */
+/** Creates the bridge that connects a lab's hosts and this machine. */
 export async function addBridge(prefix: string, subnet: string): Promise<void> {
   const bridge = bridgeOf(prefix);
   await run(['ip', 'link', 'add', bridge, 'type', 'bridge']);
@@ -63,6 +63,6 @@ export async function findTraffic(host: string): Promise<void> {
 async function removeLink(name: string): Promise<void> {
   if (!existsSync(`/sys/class/net/${name}`)) return;
   const { code, stderr } = await tryRun(['ip', 'link', 'delete', name]);
-  // A veth goes by itself, a moment after its namespace.
+  // The kernel removes a veth shortly after its namespace.
   if (code !== 0 && !stderr.includes('Cannot find device')) throw new Error(`cannot remove ${name}: ${stderr.trim()}`);
 }

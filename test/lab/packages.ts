@@ -6,9 +6,9 @@ import { installMissing } from './debian-packages.js';
 import { withLock } from './lock.js';
 import { type Report, reportToStderr } from './report.js';
 
-/** The packages that a suite's hosts have of RabbitMQ and Erlang: what the way back needs. Files, made once and kept. */
+/** Returns cached .deb files of the RabbitMQ and Erlang packages on a suite's hosts. A rollback needs them. */
 export function presentPackages(suite: string, report: Report = reportToStderr): Promise<readonly string[]> {
-  return kept(suite, 'present', report, async (base, directory) => {
+  return cachedPackages(suite, 'present', report, async (base, directory) => {
     await installMissing(['dpkg-dev', 'dpkg-repack', 'fakeroot'], report);
     for (const name of brokerPackages(base)) {
       await run([
@@ -24,9 +24,12 @@ export function presentPackages(suite: string, report: Report = reportToStderr):
   });
 }
 
-/** The suite's RabbitMQ once more, with higher revisions: `4.0.5-6+patch1`, `+patch2`; and `+broken`, whose post-install fails. */
+/**
+ * Repacks the suite's RabbitMQ with higher revisions: `4.0.5-6+patch1`, `+patch2`, and `+broken`, whose postinst script
+ * fails.
+ */
 export function patchedPackages(suite: string, report: Report = reportToStderr): Promise<readonly string[]> {
-  return kept(suite, 'patched', report, async (_, directory) => {
+  return cachedPackages(suite, 'patched', report, async (_, directory) => {
     const present = await presentPackages(suite, report);
     const original = present.find((file) => /\/rabbitmq-server_/.test(file)) ?? '';
     for (const revision of ['patch1', 'patch2', 'broken']) {
@@ -44,9 +47,9 @@ export function patchedPackages(suite: string, report: Report = reportToStderr):
   });
 }
 
-/** RabbitMQ of a later suite with all that hosts of this suite need for it. */
+/** Downloads the RabbitMQ of a later suite, with the dependencies that this suite's hosts lack. */
 export function packagesOf(suite: string, later: string, report: Report = reportToStderr): Promise<readonly string[]> {
-  return kept(suite, later, report, async (base, directory) => {
+  return cachedPackages(suite, later, report, async (base, directory) => {
     const scratch = `${directory}.scratch`;
     rmSync(scratch, { recursive: true, force: true });
     for (const part of ['state/lists/partial', 'cache/archives/partial'])
@@ -75,7 +78,7 @@ export function packagesOf(suite: string, later: string, report: Report = report
   });
 }
 
-/** The exact version that a package file brings. */
+/** The exact version of a .deb file. */
 export async function versionIn(file: string): Promise<string> {
   return (await run(['dpkg-deb', '-f', file, 'Version'])).trim();
 }
@@ -88,8 +91,8 @@ function brokerPackages({ directory }: BaseSystem): readonly string[] {
     .flatMap((entry) => /^Package: ((?:erlang|rabbitmq-server).*)$/m.exec(entry)?.[1] ?? []);
 }
 
-/** Made once for a base system; a directory that is there is whole. */
-async function kept(
+/** Builds the packages once per base system. The directory gets its final name only when it is complete. */
+async function cachedPackages(
   suite: string,
   what: string,
   report: Report,

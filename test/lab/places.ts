@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 
-/** Where base systems are kept between runs, and where the labs that are up have their files. */
+/** Holds the cached base systems and the files of running labs. */
 export const labRoot = process.env.RABBITCTL_LAB || '/var/cache/rabbitctl-lab';
 
 export const labsDirectory = join(labRoot, 'labs');
@@ -20,7 +20,7 @@ export function labPlaces(prefix: string) {
   };
 }
 
-/** The files of one host: `root` is what it boots from, an overlay of `upper` over a base system. */
+/** The files of one host. It boots from `root`, an overlay of `upper` on a base system. */
 export function hostPlaces(prefix: string, host: string) {
   const directory = join(labsDirectory, prefix, 'hosts', host);
   return {

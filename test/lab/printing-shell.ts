@@ -1,6 +1,6 @@
 import type { LabHost } from './lab-host.js';
 
-/** The login shell of the user `ops` prints before a command, and has a trap that prints at its end; sudo prints before and after it, too. */
+/** Makes the login shell of `ops` and sudo print text before and after each command. */
 const printScript = `
 [ -e ~ops/.bashrc.quiet ] || cp ~ops/.bashrc ~ops/.bashrc.quiet
 echo 'echo "Last login: Monday"; echo "Disk is nearly full" >&2' > /etc/profile.d/printing.sh

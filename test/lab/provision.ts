@@ -5,7 +5,7 @@ import { run } from './child-process.js';
 import type { HostRecord, LabRecord } from './lab-record.js';
 import { hostPlaces, labPlaces } from './places.js';
 
-/** Writes into a host's root what makes it this host: name, neighbours, keys. */
+/** Writes the host name, /etc/hosts, SSH keys and broker files to a host's root. */
 export async function provision(lab: LabRecord, host: HostRecord): Promise<void> {
   const { root } = hostPlaces(lab.prefix, host.name);
   const neighbours = lab.hosts.map(({ name, address }) => `${address} ${name}\n`).join('');
@@ -22,7 +22,7 @@ export function disableBroker(lab: LabRecord, host: HostRecord): void {
   unlinkSync(join(root, 'etc/systemd/system/multi-user.target.wants/rabbitmq-server.service'));
 }
 
-/** The broker's own files, as they are on a fresh host; also written again to take back what a test did to them. */
+/** Writes the broker files of a fresh host. Also restores them after a test has changed them. */
 export function writeBrokerFiles(lab: LabRecord, host: HostRecord): void {
   const { root } = hostPlaces(lab.prefix, host.name);
   const owner = userOf(root, 'rabbitmq');

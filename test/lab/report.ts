@@ -1,4 +1,4 @@
-/** Takes one line of progress, meant for a person. */
+/** Receives one line of progress for the user. */
 export type Report = (line: string) => void;
 
 /** Progress goes to stderr: stdout is for data. */
@@ -6,7 +6,7 @@ export const reportToStderr: Report = (line) => {
   process.stderr.write(`${line}\n`);
 };
 
-/** Starts a clock; the function says how long ago that was, as `24 s`. */
+/** Returns a function that formats the elapsed time: `24 s`. */
 export function stopwatch(): () => string {
   const start = Date.now();
   return () => `${Math.round((Date.now() - start) / 1000)} s`;

@@ -7,10 +7,10 @@ import type { LabHost } from './lab-host.js';
 import { hostPlaces } from './places.js';
 import { reportToStderr } from './report.js';
 
-/** Where a host has its packages; apt reads it as a repository of its own. */
+/** The directory of a host's local apt repository. */
 const place = 'srv/repository';
 
-/** Gives every host of a lab a repository with these packages, and no other one: hosts have no network. */
+/** Gives every host a local repository with these packages and removes all others, because hosts have no internet. */
 export async function publish(lab: Lab, packages: readonly string[]): Promise<void> {
   await installMissing(['dpkg-dev'], reportToStderr);
   const [first, ...others] = lab.hosts.map(({ name }) => join(hostPlaces(lab.prefix, name).root, place));
@@ -22,10 +22,10 @@ export async function publish(lab: Lab, packages: readonly string[]): Promise<vo
   }
   const index = await run(['sh', '-c', 'cd "$1" && dpkg-scanpackages --multiversion . 2>/dev/null', 'sh', first]);
   for (const repository of [first, ...others]) writeFileSync(join(repository, 'Packages'), index);
-  await Promise.all(lab.hosts.map((host) => readOnlyThis(lab, host)));
+  await Promise.all(lab.hosts.map((host) => useOnlyLocalRepository(lab, host)));
 }
 
-async function readOnlyThis(lab: Lab, host: LabHost): Promise<void> {
+async function useOnlyLocalRepository(lab: Lab, host: LabHost): Promise<void> {
   const sources = join(hostPlaces(lab.prefix, host.name).root, 'etc/apt');
   rmSync(join(sources, 'sources.list'), { force: true });
   for (const file of readdirSync(join(sources, 'sources.list.d'))) rmSync(join(sources, 'sources.list.d', file));
@@ -34,7 +34,7 @@ async function readOnlyThis(lab: Lab, host: LabHost): Promise<void> {
   if (update.code !== 0) throw new Error(`${host.name}: apt-get update: ${update.stderr}`);
 }
 
-/** The package lists still name them, but they cannot be had: as when a mirror is down. */
+/** Simulates a mirror that is down: apt still lists the packages but cannot fetch them. */
 export function takeRepositoryDown(lab: Lab): void {
   for (const { name } of lab.hosts) {
     const { root } = hostPlaces(lab.prefix, name);

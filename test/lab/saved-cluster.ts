@@ -7,11 +7,11 @@ import { hostPlaces } from './places.js';
 
 /** A snapshot of the disks of all lab hosts: packages, settings, cluster, queues, messages. */
 export interface SavedCluster {
-  /** All hosts as they were then, and their brokers started; whatever came since is gone. Takes seconds. */
+  /** Restores all hosts to the snapshot and starts their brokers. Takes seconds. */
   layBack(): Promise<void>;
 }
 
-/** Saves the hosts as they are now; brokers are stopped for it, and run again when this resolves. */
+/** Takes a snapshot of the hosts. Stops the brokers for it and starts them again before it resolves. */
 export async function saveCluster(lab: Lab): Promise<SavedCluster> {
   await lab.heal();
   await Promise.all(lab.hosts.filter((host) => host.isOn()).map((host) => host.stopBroker()));
@@ -51,7 +51,7 @@ async function clear(prefix: string, host: LabHost): Promise<void> {
   for (const directory of [upper, work]) rmSync(directory, { recursive: true, force: true });
 }
 
-/** The base system and what was saved before, as the kernel has them. */
+/** Reads the lower layers from the mount table: the base system and earlier snapshots. */
 function layersBeneath(root: string): string {
   const mounts = readFileSync('/proc/self/mounts', 'utf8').split('\n');
   const options = mounts.find((line) => line.split(' ')[1] === root)?.split(' ')[3];

@@ -12,7 +12,7 @@ const settings = [
   `RABBITMQ_SERVER_START_ARGS=-rabbitmq_management listener [{port,${secondPorts.management}}]`,
 ];
 
-/** Its limit of open files, which no default has. */
+/** The second broker's limit of open files. It differs from every default. */
 export const secondFileLimit = 4001;
 
 /** Starts the second broker without systemd; needs root. */
@@ -38,7 +38,7 @@ END
 systemctl daemon-reload && systemctl start ${secondUnit}
 `;
 
-/** Starts a second broker on a host: by hand, or as a service of its own. */
+/** Starts a second broker on a host, directly or as a separate systemd service. */
 export async function startSecondBroker(host: LabHost, { asService = false } = {}): Promise<string> {
   const node = secondNode(host);
   await removeSecondBroker(host);
@@ -48,10 +48,10 @@ export async function startSecondBroker(host: LabHost, { asService = false } = {
   return node;
 }
 
-/** The second broker's own rabbitmqctl; any exit code is an answer. */
+/** Runs rabbitmqctl on the second broker. Does not throw on a non-zero exit code. */
 export const second = (host: LabHost, ...argv: readonly string[]) => host.ctl('-n', secondNode(host), ...argv);
 
-/** Ends it at once, however far it is, and removes its data. */
+/** Kills the second broker, even while it boots, and removes its data. */
 export async function removeSecondBroker(host: LabHost): Promise<void> {
   const { code, stderr } = await host.run(['sh', '-c', removeScript, 'sh', secondNode(host)]);
   if (code !== 0) throw new Error(`${secondNode(host)} is not removed: ${stderr}`);

@@ -11,7 +11,7 @@ import { type Report, reportToStderr, stopwatch } from './report.js';
 export interface SharedLabs {
   /** Prefixes by suite. */
   readonly prefixes: Readonly<Record<string, readonly string[]>>;
-  /** Why there are none, by suite or for all. */
+  /** Why a suite has no labs. */
   readonly reason: string;
 }
 
@@ -21,16 +21,16 @@ declare module 'vitest' {
   }
 }
 
-/** One suite, how many hosts, and their prefix: `bookworm:3:b`. */
+/** A suite, a number of hosts and their prefix: `bookworm:3:b`. */
 export interface Wanted {
   readonly suite: string;
   readonly hosts: number;
   readonly prefix: string;
-  /** Always new hosts, without RabbitMQ. */
+  /** Always starts new hosts, without RabbitMQ. */
   readonly bare?: boolean;
 }
 
-/** Vitest calls this for each project with hosts before the first test, and what it returns after the last. */
+/** Vitest calls this before the first test of each project with hosts, and the returned function after the last. */
 export default async function setup({ vitest }: TestProject): Promise<(() => Promise<void>) | undefined> {
   // All projects see what the root provides, so the first call starts the labs for all.
   const root = vitest.getRootProject();
@@ -40,7 +40,7 @@ export default async function setup({ vitest }: TestProject): Promise<(() => Pro
   return startShared(root, process.env.RABBITCTL_LABS ?? neededLabs(withSharedLabs));
 }
 
-/** `bookworm:3:b,trixie:3:t`: suites, how many hosts, and their prefixes; empty means none. */
+/** `labs` is a list of SUITE:HOSTS:PREFIX, such as `bookworm:3:b,trixie:3:t`. It may be empty. */
 async function startShared(project: TestProject, labs: string): Promise<() => Promise<void>> {
   const reason = labUnavailable();
   if (reason) {
@@ -83,13 +83,13 @@ function wantedLabs(labs: string): Wanted[] {
 
 export interface Started {
   readonly lab: Lab;
-  /** Takes down what was started for this; a lab started by hand stays up. */
+  /** Takes the lab down if this call started it. A lab started by hand stays up. */
   readonly end: () => Promise<void>;
 }
 
 /**
- * The lab with this prefix if this process or somebody by hand has started one, else a new one; undefined where the suite
- * cannot be had.
+ * Reuses the lab with this prefix if this process or the user started it; otherwise starts a new one. Returns undefined
+ * if the suite is unavailable.
  */
 export async function startLab(
   { suite, hosts, prefix, bare = false }: Wanted,
@@ -98,7 +98,7 @@ export async function startLab(
   const record = readRecord(prefix);
   const lab = findLab(prefix);
   if (!bare && lab && record?.suite === suite && record.hosts.length >= hosts) {
-    // This process has started it already, and takes it down.
+    // An earlier call in this process started the lab and will take it down.
     if (record.owner?.pid === process.pid) return { lab, end: async () => {} };
     if (!record.owner) {
       report(`${prefix}: the lab started by hand is used, and stays up`);
@@ -117,7 +117,7 @@ export async function startLab(
   }
 }
 
-/** Another lab has this name, for example from another test run. */
+/** Extends the prefix while another lab has it, for example one of another test run. */
 function freePrefix(prefix: string): string {
   return readRecord(prefix) ? freePrefix(`${prefix}${prefix[0]}`) : prefix;
 }

@@ -8,11 +8,11 @@ import { labRoot } from './places.js';
 
 export interface TakenLab {
   readonly lab: Lab;
-  /** Others may have it from now on. */
+  /** Frees the lab for other test files. */
   readonly release: () => Promise<void>;
 }
 
-/** The first of these labs that no other test file uses; waits until one is free. It is free again when this process ends. */
+/** Waits for one of these labs to be free and locks it. The lock is released at the latest when this process ends. */
 export async function takeLab(prefixes: readonly string[]): Promise<TakenLab> {
   for (;;) {
     for (const prefix of prefixes) {
@@ -26,7 +26,10 @@ export async function takeLab(prefixes: readonly string[]): Promise<TakenLab> {
   }
 }
 
-/** Undefined where another process holds the lock; the kernel frees it when we die, for the holder ends with its input. */
+/**
+ * Returns a function that releases the lock, or undefined if another process holds it. If this process dies, the
+ * holder's stdin closes, so the holder exits and releases the lock.
+ */
 async function hold(prefix: string): Promise<(() => Promise<void>) | undefined> {
   const directory = join(labRoot, 'locks');
   mkdirSync(directory, { recursive: true });

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Asks again and again until the answer is neither undefined nor false; says what it waited for when time is up. */
+/** Polls until `probe` returns neither undefined nor false. On timeout, throws an error that names `what`. */
 export async function until<T>(
   what: string,
   probe: () => Promise<T | undefined | false> | T | undefined | false,

@@ -1,6 +1,6 @@
 import { upLab } from './lab.js';
 
-// For lab-hosts.test.ts: starts one host, says so, and is killed then.
+// For lab-hosts.test.ts: starts one host, prints `up`, and waits to be killed.
 await upLab({ suite: 'bookworm', hosts: 1, prefix: process.argv[2] ?? 'mq', report: () => {} });
 process.stdout.write('up\n');
 setInterval(() => {}, 60_000);

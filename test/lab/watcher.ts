@@ -5,14 +5,14 @@ import type { Readable } from 'node:stream';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
 /**
- * Makes something end with this process, however that ends: a second process, `main.ts watch …`, holds the other
- * end of a pipe and clears up when the pipe closes. The function that comes back lets it go early.
+ * Cleans up a lab or local brokers when this process ends, even if it is killed. A second process, `main.ts watch …`,
+ * holds the other end of a pipe and cleans up when the pipe closes. The returned function closes the pipe early.
  */
 export function endWithThisProcess(...what: readonly string[]): () => void {
   const [program, ...main] = tsxCommand('main.ts');
   const watcher = spawn(program, [...main, 'watch', ...what], {
     stdio: ['pipe', 'ignore', 'ignore'],
-    // Ctrl-C goes to the whole process group of a terminal, and must not end this one.
+    // Ctrl-C goes to the terminal's whole process group and must not end the watcher.
     detached: true,
   });
   const { stdin } = watcher;
@@ -28,7 +28,7 @@ export function tsxCommand(file: string): [string, ...string[]] {
   return [process.execPath, '--import', tsx, fileURLToPath(new URL(file, import.meta.url))];
 }
 
-/** The other end: waits until the process that started us has ended or let go. */
+/** Runs in the watcher: waits until the parent process has ended or closed the pipe. */
 export async function processToEnd(pipe: Readable): Promise<void> {
   pipe.resume();
   await once(pipe, 'end');

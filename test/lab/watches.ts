@@ -4,8 +4,11 @@ import type { Report } from './report.js';
 const file = '/proc/sys/fs/inotify/max_user_instances';
 const enough = 1024;
 
-/** A host's services watch files five times over, all of them as one root: 128, as the kernel has it, is 25 hosts, and the next does not boot. */
-export function allowWatches(report: Report): void {
+/**
+ * Raises the inotify limit. Each host uses five instances, and all count against root. With the kernel's default of
+ * 128, the 26th host does not boot.
+ */
+export function raiseInotifyLimit(report: Report): void {
   if (Number(readFileSync(file, 'utf8')) >= enough) return;
   try {
     writeFileSync(file, `${enough}\n`);

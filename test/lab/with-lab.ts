@@ -6,7 +6,7 @@ import { type TakenLab, takeLab } from './take-lab.js';
 const { prefixes, reason } = inject('sharedLabs');
 
 /**
- * Describes tests that need the shared hosts of a suite, which no other file uses meanwhile; skipped where there are none.
+ * Describes tests that get exclusive use of a suite's shared lab. Skips them if the suite has no lab.
  * Call it in the test file itself, where `neededLabs` looks for it.
  * `lab()` may be called inside tests and hooks only. Tests that change brokers begin with `lab().reset()`.
  */
@@ -19,7 +19,7 @@ export function withLab(usual: string, name: string, tests: (lab: () => Lab) => 
     beforeAll(async () => {
       taken = await takeLab(labs);
     });
-    // Hooks after the tests run in reverse order: those of the tests come first.
+    // afterAll hooks run in reverse order, so the tests' own hooks run before this one.
     afterAll(() => taken?.release());
     tests(() => {
       if (taken === undefined) throw new Error(`the hosts of ${suite} are for tests and hooks alone`);

@@ -5,8 +5,8 @@ import { reportToStderr } from './report.js';
 import { type Started, startLab, type Wanted } from './shared-labs.js';
 
 /**
- * Describes tests with hosts that no other tests share: started before the first test, or taken over from a lab that
- * was started by hand with this prefix. `lab()` may be called inside tests and hooks only.
+ * Describes tests that have their own lab. Starts the lab before the first test, or reuses one that was started by hand
+ * with this prefix. `lab()` may be called inside tests and hooks only.
  */
 export function withOwnLab(wanted: Wanted, name: string, tests: (lab: () => Lab) => void): void {
   const reason = labUnavailable();
@@ -15,7 +15,7 @@ export function withOwnLab(wanted: Wanted, name: string, tests: (lab: () => Lab)
     let started: Started | undefined;
     beforeAll(async () => {
       started = await startLab(wanted, (line) => reportToStderr(`  ${line}`));
-      // Unlike a test run with hosts of several suites, these tests are about this one.
+      // These tests exist for this one suite, so they fail if it is unavailable.
       if (!started) throw new Error(`${wanted.suite} cannot be had here`);
     });
     afterAll(() => started?.end());
