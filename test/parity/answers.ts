@@ -10,26 +10,29 @@ export interface Answer {
 
 type Waiting = { resolve: (answer: Answer) => void; reject: (error: Error) => void };
 
-/** One SSH session to a host, in which something answers each line in turn: exit code, stdout and stderr, the last two in base64. */
+/**
+ * An SSH session whose remote command answers each line in order with an exit code, stdout and stderr. The last two are
+ * in base64.
+ */
 export class Answers {
   readonly #child: ChildProcessWithoutNullStreams;
   readonly #waiting: Waiting[] = [];
-  #complaint = '';
+  #stderr = '';
   #failure: Error | undefined;
 
-  /** `command` is for the shell over there. */
+  /** The remote shell runs `command`. */
   constructor(lab: Lab, host: string, command: string) {
     this.#child = spawn('ssh', ['-F', lab.sshConfigFile, host, command]);
     this.#child.stdin.on('error', () => {});
     this.#child.stderr.setEncoding('utf8').on('data', (text: string) => {
-      this.#complaint += text;
+      this.#stderr += text;
     });
     createInterface({ input: this.#child.stdout }).on('line', (line) => this.#answer(line));
     this.#child.on('error', (error) => this.#fail(error));
-    this.#child.on('close', () => this.#fail(new Error(`the session on ${host} ended: ${this.#complaint.trim()}`)));
+    this.#child.on('close', () => this.#fail(new Error(`the session on ${host} ended: ${this.#stderr.trim()}`)));
   }
 
-  /** How many answers are still to come. */
+  /** The number of pending answers. */
   get waiting(): number {
     return this.#waiting.length;
   }
@@ -38,12 +41,12 @@ export class Answers {
     return this.#failure !== undefined;
   }
 
-  /** A line that nothing answers. */
+  /** Sends a line that gets no answer. */
   tell(line: string): void {
     this.#child.stdin.write(`${line}\n`);
   }
 
-  /** Any exit code is an answer. Throws when the session ends. */
+  /** Does not throw on a non-zero exit code. Throws if the session ends. */
   ask(line: string): Promise<Answer> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     this.tell(line);

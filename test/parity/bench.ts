@@ -7,13 +7,13 @@ import { checkOutcome } from './check-outcome.js';
 import { comparable, withoutEscapes } from './compare.js';
 import { canRunHere, runOurs, runOursHere } from './ours.js';
 import type { HttpStep, Row, Step } from './row.js';
-import { ToolFell, ToolServer } from './tool-server.js';
+import { ToolCrashed, ToolServer } from './tool-server.js';
 import { ToolSession } from './tool-session.js';
 
 /** The output and effects of one side. */
 export interface Side {
   readonly answer: Answer;
-  /** Exit code and stdout, as far as they must be equal. */
+  /** The parts of the exit code and stdout that must be equal. */
   readonly printed: string;
   /** The results of the probes. */
   readonly effect: string;
@@ -24,53 +24,56 @@ export interface Outcome {
   readonly ours: Side;
 }
 
-/** A step: its exit code or HTTP status, what is to be equal of what it said, and what it said on stderr. */
-interface Done {
+/** The result of a step: the comparable output, the exit code or HTTP status, and stderr. */
+interface StepResult {
   readonly text: string;
   readonly code: number;
-  readonly said?: string;
+  readonly stderr?: string;
 }
 
-/** Asks one side for what a command line says. */
-type Asked = (argv: readonly string[]) => Promise<Answer>;
+/** Runs a command line on one side. */
+type RunSide = (argv: readonly string[]) => Promise<Answer>;
 
 /** Runs rows on the hosts of one suite, through the node tools and through rabbitctl. */
 export class Bench {
   readonly lab: Lab;
-  /** Two a host: rows that change nothing run in both. */
+  /** Two per host: read-only rows use both. */
   readonly #sessions = new Map<string, ToolSession>();
   readonly #servers = new Map<number, ToolServer>();
   readonly #isBatched: boolean;
-  readonly #saidAlone: (row: Row, tool: Side) => boolean;
+  readonly #matchesRecording: (row: Row, tool: Side) => boolean;
   /** The number of batched rows that had to be repeated in new processes. */
   anew = 0;
 
   /**
-   * When it is batched, the tool answers in one VM and ours in this process; both are started anew only for rows that
-   * would fail, or in which the tool crashes otherwise than it was recorded: `saidAlone` tells.
+   * In batched mode the node tool runs in a shared VM and rabbitctl runs in this process. A row is repeated in new
+   * processes if it would fail, or if the tool crashes and `matchesRecording` rejects the output.
    */
   constructor(
     lab: Lab,
-    { batched, saidAlone }: { readonly batched: boolean; readonly saidAlone: (row: Row, tool: Side) => boolean },
+    {
+      batched,
+      matchesRecording,
+    }: { readonly batched: boolean; readonly matchesRecording: (row: Row, tool: Side) => boolean },
   ) {
     this.lab = lab;
     this.#isBatched = batched;
-    this.#saidAlone = saidAlone;
+    this.#matchesRecording = matchesRecording;
   }
 
-  /** Both sides of a row that changes nothing may run at the same time. */
+  /** Runs both sides of a read-only row concurrently. */
   async read(row: Row): Promise<Outcome> {
-    const both = async (tool: Asked, ours: Asked) => {
+    const both = async (tool: RunSide, ours: RunSide) => {
       const [theirs, here] = await Promise.all([this.#side(row, tool), this.#side(row, ours)]);
       return { tool: theirs, ours: here };
     };
-    const anew: Asked = (argv) => this.#tool(row, argv, this.#freeSession(row.host ?? 1));
+    const anew: RunSide = (argv) => this.#tool(row, argv, this.#freeSession(row.host ?? 1));
     return (await this.#batched(row, both)) ?? both(anew, (argv) => this.#ours(row, argv));
   }
 
   /** Runs the node tool, then rabbitctl, each with the setup and the probes. */
   async write(row: Row): Promise<Outcome> {
-    const both = async (theirs: Asked, ours: Asked) => {
+    const both = async (theirs: RunSide, ours: RunSide) => {
       const tool = await this.#side(row, theirs);
       return { tool, ours: await this.#side(row, ours) };
     };
@@ -87,10 +90,10 @@ export class Bench {
     await Promise.all([...this.#sessions.values(), ...this.#servers.values()].map((session) => session.end()));
   }
 
-  /** Undefined where the row fails: it may be because neither side was started for it alone. */
-  async #batched(row: Row, both: (tool: Asked, ours: Asked) => Promise<Outcome>): Promise<Outcome | undefined> {
+  /** Returns undefined if the row must run in new processes, because batching may be the cause of a failure. */
+  async #batched(row: Row, both: (tool: RunSide, ours: RunSide) => Promise<Outcome>): Promise<Outcome | undefined> {
     const { tool = 'rabbitmqctl', host = 1, stdin, alone } = row;
-    // There the tool has no stdin.
+    // The tool has no stdin in the shared VM.
     if (!this.#isBatched || stdin !== undefined || alone) return undefined;
     const server = this.#server(host);
     try {
@@ -98,11 +101,11 @@ export class Bench {
         async (argv) => plain(await server.run(tool, argv)),
         (argv) => this.#ours(row, argv, canRunHere ? runOursHere : runOurs),
       );
-      // Crashes of the tool are documented for many rows at once: another one might come of the common VM.
-      const isOwnAnswer = outcome.tool.answer.code !== 70 || this.#saidAlone(row, outcome.tool);
+      // One documented difference covers crashes in many rows, so it could hide a crash that the shared VM caused.
+      const isOwnAnswer = outcome.tool.answer.code !== 70 || this.#matchesRecording(row, outcome.tool);
       if (isOwnAnswer && isProven(row, this.lab.version, outcome)) return outcome;
     } catch (error) {
-      if (!(error instanceof ToolFell)) throw error;
+      if (!(error instanceof ToolCrashed)) throw error;
     }
     this.anew += 1;
     if (process.env.RABBITCTL_PARITY_ANEW) console.error('anew', row.argv.join(' '));
@@ -121,9 +124,9 @@ export class Bench {
     for (const step of row.setup ?? []) await this.#prepare(step, row);
     const argv = row.argv.map((word) => this.#named(word));
     const first = await run(argv);
-    // The tools of both versions sometimes trip over the end of their own stream: asked once more, they do not.
-    const tripped = row.again?.test(first.stderr) || nameTaken.test(first.stdout + first.stderr);
-    const answer = tripped ? await run(argv) : first;
+    // The node tools sometimes fail at the end of their own output stream. A second attempt succeeds.
+    const mustRepeat = row.again?.test(first.stderr) || nameTaken.test(first.stdout + first.stderr);
+    const answer = mustRepeat ? await run(argv) : first;
     const found: string[] = [];
     for (const step of row.probes ?? []) found.push((await this.#carryOut(step, row)).text);
     return { answer, printed: comparable(answer, row), effect: found.join('\n\n') };
@@ -149,15 +152,15 @@ export class Bench {
     // A new object may not be ready for the next step, such as a stream without a leader.
     await setTimeout(2000);
     done = await this.#carryOut(step, row);
-    if (!worked(done)) throw new Error(`setup: ${JSON.stringify(step)}: ${done.text}${done.said ?? ''}`);
+    if (!worked(done)) throw new Error(`setup: ${JSON.stringify(step)}: ${done.text}${done.stderr ?? ''}`);
   }
 
-  async #await(step: HttpStep, isSo: (answer: unknown) => boolean, row: Row): Promise<void> {
-    const settled = async () => isSo(JSON.parse((await this.#fetch(step, row)).stdout));
+  async #await(step: HttpStep, condition: (answer: unknown) => boolean, row: Row): Promise<void> {
+    const settled = async () => condition(JSON.parse((await this.#fetch(step, row)).stdout));
     await until(`${step.path} to be so`, settled, { every: 500 });
   }
 
-  async #carryOut(step: Step, row: Row): Promise<Done> {
+  async #carryOut(step: Step, row: Row): Promise<StepResult> {
     if ('method' in step) return this.#request(step, row);
     const host = step.host ?? row.host ?? 1;
     if ('program' in step) {
@@ -167,9 +170,9 @@ export class Bench {
     }
     const argv = step.run.map((word) => this.#named(word));
     const anew = () => this.#session(host).run('rabbitmqctl', argv);
-    // A VM that has ended takes nothing with it: steps may be taken twice.
+    // If the shared VM ends, repeats the step in a new one. Steps are safe to repeat.
     const answer = await (this.#isBatched ? this.#server(host).run('rabbitmqctl', argv).catch(anew) : anew());
-    return { code: answer.code, text: comparable(answer, { argv, unordered: true }), said: answer.stderr };
+    return { code: answer.code, text: comparable(answer, { argv, unordered: true }), stderr: answer.stderr };
   }
 
   async #request(step: HttpStep, row: Row) {
@@ -203,7 +206,7 @@ export class Bench {
     return session;
   }
 
-  /** The one of the two that has less to do. */
+  /** Picks the host's session with fewer pending commands. */
   #freeSession(number: number): ToolSession {
     const [one, other] = [this.#session(number), this.#session(number, 1)];
     return other.waiting < one.waiting ? other : one;
@@ -231,5 +234,5 @@ function isProven(row: Row, version: string, outcome: Outcome): boolean {
 
 const plain = (answer: Answer): Answer => ({ ...answer, stdout: withoutEscapes(answer.stdout) });
 
-/** Two tools on one host sometimes draw the same random name (`rabbit_ctl_92`), and one of them says so on stdout. */
+/** Two tools on one host sometimes pick the same random name (`rabbit_ctl_92`). One then prints this on stdout. */
 const nameTaken = /Failed to setup distribution \(as rabbit_ctl_/;

@@ -7,33 +7,34 @@ import type { Row } from './row.js';
 
 export interface Shown {
   readonly outcome: RecordedRow['outcome'];
-  /** Its place in `differences`. */
+  /** The index in `differences`. */
   readonly difference?: number;
 }
 
 /** Classifies the outcome. Throws if the two sides differ unexpectedly. */
 export function checkOutcome(row: Row, version: string, { tool, ours }: Outcome): Shown {
   const onlyToolCrashes = tool.answer.code === 70 && ours.answer.code !== 70;
-  const meant = differences.find(
+  const documented = differences.find(
     ({ rows, versions, crashesOn }) =>
       versions.includes(version) &&
       (rows.some((argv) => String(argv) === String(row.argv)) ||
         (onlyToolCrashes && crashesOn !== undefined && String(row.argv).includes(String(crashesOn)))),
   );
-  const said = `\ntool: ${tool.answer.stderr}\nours: ${ours.answer.stderr}`;
-  if (meant === undefined || meant.onlyEffect === true) expect(ours.printed, said).toBe(tool.printed);
+  const stderrs = `\ntool: ${tool.answer.stderr}\nours: ${ours.answer.stderr}`;
+  if (documented === undefined || documented.onlyEffect === true) expect(ours.printed, stderrs).toBe(tool.printed);
   else expect(ours.printed, 'listed in differences.ts, but equal').not.toBe(tool.printed);
-  if (meant !== undefined) expect(ours.answer.code, said).toBe(meant.oursCode);
-  if (row.code !== undefined) expect(tool.answer.code, said).toBe(row.code);
-  // Else the tool might be compared with itself.
+  if (documented !== undefined) expect(ours.answer.code, stderrs).toBe(documented.oursCode);
+  if (row.code !== undefined) expect(tool.answer.code, stderrs).toBe(row.code);
+  // An unexpected fallback would compare the tool with itself.
   const asked = /^Asking the node's own /m.test(ours.answer.stderr);
   expect(asked, `answered by the node's own tool: ${ours.answer.stderr}`).toBe(asksTool(row, version));
   // The wording on stderr may differ, but scripts rely on the JSON keys.
   if (!asked)
-    expect(keysOfError(ours.answer.stderr), said).toEqual(expect.arrayContaining(keysOfError(tool.answer.stderr)));
-  if (meant?.onlyEffect === true) expect(ours.effect, 'listed in differences.ts, but equal').not.toBe(tool.effect);
-  else if (meant?.effectToo !== true) expect(ours.effect, `what is left behind${said}`).toBe(tool.effect);
-  if (meant !== undefined) return { outcome: 'documented difference', difference: differences.indexOf(meant) };
+    expect(keysOfError(ours.answer.stderr), stderrs).toEqual(expect.arrayContaining(keysOfError(tool.answer.stderr)));
+  if (documented?.onlyEffect === true) expect(ours.effect, 'listed in differences.ts, but equal').not.toBe(tool.effect);
+  else if (documented?.effectToo !== true) expect(ours.effect, `what is left behind${stderrs}`).toBe(tool.effect);
+  if (documented !== undefined)
+    return { outcome: 'documented difference', difference: differences.indexOf(documented) };
   return { outcome: asked ? "the node's own tool" : (row.only ?? 'equal') };
 }
 
@@ -44,8 +45,8 @@ function asksTool({ asksTool: asks }: Row, version: string): boolean {
 /** Returns the keys of an error printed as JSON. */
 function keysOfError(stderr: string): string[] {
   try {
-    const told: unknown = JSON.parse(stderr);
-    return typeof told === 'object' && told !== null ? Object.keys(told) : [];
+    const error: unknown = JSON.parse(stderr);
+    return typeof error === 'object' && error !== null ? Object.keys(error) : [];
   } catch {
     return [];
   }

@@ -3,7 +3,7 @@ import { printErlang } from '../../src/format/erlang/print.js';
 import type { Answer } from './answers.js';
 import type { Mask } from './masks.js';
 
-/** How the stdout of a row is read. */
+/** How to read the stdout of a row. */
 export interface Reading {
   readonly argv: readonly string[];
   readonly unordered?: boolean;
@@ -19,9 +19,9 @@ export function comparable({ code, stdout }: Answer, reading: Reading): string {
 
 function comparableText(text: string, { argv, unordered = false, mask }: Reading): string {
   const formatter = formatterOf(argv);
-  // Erlang text is read first: what is masked would be no term.
+  // Erlang text is parsed before masking, because masked text is not a valid term.
   const masked = formatter === 'erlang' ? text : maskText(text, mask);
-  // A masked number would be no JSON: there `columns` hides what moves.
+  // A masked number is not valid JSON. In that case only `columns` hides the changing values.
   const json =
     formatter === 'json' || /^[[{]/.test(masked) ? (parsed(masked) ?? parsed(dropped(text, mask))) : undefined;
   if (json !== undefined)
@@ -55,7 +55,7 @@ const boxes: Readonly<Record<string, string>> = {
   ...{ l: '┌', q: '─', w: '┬', k: '┐', x: '│', t: '├', n: '┼', u: '┤', m: '└', v: '┴', j: '┘' },
 };
 
-/** Of the words of a row; empty where it asks for none. */
+/** The row's `--formatter`, or an empty string. */
 export function formatterOf(argv: readonly string[]): string {
   const at = argv.indexOf('--formatter');
   return at === -1 ? '' : (argv[at + 1] ?? '');
@@ -63,7 +63,7 @@ export function formatterOf(argv: readonly string[]): string {
 
 const isList = (argv: readonly string[]): boolean => argv.some((word) => word.startsWith('list_'));
 
-/** Banner and header, and then the rows. Erlang's one big list is taken apart between its rows. */
+/** Splits the output into the head (banner and header) and the rows. An Erlang list is split into its elements. */
 function split(text: string, formatter: string, argv: readonly string[]): { head: string[]; rows: string[] } {
   const lines = text.split('\n');
   const banner = Math.max(
@@ -86,8 +86,8 @@ function split(text: string, formatter: string, argv: readonly string[]): { head
 }
 
 /**
- * The tool prints a list as one term, in its own order of rows, and where a line breaks depends on that order. So each
- * side's text must be what the printer makes of its term, line breaks and all, and the rows are compared one by one.
+ * The tool prints a list as one term, and its line breaks depend on the order of the rows. So this checks that the text
+ * equals our printer's layout of the same term, and returns the rows for separate comparison.
  */
 function erlangRows(text: string, argv: readonly string[]): string[] {
   if (!isList(argv) || !text.startsWith('[')) return [text];
@@ -98,7 +98,7 @@ function erlangRows(text: string, argv: readonly string[]): string[] {
   return asErlang ? rows : ['not laid out as Erlang does it:', ...rows];
 }
 
-/** Erlang's on the hosts of the lab. */
+/** The Erlang/OTP releases on the lab's hosts. */
 const releases = [25, 27];
 
 function hideColumns(
@@ -118,7 +118,7 @@ function hideColumns(
   );
 }
 
-/** Each document on its line by value: from 4.3 on its keys stand in the order of the tool's own table of atoms. */
+/** Sorts the keys of each JSON line. Since 4.3 the tool prints them in the order of its atom table. */
 function streamText(text: string, unordered: boolean, mask?: Mask): string {
   const byValue = (line: string) => {
     const masked = maskText(line, mask);
@@ -141,7 +141,7 @@ function picked(value: unknown, keys: readonly string[] | undefined): unknown {
   return Object.fromEntries(Object.entries(value).filter(([key]) => keys.includes(key)));
 }
 
-/** JSON by value: keys sorted, the rows of a list sorted, masked keys hidden. */
+/** Normalises JSON: sorts keys, sorts the rows of a list and hides masked keys. */
 function canonical(value: unknown, unordered: boolean, hidden: readonly string[], top = false): unknown {
   if (Array.isArray(value)) {
     const items = value.map((item) => canonical(item, unordered, hidden));

@@ -15,40 +15,41 @@ declare module 'vitest' {
   export interface TaskMeta {
     /** The outcome of a row, which the reporter counts. */
     parity?: RecordedRow['outcome'] | 'failed';
-    /** Which of the documented differences it showed. */
+    /** The index of the documented difference that the row showed. */
     difference?: number;
   }
 }
 
-/** No two rows share a VM of the tool. */
+/** Starts a new VM of the tool for each row. */
 const startsEach = process.env.RABBITCTL_PARITY_ALONE === '1';
-/** Only rows whose names it matches: to see again what had failed. What is recorded of the others stays. */
+/** Runs only the rows whose names match, to repeat a failure. The recordings of other rows are kept. */
 const only = process.env.RABBITCTL_PARITY_ROWS;
 /** Writes the answers of the node tools to `recorded/`. */
 const isRecording = process.env.RABBITCTL_PARITY_RECORD === '1';
 
 export interface RowsOptions {
-  /** No row changes what a tool that has been started before would not see. */
+  /** The rows may share a VM: a running tool sees every change that they make. */
   readonly batched?: true;
   /** Versions other than 4.0.5 run only in the sweep. */
   readonly slow?: true;
-  /** Prepares the hosts of one suite; what it returns is called at the end. */
+  /** Prepares the hosts of one suite and returns a cleanup function. */
   readonly prepare?: (lab: Lab, hosts: { readonly isOwn: boolean }) => Promise<() => Promise<void>>;
 }
 
-/** Rows that change nothing come first and run several at a time; the others one after another, in their order. */
+/** `reads` change nothing and run first, several at a time. `writes` then run in order, one at a time. */
 export interface RowGroups {
   readonly reads?: readonly Row[];
   readonly writes?: readonly Row[];
 }
 
 /**
- * One test a row and suite. The suites run side by side; each test only waits for its own row. `rowsOfTier` selects the rows.
+ * Defines one test per row and suite; `rowsOfTier` selects the rows. The suites run concurrently, and each test waits
+ * only for its own row.
  */
 export function describeRows(title: string, groups: RowGroups, options: RowsOptions = {}): void {
   const suites = paritySuites(runsTier(options.slow ? 'all' : 'ci'));
   const names = suites.map(({ name }) => name);
-  // A suite may have no row of these.
+  // A suite may have none of these rows.
   const runs = suites
     .map((suite, index) => new SuiteRun(title, suite, names.slice(0, index), groups, options))
     .filter(({ rows }) => rows.length > 0);
@@ -62,8 +63,8 @@ export function describeRows(title: string, groups: RowGroups, options: RowsOpti
     describe.skipIf(!version)(heading, () => {
       for (const row of run.rows)
         test(nameOf(row), async ({ task, skip }) => {
-          const lacking = await run.lacking;
-          if (lacking) skip(lacking);
+          const skipReason = await run.skipReason;
+          if (skipReason) skip(skipReason);
           task.meta.parity = 'failed';
           const { outcome, difference } = await run.check(row);
           task.meta.parity = outcome;
@@ -73,12 +74,12 @@ export function describeRows(title: string, groups: RowGroups, options: RowsOpti
   }
 }
 
-/** All rows of one suite, on their way. */
+/** Runs the rows of one suite. */
 class SuiteRun {
   readonly #title: string;
   readonly suite: Suite;
   readonly rows: readonly Row[];
-  /** How many its rows need. */
+  /** The number of hosts that the rows need. */
   readonly #hosts: number;
   readonly #reads: readonly Row[];
   readonly #writes: readonly Row[];
@@ -89,7 +90,7 @@ class SuiteRun {
   readonly #passed: Record<string, RecordedRow> = {};
   #finished: Promise<void> = Promise.resolve();
 
-  /** `earlier` are the suites that run as well: what one of them showed is not worth showing again. */
+  /** `earlier` names the suites before this one in the run. Rows with the same recorded result there can be skipped. */
   constructor(title: string, suite: Suite, earlier: readonly string[], groups: RowGroups, options: RowsOptions) {
     const { reads = [], writes = [] } = groups;
     this.#title = title;
@@ -111,8 +112,8 @@ class SuiteRun {
     this.#hosts = Math.max(1, ...this.rows.map(hostsFor));
   }
 
-  /** Why no row can be compared, once that is known. */
-  get lacking(): Promise<string | undefined> {
+  /** Resolves to the reason why the rows must be skipped, if there is one. */
+  get skipReason(): Promise<string | undefined> {
     const { name, version } = this.suite;
     return this.#opened.promise.then((opened) => {
       if (opened === undefined) return `Debian's mirror has no ${name}`;
@@ -122,7 +123,7 @@ class SuiteRun {
     });
   }
 
-  /** Runs all rows, each as soon as it may; others may have the hosts after the last one. */
+  /** Runs all rows as early as possible, and releases the hosts after the last one. */
   start(): void {
     if (this.suite.version === undefined) return;
     this.#finished = this.#openAndRun();
@@ -134,7 +135,7 @@ class SuiteRun {
     this.#opened.resolve(opened);
     if (opened === undefined) return;
     try {
-      if ((await this.lacking) === undefined) await this.#run(opened);
+      if ((await this.skipReason) === undefined) await this.#run(opened);
     } finally {
       await opened.end();
     }
@@ -144,7 +145,7 @@ class SuiteRun {
     const known = recorded(lab.suite).rows;
     const bench = new Bench(lab, {
       batched: this.#options.batched === true && !startsEach,
-      saidAlone: (row, tool) => known[this.#keys.get(row) ?? '']?.tool === recordedAnswer(lab, tool),
+      matchesRecording: (row, tool) => known[this.#keys.get(row) ?? '']?.tool === recordedAnswer(lab, tool),
     });
     const prepared = this.#options.prepare?.(lab, { isOwn }) ?? Promise.resolve(async () => {});
     this.#queue(this.#reads, prepared, 3, (row) => bench.read(row));
@@ -175,12 +176,12 @@ class SuiteRun {
       record(opened.lab.suite, opened.lab.version, this.#title, runsTier('all') && only === undefined, this.#passed);
   }
 
-  /** Each row waits for the one that is `wide` places before it. */
+  /** Runs `wide` rows at a time: each row waits for the one `wide` places before it. */
   #queue(rows: readonly Row[], first: Promise<unknown>, wide: number, run: (row: Row) => Promise<Outcome>): void {
     const lanes: Promise<unknown>[] = Array.from({ length: wide }, () => first);
     rows.forEach((row, index) => {
       const before = lanes[index % wide] ?? first;
-      // A row that failed does not stop the next one; hosts that could not be prepared do.
+      // A failed row does not stop the next one, but a failed preparation does.
       const outcome = before.catch(() => first).then(() => run(row));
       outcome.catch(() => {});
       this.#outcomes.set(row, outcome);
@@ -200,7 +201,7 @@ function promiseWithResolvers<T>() {
   return { promise, resolve, reject };
 }
 
-/** Its steps may be about another host than the row itself. */
+/** Searches the whole row, because its steps may use other hosts. */
 const hostsFor = (row: Row): number => (/HOST[23]|"host":[23]/.test(JSON.stringify(row)) ? 3 : 1);
 
 function applies({ since, until }: Row, version: string | undefined): boolean {

@@ -1,11 +1,11 @@
 import { importPlace } from './import-files.js';
-import { strangers } from './rows/shapes.js';
+import { foreignFormatterRows } from './rows/shapes.js';
 
 /** Rows that differ on purpose, because the node tool is wrong or unsafe there. */
 export interface Difference {
-  /** argv of the rows, as they have it. */
+  /** The argv of each affected row. */
   readonly rows: readonly (readonly string[])[];
-  /** Words that make the tool crash (70) in some rows; only those are meant. */
+  /** Also covers rows that contain these words, but only if the tool crashes there (exit 70). */
   readonly crashesOn?: readonly string[];
   readonly versions: readonly string[];
   readonly tool: string;
@@ -15,11 +15,11 @@ export interface Difference {
   readonly oursCode: number;
   /** The effects of the command differ too. */
   readonly effectToo?: true;
-  /** Both print the same, and only what they leave behind differs. */
+  /** Both sides print the same; only the effects differ. */
   readonly onlyEffect?: true;
 }
 
-/** At most 15. A row that is listed here and does not differ fails: the list stays honest. */
+/** At most 15 entries. A listed row fails if it does not differ, which keeps the list current. */
 export const differences: readonly Difference[] = [
   {
     rows: [['list_users', '--formatter', 'pretty_table']],
@@ -39,7 +39,7 @@ export const differences: readonly Difference[] = [
   },
   {
     rows: [['export_definitions', '-', '--formatter', 'json']],
-    // With text in a list in an argument 4.3.6 ends in a stack trace.
+    // 4.3.6 crashes if an argument contains a list with text.
     crashesOn: ['export_definitions'],
     versions: ['3.8.9', '3.10.8', '4.0.5', '4.3.6'],
     tool: '{"message":"{\\"bindings\\":…"}, the document as a string in an object; 4.3.6 exits with 70 if a list contains text, even without the formatter',
@@ -74,7 +74,7 @@ export const differences: readonly Difference[] = [
     effectToo: true,
   },
   {
-    rows: [['list_users', '--formatter', 'nonsense'], ...strangers.map(({ argv }) => argv)],
+    rows: [['list_users', '--formatter', 'nonsense'], ...foreignFormatterRows.map(({ argv }) => argv)],
     versions: ['3.8.9', '3.10.8', '4.0.5', '4.3.6'],
     tool: 'nonsense: exit 1 and a stack trace; formatters of another command: exit 70 and a stack trace, except that the plugins formatter prints a text in quotes',
     ours: 'exit 64 and a list of the valid formatters',
@@ -109,7 +109,7 @@ export const differences: readonly Difference[] = [
     reason: 'output ends up in logs, which must not contain passwords',
   },
   {
-    // The first is a row of 4.0.5 alone.
+    // The first row runs only on 4.0.5.
     rows: [
       ['import_definitions', '-'],
       ['import_definitions', `${importPlace}/packed.json.gz`],

@@ -1,13 +1,13 @@
 import { compareVersions } from '../../src/cluster/capabilities.js';
 
-/** Names on which something has broken somewhere. */
+/** Names that have caused bugs. */
 export const awkward = {
-  /** Where the queues are. */
+  /** Contains the queues. */
   vhost: 'parity / "main"',
   emptyVhost: 'parity empty',
   /** The tool's pretty_table cannot draw names beyond Latin-1. */
   latinVhost: 'parity latin',
-  /** Of whose queues' arguments HTTP tells all that the tool prints, on every version. */
+  /** On every version, HTTP reports these queues' arguments as completely as the tool prints them. */
   fewArgumentsVhost: 'parity few arguments',
   names: [
     'with space',
@@ -33,7 +33,7 @@ const policy = (name: string, pattern: string, definition: Record<string, unknow
   ...{ vhost, name, pattern, definition, priority, 'apply-to': applyTo },
 });
 
-/** Everything that does not need a connection of its own, as POST /api/definitions takes it. */
+/** The fixtures that need no open connection, as the body of POST /api/definitions. */
 const definitions = {
   vhosts: [
     { name: vhost, description: 'queues, "quoted"\tand é', tags: ['one', 'zwei é'] },
@@ -87,7 +87,7 @@ const definitions = {
   })),
 };
 
-/** 3.8.9 takes the tags of users for Latin-1 when it imports them: its own tool then prints `Ã©`. */
+/** 3.8.9 imports user tags as Latin-1, and its tool then prints `Ã©`. */
 export function definitionsFor(version: string): typeof definitions {
   if (compareVersions(version, '3.9.0') >= 0) return definitions;
   return { ...definitions, users: definitions.users.map((one) => ({ ...one, tags: one.tags.replace(',é', '') })) };

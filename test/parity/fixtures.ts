@@ -4,7 +4,7 @@ import { until } from '../lab/until.js';
 import { awkward, definitionsFor } from './fixture-definitions.js';
 import { startLiveFixtures } from './live-fixtures.js';
 
-/** Fills the first host with awkward names; what it returns ends the live connections and removes everything again. */
+/** Fills the first host with awkward names. Returns a function that closes the connections and removes the fixtures. */
 export async function fixtures(lab: Lab): Promise<() => Promise<void>> {
   await blankFirstHost(lab);
   const definitions = definitionsFor(lab.version);
@@ -21,15 +21,15 @@ export async function fixtures(lab: Lab): Promise<() => Promise<void>> {
   };
 }
 
-/** Other tests may have left a cluster or things behind; a single node is only cleared. */
+/** Removes what other tests left behind. Resets a cluster member, but only clears a single node. */
 export async function blankFirstHost(lab: Lab): Promise<void> {
   const members = (await ask(lab, 'GET', 'nodes').catch(() => [])) as readonly unknown[];
   if (members.length !== 1) await lab.hosts[0]?.reset();
   else await clearOrReset(lab);
-  // Until then cluster_status asks the node's own tool.
-  const told = async () =>
+  // cluster_status falls back to the node tool until the node has statistics.
+  const hasStatistics = async () =>
     ((await ask(lab, 'GET', 'nodes')) as readonly { readonly processors?: number }[])[0]?.processors !== undefined;
-  await until('statistics of the first host', told, { seconds: 60, every: 200 });
+  await until('statistics of the first host', hasStatistics, { seconds: 60, every: 200 });
 }
 
 /** A busy broker can take over 30 s to delete a virtual host. A reset also leaves it empty. */

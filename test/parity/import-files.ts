@@ -42,7 +42,7 @@ const contents: Readonly<Record<string, string>> = {
   'nowhere.json': JSON.stringify({ queues: [{ ...queue, vhost: 'nowhere', arguments: {} }] }),
 };
 
-/** Writes them in both places; what it returns takes them away again. */
+/** Writes the files on the host and on this machine. Returns a function that removes them. */
 export async function putImportFiles({ hosts: [host] }: Lab): Promise<() => Promise<void>> {
   if (host === undefined) throw new Error('a lab without hosts');
   const place = importPlace.replace('HOST1', host.name);
@@ -64,7 +64,7 @@ export async function putImportFiles({ hosts: [host] }: Lab): Promise<() => Prom
 
 async function putCompressed(host: LabHost, place: string): Promise<void> {
   const file = join(place, 'packed.json.gz');
-  // Without users: 3.8.9 takes no lists of tags.
+  // Has no users, because 3.8.9 does not accept tags as a list.
   const packed = {
     vhosts: [{ name: 'imported/ü' }],
     policies: [{ ...policy, vhost: 'imported/ü', definition: { 'max-length': 7 } }],
@@ -75,7 +75,7 @@ async function putCompressed(host: LabHost, place: string): Promise<void> {
   if (code !== 0) throw new Error(`${file}: ${stderr}`);
 }
 
-/** Only the tool on the host can write one. */
+/** Only the node tool can write the Erlang format. */
 async function putErlangFile(host: LabHost, place: string): Promise<void> {
   const file = join(place, 'whole.bin');
   await host.ctl('import_definitions', join(place, 'whole.json'));

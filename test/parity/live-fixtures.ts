@@ -9,7 +9,7 @@ export interface LiveFixtures {
   end(): Promise<void>;
 }
 
-/** Queues of every kind, messages in all states, and connections, channels and consumers that stay. */
+/** Creates queues of every type, messages in all states, and open connections, channels and consumers. */
 export async function startLiveFixtures(lab: Lab): Promise<LiveFixtures> {
   const open = () =>
     connect({
@@ -29,7 +29,7 @@ export async function startLiveFixtures(lab: Lab): Promise<LiveFixtures> {
   };
 }
 
-/** Arguments of every type that AMQP has; a broker that has no use for one keeps it. */
+/** Arguments of every AMQP type. The broker keeps arguments that it does not know. */
 const everyType = {
   'x-bool': true,
   'x-text': 'é "quoted"\ttab',
@@ -80,7 +80,7 @@ async function publish(connection: ChannelModel, names: readonly string[]): Prom
   await channel.waitForConfirms();
 }
 
-/** Leaves messages unacknowledged; says the counts of the queues that it has touched. */
+/** Leaves messages unacknowledged. Returns the expected counts of the queues that it consumes from. */
 async function consume(connection: ChannelModel): Promise<readonly (readonly [string, readonly number[]])[]> {
   const channel = await connection.createChannel();
   await channel.prefetch(2);

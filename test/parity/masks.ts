@@ -2,23 +2,23 @@
 export interface Mask {
   /** Columns of a list, keys of JSON at any depth. */
   readonly columns?: readonly string[];
-  /** Whether such a column has anything is hidden, too. */
+  /** Also hides whether a cell in these columns is empty. */
   readonly emptyToo?: true;
   /** Matches are removed. */
   readonly drop?: RegExp;
-  /** Of a JSON object only these keys. */
+  /** Compares only these keys of a JSON object. */
   readonly pick?: readonly string[];
   /** Matches are replaced on both sides. The first group, if any, is kept. */
   readonly text?: RegExp;
 }
 
-/** Every mask of the rows stands here. */
+/** The masks that rows share. */
 export const masks = {
-  /** A process grows and shrinks by itself. */
+  /** The memory of a process changes on its own. */
   memory: { columns: ['memory'], text: /\t\d{4,}$/gm },
   /**
-   * The share of time in which a consumer could take messages falls while it does not acknowledge. 3.8.9 goes on telling of
-   * it when the consumer has gone, and HTTP hears that later.
+   * Consumer capacity falls while a consumer does not acknowledge. 3.8.9 still reports it after the consumer has gone,
+   * and HTTP reports it with a delay.
    */
   capacity: { columns: ['consumer_utilisation', 'consumer_capacity'], emptyToo: true, text: /\d\.\d+e-\d+/g },
   /** Heartbeats, which HTTP counts up to five seconds later. */
@@ -28,30 +28,30 @@ export const masks = {
     columns: ['auth_attempts', 'auth_attempts_failed', 'auth_attempts_succeeded'],
     text: /(auth_attempts(?:_\w+)?"?(?:,|:) ?)\d+|\t\d+/g,
   },
-  /** The first number of a pid is the caller's own for the node. */
+  /** The first number of a pid is the caller's local index for the node. */
   pids: { text: /<\d+\.(?=\d+\.\d+>)/g },
-  /** The server's word about what it refuses, which at times leaks through the tool. */
+  /** The server logs a refusal, and the line sometimes appears in the tool's output. */
   refusalLog: { drop: /\n?\d\d:\d\d:\d\d\.\d{3} \[error\] .*\n\n?/g },
-  /** Its word about a pid of an earlier life, which leaks whole, in part or not at all. */
+  /** A log message about a pid from before a node restart. All, part or none of it appears in the tool's output. */
   earlierLife: { drop: /\n+(\d\d:\d\d:\d\d\.\d{3} \[error\] Discarding .*)?\n*$/g },
   /** Server log lines: since 4.2, one for every login. */
   logLines: { drop: /(?:\n|^)\d{4}-\d\d-\d\d .*|\n+$/gm },
-  /** Lines of the server's log that leak through the tool. */
+  /** The timestamps of server log lines in the tool's output. */
   logTimes: { text: /^\d\d:\d\d:\d\d\.\d{3}/gm },
-  /** A node lives: uptime, memory, processes and disk space change from call to call. */
+  /** Uptime, memory, processes and disk space change from call to call. */
   status: {
     columns: ['memory', 'uptime', 'run_queue', 'disk_free', 'processes', 'file_descriptors'],
     text: /^(Uptime \(seconds\): |Erlang processes: |Scheduler run queue: |Total memory used: |Free disk space: |Total: |Sockets: |\w+: (?=[\d.e-]+ [a-z]+ \()).*$/gm,
   },
   /**
-   * HTTP adds products and the cluster's id, and leaves out what virtual hosts carry beside their names. It says of each
-   * exchange whether it is internal, and of queues no type beside the one in their arguments.
+   * HTTP adds product details and the cluster id, and omits the metadata of virtual hosts. It includes `internal` for
+   * each exchange, and gives a queue's type only in its arguments.
    */
   definitions: {
     drop: /"internal":false,|"type":"(?:classic|quorum|stream)",/g,
     pick: ['users', 'permissions', 'topic_permissions', 'policies', 'queues', 'exchanges', 'bindings', 'parameters'],
   },
-  /** The salt is another one each time. */
+  /** The salt is random. */
   encrypted: { text: /(^|["\s]|encrypted:)[A-Za-z0-9+/]{40,}=*/gm },
   /** rabbitctl prompts on stderr, because stdout is for data. */
   prompt: { drop: /^Password: \n/gm },

@@ -3,7 +3,7 @@ import { memberOfQueueRows } from './rows/members-of-queues.js';
 import { membershipRows, unreachableRows } from './rows/membership.js';
 import { thrownAwayRows } from './rows/thrown-away.js';
 
-// Three blank hosts before and after: the rows change who is in a cluster with whom.
+// The rows change cluster membership, so the three hosts are reset before and after.
 describeRows(
   'membership',
   {

@@ -7,7 +7,7 @@ import type { Lab } from '../lab/lab.js';
 import { program, programArgv } from '../program.js';
 import type { Answer } from './answers.js';
 
-/** Another executable would not be what runs in this process. */
+/** A standalone executable cannot run inside this process. */
 export const canRunHere = program.endsWith('.js');
 
 /** Runs rabbitctl as a child process. The environment selects the node. */
@@ -16,11 +16,11 @@ export function runOurs(lab: Lab, node: string, argv: readonly string[], stdin =
   return tryRun(programArgv(argv), { env, input: stdin, deadline: 120 });
 }
 
-/** The same by its own entry point in this process: a fraction of the time that a new one takes to begin. */
+/** Runs rabbitctl's entry point in this process, which is much faster than starting a new one. */
 export async function runOursHere(lab: Lab, node: string, argv: readonly string[]): Promise<Answer> {
   built ??= loadBuilt();
   const { main, config } = await built;
-  const [stdout, stderr] = [new Kept(), new Kept()];
+  const [stdout, stderr] = [new CapturedOutput(), new CapturedOutput()];
   const code = await main([...argv], config, {
     ...{ env: environment(lab, node), stdin: Readable.from([]), stdout, stderr },
     signal: AbortSignal.timeout(120_000),
@@ -38,13 +38,13 @@ const environment = (lab: Lab, node: string) => ({
 
 let built: Promise<{ readonly main: typeof Main; readonly config: Config }> | undefined;
 
-/** As `bin/run.js` begins. */
+/** Loads the build as `bin/run.js` does. */
 async function loadBuilt() {
   const { main, builtConfig } = createRequire(import.meta.url)('../../dist/rabbitctl.cjs');
   return { main, config: await builtConfig() };
 }
 
-class Kept extends Writable {
+class CapturedOutput extends Writable {
   readonly #chunks: Buffer[] = [];
 
   override _write(chunk: Buffer, _encoding: string, done: () => void): void {

@@ -6,7 +6,10 @@ export interface PluginClients {
   end(): void;
 }
 
-/** Connections of MQTT, STOMP and the stream protocol, with a stream that is written and read. Each waits until it is served. */
+/**
+ * Opens MQTT, STOMP and stream connections, and waits until the broker accepts each. The stream has a publisher and
+ * subscribers.
+ */
 export async function startPluginClients(lab: Lab): Promise<PluginClients> {
   const sockets = [await mqtt(lab, 'client é'), await mqtt(lab, 'second'), await stomp(lab)];
   const reading = hasStreams(lab.version) ? await stream(lab) : undefined;
@@ -22,7 +25,7 @@ export async function startPluginClients(lab: Lab): Promise<PluginClients> {
 
 export const hasStreams = (version: string): boolean => compareVersions(version, '3.9.0') >= 0;
 
-/** Of consumers of a stream, one of which is served. */
+/** Whether streams support consumer groups with a single active consumer. */
 export const hasGroups = (version: string): boolean => compareVersions(version, '3.11.0') >= 0;
 
 async function mqtt(lab: Lab, id: string): Promise<Socket> {
@@ -43,7 +46,7 @@ async function stomp(lab: Lab): Promise<Socket> {
 
 const streamName = 'events é';
 
-/** One publisher, two subscribers, one of them in a group, and an offset that is kept. */
+/** Creates one publisher, two subscribers (one in a group) and a stored offset. */
 async function stream(lab: Lab): Promise<Socket> {
   const socket = await open(lab, 5552);
   const request = async (key: number, ...body: readonly Buffer[]) => {
@@ -53,7 +56,7 @@ async function stream(lab: Lab): Promise<Socket> {
   await request(17, table({ product: 'parity é', connection_name: 'stream conn' }));
   await request(18);
   socket.write(frame(19, Buffer.concat([number(19), short('PLAIN'), long(`\0${lab.username}\0${lab.password}`)])));
-  // Of the same sizes that it offers.
+  // Accepts the values that the broker offers.
   const tune = await answered(socket, (bytes) => keyOf(bytes) === 20);
   socket.write(frame(20, tune.subarray(8, 16)));
   await request(21, short('/'));
@@ -71,7 +74,7 @@ async function stream(lab: Lab): Promise<Socket> {
 async function joinGroup(socket: Socket, subscription: Buffer): Promise<void> {
   const member = table({ name: 'group é', 'single-active-consumer': 'true' });
   socket.write(frame(7, Buffer.concat([number(7), Buffer.from([4]), subscription, member])));
-  // The broker asks for the starting offset, and closes the connection without an answer.
+  // The broker asks for the starting offset, and closes the connection if it gets no answer.
   const question = await answered(socket, (bytes) => keyOf(bytes) === 26);
   socket.write(frame(0x801a, Buffer.concat([question.subarray(8, 12), Buffer.from([0, 1, 0, 1])])));
 }
@@ -84,14 +87,19 @@ function open(lab: Lab, port: number): Promise<Socket> {
 }
 
 /** Reads until the condition holds, because bytes arrive in pieces. */
-function answered(socket: Socket, isSo: (bytes: Buffer) => boolean): Promise<Buffer> {
+function answered(socket: Socket, condition: (bytes: Buffer) => boolean): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     let bytes = Buffer.alloc(0);
     const take = (chunk: Buffer) => {
       bytes = Buffer.concat([bytes, chunk]);
-      while (keyOf(bytes) !== undefined && bytes[0] === 0 && !isSo(bytes) && bytes.length > 4 + bytes.readUInt32BE())
+      while (
+        keyOf(bytes) !== undefined &&
+        bytes[0] === 0 &&
+        !condition(bytes) &&
+        bytes.length > 4 + bytes.readUInt32BE()
+      )
         bytes = bytes.subarray(4 + bytes.readUInt32BE());
-      if (!isSo(bytes)) return;
+      if (!condition(bytes)) return;
       socket.off('data', take).off('close', close);
       resolve(bytes);
     };

@@ -11,7 +11,7 @@ import { signingKeyRows } from './rows/signing-keys.js';
 import { superStreamRows } from './rows/super-streams.js';
 
 const pluginsOf = ({ version }: Lab): readonly string[] => [
-  // The tools of 3.10.8 know the commands of plugins alone that are named.
+  // The 3.10.8 tools know only the commands of explicitly enabled plugins.
   ...['rabbitmq_shovel', 'rabbitmq_federation'],
   ...['rabbitmq_shovel_management', 'rabbitmq_federation_management', 'rabbitmq_management_agent'],
   ...[
@@ -25,7 +25,7 @@ const pluginsOf = ({ version }: Lab): readonly string[] => [
 ];
 const isSince = (version: string, first: string): boolean => compareVersions(version, first) >= 0;
 
-// Commands that plugins add, on a host that has them for as long as these rows run.
+// Commands that plugins add. The plugins are enabled while these rows run.
 describeRows(
   'plugin commands',
   {
@@ -51,7 +51,7 @@ describeRows(
   },
 );
 
-/** Two certificates; without a directory the plugin does not start. */
+/** Creates the trust store with two certificates. The plugin does not start without the directory. */
 async function fillTrustStore(lab: Lab): Promise<void> {
   if (!isSince(lab.version, '4.2.6')) return;
   const names = ['trusted', 'other é'].map((name, at) => `-subj '/CN=${name}' -set_serial ${at + 7} -out ${at}.pem`);

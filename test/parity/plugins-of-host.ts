@@ -2,8 +2,8 @@ import type { Lab } from '../lab/lab.js';
 import { reportToStderr } from '../lab/report.js';
 
 /**
- * Changes which plugins the first host has. A module of a plugin that stops may be loaded again just then, and 3.10.8's
- * broker gives up halfway (`rabbit_plugins:clean_plugin`): it is started anew with the plugins that were asked for.
+ * Changes the plugins of the first host. The 3.10.8 broker fails halfway if a module is reloaded while its plugin stops
+ * (`rabbit_plugins:clean_plugin`). In that case this restarts the broker with the requested plugins.
  */
 export async function changePlugins(lab: Lab, how: 'enable' | 'disable' | 'set', names: readonly string[]) {
   try {
@@ -15,7 +15,7 @@ export async function changePlugins(lab: Lab, how: 'enable' | 'disable' | 'set',
   }
 }
 
-/** Throws what a program on the first host says when it fails. */
+/** Runs a program on the first host. Throws an error with its output if it fails. */
 export async function onFirstHost(lab: Lab, ...argv: readonly string[]): Promise<void> {
   const { code, stdout, stderr } = (await lab.hosts[0]?.run([...argv])) ?? { code: 1, stdout: '', stderr: 'no host' };
   if (code !== 0) throw new Error(`${argv.join(' ')}: ${stderr || stdout}`);

@@ -40,8 +40,8 @@ describeRows(
 );
 
 /**
- * Two of MQTT, one of STOMP, and where there are streams one of them, with what that reads and writes. The node tells of
- * its plugins every five seconds.
+ * Whether HTTP lists all clients: two for MQTT, one for STOMP and, if the version has streams, one stream connection
+ * with its consumers and publisher. The node reports its plugins every five seconds.
  */
 async function areKnown(lab: Lab): Promise<boolean> {
   const authorization = `Basic ${Buffer.from(`${lab.username}:${lab.password}`).toString('base64')}`;
@@ -53,7 +53,7 @@ async function areKnown(lab: Lab): Promise<boolean> {
   const { enabled_plugins: enabled } = node ?? {};
   if (!Array.isArray(enabled) || !pluginsOf(lab).every((name) => enabled.includes(name))) return false;
   const paths = hasStreams(lab.version) ? ['connections', 'stream/consumers', 'stream/publishers'] : ['connections'];
-  // 3.10.8 goes on telling of a client inside the node that another test had.
+  // 3.10.8 still lists a direct connection from an earlier test.
   const isOurs = ({ protocol }: Record<string, unknown>) => !String(protocol).startsWith('Direct');
   const counts = paths.map(async (path) => (await ask(path)).filter(isOurs).length);
   const wanted = hasStreams(lab.version) ? `4,${hasGroups(lab.version) ? 2 : 1},1` : '3';

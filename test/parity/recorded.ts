@@ -13,15 +13,15 @@ export interface RecordedRow {
   readonly tool: string;
   /** The name in rabbitctl: `plugins list`. */
   readonly command: string;
-  /** `text` where none was asked for. */
+  /** `text` if the row has no `--formatter`. */
   readonly formatter: string;
   readonly outcome: 'equal' | 'documented difference' | 'exit code' | "the node's own tool";
 }
 
 export interface Recorded {
-  /** RabbitMQ's. */
+  /** The RabbitMQ version. */
   readonly version: string;
-  /** By heading of the file and name of the row. */
+  /** Keyed by the title of the test file and the name of the row. */
   readonly rows: Readonly<Record<string, RecordedRow>>;
 }
 
@@ -32,8 +32,9 @@ export function recorded(suite: string): Recorded {
 }
 
 /**
- * Whether a row shows little there that none of the other suites did: the tool prints what it does on one of them and ours
- * does as well, or it is the tool on both sides, whose words and arguments travel the same way on every version.
+ * Returns a function that tells whether one of `others` already covers a row. That is so if the recorded output and
+ * outcome are the same there, or if both suites fall back to the node tool. A fallback passes arguments and output
+ * through in the same way on every version.
  */
 export function answersAlike(suite: string, others: readonly string[]): (key: string) => boolean {
   const there = recorded(suite).rows;
@@ -51,7 +52,7 @@ export function answersAlike(suite: string, others: readonly string[]): (key: st
 
 const isOwnTool = (outcome: RecordedRow['outcome']): boolean => outcome === "the node's own tool";
 
-/** Keys of rows in their order; rows of one name are counted. */
+/** The key of each row. Rows with the same name are numbered in order. */
 export function keysOf(title: string, rows: readonly Row[]): ReadonlyMap<Row, string> {
   const seen = new Map<string, number>();
   return new Map(
@@ -64,7 +65,7 @@ export function keysOf(title: string, rows: readonly Row[]): ReadonlyMap<Row, st
   );
 }
 
-/** Replaces what was recorded of these rows, or of all with that heading. */
+/** Replaces the recordings of these rows. With `isWhole`, also removes all other rows with this title. */
 export function record(
   suite: string,
   version: string,
@@ -80,7 +81,7 @@ export function record(
   writeFileSync(fileOf(suite), textOf({ version, rows: Object.fromEntries(sorted) }));
 }
 
-/** One row a line, so that a difference between two recordings shows the rows that changed. */
+/** Writes one row per line, so that a diff shows the rows that changed. */
 export function textOf({ version, rows }: Recorded): string {
   const lines = Object.entries(rows).map(([key, row]) => `  ${JSON.stringify(key)}: ${JSON.stringify(row)}`);
   return `{\n "version": ${JSON.stringify(version)},\n "rows": {\n${lines.join(',\n')}\n }\n}\n`;
@@ -100,27 +101,27 @@ export function recordedRow(
   };
 }
 
-/** The same for the same answer, whatever the lab, its version and the run. */
+/** Hashes the output without the parts that depend on the lab, its version or the run. */
 export function recordedAnswer({ hosts, version }: Lab, { printed }: { readonly printed: string }): string {
   const named = hosts.reduce((text, { name }, index) => text.replaceAll(name, `HOST${index + 1}`), printed);
-  const anywhere = passing.reduce(
+  const normalised = randomValues.reduce(
     (text, [what, name]) => text.replaceAll(what, name),
     named.replaceAll(version, 'VERSION'),
   );
-  return createHash('sha256').update(anywhere).digest('base64url').slice(0, 12);
+  return createHash('sha256').update(normalised).digest('base64url').slice(0, 12);
 }
 
 /** Random values chosen by the broker or the kernel. */
-const passing: readonly (readonly [RegExp, string])[] = [
+const randomValues: readonly (readonly [RegExp, string])[] = [
   [/(amq\.gen|cluster-id)-[\w-]{22}/g, '$1-NAME'],
   [/[.<]\d+\.\d+\.\d+>/g, '.PID>'],
   [/\b1\d{9}(\d{3})?\b/g, 'TIME'],
   [/\b(\d+\.){3}\d+\b/g, 'ADDRESS'],
-  // Of clients: Linux gives them 32768 to 60999.
+  // Client ports: Linux assigns 32768 to 60999.
   [/\b[3-6]\d{4}\b/g, 'PORT'],
 ];
 
-/** The row's command as rabbitctl names it: `plugins list`. Global options may stand before it. */
+/** The row's command as rabbitctl names it: `plugins list`. Global options may precede it. */
 export function commandOf({ topic, argv }: Row): string {
   const name = argv.find((word) => commands.has(word)) ?? '';
   return topic === undefined ? name : `${topic} ${name}`;

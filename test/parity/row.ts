@@ -11,7 +11,7 @@ export type ToolName =
 /** One command line, given to the node tool and to rabbitctl. HOST1, HOST2 … stand for the suite's hosts. */
 export interface Row {
   readonly argv: readonly string[];
-  /** rabbitmqctl when it is not given. */
+  /** rabbitmqctl by default. */
   readonly tool?: ToolName;
   /** The prefix that rabbitctl needs if several tools share a command name: `streams grow`. */
   readonly topic?: 'plugins' | 'queues' | 'streams';
@@ -25,11 +25,11 @@ export interface Row {
   readonly stdin?: string;
   /** The host that runs the tool and that rabbitctl connects to; the first by default. */
   readonly host?: number;
-  /** Brings the world into the same state before each side. */
+  /** Steps that create the same state before each side runs. */
   readonly setup?: readonly Step[];
   /** Steps whose results must be equal after both sides. */
   readonly probes?: readonly Step[];
-  /** Text without an order of its own: its lines are compared as a multiset, and lists anywhere in JSON too. */
+  /** The output has no fixed order: lines, and lists at any depth of JSON, are compared as multisets. */
   readonly unordered?: true;
   /** For help and version output, which differ by design. */
   readonly only?: 'exit code';
@@ -40,11 +40,11 @@ export interface Row {
   readonly code?: number;
   /** Starts the tool in a new VM, because it leaves state behind. */
   readonly alone?: true;
-  /** A fault of the tool that comes and goes, by its stderr: then either side is asked a second time. */
+  /** Matches the stderr of an intermittent fault of the tool. On a match, that side runs a second time. */
   readonly again?: RegExp;
 }
 
-/** A request to the management API of the row's host, one of the tools on a host, or any program there. Answers of any status are answers. */
+/** An HTTP request to the row's host, a rabbitmqctl call, or any program on a host. A probe may return any status. */
 export type Step = HttpStep | ToolStep | HostStep;
 
 export interface HttpStep {
@@ -53,11 +53,11 @@ export interface HttpStep {
   readonly body?: unknown;
   /** The lab's administrator by default. */
   readonly login?: readonly [username: string, password: string];
-  /** Asked again until the answer is so, two minutes at most. */
+  /** Repeats the request until the answer meets this condition, for at most two minutes. */
   readonly until?: (answer: unknown) => boolean;
-  /** As a setup only on versions before this one. */
+  /** In a setup, runs only on versions before this one. */
   readonly before?: string;
-  /** As a setup it need not succeed: not every version can do it. */
+  /** In a setup, the step may fail, because not every version supports it. */
   readonly mayFail?: true;
   /** Keys to leave out of the answer, at any depth. */
   readonly without?: readonly string[];
@@ -66,15 +66,15 @@ export interface HttpStep {
 export interface ToolStep {
   readonly run: readonly string[];
   readonly host?: number;
-  /** As a setup it need not succeed: the world may be so already. */
+  /** In a setup, the step may fail, because the state may already be as required. */
   readonly mayFail?: true;
 }
 
-/** As root, for what no tool of RabbitMQ's does: a broker that is started, a file. */
+/** Runs a program as root, for tasks that no node tool does, such as starting a broker or writing a file. */
 export interface HostStep {
   readonly program: readonly string[];
   readonly host?: number;
-  /** As a setup it need not succeed. */
+  /** In a setup, the step may fail. */
   readonly mayFail?: true;
 }
 

@@ -7,28 +7,31 @@ import { recorded } from './recorded.js';
 
 export interface Suite {
   readonly name: string;
-  /** RabbitMQ's. Undefined where this machine has no such hosts; `reason` says why. */
+  /** The RabbitMQ version. Undefined if this machine has no such hosts; `reason` says why. */
   readonly version: string | undefined;
   readonly reason: string;
-  /** Rows that need more hosts than these are left to `npm run test:parity`: new ones would have to boot for a few rows. */
+  /**
+   * The number of shared hosts. Rows that need more are left to `npm run test:parity`, to avoid booting hosts for a few
+   * rows.
+   */
   readonly shared: number;
-  /** Hosts that are up already, or at least as many new ones; undefined where Debian's mirror has no such suite. */
+  /** Takes running hosts or starts new ones. Returns undefined if Debian's mirror lacks the suite. */
   readonly open: (hosts: number) => Promise<OpenLab | undefined>;
 }
 
 export interface OpenLab {
   readonly lab: Lab;
-  /** Started for these rows, and thrown away after them. */
+  /** The lab was started for these rows and is removed after them. */
   readonly isOwn: boolean;
   readonly end: () => Promise<void>;
 }
 
-/** The first has all rows, the others those whose tool prints something else there than on the ones before. */
+/** The first suite runs all rows. The others run the rows whose recorded output differs from earlier suites. */
 const usual = ['trixie', 'bookworm', 'bullseye', 'forky'];
 
 /**
- * The suites to compare: all or the first, or those in RABBITCTL_PARITY_SUITES (`bullseye,forky`; `bookworm:b` is the lab of that
- * prefix which is up already, left as it is). Where the shared hosts are too few for the rows, more are started.
+ * The suites to compare: all, only the first, or those in RABBITCTL_PARITY_SUITES (`bullseye,forky`). `bookworm:b` uses
+ * the running lab with prefix b and leaves it up. Starts more hosts if the rows need more than the shared ones.
  */
 export function paritySuites(allVersions: boolean): readonly Suite[] {
   const chosen = process.env.RABBITCTL_PARITY_SUITES;

@@ -1,11 +1,11 @@
-%% Runs RabbitMQ's tools again and again in one Erlang VM, as their own entry point does in a new one: a tool starts in a
-%% hundredth of the time. Reads a line for each, its name and argv in base64, each word behind a dot; answers as
-%% tool-session.ts does.
+%% Runs the node tools repeatedly through their entry point in one Erlang VM, which starts them 100 times faster. Each
+%% input line has the tool's name and argv, each word in base64 after a dot. The answers have the same format as in
+%% tool-session.ts.
 -module(tool_server).
 -export([main/1]).
 
 main([Escript]) ->
-    % It would stand between the answers, and is not compared.
+    % Log output would mix with the answers, and is not compared.
     ok = logger:set_primary_config(level, none),
     addCode(Escript),
     {ok, _} = application:ensure_all_started(elixir),
@@ -15,7 +15,7 @@ main([Escript]) ->
     nameByRequest(),
     serve().
 
-%% All tools are one program, which goes by the name of its escript.
+%% All tools are one program, which selects its behaviour by the name of its escript.
 nameByRequest() ->
     {ok, Module} = file:read_file("named/escript.beam"),
     {module, escript} = erlang:load_module(escript, Module).
@@ -52,7 +52,7 @@ run(Argv) ->
     Code = receive
         {'DOWN', Monitor, process, Tool, {shutdown, Status}} when is_integer(Status) -> Status;
         {'DOWN', Monitor, process, Tool, _} ->
-            % What it says then is its own VM's to print. The next one is to find no distribution.
+            % The tool crashed; only a separate VM prints its real output. Stop distribution for the next tool.
             _ = net_kernel:stop(),
             fell
     after 120000 ->
@@ -64,14 +64,14 @@ run(Argv) ->
 code(fell) -> "fell";
 code(Code) -> integer_to_list(Code).
 
-%% From 4.3 on main/1 takes what Erlang has of argv, and halts the VM; what was main/1 before has another name.
+%% Since 4.3 main/1 takes Erlang's raw argv and halts the VM. The former main/1 is called main1/1.
 entry() ->
     case erlang:function_exported('Elixir.RabbitMQCtl', main1, 1) of
         true -> main1;
         false -> main
     end.
 
-%% Where the tool writes to, and reads nothing from.
+%% An I/O device that collects the tool's output and has no input.
 device() -> spawn_link(fun() -> device([]) end).
 
 written(Device) ->

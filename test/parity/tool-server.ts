@@ -2,10 +2,10 @@ import { readFileSync } from 'node:fs';
 import { calmTool } from '../lab/erlang-options.js';
 import type { Lab } from '../lab/lab.js';
 import { type Answer, Answers } from './answers.js';
-import { asBroker, pluginsAreThere, quote } from './as-broker.js';
+import { asBroker, exportPluginsDir, quote } from './as-broker.js';
 import type { ToolName } from './row.js';
 
-/** A host's own tools, run again and again by their own entry point in one Erlang VM (tool-server.erl). */
+/** Runs a host's node tools repeatedly through their entry point in one Erlang VM (tool-server.erl). */
 export class ToolServer {
   readonly #answers: Answers;
   readonly #begun: Promise<Answer>;
@@ -16,18 +16,18 @@ export class ToolServer {
     this.#begun.catch(() => {});
   }
 
-  /** Its VM has ended by itself, and answers nothing more. */
+  /** The VM has exited and cannot answer. */
   get ended(): boolean {
     return this.#answers.ended;
   }
 
-  /** Any exit code is an answer. Throws ToolFell, and whatever the session says when its VM does not even begin. */
+  /** Does not throw on a non-zero exit code. Throws ToolCrashed, or the session's error if the VM does not start. */
   async run(tool: ToolName, argv: readonly string[]): Promise<Answer> {
     await this.#begun;
     const answer = await this.#ask(tool, argv).catch((cause: unknown) => {
-      throw new ToolFell(argv.join(' '), { cause });
+      throw new ToolCrashed(argv.join(' '), { cause });
     });
-    if (Number.isNaN(answer.code)) throw new ToolFell(argv.join(' '));
+    if (Number.isNaN(answer.code)) throw new ToolCrashed(argv.join(' '));
     return answer;
   }
 
@@ -40,17 +40,18 @@ export class ToolServer {
   }
 }
 
-/** The tool ended otherwise than by its own entry point, alone or with its VM: only started by itself it says how. */
-export class ToolFell extends Error {}
+/** The tool or the shared VM crashed. Only a separate run of the tool shows its real output. */
+export class ToolCrashed extends Error {}
 
 const source = readFileSync(new URL('tool-server.erl', import.meta.url)).toString('base64');
 
-/** A tool's own start script has this as $0: what it reads finds the rest by that. */
+/** Passed as $0, as in a tool's start script, because rabbitmq-env finds the other files through it. */
 const scripts = '/usr/lib/rabbitmq/lib/rabbitmq_server-*/sbin/rabbitmqctl';
 
 /**
- * As the tools' start scripts do it: their environment and their options. For each command a tool has a shell read the settings
- * of the environment three times, which is seven eighths of what it does; what they say is in the environment already.
+ * Sets the same environment and options as the tools' start scripts. A tool normally starts a shell three times per
+ * command to read rabbitmq-env.conf, which is 7/8 of its work. The script skips that, because the settings are already
+ * in the environment.
  */
 const script = `
 set -e
@@ -62,7 +63,7 @@ mkdir named
 echo '-module(escript). -export([script_name/0]). script_name() -> persistent_term:get(tool).' >named/escript.erl
 erlc -o named tool_server.erl named/escript.erl
 mv named/tool_server.beam .
-${pluginsAreThere}
+${exportPluginsDir}
 set -- ""
 set -a
 . "\${0%/*}"/rabbitmq-env

@@ -1,28 +1,28 @@
 import { calmTool } from '../lab/erlang-options.js';
 import type { Lab } from '../lab/lab.js';
 import { type Answer, Answers } from './answers.js';
-import { asBroker, pluginsAreThere, quote } from './as-broker.js';
+import { asBroker, exportPluginsDir, quote } from './as-broker.js';
 
-/** One SSH session to a host, in which its own tools run one after another, as an operator would run them. */
+/** An SSH session that runs a host's node tools one after another, as an operator would. */
 export class ToolSession {
   readonly #answers: Answers;
 
   constructor(lab: Lab, host: string) {
     this.#answers = new Answers(lab, host, `${asBroker} bash -s`);
     this.#answers.tell(`export RABBITMQ_CTL_ERL_ARGS="${calmTool}"`);
-    this.#answers.tell(pluginsAreThere);
+    this.#answers.tell(exportPluginsDir);
     this.#answers.tell('files=$(mktemp -d); trap "rm -r $files" EXIT');
   }
 
-  /** How many answers are still to come. */
+  /** The number of pending answers. */
   get waiting(): number {
     return this.#answers.waiting;
   }
 
-  /** Any exit code is an answer. */
+  /** Does not throw on a non-zero exit code. */
   run(tool: string, argv: readonly string[], stdin = ''): Promise<Answer> {
     const words = [`/usr/lib/rabbitmq/bin/${tool}`, ...argv].map(quote).join(' ');
-    // A pipe: with OTP 27 the tool waits for ever for a line of a regular file.
+    // Uses a pipe, because with OTP 27 the tool waits forever for a line from a regular file.
     const input = `echo ${Buffer.from(stdin).toString('base64')} | base64 -d`;
     return this.#answers.ask(
       `${input} | timeout -k 5 120 ${words} >$files/out 2>$files/err; ` +

@@ -1,7 +1,7 @@
 import { masks } from '../masks.js';
 import { ctl, put, type Row, type Step } from '../row.js';
 
-/** Three clients, in the node itself, which stay when the call is over; those that there were go. */
+/** Closes the existing connections and opens three clients inside the node. They outlive the call. */
 const newClients: Step = ctl(
   'eval',
   `[rabbit_networking:close_connection(Old, "over") || Old <- rabbit_networking:local_connections()],
@@ -23,15 +23,15 @@ const all = (...words: string[]): Row => ({ argv: ['close_all_connections', ...w
 const ofUser = (...words: string[]): Row => ({ argv: ['close_all_user_connections', ...words], since: '3.8.12' });
 const one = (...words: string[]): Row => ({ argv: ['close_connection', ...words] });
 
-/** HTTP of later versions lists new connections late. */
-const atOnce = (...rows: readonly Row[]): readonly Row[] =>
+/** Since 4.1 HTTP lists new connections late, so rabbitctl uses the node tool. */
+const byToolSince41 = (...rows: readonly Row[]): readonly Row[] =>
   rows.flatMap((row) => [
     { ...row, until: '4.1.0' },
     { ...row, since: '4.1.0', asksTool: true as const },
   ]);
 
 export const closingRows: readonly Row[] = [
-  ...atOnce(
+  ...byToolSince41(
     { ...all('-p', 'clients', 'go "away"'), ...clients },
     { ...all('-p', 'clients', '--limit', '1', 'go'), ...clients },
     { ...all('-p', 'clients', '--limit', '7', '--per-connection-delay', '10', 'go'), ...clients },

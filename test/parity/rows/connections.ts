@@ -11,19 +11,21 @@ const byTool = (row: Row): Row => ({ ...row, asksTool: true });
 
 const ofNewVersions = ['peer_cert_serial_number', 'container_id'];
 const onlyOnNode = ['pid', 'client_properties', 'connection', 'global_prefetch_count', ...ofNewVersions];
-const moving = ['recv_oct', 'recv_cnt', 'send_oct', 'send_cnt', 'send_pend'];
-const still = Object.keys(connectionColumns).filter((column) => ![...onlyOnNode, ...moving].includes(column));
-const anyFormat = still.filter((column) => !/host$/.test(column));
+const trafficColumns = ['recv_oct', 'recv_cnt', 'send_oct', 'send_cnt', 'send_pend'];
+const stableColumns = Object.keys(connectionColumns).filter(
+  (column) => ![...onlyOnNode, ...trafficColumns].includes(column),
+);
+const anyFormat = stableColumns.filter((column) => !/host$/.test(column));
 const ofChannels = Object.keys(channelColumns).filter((column) => !onlyOnNode.includes(column));
 
-/** Connections and channels that stay open meanwhile; what they send by themselves is masked. */
+/** The fixtures keep connections and channels open. Their traffic counters are masked. */
 export const connectionRows: readonly Row[] = [
   connections(),
   ...typed.map((formatter) => byTool(connections('--formatter', formatter))),
   connections('--formatter', 'csv'),
-  ...still.map((column) => connections('name', column)),
+  ...stableColumns.map((column) => connections('name', column)),
   ...formatters.map((formatter) => connections(...anyFormat, '--formatter', formatter)),
-  { ...connections('name', ...moving), mask: masks.traffic },
+  { ...connections('name', ...trafficColumns), mask: masks.traffic },
   byTool(connections('name', 'client_properties')),
   byTool({ ...connections('name', 'pid', '--formatter', 'erlang'), mask: masks.pids }),
   byTool(connections('pid')),

@@ -4,7 +4,7 @@ import { get, type Row, remove, type Step, segment } from '../row.js';
 const vhost = segment('imported/ü');
 const world: readonly Step[] = [remove(`vhosts/${vhost}`), remove('users/imported')];
 const probes: readonly Step[] = [
-  // Without the statistics, which come when they come.
+  // Omits the statistics, which arrive at unpredictable times.
   get(`vhosts/${vhost}?columns=name,description,tags,default_queue_type,metadata,tracing`),
   get('users/imported'),
   get('users/imported/permissions'),
@@ -35,7 +35,7 @@ export const definitionRows: readonly Row[] = [
     importOf(`${name}.json`),
     importOf(`${name}.json`, '--formatter', 'json'),
   ]),
-  // 3.8.9 takes a list for definitions, does nothing and says that it has; over a number it ends with 69, ours with 70.
+  // 3.8.9 accepts a list, imports nothing and reports success. For a number it exits with 69, and rabbitctl with 70.
   { ...importOf('list.json'), since: '3.8.10' },
   { ...importOf('number.json'), since: '3.8.10' },
   importOf('whole.bin', '--format', 'erlang'),

@@ -3,14 +3,14 @@ import { ctl, overHttpSince, put, type Row, remove, type Step, segment, shell } 
 
 const check = (...words: string[]): Row => ({ argv: words, tool: 'rabbitmq-diagnostics', code: 69 });
 const json = ['--formatter', 'json'];
-/** In the ways of which each prints something else. */
+/** The row as text and as JSON, because the two outputs differ. */
 const both = (row: Row, more: Partial<Row> = {}): readonly Row[] =>
   [[], json].map((words) => ({
     ...{ ...row, argv: [...row.argv, ...words], name: `${row.argv.join(' ')} that fails ${words.join(' ')}`.trim() },
     ...more,
   }));
 
-/** The node believes that it listens there: for as long as the row runs. */
+/** Registers a fake listener on the node while the row runs. */
 const listener = (protocol: string, options: string, port: number) => {
   const words = `('${protocol}', ${options}, {127,0,0,1}, ${port}).`;
   return {
@@ -23,7 +23,7 @@ const expiring = listener('amqp/ssl', `[{certfile,"${file}"},{cacertfile,"${file
 const key = '-newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout /dev/null';
 const certificate = shell(1, `openssl req -x509 ${key} -subj /CN=soon -days 3 -out ${file}; chmod a+r ${file}`);
 
-/** Its processes end, its data stays. */
+/** Stops the processes of a virtual host and keeps its data. */
 const downVhost: readonly Step[] = [
   ...[remove('vhosts/down'), put('vhosts/down')],
   ctl(
@@ -33,14 +33,14 @@ const downVhost: readonly Step[] = [
 ];
 const aliveAgain = ctl('eval', 'rabbit_vhost_sup_sup:is_vhost_alive(<<"down">>).');
 
-/** As while it boots, for as long as the row runs. */
+/** Makes the metadata store look as it does during boot, while the row runs. */
 const uninitialised = {
   setup: [ctl('eval', 'rabbit_db:clear_init_finished().')],
   probes: [ctl('eval', 'persistent_term:put({rabbit_db, node(), initialisation_finished}, true).')],
   since: '4.1.0',
 };
 
-const unwell = { setup: memoryAlarm, probes: [noMemoryAlarm] };
+const withMemoryAlarm = { setup: memoryAlarm, probes: [noMemoryAlarm] };
 
 const leaderless = `queues/${segment('/')}/leaderless`;
 const server = (action: string): Step =>
@@ -50,7 +50,7 @@ const server = (action: string): Step =>
      ra:${action}_server(quorum_queues, amqqueue:get_pid(Queue)).`,
   );
 
-/** Checks of a node that is not well. */
+/** Health checks on an unhealthy node. */
 export const failingCheckRows: readonly Row[] = [
   ...both(check('check_port_connectivity'), { ...listener('amqp', '[]', 1) }),
   ...overHttpSince('3.8.10', [
@@ -68,7 +68,7 @@ export const failingCheckRows: readonly Row[] = [
   ),
   ...both(check('check_if_metadata_store_is_initialized'), uninitialised),
   ...both(check('check_if_metadata_store_is_initialized_with_data'), uninitialised),
-  ...both({ argv: ['node_health_check'] }, { ...unwell, until: '4.0.0', code: 70 }),
+  ...both({ argv: ['node_health_check'] }, { ...withMemoryAlarm, until: '4.0.0', code: 70 }),
   ...both(check('check_for_quorum_queues_without_an_elected_leader', '-p', '/', '^leaderless$'), {
     setup: [
       ...[remove(leaderless), put(leaderless, { durable: true, arguments: { 'x-queue-type': 'quorum' } })],

@@ -1,7 +1,7 @@
 import { ctl, put, type Row, remove, type Step, segment } from '../row.js';
 
 const root = segment('/');
-// Tried again and again, the link that fails would be starting at times.
+// The long reconnect delay keeps a failing link from switching back to `starting`.
 const upstream = (name: string, uri: string): Step =>
   put(`parameters/federation-upstream/${root}/${name}`, { value: { uri, expires: 3600000, 'reconnect-delay': 3600 } });
 const isThere = (status: string): Step => ({
@@ -16,7 +16,7 @@ const linked: readonly Step[] = [
   isThere('error'),
 ];
 const json = ['--formatter', 'json'];
-// The link that fails is tried again and again.
+// Each retry of the failing link changes its timestamp.
 const mask = { columns: ['last_changed'], text: /\d{4}-\d\d-\d\d \d\d:\d\d:\d\d/g };
 const alone: readonly Step[] = [
   ...linked.slice(0, 2),
@@ -26,7 +26,7 @@ const alone: readonly Step[] = [
     until: (links) => String((links as { status: string }[]).map(({ status }) => status)) === 'running',
   },
 ];
-/** Made by the broker of the names of exchange and upstream: the same everywhere. */
+/** The broker derives this id from the names of the exchange and the upstream, so it is the same in every lab. */
 const runningLink = '051fbb4a';
 const ofQueue: readonly Step[] = [
   ...alone.slice(0, 3),
@@ -44,7 +44,7 @@ export const federationRows: readonly Row[] = [
   { argv: ['federation_status'], name: 'federation_status of none' },
   { argv: ['federation_status', ...json], setup: linked, mask, unordered: true },
   { argv: ['federation_status', '--only-down', ...json], setup: linked, mask, unordered: true },
-  // From Erlang 26 on keys stand in the order of the tool's own table of atoms.
+  // Since Erlang 26 the tool prints keys in the order of its atom table.
   ...[{ until: '4.0.0' }, { since: '4.0.0', asksTool: true as const }].flatMap((versions): readonly Row[] => [
     { argv: ['federation_status', '--only-down'], setup: linked, mask, ...versions },
     { argv: ['federation_status'], name: 'federation_status of one that runs', setup: alone, mask, ...versions },

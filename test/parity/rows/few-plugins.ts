@@ -1,6 +1,6 @@
 import { type Row, shell } from '../row.js';
 
-/** The plugin is not there, or is too old to have the command. */
+/** The plugin is missing or too old to have the command. */
 const without = (row: Row): Row => ({ ...row, only: 'exit code' });
 const mqtt = (...words: string[]): Row => ({ argv: ['decommission_mqtt_node', ...words] });
 const certificates = ['list_trust_store_certificates'];
@@ -15,7 +15,7 @@ export const fewPluginRows: readonly Row[] = [
   ),
   {
     ...mqtt('rabbit@HOST1'),
-    // Back in the list from which it was taken.
+    // Adds the node back to the MQTT node list after the other side has removed it.
     setup: [shell(1, 'rabbitmq-plugins disable rabbitmq_mqtt; rabbitmq-plugins enable rabbitmq_mqtt')],
     ...{ since: '3.8.10', until: '4.0.0', code: 0 },
   },

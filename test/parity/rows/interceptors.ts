@@ -2,11 +2,11 @@ import { ctl, type Row } from '../row.js';
 
 const listed = (...words: string[]): Row => ({ argv: ['list_channel_interceptors', ...words], since: '4.3.6' });
 const set = (...words: string[]): Row => ({ argv: ['set_channel_interceptor_priorities', ...words], since: '4.3.6' });
-/** Of rabbitmq_sharding: the only one that RabbitMQ comes with. */
+/** The only channel interceptor that ships with RabbitMQ. It belongs to rabbitmq_sharding. */
 const sharding = 'rabbit_sharding_interceptor';
 const otherFormatters = ['csv', 'pretty_table', 'json_stream', 'string'].map((formatter) => ['--formatter', formatter]);
 
-/** Where no plugin intercepts anything. */
+/** Rows for a node without interceptors. */
 export const interceptorRows: readonly Row[] = [
   { ...listed(), code: 0 },
   { ...listed('--formatter', 'json'), code: 0 },
@@ -20,7 +20,7 @@ export const interceptorRows: readonly Row[] = [
   { ...set(sharding, ''), code: 65 },
   set('nobody', '7'),
   set('nobody', '7', '--formatter', 'json'),
-  // The tools before it know no such command.
+  // Earlier tools do not have these commands.
   ...[listed(), set('nobody', '7')].map(({ argv }): Row => ({ argv, until: '4.3.6', code: 64, only: 'exit code' })),
 ];
 
@@ -29,7 +29,7 @@ const probes = [
   ctl('eval', 'application:unset_env(rabbit, channel_interceptor_priorities).'),
 ];
 
-/** Where rabbitmq_sharding is enabled. */
+/** Rows for a node with rabbitmq_sharding enabled. */
 export const shardingInterceptorRows: readonly Row[] = [
   { ...listed(), code: 0 },
   listed('-q'),

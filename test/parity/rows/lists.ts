@@ -10,10 +10,10 @@ const withFormatter = (formatters: readonly string[], argv: readonly string[]): 
 const inVhost = ['-p', awkward.vhost];
 const inEmptyVhost = ['-p', awkward.emptyVhost];
 const vhostColumns = ['name', 'description', 'tags', 'tracing', 'cluster_state', 'default_queue_type'];
-/** From 4.0.6 on; others refuse them. */
+/** Available since 4.0.6; earlier versions reject them. */
 const newVhostColumns = ['protected_from_deletion', 'metadata'];
 
-/** Lists that are read in one piece, over names on which something has broken somewhere. */
+/** Lists that are read in one piece, with awkward names. */
 export const listRows: readonly Row[] = [
   { argv: ['list_users'] },
   ...withFormatter(all, ['list_users']),

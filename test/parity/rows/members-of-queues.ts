@@ -1,8 +1,8 @@
 import { ctl, get, overHttpSince, put, type Row, remove, type Step, type ToolName, type ToolStep } from '../row.js';
-import { emptied, joinedBefore } from './membership.js';
+import { emptied, ensureJoined } from './membership.js';
 
 const onSecond = (...run: string[]): ToolStep => ({ run, host: 2 });
-/** The second host in the cluster of the first one, wherever it was. */
+/** Joins the second host to the first host's cluster, from any state. */
 const joined: readonly Step[] = [
   { ...onSecond('stop_app'), mayFail: true },
   { run: ['forget_cluster_node', 'rabbit@HOST2'], mayFail: true },
@@ -10,7 +10,7 @@ const joined: readonly Step[] = [
   onSecond('join_cluster', 'rabbit@HOST1'),
   onSecond('start_app'),
 ];
-/** A queue whose first member is on the first host, and its members at rest. */
+/** Declares a queue with its first member on the first host, and waits for the members to settle. */
 const declared = (name: string, type: string, size: number): readonly Step[] => [
   remove(`queues/%2F/${name}`),
   put(`queues/%2F/${name}`, {
@@ -35,22 +35,22 @@ const queueTool = (...argv: string[]): Row => ({ argv, tool: 'rabbitmq-queues', 
 const status = { ...queueTool('quorum_status', 'raft'), asksTool: '3.13.7' };
 const stopped = (row: Row): Row => ({ ...row, name: `rabbitmq-queues ${row.argv.join(' ')} with a stopped member` });
 
-/** The tool gives the node half a second more than its own timeout, which a busy machine may need. */
-const cutShort = /timed out\. Timeout value used/;
+/** The tool waits only half a second longer than the node's timeout, which may be too short on a busy machine. */
+const toolTimedOut = /timed out\. Timeout value used/;
 const failing = (setup: readonly Step[], tool: ToolName, ...argv: string[]): readonly Row[] =>
   overHttpSince('3.8.10', [
-    { argv, tool, setup, code: 69, again: cutShort },
-    { argv: [...argv, '--formatter', 'json'], tool, code: 69, again: cutShort },
+    { argv, tool, setup, code: 69, again: toolTimedOut },
+    { argv: [...argv, '--formatter', 'json'], tool, code: 69, again: toolTimedOut },
   ]);
-/** Where no node may go: of two members each is needed. */
+/** The queue has two members and needs both, so neither node may stop. */
 const critical: readonly Row[] = [
-  ...failing([joinedBefore, ...queueOf(2)], 'rabbitmq-diagnostics', 'check_if_node_is_quorum_critical'),
+  ...failing([ensureJoined, ...queueOf(2)], 'rabbitmq-diagnostics', 'check_if_node_is_quorum_critical'),
   ...failing(queueOf(2), 'rabbitmq-upgrade', 'await_online_quorum_plus_one', '-t', '1'),
 ];
 
 /** A mirror that is added after the message and is not synchronised. */
 const unsynchronised: readonly Step[] = [
-  joinedBefore,
+  ensureJoined,
   put('policies/%2F/mirrors', { pattern: '^mirrored$', definition: { 'ha-mode': 'all', 'ha-sync-mode': 'manual' } }),
   onSecond('stop_app'),
   remove('queues/%2F/mirrored'),
@@ -89,18 +89,18 @@ export const memberOfQueueRows: readonly Row[] = [
   { ...queueTool('delete_member', 'raft', 'rabbit@HOST2', '--formatter', 'json'), ...both, code: 0 },
   { ...queueTool('grow', 'rabbit@HOST2', 'all'), ...alone, asksTool: true, code: 0 },
   { ...queueTool('shrink', 'rabbit@HOST2', '--formatter', 'json'), ...both, asksTool: true, code: 0 },
-  { ...status, ...both, setup: [joinedBefore, ...queueOf(2)], code: 0 },
+  { ...status, ...both, setup: [ensureJoined, ...queueOf(2)], code: 0 },
   { ...status, argv: [...status.argv, '--formatter', 'json'], ...both, code: 0 },
   ...critical,
-  stopped({ ...status, setup: [joinedBefore, ...queueOf(2), onSecond('stop_app')] }),
+  stopped({ ...status, setup: [ensureJoined, ...queueOf(2), onSecond('stop_app')] }),
   stopped({ ...status, argv: [...status.argv, '--formatter', 'json'] }),
   stopped(queueTool('add_member', 'raft', 'rabbit@HOST2')),
   stopped({ ...queueTool('delete_member', 'raft', 'rabbit@nowhere'), probes: [onSecond('start_app')] }),
   ...mirrorCritical,
-  { ...streamTool('add_replica', 'log', 'rabbit@HOST2'), ...first, setup: [joinedBefore, ...first.setup], code: 0 },
+  { ...streamTool('add_replica', 'log', 'rabbit@HOST2'), ...first, setup: [ensureJoined, ...first.setup], code: 0 },
   { ...streamTool('add_replica', 'log', 'rabbit@HOST1'), ...streamOf(1) },
   { ...streamTool('delete_replica', 'log', 'rabbit@HOST2'), ...streamOf(2), code: 0 },
-  // Of several members any one may lead.
+  // With several members, any of them may become the leader.
   { ...streamTool('restart_stream', 'log'), ...first, since: '3.12.0', code: 0 },
   {
     ...streamTool('restart_stream', 'log', '--preferred-leader-node', 'rabbit@HOST2'),
@@ -115,7 +115,7 @@ export const memberOfQueueRows: readonly Row[] = [
   peek('0'),
   {
     argv: ['reclaim_quorum_memory', 'raft'],
-    ...{ tool: 'rabbitmq-queues', since: '3.8.10', setup: [joinedBefore, ...message], code: 0 },
+    ...{ tool: 'rabbitmq-queues', since: '3.8.10', setup: [ensureJoined, ...message], code: 0 },
   },
   {
     argv: ['check_if_new_quorum_queue_replicas_have_finished_initial_sync'],

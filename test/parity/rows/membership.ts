@@ -11,7 +11,7 @@ export const emptied: readonly Step[] = [
   { ...on(2, 'reset'), mayFail: true },
   { ...on(2, 'force_reset'), mayFail: true },
 ];
-/** A member that is stopped, whether its cluster has just forgotten it or not. */
+/** Makes the second node a stopped member, even if its cluster has just forgotten it. */
 const rejoined: readonly Step[] = [
   { ...on(1, 'forget_cluster_node', 'rabbit@HOST2'), mayFail: true },
   ...emptied,
@@ -20,10 +20,11 @@ const rejoined: readonly Step[] = [
 ];
 const started: readonly Step[] = [on(2, 'start_app')];
 /**
- * On one version rows run whose predecessors do not, so what needs two nodes sees to it. Once, for both sides: the coordinator
- * of streams counts a member that comes back empty, and of two it needs both (3.10.8 then hangs in whatever it does with one).
+ * Joins the second node unless it is already a member. Some versions skip earlier rows, so each row that needs two
+ * nodes runs this. The node joins only once for both sides: the stream coordinator still counts a member that comes
+ * back empty and needs both of two members, so every stream operation on 3.10.8 would hang.
  */
-export const joinedBefore = shell(
+export const ensureJoined = shell(
   2,
   `rabbitmqctl -q start_app || :
   rabbitmqctl -q cluster_status | grep -q rabbit@HOST1 && exit
@@ -39,7 +40,7 @@ const queueOn = (host: number): Step => ({
   body: { durable: true, node: `rabbit@HOST${host}` },
 });
 
-/** The tool of 4.0 tries for most of a minute, so these go side by side, on the third host: nothing comes of them. */
+/** The 4.0 tool retries for almost a minute. These rows change nothing, so they run concurrently on the third host. */
 export const unreachableRows: readonly Row[] = [[], ['--formatter', 'json']].map((format) => ({
   argv: ['join_cluster', 'rabbit@nowhere', ...format],
   host: 3,
@@ -47,7 +48,7 @@ export const unreachableRows: readonly Row[] = [[], ['--formatter', 'json']].map
   mask: masks.logTimes,
 }));
 
-/** The second host and its cluster, from one state to the next. */
+/** Runs a row on the second host. Each row starts from the state that the previous one left. */
 const second = (row: Row): Row => ({ host: 2, mask: masks.logTimes, ...row });
 
 const application: readonly Row[] = [
@@ -97,7 +98,7 @@ const joining: readonly Row[] = [
   second({ argv: ['join_cluster', 'rabbit@HOST1'], setup: blank, probes: [...started, members] }),
 ];
 
-/** HTTP tells what a node has some seconds after it came up. */
+/** Waits for node statistics, which HTTP reports a few seconds after a node starts. */
 const statistics: Step = {
   ...get('nodes'),
   until: (nodes) =>
@@ -110,7 +111,7 @@ const together: readonly Row[] = [
     argv: ['cluster_status'],
     name: 'rabbitmqctl cluster_status of two nodes',
     unordered: true,
-    setup: [joinedBefore, statistics],
+    setup: [ensureJoined, statistics],
   },
   {
     argv: ['cluster_status', '--formatter', 'json'],
@@ -128,13 +129,13 @@ const together: readonly Row[] = [
   { argv: ['forget_cluster_node', 'rabbit@HOST2', '--dry-run'] },
 ];
 
-/** The second node's application is stopped, its data is there. */
+/** The second node's application is stopped, and its data is intact. */
 const apart: readonly Row[] = [
   {
     argv: ['cluster_status'],
     name: 'rabbitmqctl cluster_status with a stopped member',
     unordered: true,
-    setup: [joinedBefore, statistics, queueOn(1), queueOn(2), on(2, 'stop_app')],
+    setup: [ensureJoined, statistics, queueOn(1), queueOn(2), on(2, 'stop_app')],
   },
   {
     argv: ['cluster_status', '--formatter', 'json'],
@@ -153,13 +154,13 @@ const apart: readonly Row[] = [
     }),
   ),
   { argv: ['list_queues', 'name', 'state', 'type', '--online'] },
-  // Of a queue that is down the tool of 3.8.9 knows the module's name for a type.
+  // For a queue that is down, the 3.8.9 tool prints the module name as the type.
   { argv: ['list_queues', 'name', 'state', 'type', '--offline'], since: '3.8.10' },
   { argv: ['forget_cluster_node', 'rabbit@HOST2'], setup: rejoined, probes: [members] },
   { argv: ['forget_cluster_node', 'rabbit@HOST2', '--formatter', 'json'], setup: rejoined, probes: [members] },
 ];
 
-/** The second side finds it done: then the third node's own tool may not talk to it any more. */
+/** May fail for the second side: the cookie has already changed, so the third node's tool cannot connect. */
 const anotherCookie: Step = { ...on(3, 'eval', "erlang:set_cookie(node(), 'ANOTHER')."), mayFail: true };
 
 /** Last, because the third node has a different cookie from here on. */

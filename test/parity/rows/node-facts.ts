@@ -2,18 +2,18 @@ import { memoryAlarm, noMemoryAlarm } from '../alarms.js';
 import type { Mask } from '../masks.js';
 import { ctl, overHttpSince, put, type Row, type Step, segment } from '../row.js';
 
-const said = (...words: string[]): Row => ({ argv: words, tool: 'rabbitmq-diagnostics' });
+const diagnostics = (...words: string[]): Row => ({ argv: words, tool: 'rabbitmq-diagnostics' });
 const allWays = (...words: string[]): readonly Row[] => [
-  said(...words),
-  said(...words, '-q'),
-  said(...words, '-s'),
-  said(...words, '--formatter', 'json'),
-  said(...words, '--dry-run'),
+  diagnostics(...words),
+  diagnostics(...words, '-q'),
+  diagnostics(...words, '-s'),
+  diagnostics(...words, '--formatter', 'json'),
+  diagnostics(...words, '--dry-run'),
 ];
 const since43 = (rows: readonly Row[]): readonly Row[] => rows.map((row) => ({ ...row, since: '4.3.0' }));
 const ofUpgrade = (...words: string[]): Row => ({ argv: words, tool: 'rabbitmq-upgrade' });
 
-/** Amounts change from call to call; which categories there are does not. */
+/** The amounts change from call to call; the categories do not. */
 const amounts: Mask = { columns: ['bytes', 'percentage'], text: /: \S+ (?:bytes|mb|gb|mib) \(\S+%\)/g };
 
 const mirroringLists = [
@@ -24,46 +24,46 @@ const mirroringLists = [
 /** Read-only node information. */
 export const nodeFactRows: readonly Row[] = [
   ...allWays('alarms'),
-  said('alarms', '--formatter', 'erlang'),
-  // The order is the server's own; the first line of text is no header.
+  diagnostics('alarms', '--formatter', 'erlang'),
+  // The server decides the order, and the first line of text is not a header.
   ...[['-s'], ['--formatter', 'json'], ['--formatter', 'string'], ['--formatter', 'csv']].map((words) => ({
-    ...said('listeners', ...words),
+    ...diagnostics('listeners', ...words),
     unordered: true as const,
   })),
-  said('listeners', '--dry-run'),
+  diagnostics('listeners', '--dry-run'),
   ...allWays('erlang_version'),
-  said('erlang_version', '--details'),
-  said('erlang_version', '--details', '--formatter', 'json'),
-  { ...said('erlang_version', '--offline'), asksTool: true },
+  diagnostics('erlang_version', '--details'),
+  diagnostics('erlang_version', '--details', '--formatter', 'json'),
+  { ...diagnostics('erlang_version', '--offline'), asksTool: true },
   ...allWays('server_version'),
-  said('server_version', 'extra'),
+  diagnostics('server_version', 'extra'),
   ...allWays('is_running'),
   ...allWays('log_location'),
-  said('log_location', '--all'),
-  said('log_location', '-a', '--formatter', 'json'),
+  diagnostics('log_location', '--all'),
+  diagnostics('log_location', '-a', '--formatter', 'json'),
   ...['bytes', 'mb', 'gb', 'mib'].map((unit) => ({
-    // The order changes; the first line of text is no header.
-    ...said('memory_breakdown', '-s', '--unit', unit),
+    // The order changes, and the first line of text is not a header.
+    ...diagnostics('memory_breakdown', '-s', '--unit', unit),
     ...{ mask: amounts, unordered: true as const },
   })),
-  { ...said('memory_breakdown', '--formatter', 'json'), mask: amounts },
-  said('memory_breakdown', '--unit', 'stone'),
+  { ...diagnostics('memory_breakdown', '--formatter', 'json'), mask: amounts },
+  diagnostics('memory_breakdown', '--unit', 'stone'),
   ...overHttpSince('3.8.10', [
     ...allWays('check_certificate_expiration'),
-    said('check_certificate_expiration', '--within', '2', '--unit', 'days'),
-    said('check_certificate_expiration', '--within', '1', '--unit', 'months'),
+    diagnostics('check_certificate_expiration', '--within', '2', '--unit', 'days'),
+    diagnostics('check_certificate_expiration', '--within', '1', '--unit', 'months'),
     ...allWays('check_if_node_is_mirror_sync_critical'),
   ]),
-  said('check_certificate_expiration', '--unit', 'stone'),
+  diagnostics('check_certificate_expiration', '--unit', 'stone'),
   ...allWays('check_if_any_deprecated_features_are_used').map((row) => ({ ...row, since: '4.0.0' })),
-  said('check_port_connectivity'),
-  said('check_port_connectivity', '--formatter', 'json'),
+  diagnostics('check_port_connectivity'),
+  diagnostics('check_port_connectivity', '--formatter', 'json'),
   ...mirroringLists.flatMap((name) => allWays(name).map((row) => ({ ...row, since: '4.0.0' }))),
   ...[[], ['-q'], ['--formatter', 'json'], ['--dry-run'], ['surplus']].map(
     (words): Row => ({ argv: ['remove_classic_queue_mirroring_from_policies', ...words], since: '4.0.0' }),
   ),
-  // 3.13 alone has these; the tools before it know no such command.
-  ...mirroringLists.map((name): Row => ({ ...said(name), until: '4.0.0', code: 64 })),
+  // 3.13 added these commands; earlier tools do not have them.
+  ...mirroringLists.map((name): Row => ({ ...diagnostics(name), until: '4.0.0', code: 64 })),
   {
     argv: ['remove_classic_queue_mirroring_from_policies'],
     ...{ name: 'remove_classic_queue_mirroring_from_policies before 3.13' },
@@ -75,8 +75,14 @@ export const nodeFactRows: readonly Row[] = [
   ...since43(allWays('check_if_metadata_store_is_initialized_with_data')),
   ...since43(allWays('has_reached_target_cluster_size')),
   ...since43(allWays('check_for_quorum_queues_without_an_elected_leader', '.*')),
-  ...since43([said('check_for_quorum_queues_without_an_elected_leader', '--across-all-vhosts', '^a b')]),
-  { ...said('check_if_metadata_store_is_initialized'), until: '4.0.6', code: 64, only: 'exit code', asksTool: true },
+  ...since43([diagnostics('check_for_quorum_queues_without_an_elected_leader', '--across-all-vhosts', '^a b')]),
+  {
+    ...diagnostics('check_if_metadata_store_is_initialized'),
+    until: '4.0.6',
+    code: 64,
+    only: 'exit code',
+    asksTool: true,
+  },
   { argv: ['await_online_nodes', '1'] },
   { argv: ['await_online_nodes', '1', '--formatter', 'json'] },
   { argv: ['await_online_nodes', '2', '-t', '2'], code: 70 },
@@ -129,7 +135,7 @@ const matched: readonly Step[] = [
 export const nodeFactChangeRows: readonly Row[] = [
   ...['text', 'json'].map(
     (outputFormat): Row => ({
-      ...said('alarms', ...(outputFormat === 'json' ? ['--formatter', 'json'] : [])),
+      ...diagnostics('alarms', ...(outputFormat === 'json' ? ['--formatter', 'json'] : [])),
       name: `rabbitmq-diagnostics alarms as ${outputFormat}, with one`,
       setup: memoryAlarm,
       probes: [noMemoryAlarm],
@@ -137,13 +143,13 @@ export const nodeFactChangeRows: readonly Row[] = [
   ),
   ...[[], ['--formatter', 'json'], ['-s']].map(
     (words): Row => ({
-      ...said('check_if_any_deprecated_features_are_used', ...words),
+      ...diagnostics('check_if_any_deprecated_features_are_used', ...words),
       ...{ name: `deprecated features in use ${words.join(' ')}`, setup: [transient], since: '4.0.0', code: 69 },
     }),
   ),
   ...[[], ['-s'], ['--formatter', 'json']].map(
     (words): Row => ({
-      ...said('has_reached_target_cluster_size', ...words),
+      ...diagnostics('has_reached_target_cluster_size', ...words),
       name: `has_reached_target_cluster_size ${words.join(' ')} where a node is missing`,
       setup: [ctl('eval', 'application:set_env(rabbit, cluster_formation, [{target_cluster_size_hint, 2}]).')],
       probes: [ctl('eval', 'application:unset_env(rabbit, cluster_formation).')],
@@ -168,9 +174,9 @@ export const nodeFactChangeRows: readonly Row[] = [
     ['nobody', '--formatter', 'json'],
     ['nobody', '--formatter', 'csv'],
     ['matched', '-p', 'nowhere'],
-  ].map((words): Row => ({ ...said('list_policies_that_match', ...words), setup: matched, since: '4.0.0' })),
+  ].map((words): Row => ({ ...diagnostics('list_policies_that_match', ...words), setup: matched, since: '4.0.0' })),
   {
-    ...said('list_policies_that_match', 'matched'),
+    ...diagnostics('list_policies_that_match', 'matched'),
     ...{ name: 'list_policies_that_match of a pattern that only the broker reads', since: '4.0.0', asksTool: true },
     setup: [
       ...matched,
@@ -178,7 +184,7 @@ export const nodeFactChangeRows: readonly Row[] = [
     ],
     probes: [{ method: 'DELETE', path: `policies/${root}/any` }],
   },
-  { ...said('list_policies_that_match'), since: '4.0.0' },
+  { ...diagnostics('list_policies_that_match'), since: '4.0.0' },
   { ...ofUpgrade('post_upgrade'), asksTool: true },
   { ...ofUpgrade('post_upgrade', '--formatter', 'json'), asksTool: true },
 ];

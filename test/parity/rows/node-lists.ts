@@ -8,14 +8,14 @@ const attempts = (...words: string[]): Row => ({
   mask: masks.attempts,
   unordered: true,
 });
-const countAnew = (...words: string[]): Row => ({
+const resetAttempts = (...words: string[]): Row => ({
   argv: ['reset_node_auth_attempt_metrics', ...words],
   tool: 'rabbitmq-diagnostics',
   since: '3.8.10',
 });
 const unresponsive = (...words: string[]): Row => byTool({ argv: ['list_unresponsive_queues', ...words] });
 
-/** Lists that only read, of a node itself or of its queues one by one. */
+/** Read-only lists that query the node itself or each of its queues. */
 export const nodeListRows: readonly Row[] = [
   ...['list_ciphers', 'list_hashes'].flatMap((command) => [
     byTool({ argv: [command] }),
@@ -45,9 +45,9 @@ export const nodeListRows: readonly Row[] = [
 
 /** Resetting the login counters, and counting by address and user. */
 export const authAttemptRows: readonly Row[] = [
-  { ...countAnew(), probes: [get('auth/attempts/rabbit@HOST1/source')] },
-  ...['json', 'csv', 'erlang'].map((formatter) => countAnew('--formatter', formatter)),
-  { ...countAnew('surplus'), code: 64 },
+  { ...resetAttempts(), probes: [get('auth/attempts/rabbit@HOST1/source')] },
+  ...['json', 'csv', 'erlang'].map((formatter) => resetAttempts('--formatter', formatter)),
+  { ...resetAttempts('surplus'), code: 64 },
   ...['table', 'json', 'csv', 'erlang', 'string'].map(
     (formatter): Row => ({
       ...attempts('--by-source', '--formatter', formatter),

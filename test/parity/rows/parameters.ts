@@ -2,7 +2,7 @@ import { get, put, type Row, remove } from '../row.js';
 
 const inVhost = ['-p', 'parameter vhost'];
 const limits = 'vhost-limits/parameter%20vhost/limits';
-// The one component that a broker without plugins takes.
+// vhost-limits is the only component that a broker without plugins accepts.
 const world = {
   setup: [put('vhosts/parameter%20vhost'), remove(`parameters/${limits}`)],
   probes: [get('parameters/vhost-limits/parameter%20vhost')],

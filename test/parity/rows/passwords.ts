@@ -2,7 +2,7 @@ import { masks } from '../masks.js';
 import { get, put, type Row, remove, type Step, segment } from '../row.js';
 
 const login = (name: string, password: string): Step => ({ method: 'GET', path: 'whoami', login: [name, password] });
-/** A user with tags: they must stay. */
+/** A user with tags, which the command must keep. */
 const existing = (password = 'p') => ({
   setup: [put('users/old', { password: 'p', tags: 'monitoring,x y' })],
   probes: [get('users/old', 'password_hash'), login('old', password)],
@@ -48,7 +48,7 @@ const change: readonly Row[] = [
   { argv: ['clear_password', 'nobody', '--formatter', 'json'], code: 69 },
 ];
 
-/** One more than 4.3.6 lets a user have. */
+/** One more tag than 4.3.6 allows for a user. */
 const many = Array.from({ length: 33 }, (_, index) => `tag${index}`);
 
 const tags: readonly Row[] = [

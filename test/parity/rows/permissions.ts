@@ -20,7 +20,7 @@ const changed = { since: '4.0.0' };
 const clear: readonly Row[] = [
   ...both(['clear_permissions', 'old', ...inVhost]),
   { argv: ['clear_permissions', 'old', ...inVhost, '-q'], setup: world, probes },
-  // Trap 6: nothing to delete is a 404, and no failure of the tool.
+  // HTTP answers 404 if there is nothing to delete, but the tool succeeds.
   ...both(['clear_permissions', 'old'], { code: 0 }),
   ...both(['clear_permissions', 'nobody', ...inVhost]),
   ...both(['clear_permissions', 'old', ...nowhere]),

@@ -7,7 +7,7 @@ const all = [...text, 'json', 'json_stream', 'erlang', 'string', 'pretty_table']
 const withFormatters = (formatters: readonly string[], ...argv: string[]): readonly Row[] =>
   formatters.map((formatter) => ({ argv: [...argv, '--formatter', formatter] }));
 
-/** Erlang text and the like are lists of lists, one a connection. */
+/** The erlang and string formatters print one list per connection, which needs the node tool. */
 const inGroups = (rows: readonly Row[]): readonly Row[] =>
   rows.map((row) => (/erlang$|string$/.test(row.argv.at(-1) ?? '') ? byTool(row) : row));
 
@@ -18,21 +18,21 @@ const publisher = ['publisher_id', 'stream', 'reference', 'messages_published', 
 const group = ['--stream', 'events é', '--reference', 'group é'];
 const tracking = (...words: string[]): Row => ({ argv: ['list_stream_tracking', ...words], tool: 'rabbitmq-streams' });
 
-/** Those that came after 3.8. */
+/** The first version of each command that was added after 3.8. */
 const firstVersions: readonly (readonly [RegExp, string])[] = [
   [/^list_web_mqtt/, '3.13.1'],
   [/^list_stream_tracking/, '3.13.0'],
   [/^list_stream_(consumer_groups|group_consumers)/, '3.11.0'],
   [/^list_stream/, '3.9.0'],
 ];
-/** Up to 3.x HTTP does not give what the tools print; what is refused is refused without asking. */
+/** Up to 3.x HTTP lacks data that the tools print, so rabbitctl falls back. Usage errors need no fallback. */
 const onAllVersions = (row: Row): Row => {
   const since = firstVersions.find(([command]) => command.test(row.argv[0] ?? ''))?.[1];
   const asked = row.code === 64 ? {} : { asksTool: '4.0.0', mask: masks.pids };
   return { ...(since === undefined ? {} : { since }), ...asked, ...row };
 };
 
-/** Where the plugins run, and there are clients of each protocol. */
+/** Rows for a node with the plugins enabled and clients of each protocol. */
 export const pluginRows: readonly Row[] = [
   { argv: ['list_mqtt_connections'] },
   ...withFormatters(all, 'list_mqtt_connections'),
@@ -89,7 +89,7 @@ export const pluginRows: readonly Row[] = [
   { argv: ['list_stream_group_consumers', ...group, 'nonsense'], code: 64 },
 ].map(onAllVersions);
 
-/** Where they are off the tools do not know the commands. */
+/** The tools do not know these commands while the plugins are disabled. */
 export const pluginOffRows: readonly Row[] = [
   ...['mqtt_connections', 'web_mqtt_connections', 'stomp_connections', 'stream_connections'],
   ...['stream_consumers', 'stream_publishers', 'stream_consumer_groups'],
@@ -100,5 +100,5 @@ export const pluginOffRows: readonly Row[] = [
     ['add_super_stream', 'orders'],
   ])
   .map((argv): Row => byTool({ argv, only: 'exit code', code: 64 }))
-  // There is no rabbitmq-streams before.
+  // rabbitmq-streams exists since 3.9.
   .map((row) => (row.argv[0] === 'add_super_stream' ? { ...row, since: '3.9.0' } : row));

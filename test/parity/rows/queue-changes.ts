@@ -11,7 +11,7 @@ const message = (name: string): HttpStep => ({
   path: 'exchanges/%2F/amq.default/publish',
   body: { properties: {}, routing_key: name, payload: 'text', payload_encoding: 'string' },
 });
-/** Classic queues alone have their totals at once. */
+/** Only classic queues report their totals immediately. */
 const left = [get('queues/%2F?disable_stats=true&enable_queue_totals=true&columns=name,messages')];
 const names = [get('queues/%2F?disable_stats=true&columns=name')];
 
@@ -25,11 +25,11 @@ const stream = { setup: [...declared('stream', 'stream'), message('stream')], pr
 const oddName = awkward.names.join(' ');
 const odd = { setup: declared(oddName), probes: left };
 
-const goneByForce: Step = { ...ctl('delete_queue', 'kept', '--force'), mayFail: true };
-/** As plugins have them for themselves. */
+const forceDelete: Step = { ...ctl('delete_queue', 'kept', '--force'), mayFail: true };
+/** An internal queue, like those that plugins create. */
 const kept = {
   setup: [
-    goneByForce,
+    forceDelete,
     put(queue('kept'), { durable: true }),
     ctl('eval', 'rabbit_db_queue:update(rabbit_misc:r(<<"/">>, queue, <<"kept">>), fun amqqueue:make_internal/1), ok.'),
   ],
@@ -37,7 +37,7 @@ const kept = {
   since: '4.1.0',
 };
 
-/** By a client in the node itself, which stays when the call is over. */
+/** Consumes with a client inside the node, which outlives the call. */
 const consume = ctl(
   'eval',
   `{ok, Address} = amqp_uri:parse("amqp://guest:guest@127.0.0.1:5672/%2f"),
@@ -46,11 +46,11 @@ const consume = ctl(
    Consumer = spawn(fun() -> timer:sleep(60000) end),
    amqp_channel:subscribe(Channel, {'basic.consume', 0, <<"used">>, <<>>, false, true, false, false, []}, Consumer), ok.`,
 );
-const goAway = ctl(
+const closeConnections = ctl(
   'eval',
   '[rabbit_networking:close_connection(Client, "over") || Client <- rabbit_networking:local_connections()], ok.',
 );
-const used = { setup: [...declared('used'), consume], probes: [...names, goAway] };
+const used = { setup: [...declared('used'), consume], probes: [...names, closeConnections] };
 
 /** HTTP checks permissions; the node tool does not. */
 const withoutPermission = {

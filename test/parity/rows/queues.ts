@@ -6,7 +6,7 @@ import type { Row } from '../row.js';
 const inVhost = ['-p', awkward.vhost];
 const list = (...words: string[]): Row => ({ argv: ['list_queues', ...inVhost, ...words] });
 const columns = Object.keys(queueColumns);
-/** Those that every version knows and that stand still. */
+/** Columns that every version has and whose values do not change. */
 const overHttp = columns.filter((column) => {
   const { fields, since } = queueColumns[column] ?? {};
   return fields !== undefined && since === undefined && column !== 'memory';
@@ -75,7 +75,7 @@ export const queueRows: readonly Row[] = [
   ...inMainVhost.map(answeredBy),
   { argv: fewArguments },
   { argv: [...fewArguments, '--formatter', 'csv'] },
-  // Only from 4.0 on are a queue's arguments in an order that HTTP keeps.
+  // HTTP keeps the order of a queue's arguments only since 4.0.
   { argv: ['list_queues', '-p', awkward.latinVhost, 'name', 'arguments'], asksTool: '4.0.0' },
   {
     argv: ['list_queues', '-p', awkward.latinVhost, 'name', 'messages', 'arguments', '--formatter', 'pretty_table'],

@@ -12,10 +12,10 @@ const queues = [...declared('raft', 'quorum'), ...log, ...declared('plain', 'cla
 const queueTool = (...argv: string[]): Row => ({ argv, tool: 'rabbitmq-queues' });
 /** 3.8 has neither streams nor their tool. */
 const streamTool = (...argv: string[]): Row => ({ argv, tool: 'rabbitmq-streams', since: '3.9.0' });
-/** HTTP knows it from some version on. */
+/** The rows use HTTP since this version, and the node tool before it. */
 const overHttp = (since: string, ...rows: readonly Row[]): readonly Row[] =>
   rows.map((row) => ({ ...row, asksTool: since }));
-/** Only the tool prints what became of it. */
+/** Only the node tool reports the result of these commands. */
 const byTool = (...rows: readonly Row[]): readonly Row[] => rows.map((row) => ({ ...row, asksTool: true }));
 
 const asJson = (...rows: readonly Row[]): readonly Row[] =>
@@ -48,7 +48,7 @@ const members: readonly Row[] = overHttp(
   queueTool('delete_member', 'raft', 'rabbit@HOST1', '-p', 'no such vhost'),
 );
 
-/** Of queues that stand still. */
+/** The fixture queues are idle, so their status does not change. */
 const status = (...words: string[]): Row => queueTool('quorum_status', '-p', awkward.vhost, ...words);
 const streamStatus = (...words: string[]): Row => streamTool('stream_status', '-p', awkward.vhost, ...words);
 
@@ -111,7 +111,7 @@ const laterTools: readonly Row[] = [
   { ...streamTool('shrink', 'rabbit@nowhere', '--errors-only'), topic: 'streams', since: '4.2.3' },
 ];
 
-/** Nothing of this changes anything. */
+/** These rows change nothing. */
 export const replicaInputRows: readonly Row[] = [
   queueTool('add_member', 'raft', 'rabbit@HOST1', '--membership', 'king'),
   queueTool('add_member', 'raft'),

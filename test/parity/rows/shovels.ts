@@ -15,11 +15,11 @@ const isListed = (name: string, state: string): Step => ({
     (shovels as { name: string; state: string }[]).some((one) => one.name === name && one.state === state),
 });
 const runs = (name: string): readonly Step[] => [shovel(name, 'amqp://'), isListed(name, 'running')];
-// On this one delete_shovel of 4.0.5 itself stumbles.
+// The delete_shovel of 4.0.5 itself fails on this name.
 const name = 'shov/el é';
 const running = runs(name);
 const broken = shovel('broken', 'amqp://127.0.0.1:1');
-// It connects, and ends where there is nothing to bind to; one that cannot connect is starting for ever.
+// This shovel connects and then terminates, because its exchange is missing. One that cannot connect stays `starting`.
 const ended = put(`parameters/shovel/${root}/ended`, {
   value: {
     ...{ 'src-protocol': 'amqp091', 'src-uri': 'amqp://', 'src-exchange': 'no such', 'src-exchange-key': 'x' },
@@ -32,8 +32,8 @@ const starting: readonly Step[] = [
   { method: 'GET', path: 'shovels', until: (shovels) => (shovels as unknown[]).length === 1 },
   isListed('broken', 'starting'),
 ];
-// From 4.0 on one that is refused is forgotten between one try and the next. A port that takes connections and never says a
-// word keeps it starting for a minute.
+// Since 4.0 a shovel whose connection is refused is not listed between retries. A port that accepts connections and
+// never answers keeps it `starting` for a minute.
 const silent = [
   'my $s = IO::Socket::INET->new(LocalAddr => "127.0.0.1", LocalPort => 5999, Listen => 9, ReuseAddr => 1);',
   'my @kept; while (my $one = $s->accept) { push @kept, $one }',
@@ -49,7 +49,7 @@ const waiting: readonly Step[] = [
   isListed('waits', 'starting'),
 ];
 const waits: Partial<Row> = { setup: waiting, probes: [remove(`parameters/shovel/${root}/waits`)], since: '4.0.0' };
-/** Tried again and again, it changes. */
+/** Each retry changes the timestamp. */
 const changed = { columns: ['last_changed'], text: /\d{4}-\d\d-\d\d \d\d:\d\d:\d\d/g };
 const probes: readonly Step[] = [{ method: 'GET', path: 'parameters/shovel' }];
 const json = ['--formatter', 'json'];
@@ -58,11 +58,11 @@ export const shovelRows: readonly Row[] = [
   { argv: ['shovel_status', ...json], name: 'shovel_status of none, as JSON' },
   { argv: ['shovel_status'], name: 'shovel_status of none' },
   { argv: ['shovel_status', ...json], setup: running, mask: changed },
-  // From Erlang 26 on the columns stand in the order of the tool's own table of atoms.
+  // Since Erlang 26 the tool prints columns in the order of its atom table.
   ...[{ until: '4.0.0' }, { since: '4.0.0', asksTool: true as const }].map(
     (versions): Row => ({ argv: ['shovel_status'], setup: running, mask: changed, ...versions }),
   ),
-  // Later versions forget it between one try and the next.
+  // Later versions do not list the shovel between retries.
   {
     ...{ argv: ['shovel_status', ...json], name: 'shovel_status of one that starts', until: '4.0.0' },
     ...{ setup: starting, mask: changed },
@@ -97,7 +97,7 @@ export const shovelRows: readonly Row[] = [
   { argv: ['delete_shovel', 'plain', '-p', 'nowhere'], setup: runs('plain'), probes },
   { argv: ['delete_shovel', 'nobody'], probes, code: 69 },
   { argv: ['delete_shovel', 'nobody', ...json], probes, code: 69 },
-  // Later versions know it, and so delete it without complaint.
+  // Later versions know a shovel that does not run, so they delete it without an error.
   {
     argv: ['delete_shovel', 'broken'],
     name: 'delete_shovel of one that does not run',
@@ -105,7 +105,7 @@ export const shovelRows: readonly Row[] = [
     probes,
     since: '4.0.0',
   },
-  // Up to 3.x one that ended is still listed.
+  // Up to 3.x a terminated shovel is still listed.
   {
     argv: ['delete_shovel', 'ended'],
     name: 'delete_shovel of one that has ended',

@@ -9,7 +9,7 @@ qYzBZVkAmFfFMh6RWs4HTJDdQqNnBMcQQjLWaRnyYJwsBI6g/IpUG6JXW1NnKbP0
 SatgC2c629iNe4wi9wIDAQAB
 -----END PUBLIC KEY-----
 `;
-/** As a word of its own the tools take it for an option, and end with a stack trace. */
+/** As a separate argument, the key looks like an option and crashes the tools. */
 const pemOption = `--pem=${pem}`;
 const pemFile = '/tmp/rabbitctl-parity-key-HOST1.pem';
 /** The keys that the node has. */
@@ -18,7 +18,7 @@ const probes = [ctl('eval', 'application:get_env(rabbitmq_auth_backend_oauth2, k
 const rowsOf = (name: string): readonly Row[] => [
   { argv: [name, 'key'], code: 65 },
   { argv: [name] },
-  // 3.8.9 stumbles over the first key of a node without any, and ends with 70; ours with 69.
+  // 3.8.9 crashes on a node's first key and exits with 70; rabbitctl exits with 69.
   { argv: [name, 'key', '--json', symmetric], since: '3.8.10' },
   { argv: [name, 'key é', '--json', symmetric, '--formatter', 'json'], since: '3.8.10' },
   { argv: [name, 'key', '--json', symmetric, '--pem', 'x'], code: 65 },
@@ -45,7 +45,7 @@ const rowsOf = (name: string): readonly Row[] => [
 
 /** Where rabbitmq_auth_backend_oauth2 is enabled. */
 export const signingKeyRows: readonly Row[] = [
-  // Since 4.0 it is the old name of the other.
+  // Since 4.0 add_uaa_key is an alias of add_signing_key.
   ...rowsOf('add_uaa_key'),
   ...rowsOf('add_signing_key').map((row): Row => ({ ...row, since: '4.0.0' })),
 ];

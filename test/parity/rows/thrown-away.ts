@@ -2,13 +2,13 @@ import type { Mask } from '../masks.js';
 import { type Row, type Step, shell, type ToolStep } from '../row.js';
 
 const on = (host: number, ...run: string[]): ToolStep => ({ run, host });
-/** With the cookie that the others know, which earlier rows have made it forget. */
+/** Restarts the third node if needed, which restores the shared cookie that earlier rows changed. */
 const running = shell(3, 'rabbitmqctl -q ping >/dev/null || systemctl restart rabbitmq-server');
 const emptying =
   'systemctl stop rabbitmq-server; find /var/lib/rabbitmq/mnesia -mindepth 1 -delete; systemctl start rabbitmq-server';
-/** A name that was changed on disk is of no use to the next row. */
+/** Deletes the node's data, because a name that was changed on disk would break the next row. */
 const blankAgain = shell(3, emptying);
-/** At times a node of 4.0.5 has ended by then; why is not known. */
+/** A 4.0.5 node has sometimes exited by this point. The cause is unknown. */
 const upAgain = shell(3, `rabbitmqctl -q ping >/dev/null || { ${emptying}; rabbitmqctl -q stop_app; }`);
 /** The third node in the first one's cluster, its application stopped. */
 const joined: readonly Step[] = [
@@ -24,10 +24,10 @@ const stoppedMember = [blankAgain, ...joined, on(3, 'start_app'), shell(3, 'syst
 const membersWhenStarted: readonly Step[] = [on(3, 'start_app'), on(3, 'cluster_status', '--formatter', 'json')];
 
 const numbers: Mask = { text: /\d+/g };
-/** Of the third host: what is left of it is thrown away when all have run. */
+/** Runs a row on the third host, whose state is discarded after the last row. */
 const third = (row: Row): Row => ({ host: 3, mask: numbers, alone: true, ...row });
 
-/** No node runs there: its own tool says so, and what to look at. */
+/** The node is down. The node tool reports that and prints diagnostics. */
 const withoutNode: readonly Row[] = [
   ...[['ping'], ['list_users'], ['list_queues', '--formatter', 'json']],
   ...[
@@ -55,7 +55,7 @@ export const thrownAwayRows: readonly Row[] = [
     since: '3.8.10',
     until: '4.0.0',
   }),
-  // That version's tool does not find the directory, and repeats its arguments, of which ours have more.
+  // The 3.8.9 tool does not find the directory and prints its arguments, to which rabbitctl adds some.
   third({
     argv: ['rename_cluster_node', 'rabbit@HOST3', 'rabbit@renamed'],
     name: 'rename_cluster_node on 3.8.9',

@@ -13,7 +13,7 @@ const inNoVhost = (command: string): readonly Row[] =>
   }));
 const byTool = (row: Row): Row => ({ ...row, asksTool: true });
 
-/** Exchanges and bindings, those with several arguments among them, whose order HTTP has lost. */
+/** Exchanges and bindings. Some have several arguments, whose order HTTP does not keep. */
 export const topologyRows: readonly Row[] = [
   exchanges(),
   ...without(exchangeColumns, 'arguments').map((column) => exchanges('name', column)),

@@ -2,7 +2,7 @@ import { masks } from '../masks.js';
 import { ctl, get, put, type Row, remove, type Step, segment } from '../row.js';
 
 const user = (name: string): string => `users/${segment(name)}`;
-/** A wrong password and a missing tag are refused with different words. */
+/** The API's refusal differs for a wrong password and a missing tag. */
 const login = (name: string, password: string): Step => ({ method: 'GET', path: 'whoami', login: [name, password] });
 const fresh = (name: string, password: string) => ({
   setup: [remove(user(name))],
@@ -16,7 +16,7 @@ const existing = {
 const addUser: readonly Row[] = [
   { argv: ['add_user', 'new', 'pass word'], ...fresh('new', 'pass word') },
   { argv: ['add_user', 'new'], stdin: 'from stdin é\n', mask: masks.prompt, ...fresh('new', 'from stdin é') },
-  // Without a banner 4.0.5 waits for ever for a line of stdin.
+  // Without a banner, 4.0.5 waits forever for a line of stdin.
   { argv: ['add_user', 'new', '-q'], until: '4.0.0', stdin: 'no newline', ...fresh('new', 'no newline') },
   {
     argv: ['add_user', 'new'],

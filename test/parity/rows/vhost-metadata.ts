@@ -8,7 +8,7 @@ const both = (argv: readonly string[], more: Partial<Row> = {}): readonly Row[] 
 ];
 const protect: Step = { method: 'POST', path: 'vhosts/meta/deletion/protection' };
 const updating = { since: '3.11.14' };
-/** Versions that cannot protect refuse the very path (405). */
+/** Versions without deletion protection answer 405 for this path. */
 const unprotected: readonly Step[] = [remove('vhosts/meta/deletion/protection')];
 const protecting = { since: '4.0.6', setup: [...unprotected, ...world] };
 
@@ -29,7 +29,7 @@ export const vhostMetadataRows: readonly Row[] = [
     ...updating,
   },
   ...both(['update_vhost_metadata', 'nothing', '--tags', 'a'], { ...updating, code: 65 }),
-  // Trap 2: the rest of the metadata stays.
+  // Changing the tracing flag must keep the rest of the metadata.
   ...both(['trace_on', '-p', 'meta']),
   ...both(['trace_off', '-p', 'meta'], {
     setup: [...world, put('vhosts/meta', { description: 'kept', tags: 'a,b', tracing: true })],
@@ -48,7 +48,7 @@ export const vhostMetadataRows: readonly Row[] = [
   ...both(['delete_vhost', 'meta'], {
     ...protecting,
     setup: [...protecting.setup, protect],
-    // Else it could not be cleared away.
+    // Removes the protection, or the cleanup could not delete the virtual host.
     probes: [...probes, ...unprotected],
   }),
   ...both(['update_vhost_metadata', 'meta', '--no-protected-from-deletion', '--tags', 'x'], {

@@ -2,7 +2,7 @@ import { masks } from '../masks.js';
 import { ctl, get, put, type Row, remove, segment } from '../row.js';
 
 const vhost = (name: string): string => `vhosts/${segment(name)}`;
-/** 3.10.8 keeps `--tags` as one string, which HTTP cannot make, and none as an empty string. */
+/** 3.10.8 stores `--tags` as one string, and no tags as an empty string. HTTP cannot do that. */
 const unequal = ['cluster_state', 'tags', 'metadata'];
 const fresh = (name = 'new') => ({
   setup: [remove(vhost(name))],

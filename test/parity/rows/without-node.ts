@@ -17,10 +17,10 @@ const another = ['--cipher', 'aes_128_cbc', '--hash', 'sha256', '--iterations', 
 export const withoutNodeRows: readonly Row[] = [
   { argv: ['decode', secret, 'pass'] },
   { argv: ['decode', secret, 'pass', '--formatter', 'json'] },
-  // Nothing is asked of a node: the banner is the newest's.
+  // With all three options rabbitctl asks no node and prints the newest banner, so -q hides it.
   { argv: ['decode', text, 'pass', ...another, '-q'] },
   { argv: ['decode', '<<"4UTDxAvGb6QsV5nkTmzN3NV97IkA5YHnXGvgzu0Tp8car8E7wB+jY98gAdj3jtnc">>', 'pass'] },
-  // 3.8.9 encrypts otherwise by itself.
+  // 3.8.9 has different encryption defaults.
   { argv: ['decode', ours[0], 'pass phrase'], code: 0, since: '3.10.0' },
   { argv: ['decode', ours[1], 'pass', ...another, '-q'], code: 0 },
   { argv: ['decrypt_conf_value', `"${ours[2]}"`, 'pass'], since: '4.0.0', code: 0 },
@@ -49,7 +49,7 @@ export const withoutNodeRows: readonly Row[] = [
   ),
   { argv: ['hash_password', 'secret', '--hashing-algorithm', 'stone'], since: '4.3.5', code: 65 },
   { argv: ['hash_password', ''], since: '4.3.5', code: 65 },
-  // list_user_limits came with 3.8.10; ours completes its own names.
+  // list_user_limits exists since 3.8.10, and rabbitctl completes its own command names.
   { argv: ['autocomplete', 'list_us'], since: '3.8.10' },
   { argv: ['autocomplete', 'list_us', '--formatter', 'json'], since: '3.8.10' },
   { argv: ['autocomplete', 'list_users'] },

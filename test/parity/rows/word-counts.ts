@@ -1,6 +1,6 @@
 import type { Row, ToolName } from '../row.js';
 
-/** How many words commands take whose other rows do not show it. */
+/** The argument counts of commands whose other rows do not test them. */
 const counts: readonly (readonly [tool: ToolName, fewest: number, most: number, commands: string])[] = [
   ['rabbitmqctl', 0, 0, 'clear_vhost_limits environment list_global_parameters list_operator_policies list_parameters'],
   ['rabbitmqctl', 0, 0, 'list_permissions list_policies list_topic_permissions list_user_limits list_vhost_limits'],
@@ -32,7 +32,7 @@ const counts: readonly (readonly [tool: ToolName, fewest: number, most: number, 
   ['rabbitmq-upgrade', 0, 0, 'await_online_quorum_plus_one await_online_synchronized_mirror post_upgrade'],
 ];
 
-/** One word less than a command takes, and one more. */
+/** Runs each command with one argument too few and one too many. */
 export const wordCountRows: readonly Row[] = counts.flatMap(([tool, fewest, most, commands]) =>
   commands
     .split(' ')

@@ -1,20 +1,22 @@
 import type { Row, ToolName } from '../row.js';
 import { wordCountRows } from './word-counts.js';
 
-const of = (tool: ToolName, line: string, more: Partial<Row> = {}): Row => ({
+const toolRow = (tool: ToolName, line: string, more: Partial<Row> = {}): Row => ({
   ...{ argv: line.split(' '), tool },
   ...(tool === 'rabbitmq-plugins' ? { topic: 'plugins' } : {}),
   ...more,
 });
-const ctl = (line: string, more: Partial<Row> = {}): Row => of('rabbitmqctl', line, more);
-const said = (line: string): Row => of('rabbitmq-diagnostics', line);
+const ctl = (line: string, more: Partial<Row> = {}): Row => toolRow('rabbitmqctl', line, more);
+const diagnostics = (line: string): Row => toolRow('rabbitmq-diagnostics', line);
 
 /** Arguments that the tools reject before connecting. rabbitctl rejects them without connecting too. */
 export const wrongWordRows: readonly Row[] = [
   ...['resolve_hostname localhost --address-family IPv5', 'resolve_hostname a b', 'os_env extra', 'log_tail extra'].map(
-    said,
+    diagnostics,
   ),
-  ...['cipher_suites --format', 'consistent_hash_exchange_ring_state', 'observer extra', 'os_env --nonsense'].map(said),
+  ...['cipher_suites --format', 'consistent_hash_exchange_ring_state', 'observer extra', 'os_env --nonsense'].map(
+    diagnostics,
+  ),
   ...['set_disk_free_limit', 'set_disk_free_limit mem_relative', 'set_disk_free_limit mem_relative .5'].map((line) =>
     ctl(line),
   ),
@@ -38,15 +40,15 @@ export const wrongWordRows: readonly Row[] = [
   ctl('change_cluster_node_type', { until: '4.3.0' }),
   ctl('schema_info nonsense', { until: '4.3.0' }),
   ...['peek', 'peek q x', 'peek q -1', 'peek q 0', 'reclaim_quorum_memory'].map((line) =>
-    of('rabbitmq-queues', line, { since: '3.8.10' }),
+    toolRow('rabbitmq-queues', line, { since: '3.8.10' }),
   ),
-  ...['add_replica a', 'delete_replica a b c'].map((line) => of('rabbitmq-streams', line, { since: '3.9.0' })),
-  ...['drain extra', 'revive extra'].map((line) => of('rabbitmq-upgrade', line)),
+  ...['add_replica a', 'delete_replica a b c'].map((line) => toolRow('rabbitmq-streams', line, { since: '3.9.0' })),
+  ...['drain extra', 'revive extra'].map((line) => toolRow('rabbitmq-upgrade', line)),
   ...['list -m -v', 'directories --online --offline', 'enable', 'disable', 'enable --all rabbitmq_shovel'].map((line) =>
-    of('rabbitmq-plugins', line),
+    toolRow('rabbitmq-plugins', line),
   ),
   ...['enable x --online --offline', 'disable --all x', 'set x --online --offline', 'list a b'].map((line) =>
-    of('rabbitmq-plugins', line),
+    toolRow('rabbitmq-plugins', line),
   ),
   ...wordCountRows,
 ];
