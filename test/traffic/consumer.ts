@@ -3,12 +3,12 @@ import type { ChannelModel } from 'amqplib';
 import type { Queue } from './publisher.js';
 import { type Brokers, Sessions } from './sessions.js';
 
-/** ms; longer than a queue is without a leader. */
-const patience = 20_000;
+/** In ms. Longer than a queue stays without a leader. */
+const idleTimeout = 20_000;
 
-/** Takes every message of one run from a queue, and acknowledges each. */
+/** Consumes and acknowledges every message of one run. */
 export class Consumer {
-  /** How often each number came. */
+  /** How often each number was received. */
   readonly consumed = new Map<number, number>();
   readonly sessions: Sessions;
   readonly #queue: Queue;
@@ -25,10 +25,10 @@ export class Consumer {
     this.#ended = this.sessions.keep(wanted, (connection) => this.#consume(connection));
   }
 
-  /** Resolves when all these numbers have come, or when no message has come for so long that none will. */
+  /** Resolves when all expected numbers have arrived, or when no message has arrived for `idleTimeout`. */
   async stop(expected: ReadonlySet<number>): Promise<void> {
     this.#latest = Date.now();
-    while (this.#missing(expected) && Date.now() - this.#latest < patience) await wait(50);
+    while (this.#missing(expected) && Date.now() - this.#latest < idleTimeout) await wait(50);
     this.#consuming = false;
     await this.#ended;
   }

@@ -13,8 +13,8 @@ const maxAttempts = 6;
 const attemptTimeout = 45_000;
 
 /**
- * Publishes messages 1 to `count`, and resolves when the broker has confirmed all of them. Only unconfirmed messages are sent
- * again, so a retry cannot hide the loss of a confirmed one. It can add duplicates.
+ * Publishes messages 1 to `count`, and resolves when the broker has confirmed all of them. Only unconfirmed messages
+ * are sent again, so a retry cannot hide the loss of a confirmed one. It can add duplicates.
  */
 export async function publishAll(broker: Broker, queue: string, count: number): Promise<void> {
   const unconfirmed = new Set(Array.from({ length: count }, (_, index) => String(index + 1)));
@@ -36,7 +36,7 @@ export async function publishAll(broker: Broker, queue: string, count: number): 
   });
 }
 
-/** How many different messages a quorum queue or a stream has, read from its beginning. They stay in it. */
+/** Counts the distinct messages in a quorum queue or a stream from its beginning, without removing them. */
 export async function countMessages(
   broker: Broker,
   queue: string,

@@ -1,6 +1,6 @@
 import type { LabHost } from '../lab/lab-host.js';
 
-/** On 3.x: a classic queue of this name has a mirror on every node, and new mirrors are synchronised by themselves. */
+/** For 3.x: mirrors the classic queue on every node, and synchronises new mirrors automatically. */
 export async function mirrorOnAllNodes(host: LabHost, queue: string): Promise<void> {
   const pattern = `^${queue.replaceAll('.', '\\.')}$`;
   const definition = JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'automatic' });

@@ -5,16 +5,16 @@ import { Sessions } from './sessions.js';
 
 export interface Queue {
   readonly name: string;
-  /** Declared durable, with these. */
+  /** The queue is declared durable with these arguments. */
   readonly arguments: Readonly<Record<string, unknown>>;
 }
 
-/** ms between two messages: so many that none can be lost unseen, so few that the brokers have time for the rest. */
+/** The ms between two messages: short enough to detect a loss, long enough not to overload the brokers. */
 const pace = 50;
-/** How many messages may be without a confirm at a time. */
+/** The maximum number of unconfirmed messages. */
 const window = 100;
-/** ms without any confirm after which another node is tried. */
-const patience = 15_000;
+/** After this many ms without a confirm, the publisher tries another node. */
+const confirmTimeout = 15_000;
 
 /** Publishes 1, 2, 3 … and repeats, on the next connection, every number that was not confirmed. */
 export class Publisher {
@@ -37,12 +37,12 @@ export class Publisher {
     this.#ended = this.sessions.keep(wanted, (connection) => this.#publish(connection));
   }
 
-  /** ms between two confirms; the time since the last one counts, too. */
+  /** The longest time between two confirms, in ms. The time since the last confirm counts too. */
   get longestGap(): number {
     return Math.max(this.#longestGap, this.#lastConfirm === undefined ? 0 : Date.now() - this.#lastConfirm);
   }
 
-  /** No new messages; resolves when all that were sent are confirmed, or after a minute. */
+  /** Stops publishing. Resolves when all sent messages are confirmed, or after a minute. */
   async stop(): Promise<void> {
     this.#publishing = false;
     await Promise.race([this.#ended, wait(60_000, undefined, { ref: false })]);
@@ -61,7 +61,7 @@ export class Publisher {
     const returned = new Set<number>();
     channel.on('error', fail);
     channel.on('close', () => fail(new Error('the channel was closed')));
-    // No queue took it, and yet it will be confirmed.
+    // The broker also confirms a message that no queue took.
     channel.on('return', (message) => returned.add(Number(message.properties.messageId)));
     await channel.assertQueue(this.#queue.name, { durable: true, arguments: this.#queue.arguments });
     let latest = Date.now();
@@ -76,7 +76,7 @@ export class Publisher {
     for (const number of [...this.#unconfirmed]) send(number);
     while (this.#publishing || this.#unconfirmed.size > 0) {
       if (failure) throw failure;
-      if (Date.now() - latest > patience) throw new Error(`nothing confirmed for ${patience} ms`);
+      if (Date.now() - latest > confirmTimeout) throw new Error(`nothing confirmed for ${confirmTimeout} ms`);
       if (this.#publishing && this.#unconfirmed.size < window) {
         this.#unconfirmed.add(this.#next);
         send(this.#next++);

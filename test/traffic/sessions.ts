@@ -2,13 +2,13 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { type ChannelModel, connect } from 'amqplib';
 
 export interface Brokers {
-  /** Of all nodes; whichever takes us. */
+  /** The addresses of all nodes, which are tried in turn. */
   readonly addresses: readonly string[];
   readonly username: string;
   readonly password: string;
 }
 
-/** Connections to one node after the other, for as long as they are wanted, whatever becomes of nodes. */
+/** Connects to the nodes in turn, and reconnects when a node fails. */
 export class Sessions {
   readonly #brokers: Brokers;
   #next: number;
@@ -30,7 +30,7 @@ export class Sessions {
     return this.#lastFailure;
   }
 
-  /** Calls `work` with a new connection until it is no longer wanted; its failures are what this is for, and are kept. */
+  /** Calls `work` with a new connection while `wanted()` is true. Failures are expected; the last one is recorded. */
   async keep(wanted: () => boolean, work: (connection: ChannelModel) => Promise<void>): Promise<void> {
     while (wanted()) {
       try {
@@ -56,7 +56,7 @@ export class Sessions {
     try {
       await Promise.race([work(connection), broken]);
     } finally {
-      // A node that is being stopped may never answer to this.
+      // A node that is stopping may never answer the close.
       await Promise.race([connection.close().catch(() => {}), wait(2000, undefined, { ref: false })]);
     }
   }

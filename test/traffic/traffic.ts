@@ -11,25 +11,25 @@ export interface TrafficOptions extends Brokers {
 export interface QueueReport {
   readonly queue: string;
   readonly confirmed: number;
-  /** Different messages. */
+  /** The number of distinct messages. */
   readonly consumed: number;
-  /** Confirmed, and never consumed: lost. */
+  /** Lost messages: confirmed but never consumed. */
   readonly missing: readonly number[];
   /** Consumed more than once. */
   readonly duplicates: number;
-  /** ms between two confirms. */
+  /** The longest time between two confirms, in ms. */
   readonly longestGap: number;
-  /** Connections after the first ones, of publisher and consumer. */
+  /** How often the publisher and the consumer reconnected. */
   readonly reconnects: number;
 }
 
-/** A publisher with confirms and a consumer for each queue, who go on whatever becomes of the brokers. */
+/** A publisher with confirms and a consumer for each queue. Both keep running through broker failures. */
 export interface Traffic {
-  /** Ends publishing, consumes what is left, and says what came of it. */
+  /** Stops publishing, consumes the remaining messages and returns a report for each queue. */
   stop(): Promise<readonly QueueReport[]>;
 }
 
-/** Resolves once every queue has had a message confirmed and consumed. About 100 messages a second for each. */
+/** Resolves once every queue has had a message confirmed and consumed. Each queue gets about 20 messages a second. */
 export async function startTraffic(options: TrafficOptions): Promise<Traffic> {
   const lanes = options.queues.map((queue) => new Lane(options, queue));
   try {
