@@ -2,7 +2,7 @@ import { connect } from 'amqplib';
 import type { Lab } from '../lab/lab.js';
 import { until } from '../lab/until.js';
 
-/** AMQP connections with a channel each, spread over the nodes, as many as asked; ended by the function that it resolves to. */
+/** Opens `count` AMQP connections with one channel each, spread over the nodes. Returns a function that closes them. */
 export async function openConnections(lab: Lab, count: number): Promise<() => Promise<void>> {
   await lab.hosts[0]?.ctl('set_permissions', lab.username, '.*', '.*', '.*');
   const opened: Awaited<ReturnType<typeof connect>>[] = [];

@@ -27,7 +27,7 @@ export async function floorOf(lab: Lab, home: string): Promise<Readonly<Record<s
   };
 }
 
-/** Server and network time: the same request on a connection that is open, in this process. */
+/** Measures server and network time: this process sends the request on an open connection. */
 export function answerTo(lab: Lab, path: string): Candidate {
   const authorization = `Basic ${Buffer.from(`${lab.username}:${lab.password}`).toString('base64')}`;
   return async () => {

@@ -1,5 +1,6 @@
-// npm run bench: the npm release and the executable beside RabbitMQ's own tool and rabbitmqadmin v2, on three hosts of Debian
-// forky. Prints tables of medians and ratios. `-- --queues 10,10000 --connections 10 --rows REGEXP` for a part; needs what `npm test` needs.
+// npm run bench: compares the npm release and the executable with rabbitmqctl and rabbitmqadmin v2 on three Debian
+// forky hosts, and prints tables of medians and ratios. It has the same requirements as `npm test`.
+// `-- --queues 10,10000 --connections 10 --rows REGEXP` runs a subset.
 // `-- --goals` measures only the rows that have a speed goal.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,7 +1,7 @@
 #!/usr/bin/perl
-# measure.pl PROGRAM ARGUMENT…: runs it once, its stdout into nothing, and prints what it took:
-# wall time and processor time (user and system, its children's included) in microseconds, peak memory in KiB, exit code.
-# Perl, for it is in every Debian, small beside what is measured, and its system calls are at hand: Node has no wait4.
+# measure.pl PROGRAM ARGUMENT…: runs the program once and discards its stdout. Prints wall time and CPU time (user and
+# system, including children) in microseconds, peak memory in KiB, and the exit code.
+# This is Perl because Node has no wait4. Perl is part of every Debian and is small compared with the measured programs.
 use strict;
 use warnings;
 

@@ -3,25 +3,25 @@ import { fileURLToPath } from 'node:url';
 import { type Finished, tryRun } from '../lab/child-process.js';
 import type { LabHost } from '../lab/lab-host.js';
 
-/** What one run took: ms, ms of processor time, MiB at the peak; NaN where that is no program of its own. */
+/** Wall and CPU time in ms, and peak memory in MiB. The last two are NaN if the candidate is not a separate process. */
 export interface Measure {
   readonly wall: number;
   readonly processor: number;
   readonly peak: number;
 }
 
-/** Something to measure, and how. */
+/** Runs once and returns the measurement. */
 export type Candidate = () => Promise<Measure>;
 
 const script = fileURLToPath(new URL('measure.pl', import.meta.url));
 
-/** A program on this machine. `env` is all that it gets. */
+/** Measures a program on this machine. Its environment contains only PATH and `env`. */
 export function here(argv: readonly string[], env: Readonly<Record<string, string | undefined>>): Candidate {
   return async () =>
     measureOf(argv, await tryRun(['perl', script, ...argv], { env: { PATH: process.env.PATH, ...env } }));
 }
 
-/** One of RabbitMQ's own tools where it lives, by the user that it belongs to: no SSH and no sudo is in its time. */
+/** Measures a node tool on its host as the user rabbitmq. The time excludes SSH and sudo. */
 export function onHost(host: LabHost, tool: string, argv: readonly string[]): Candidate {
   const program = `/usr/lib/rabbitmq/bin/${tool}`;
   return async () => measureOf([tool, ...argv], await host.run(['sh', '-c', asRabbitmq, 'sh', program, ...argv]));

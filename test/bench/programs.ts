@@ -8,7 +8,7 @@ import { type Candidate, here, onHost } from './measure.js';
 
 export type Argv = readonly string[];
 
-/** The programs that are compared, against the hosts of a lab, with a separate home directory. */
+/** The programs to compare. They use the hosts of a lab and a separate home directory. */
 export class Programs {
   readonly #lab: Lab;
   readonly #env: Readonly<Record<string, string>>;
@@ -20,7 +20,7 @@ export class Programs {
     this.#admin = adminOf(lab, home);
   }
 
-  /** Then the next TAB asks the cluster. */
+  /** Clears the completion cache, so that the next TAB asks the cluster. */
   async forgetNames(): Promise<void> {
     await rm(join(this.#env.HOME ?? '', '.cache/rabbitctl/names'), { recursive: true, force: true });
   }
@@ -28,7 +28,7 @@ export class Programs {
   /** `node -e 0`: the lower bound for a Node program. */
   readonly node: Candidate = here([process.execPath, '-e', '0'], {});
 
-  /** Ours: the npm release, and the executable. */
+  /** Both builds of rabbitctl: the npm release and the executable. */
   ours(...argv: Argv): Record<'npm' | 'standalone', Candidate> {
     return {
       npm: here([process.execPath, `${root}/bin/run.js`, ...argv], this.#env),
@@ -46,19 +46,21 @@ export class Programs {
     return here([...this.#admin, ...argv], this.#env);
   }
 
-  /** The server alone, asked for a path below /api. */
+  /** Measures only the server's response to a path below /api. */
   answer(path: string): Candidate {
     return answerTo(this.#lab, path);
   }
 
-  /** OpenSSH, as somebody types it. */
+  /** Measures a shell command line. `SSH` in it stands for OpenSSH with the lab's config file. */
   shell(line: string): Candidate {
     const ssh = `ssh -F '${this.#lab.sshConfigFile}'`;
     return here(['sh', '-c', line.replaceAll('SSH', ssh)], this.#env);
   }
 }
 
-/** From its own base system, whose C library it wants; the password in its config file, as people have it. */
+/**
+ * Runs rabbitmqadmin from the base system, whose C library it needs. As is usual, its config file holds the password.
+ */
 function adminOf(lab: Lab, home: string): Argv {
   const { base } = JSON.parse(readFileSync(join(lab.directory, 'lab.json'), 'utf8')) as { readonly base: string };
   const config = join(home, 'rabbitmqadmin.conf');

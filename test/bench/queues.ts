@@ -1,7 +1,7 @@
 import type { Lab } from '../lab/lab.js';
 import { until } from '../lab/until.js';
 
-/** Leaves the cluster with so many classic queues, `bench-000001` …, spread over its nodes as RabbitMQ spreads them. */
+/** Adds classic queues (`bench-000001` …) until there are `count`. RabbitMQ chooses their nodes. */
 export async function fillWithQueues(lab: Lab, count: number): Promise<void> {
   const piece = 10_000;
   for (let from = await counted(lab); from < count; from += piece) {
@@ -14,7 +14,7 @@ export async function fillWithQueues(lab: Lab, count: number): Promise<void> {
   await until(`${count} queues`, async () => (await counted(lab)) >= count);
 }
 
-/** Totals of the overview, which lags by its statistics, would tell less. */
+/** Uses the queue list, because the totals in the overview come from statistics and lag. */
 async function counted(lab: Lab): Promise<number> {
   const answer = await ask(lab, 'GET', 'queues?page=1&page_size=1&disable_stats=true');
   return ((await answer.json()) as { readonly total_count: number }).total_count;

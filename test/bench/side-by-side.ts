@@ -14,7 +14,7 @@ export interface Measured {
   readonly medians: Readonly<Record<string, Measure>>;
 }
 
-/** Each candidate once a round, in turn, so that whatever else this machine does hits all alike; one round is to warm up. */
+/** Runs the candidates in turn in each round, so that other load affects them equally. The first round is a warm-up. */
 export async function sideBySide({ name, candidates, before, rounds = 21 }: Row): Promise<Measured> {
   const runs = new Map(Object.keys(candidates).map((candidate) => [candidate, [] as Measure[]]));
   for (let round = 0; round <= rounds; round++) {
@@ -28,7 +28,7 @@ export async function sideBySide({ name, candidates, before, rounds = 21 }: Row)
 }
 
 function medianOf(all: readonly Measure[]): Measure {
-  const middle = (of: keyof Measure) =>
-    all.map((measure) => measure[of]).toSorted((a, b) => a - b)[all.length >> 1] ?? 0;
+  const middle = (field: keyof Measure) =>
+    all.map((measure) => measure[field]).toSorted((a, b) => a - b)[all.length >> 1] ?? 0;
   return { wall: middle('wall'), processor: middle('processor'), peak: middle('peak') };
 }

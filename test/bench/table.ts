@@ -11,7 +11,7 @@ export function machine(lab: Lab): string {
   return `${date} · ${processor?.model.trim()}, ${cpus().length} cores, ${memory} GiB · Node.js ${process.versions.node} · ${what}`;
 }
 
-/** Medians as a table of Markdown: a line a program, and how many times what the executable takes. */
+/** A Markdown table with one line per program: its medians, and the executable's wall time divided by its own. */
 export function tableOf({ name, rounds, medians }: Measured): string {
   const standalone = medians.standalone?.wall ?? Number.NaN;
   const lines = Object.entries(medians).map(([program, { wall, processor, peak }]) => {

@@ -1,4 +1,5 @@
-// npm run bench:trial: how long a trial of forky's RabbitMQ takes on a trixie host, and what it costs a publisher there.
+// npm run bench:trial: measures how long a trial of forky's RabbitMQ takes on a trixie host, and how much it slows a
+// publisher there.
 // `-- --queues 1000 --rounds 1` for a shorter run. Needs an otherwise idle machine.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
