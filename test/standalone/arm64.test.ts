@@ -10,8 +10,8 @@ import { reportToStderr } from '../lab/report.js';
 import { withLab } from '../lab/with-lab.js';
 import { buildDebian, cloneOf, committedSources } from './built-releases.js';
 
-// The other architecture's executable, with each of its instructions translated: what it does, not how fast. That takes minutes,
-// so it is a part of `npm run test:standalone` alone.
+// Runs the arm64 executable under emulation, to test its behaviour but not its speed. This takes minutes, so only
+// `npm run test:standalone` runs it.
 
 describe.runIf(process.env.RABBITCTL_BIN)('for another processor', () =>
   withLab('trixie', 'the executable for arm64', arm64),
@@ -54,7 +54,7 @@ function arm64(lab: () => Lab): void {
     expect(paths).toEqual(expect.arrayContaining(others.map((path) => `./usr/share/${path}`)));
   });
 
-  test('over HTTP, through a tunnel, over SSH', async () => {
+  test('works over HTTP, through a tunnel and over SSH', async () => {
     const listed = await ours('list_users', '--formatter', 'json');
     expect(listed).toMatchObject({ stderr: '', code: 0 });
     expect(JSON.parse(listed.stdout)).toContainEqual({ user: 'guest', tags: ['administrator'] });

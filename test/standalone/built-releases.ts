@@ -12,7 +12,7 @@ export interface Releases {
   readonly debian: string;
 }
 
-/** A repository in `place` with this very tree as its one commit: what is not committed here is to be tested, too. */
+/** Copies the working tree to a new repository with one commit, so that uncommitted changes are tested too. */
 export async function committedSources(place: string): Promise<string> {
   const repository = join(place, 'sources');
   const unneeded = ['node_modules', '.git', 'dist'].map((name) => join(root, name));
@@ -36,7 +36,7 @@ export async function pack(clone: string, place: string, umask: string): Promise
   return join(place, output.trim().split('\n').at(-1) ?? '');
 }
 
-/** The Debian package and the executable that is in it. */
+/** Builds the Debian package and the executable that it contains. */
 export async function buildDebian(
   clone: string,
   umask: string,
@@ -48,12 +48,12 @@ export async function buildDebian(
   return { standalone: join(dist, `rabbitctl-linux-${architecture}`), debian: join(dist, debian) };
 }
 
-/** With what is installed here. */
+/** Clones the repository and links this tree's npm packages into it. */
 export async function cloneOf(repository: string, place: string, umask: string): Promise<string> {
   const clone = join(place, 'tree');
   mkdirSync(place, { recursive: true });
   await run(as(umask, ['git', 'clone', '--quiet', repository, clone]));
-  // Not the directory itself: npm runs programs of what is installed beside a package.
+  // Links each entry instead of the whole directory, because npm runs programs that are installed beside a package.
   mkdirSync(join(clone, 'node_modules'));
   for (const name of readdirSync(join(root, 'node_modules'))) {
     symlinkSync(join(root, 'node_modules', name), join(clone, 'node_modules', name));

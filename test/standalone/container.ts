@@ -9,7 +9,7 @@ mount -t proc -o ro proc "$0/proc"
 for device in null urandom; do mount --bind /dev/$device "$0/dev/$device"; done
 exec chroot --userspec=54321:54321 "$0" /bin/env -i "$@"`;
 
-/** Stands for the smallest container: a read-only root without /etc, /tmp and a shell, and a user ID without a name. */
+/** Simulates a minimal container: a read-only root without /etc, /tmp or a shell, and a user ID without a name. */
 export class Container {
   readonly root: string;
 
@@ -36,7 +36,7 @@ export class Container {
     writeFileSync(join(this.root, file), content);
   }
 
-  /** The program gets no variables but `env`. The mounts end with it. */
+  /** The program gets only the variables in `env`. The mounts disappear when it exits. */
   run(argv: readonly string[], { env = {}, input }: StartOptions = {}): Promise<Finished> {
     const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
     return tryRun(['unshare', '--mount', 'sh', '-c', enter, this.root, ...variables, ...argv], {

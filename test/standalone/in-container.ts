@@ -40,7 +40,7 @@ export function testInContainer(lab: () => Lab, built: () => Releases): void {
     test.each([
       ['no variables', {}],
       ['empty variables', emptyVariables],
-    ])('lists with %s', async (_, env) => {
+    ])('lists users with %s', async (_, env) => {
       expect(await rabbitctl(['list_users'], env)).toMatchObject({
         code: 0,
         stderr: '',
@@ -48,7 +48,7 @@ export function testInContainer(lab: () => Lab, built: () => Releases): void {
       });
     });
 
-    test('lists with the HOME of another user', async () => {
+    test('lists users with the HOME of another user', async () => {
       mkdirSync(join(container.root, 'root'), { mode: 0o700 });
       expect(await rabbitctl(['list_users'], { HOME: '/root' })).toMatchObject({
         code: 0,
@@ -70,7 +70,7 @@ export function testInContainer(lab: () => Lab, built: () => Releases): void {
       });
     });
 
-    test('starts no run without a place for its journal', async () => {
+    test('refuses to start a run if it cannot write the journal', async () => {
       expect(await rabbitctl(['rolling-restart'], emptyVariables)).toMatchObject({
         code: 73,
         stderr: expect.stringMatching(/\/nonexistent\/\.local\/state.*Set XDG_STATE_HOME/s),

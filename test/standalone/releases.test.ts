@@ -28,7 +28,7 @@ withLab('trixie', 'releases', (lab: () => Lab) => {
   });
   afterAll(() => rmSync(place, { recursive: true, force: true }));
 
-  // Everything is built once more for it: a part of `npm run test:standalone` alone.
+  // This builds everything a second time, so only `npm run test:standalone` runs it.
   const buildsTwice = process.env.RABBITCTL_BIN !== undefined;
   test.runIf(buildsTwice)('two clones of one commit with different umasks build the same bytes', async () => {
     const again = await buildReleases(repository, join(place, 'other-directory'), '077');
@@ -36,7 +36,7 @@ withLab('trixie', 'releases', (lab: () => Lab) => {
       expect([what, sum(again[what])]).toEqual([what, sum(built[what])]);
   });
 
-  test('standalone: over HTTP, through a tunnel, over SSH', async () => {
+  test('standalone: works over HTTP, through a tunnel and over SSH', async () => {
     const listed = await runAs(built.standalone, 'list_users', '--formatter', 'json');
     expect(listed).toMatchObject({ stderr: '', code: 0 });
     expect(JSON.parse(listed.stdout)).toContainEqual({ user: 'guest', tags: ['administrator'] });
@@ -73,7 +73,7 @@ withLab('trixie', 'releases', (lab: () => Lab) => {
 
   testInContainer(lab, () => built);
 
-  test('the Debian package installs on a host, and leaves nothing', async () => {
+  test('the Debian package installs on a host, and a purge removes it', async () => {
     const [host] = lab().hosts;
     if (host === undefined) throw new Error('no host');
     const name = basename(built.debian);
