@@ -9,8 +9,8 @@ import { resolveSettings } from '../src/config/settings.js';
 
 afterEach(() => setAdviceRoute());
 
-describe('a command to type', () => {
-  it('has its node, its options and its words, quoted for a shell', () => {
+describe('a suggested command', () => {
+  it('includes the node, options and arguments, quoted for a shell', () => {
     expect(commandToType('forget_cluster_node', ['rabbit@mq3'], { node: 'rabbit@mq1' })).toBe(
       'rabbitctl -n rabbit@mq1 forget_cluster_node rabbit@mq3',
     );
@@ -26,14 +26,14 @@ describe('a command to type', () => {
     expect(commandToType('sync_queue', ['--all'], { vhost: '/' })).toBe('rabbitctl sync_queue -- --all');
   });
 
-  it('says on which machine it is typed, where it is not rabbitctl', () => {
+  it('names the machine to run it on if it is not a rabbitctl command', () => {
     expect(commandOnMachine('mq3', ['systemctl', 'status', 'rabbitmq-server'])).toBe(
       'on mq3: systemctl status rabbitmq-server',
     );
   });
 });
 
-describe('the cluster that was named', () => {
+describe('the cluster in a suggested command', () => {
   const entry = { name: 'prod', origin: 'here', nodes: ['rabbit@mq1'], layer: emptyLayer, overrides: new Map() };
   const config = { ...emptyConfig, clusters: new Map([['prod', entry]]) };
   const machine = { hostname: 'desk', user: 'ann' };
@@ -47,7 +47,7 @@ describe('the cluster that was named', () => {
     return { whole: commandToType('health'), other: commandToType('ping', [], { node: 'rabbit@mq3' }) };
   }
 
-  it('is named again', () => {
+  it('is selected with the options that the user typed', () => {
     expect(adviceAfter({})).toEqual({ whole: 'rabbitctl health', other: 'rabbitctl -n rabbit@mq3 ping' });
     expect(adviceAfter({ cluster: 'prod', config: 'my clusters.toml' })).toEqual({
       whole: "rabbitctl --config 'my clusters.toml' -C prod health",
@@ -55,14 +55,14 @@ describe('the cluster that was named', () => {
     });
   });
 
-  it('is named for another node where it was found by the node that was typed', () => {
+  it('is named with -C for another node if the user selected it with -n', () => {
     expect(adviceAfter({ node: 'rabbit@mq1' })).toEqual({
       whole: 'rabbitctl -n rabbit@mq1 health',
       other: 'rabbitctl -C prod -n rabbit@mq3 ping',
     });
   });
 
-  it('is found at its URL, of which other nodes have their own, and no password is shown', () => {
+  it('keeps its URL without the password, and uses {host} for other nodes', () => {
     expect(adviceAfter({ url: 'https://ops:secret@mq1:15671', ssh: 'root@mq1' })).toEqual({
       whole: 'rabbitctl --username ops --url https://mq1:15671 --ssh root@mq1 health',
       other: "rabbitctl --username ops --url 'https://{host}:15671' -n rabbit@mq3 ping",

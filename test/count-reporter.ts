@@ -2,8 +2,8 @@ import type { Reporter, TestModule, TestRunEndReason } from 'vitest/node';
 import { budgets, currentTier } from './tiers.js';
 
 /**
- * Prints at the very end the line that counts, and before it what failed, the slowest files, and how many rows were compared
- * with the nodes' own tools.
+ * Prints the final summary: failures, the slowest files, the number of parity rows, and last the line
+ * `N passed, M failed`.
  */
 export default class CountReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[], errors: readonly unknown[], reason: TestRunEndReason): void {
@@ -28,9 +28,9 @@ export default class CountReporter implements Reporter {
         } else skipped++;
       }
     }
-    // A setup that fails leaves no test behind to count.
+    // A failed setup produces no failed test to count.
     if (reason === 'failed' && failed === 0) failed = 1;
-    // After the default reporter's own summary, whichever order the two are called in.
+    // Prints on exit, so that this follows the default reporter's summary in either order of reporters.
     process.once('exit', () => {
       for (const line of failures) process.stdout.write(`failed: ${line.replace(/\s+/g, ' ').slice(0, 600)}\n`);
       if (modules.length > 10) process.stdout.write(`\n${slowestFiles(modules)}\n`);
@@ -57,7 +57,7 @@ function parityLine(rows: readonly string[], differences: number): string {
   return `${rows.length} rows, ${rows.length - failed} passed, ${differences} differences documented`;
 }
 
-/** How many seconds the files of each project took, and which ones took longest, their hooks included. */
+/** Lists the total seconds per project and the slowest files, including their hooks. */
 function slowestFiles(modules: readonly TestModule[]): string {
   const times = modules.map((module) => ({
     project: module.project.name,

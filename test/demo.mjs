@@ -1,4 +1,4 @@
-// npm run demo [SUITE]: the main job on three real hosts, from a fresh clone on.
+// npm run demo [SUITE]: demonstrates the main job on three real hosts. Works in a fresh clone.
 import { command } from '../release/child.mjs';
 import { prepare, root } from './prepare.mjs';
 

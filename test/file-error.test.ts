@@ -25,7 +25,7 @@ it.each([
   await expect(writing).rejects.toMatchObject({ exitCode, message: expect.stringContaining(reason) });
 });
 
-it('a full disk names its file though the system does not', async () => {
+it('the error for a full disk names the file, although the system error does not', async () => {
   const target = await open('/dev/full', 'w');
   try {
     const writing = writingFile('/backups/x', () => target.appendFile('x'));

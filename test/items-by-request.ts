@@ -1,7 +1,7 @@
 import { ApiUnavailable } from '../src/api/errors.js';
 import type { ManagementApi } from '../src/api/management-api.js';
 
-/** `items` of a fake whose lists are what its `request` answers. */
+/** Implements `items` for a fake API by calling its `request`. */
 export const itemsByRequest = (request: ManagementApi['request']): ManagementApi['items'] =>
   async function* (path, options) {
     const answer = await request('GET', path, options);

@@ -4,8 +4,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 const setting = '/sys/kernel/mm/transparent_hugepage/hugepages-64kB/enabled';
 
 /**
- * Lets the kernel hand out memory by 64 KiB until the function it returns is called: thousands of short programs, most of them
- * Erlang VMs, take a twelfth less processor time. Where the kernel has no such setting, or somebody has made one, all stays.
+ * Enables 64 KiB transparent huge pages, and returns a function that disables them again. They save a twelfth of the
+ * CPU time of the thousands of short programs that tests start, mostly Erlang VMs. Does nothing if the kernel lacks the
+ * setting or it is not `never`.
  */
 export function largerPages() {
   try {
@@ -13,7 +14,7 @@ export function largerPages() {
     writeFileSync(setting, 'always');
     return () => writeFileSync(setting, 'never');
   } catch {
-    // An older kernel, or we may not: the tests are the same, and slower.
+    // The kernel is too old or we lack permission. The tests only run slower.
     return () => {};
   }
 }

@@ -3,8 +3,9 @@ import type { TestSpecification } from 'vitest/node';
 import { BaseSequencer } from 'vitest/node';
 
 /**
- * One project after the other: what needs no hosts says first what is wrong, and upgrades leave other packages on the hosts than
- * the tests of the project `hosts` expect. In each, what takes minutes begins first, so that no worker is left with it at the end.
+ * Runs the projects in order. Tests without hosts come first to report failures early. Upgrades come last because they
+ * change the packages that the project `hosts` expects. Within a project the longest files start first, so that no
+ * worker is still running one at the end.
  */
 export default class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -20,7 +21,7 @@ export default class LongestFirst extends BaseSequencer {
 
 const projects = ['unit-alone', 'unit', 'hosts', 'upgrade'];
 
-/** Longest first, by the start of their paths. */
+/** Path prefixes of the slow files, longest first. */
 const longest = [
   'operations/simulation/rolling.test.ts',
   'release/install.test.ts',

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { jaro, nearest } from '../src/nearest.js';
 import { table } from './cli/world.js';
 
-/** As Elixir's String.jaro_distance, taken from the virtual machine. */
+/** The expected values come from Elixir's String.jaro_distance. */
 const likeness: readonly (readonly [string, string, number])[] = [
   ['Dwayne', 'Duane', 0.8222222222222223],
   ['MARTHA', 'MARHTA', 0.9444444444444445],
@@ -22,7 +22,7 @@ const likeness: readonly (readonly [string, string, number])[] = [
   ['join', 'join_cluster', 0.7777777777777777],
 ];
 
-it.each(likeness)('%s and %s', (one, other, expected) => {
+it.each(likeness)('the Jaro similarity of %s and %s matches Elixir', (one, other, expected) => {
   expect(jaro(one, other)).toBeCloseTo(expected, 12);
 });
 
@@ -32,7 +32,7 @@ it.each([
   ['stopapp', 'stop_app'],
   ['delet_vhosts', 'delete_vhost'],
   ['join', 'join_cluster'],
-])('%s is meant to be %s', (typed, meant) => {
+])('corrects %s to %s', (typed, meant) => {
   expect(nearest(typed, table.names)).toBe(meant);
 });
 
@@ -40,7 +40,7 @@ it.each(['frobnicate', 'user_add', ''])('suggests nothing for %j', (typed) => {
   expect(nearest(typed, table.names)).toBeUndefined();
 });
 
-it('0.77 is enough, less is not', () => {
+it('requires a similarity of at least 0.77', () => {
   expect(nearest('DIXON', ['DICKSONX'])).toBeUndefined();
   expect(nearest('join', ['join_cluster'])).toBe('join_cluster');
 });

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { onAbort } from '../src/on-abort.js';
 import { CommandLimits } from '../src/ssh/limits.js';
 
-it('hundreds of commands end with one signal, and Node warns of nothing', async () => {
+it('one signal aborts hundreds of commands without a warning from Node', async () => {
   const controller = new AbortController();
   const warned = once(process, 'warning').then(([warning]) => warning.name);
   const all = Array.from({ length: 300 }, () => new CommandLimits({ signal: controller.signal }, 'status'));

@@ -1,4 +1,4 @@
-// What both README commands need first: the npm packages and a build.
+// Prepares `npm test` and `npm run demo`.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -6,7 +6,7 @@ import { command } from '../release/child.mjs';
 
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
-/** Installs the locked npm packages unless they are there, and builds. */
+/** Installs the locked npm packages if needed, and builds. */
 export async function prepare() {
   const lock = readFileSync(`${root}/package-lock.json`, 'utf8');
   const mark = `${root}/node_modules/.installed-lock`;

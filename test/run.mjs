@@ -1,4 +1,4 @@
-// npm test: one tier of test/tiers.ts, or what the command line names; from a fresh clone on.
+// npm test: runs one tier of test/tiers.ts, or the tests named on the command line. Works in a fresh clone.
 // The last line is `N passed, M failed`.
 import { spawn } from 'node:child_process';
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
@@ -23,7 +23,10 @@ child.once('exit', (code, signal) => {
   process.exitCode = signal === null ? (code ?? 1) : 1;
 });
 
-/** Removed when this process ends. The name is short because socket paths are limited, and tests also act as other users. */
+/**
+ * Creates a directory that is removed when this process ends. Its name is short because socket paths are limited, and
+ * it is world-writable because tests also act as other users.
+ */
 function temporaryDirectory() {
   const directory = mkdtempSync(join(tmpdir(), 'rt-'));
   chmodSync(directory, 0o1777);

@@ -26,7 +26,7 @@ async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
 }
 
 describe('text', () => {
-  it.each(Object.entries(encodings))('in %s is the same whole and in any chunks', async (_, encode) => {
+  it.each(Object.entries(encodings))('in %s decodes the same whole and in random chunks', async (_, encode) => {
     for (const draw of seeds.map(random)) {
       const text = drawText(draw);
       expect(decodeText(encode(text), source)).toBe(text);
@@ -34,7 +34,7 @@ describe('text', () => {
     }
   });
 
-  it('with a damaged byte is refused with its line, unless it is still UTF-8', async () => {
+  it('with a damaged byte is refused with the line number, unless it is still valid UTF-8', async () => {
     for (const draw of seeds.map(random)) {
       const bytes = Buffer.from(drawText(draw));
       const at = draw.whole(2, bytes.length - 1);
@@ -54,11 +54,11 @@ describe('text', () => {
     ['not valid UTF-16LE', utf16('abc').subarray(0, -1)],
     ['not valid UTF-16LE', utf16('a🐇').subarray(0, -2)],
     ['NUL byte in line 2', Buffer.concat([Buffer.from('one\n'), Buffer.from('two', 'utf16le')])],
-  ])('is refused by name: %s', (says, bytes) => {
+  ])('is refused with the reason: %s', (says, bytes) => {
     expect(() => decodeText(bytes, source)).toThrow(says);
   });
 
-  it('without an end is refused', async () => {
+  it('that never ends is refused', async () => {
     function* endless() {
       for (;;) yield Buffer.alloc(2 ** 20, 'a');
     }
@@ -68,7 +68,7 @@ describe('text', () => {
 });
 
 describe('lines', () => {
-  it.each(savedForms)('in %s are the same in any chunks', async (_, save) => {
+  it.each(savedForms)('in %s decode the same in random chunks', async (_, save) => {
     for (const draw of seeds.map(random)) {
       const text = drawText(draw);
       const bytes = save(draw.chance(0.5) ? text : `${text}\n`);
