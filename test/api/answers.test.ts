@@ -18,7 +18,7 @@ describe('answers', () => {
     return { error, where: `127.0.0.1:${port}` };
   }
 
-  test('400 is the server’s reason, without its HTML and its Erlang', async () => {
+  test('400 gives the server’s reason without HTML or Erlang syntax', async () => {
     const escaped = 'Validation failed\n\n[{&lt;&lt;"a&amp;b"&gt;&gt;,1}] are not recognised policy settings\n';
     const { error } = await refused(400, { error: 'bad_request', reason: escaped });
     expect(error).toBeInstanceOf(DataError);
@@ -41,7 +41,7 @@ describe('answers', () => {
     expect(error).toMatchObject({ why: 'not-management', hint: `url = "https://${where}"`, reached: true });
   });
 
-  test('401 tells a wrong login from missing rights', async () => {
+  test('401 distinguishes a wrong login from missing permissions', async () => {
     for (const reason of ['Login failed', 'Not_Authorized']) {
       const { error, where } = await refused(401, { error: 'not_authorized', reason });
       expect(error).toBeInstanceOf(LoginRefused);
@@ -79,7 +79,7 @@ describe('answers', () => {
     expect(vhost.error.hint).toContain('permissions in the virtual host');
   });
 
-  test('401 of guest', async () => {
+  test('explains a 401 for guest', async () => {
     const fromFar = { error: 'not_authorised', reason: 'User can only log in via localhost' };
     const none = await refused(401, fromFar, { username: 'guest', credentialsGiven: false });
     expect(none.error).toBeInstanceOf(LoginRefused);
@@ -94,7 +94,7 @@ describe('answers', () => {
     expect(wrong.error).toMatchObject({ credentialsGiven: false });
   });
 
-  test('401 of a proxy, 403', async () => {
+  test('explains a 401 from a proxy, and a 403', async () => {
     expect((await refused(401, page)).error).toBeInstanceOf(LoginRefused);
     const { error } = await refused(403, { error: 'forbidden', reason: 'protected' });
     expect(error).toBeInstanceOf(NotPermitted);
@@ -147,7 +147,7 @@ describe('answers', () => {
     expect((await refused(400, { error: 'bad_request', reason })).error.hint).toContain('max_body_size');
   });
 
-  test('429 is busy', async () => {
+  test('429 means that the server is busy', async () => {
     expect((await refused(429, '')).error).toMatchObject({ why: 'busy', reached: true });
   });
 
@@ -189,7 +189,7 @@ describe('answers', () => {
     expect(followed).toBe(false);
   });
 
-  test('200 that is not JSON shows how it begins', async () => {
+  test('a 200 that is not JSON is an error that quotes the start of the body', async () => {
     const { error } = await refused(200, page);
     expect(error).toBeInstanceOf(ApiUnavailable);
     expect(error).toMatchObject({ why: 'not-json', reached: true });

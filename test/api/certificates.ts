@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** A certificate authority of one test file, in a directory of its own. */
+/** A certificate authority for one test file, in its own directory. */
 export class Authority {
   readonly #directory = mkdtempSync(join(tmpdir(), 'rabbitctl-certificates-'));
   readonly ca = this.file('ca.pem');

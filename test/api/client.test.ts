@@ -44,7 +44,7 @@ describe('client', () => {
     expect([...seen]).toEqual([`Basic ${Buffer.from(`öps:${password}`).toString('base64')}`]);
   });
 
-  test('throws what fetching the password throws', async () => {
+  test('passes on an error from fetching the password', async () => {
     const management = api({
       url: 'http://127.0.0.1:1',
       password: () => Promise.reject(new NotPermitted('no terminal to ask on')),
@@ -88,7 +88,7 @@ describe('client', () => {
     expect(sent).toBe('{"big":9007199254740993,"small":1}');
   });
 
-  test('keeps one connection for requests in a row, and opens a few for many at once', async () => {
+  test('reuses one connection for sequential requests, and opens a few for concurrent ones', async () => {
     const server = await serve((_request, response) => setTimeout(() => json(response, {}), 5));
     const management = api({ url: `http://127.0.0.1:${server.port}` });
     for (let count = 0; count < 5; count++) await management.request('GET', path`overview`);
@@ -98,7 +98,7 @@ describe('client', () => {
     expect(server.connections()).toBeLessThanOrEqual(8);
   });
 
-  test('speaks to an IPv6 address', async () => {
+  test('connects to an IPv6 address', async () => {
     const management = api({ url: 'http://[::1]:1' });
     expect(await failure(management.request('GET', path`overview`))).toMatchObject({
       message: expect.stringContaining('[::1]:1'),
@@ -129,11 +129,11 @@ describe('client', () => {
   test('never sends a name that the server would resolve to another path', async () => {
     const management = api({ url: 'http://127.0.0.1:1' });
     for (const method of ['GET', 'PUT', 'POST', 'DELETE'] as const) {
-      for (const way of [path`queues/${'.'}`, path`queues/${'%2F'}/${'..'}`]) {
-        expect(await failure(management.request(method, way))).toBeInstanceOf(NotOverHttp);
+      for (const badPath of [path`queues/${'.'}`, path`queues/${'%2F'}/${'..'}`]) {
+        expect(await failure(management.request(method, badPath))).toBeInstanceOf(NotOverHttp);
       }
-      for (const way of [path`queues/${''}`, path`queues/${''}/${'q'}`]) {
-        expect(await failure(management.request(method, way))).toMatchObject({
+      for (const badPath of [path`queues/${''}`, path`queues/${''}/${'q'}`]) {
+        expect(await failure(management.request(method, badPath))).toMatchObject({
           message: 'a name must not be empty',
           exitCode: 65,
         });

@@ -6,14 +6,14 @@ import { api, failure, json, serve } from './servers.js';
 
 describe('over HTTP', () => {
   test('sends the reason for closing a connection', async () => {
-    const heard: string[] = [];
+    const received: string[] = [];
     const { port } = await serve((request, response) => {
-      heard.push(`${request.url} ${request.headers['x-reason']}`);
+      received.push(`${request.url} ${request.headers['x-reason']}`);
       response.writeHead(204).end();
     });
     const management = api({ url: `http://127.0.0.1:${port}` });
     await closeClientConnection(management, '[::1]:1 -> [::1]:5672', 'go "away"');
-    expect(heard).toEqual([
+    expect(received).toEqual([
       '/api/connections/%5B%3A%3A1%5D%3A1%20-%3E%20%5B%3A%3A1%5D%3A5672?disable_stats=true go "away"',
     ]);
   });

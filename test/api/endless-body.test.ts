@@ -7,22 +7,22 @@ import { Tunnel } from './tunnel.js';
 
 // A body without a length is complete only if the server closes the connection.
 
-/** A request whose answer has no length, of which all has come but the end; through a tunnel, or directly. */
-async function begun(way: 'directly' | 'tunnel' | 'in pieces') {
+/** Starts a request, directly or through a tunnel. Its response has no length and has arrived except for the end. */
+async function begun(route: 'directly' | 'tunnel' | 'in pieces') {
   let answered = false;
   const { port } = await serveRaw((socket) =>
     socket.once('data', () => socket.write('HTTP/1.1 200 OK\r\n\r\n{"a":1}', () => (answered = true))),
   );
   const tunnel = new Tunnel(port);
   const management =
-    way === 'tunnel'
+    route === 'tunnel'
       ? api({ url: 'http://mq1:15672', connect: tunnel.connect })
       : api({ url: `http://127.0.0.1:${port}` });
   const pieces = async function* () {
     yield Buffer.from('{}');
   };
   const error = failure(
-    way === 'in pieces'
+    route === 'in pieces'
       ? management.request('POST', path`definitions`, { chunks: pieces })
       : management.request('GET', path`definitions`),
   );
@@ -33,8 +33,8 @@ async function begun(way: 'directly' | 'tunnel' | 'in pieces') {
 
 test.each(['directly', 'tunnel', 'in pieces'] as const)(
   'closing the client does not complete the body: %s',
-  async (way) => {
-    const { management, error } = await begun(way);
+  async (route) => {
+    const { management, error } = await begun(route);
     await management.close();
     expect(await error).toBeInstanceOf(Interrupted);
   },

@@ -36,7 +36,7 @@ describe('faults', () => {
     expect(error).toMatchObject({ why: 'name', reached: false, message: expect.stringContaining('mq1.invalid') });
   });
 
-  test('every request gets the failure of a connection that several wait for', async () => {
+  test('all requests that wait for a connection get its failure', async () => {
     const management = api({ url: 'http://127.0.0.1:1' });
     const errors = await Promise.all([1, 2, 3].map(() => failure(management.request('GET', path`overview`))));
     expect(errors.map((error) => error.why)).toEqual(['refused', 'refused', 'refused']);
@@ -57,7 +57,7 @@ describe('faults', () => {
     expect(error).toMatchObject({ why: 'cut', reached: true, message: expect.stringContaining('was truncated') });
   });
 
-  test('a chunked body without its end, though what came is whole JSON', async () => {
+  test('a chunked body lacks its last chunk, although the JSON is complete', async () => {
     const { error } = await at((socket) => socket.end(`${head('transfer-encoding: chunked')}2\r\n{}\r\n`));
     expect(error).toMatchObject({ why: 'cut', reached: true });
   });
@@ -85,20 +85,20 @@ describe('faults', () => {
     expect(error).toMatchObject({ reached: true });
   });
 
-  test('AMQP answers', async () => {
+  test('the server answers with AMQP', async () => {
     const { error, where } = await at((socket) => socket.end('AMQP\0\0\t\u0001'));
     expect(error).toMatchObject({ why: 'not-management', reached: true });
     expect(error.message).toContain(`${where} does not speak HTTP; it sent: AMQP`);
     expect(error.hint).toContain('15672');
   });
 
-  test('a TLS alert answers', async () => {
+  test('the server answers with a TLS alert', async () => {
     const { error, where } = await at((socket) => socket.end(Buffer.from([0x15, 3, 3, 0, 2, 2, 70])));
     expect(error).toMatchObject({ why: 'not-management', hint: `url = "https://${where}"` });
     expect(error.message).toContain('speaks TLS');
   });
 
-  test('slower than the deadline, before and within the answer', async () => {
+  test('the deadline passes before or during the answer', async () => {
     for (const begin of [false, true]) {
       const { port } = await serve((_request, response) => {
         if (begin) response.writeHead(200, { 'content-length': '10' }).write('{');
@@ -152,10 +152,10 @@ describe('faults', () => {
     expect(await failure(management.request('GET', path`overview`, { signal: stop.signal }))).toBeInstanceOf(
       Interrupted,
     );
-    const soon = AbortSignal.timeout(30);
-    expect(await failure(management.request('GET', path`overview`, { signal: soon }))).toBeInstanceOf(TimedOut);
-    const ours = AbortSignal.abort(new TimedOut('the step took too long'));
-    const error = await failure(management.request('GET', path`overview`, { signal: ours }));
+    const shortTimeout = AbortSignal.timeout(30);
+    expect(await failure(management.request('GET', path`overview`, { signal: shortTimeout }))).toBeInstanceOf(TimedOut);
+    const aborted = AbortSignal.abort(new TimedOut('the step took too long'));
+    const error = await failure(management.request('GET', path`overview`, { signal: aborted }));
     expect(error.message).toBe('the step took too long');
   });
 
@@ -170,7 +170,7 @@ describe('faults', () => {
     expect(await management.request('GET', path`fast`)).toEqual({});
   });
 
-  describe('a kept connection dies when the next request comes', () => {
+  describe('a kept-alive connection closes at the next request', () => {
     /** Answers the first request of the first connection, and hangs up at the second. */
     async function dying() {
       const seen: string[] = [];

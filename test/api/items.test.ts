@@ -36,12 +36,12 @@ describe('listItems', () => {
     ).toEqual(items);
   });
 
-  test.each([1, 5])('an empty list has none (%d)', async (size) => {
+  test.each([1, 5])('an empty list yields no items (%d)', async (size) => {
     expect(await itemsIn('[]', size)).toEqual([]);
     expect(await itemsIn(' [ ] ', size)).toEqual([]);
   });
 
-  test('integers that no number holds stay exact', async () => {
+  test('integers that are too large for a double stay exact', async () => {
     expect(await itemsIn('[{"arguments":{"a":9007199254740993}},{"n":1}]', 9)).toEqual([
       { arguments: { a: 9007199254740993n } },
       { n: 1 },
@@ -92,7 +92,7 @@ describe('items', () => {
     expect(most).toBeLessThan(150_000_000);
   });
 
-  test('what fails at once fails before the first row', async () => {
+  test('an immediate error is thrown before the first row', async () => {
     const { port } = await serve((request, response) =>
       request.url === '/api/whoami'
         ? json(response, { name: 'ops' })
@@ -105,7 +105,7 @@ describe('items', () => {
     );
   });
 
-  test('a body that ends too early is an error after the rows that came', async () => {
+  test('a truncated body yields the received rows, then an error', async () => {
     const { port } = await serve((_request, response) => response.end('[{"name":"a"},{"name":"b"},{"na'));
     const seen: unknown[] = [];
     const reading = (async () => {

@@ -34,12 +34,12 @@ describe('parseJson', () => {
     '"\\u0031.0"',
     '"\\\\"',
     '"[\\"1.0"',
-  ])('beside a big integer %s stays the string that it is', (string) => {
+  ])('%s stays a string next to a big integer', (string) => {
     const text = `{${string}:${string},"list":[${string},{"arguments":{"x":${string}}}],"n":1234567890123456789}`;
     expect(parseJson(text)).toEqual({ ...JSON.parse(text), n: 1234567890123456789n });
   });
 
-  test('a member named __proto__ is one like others', () => {
+  test('treats __proto__ as an ordinary key', () => {
     const answer = parseJson('{"arguments":{"__proto__":1234567890123456789,"n":1}}');
     expect(printJson(answer)).toBe('{"arguments":{"__proto__":1234567890123456789,"n":1}}');
   });

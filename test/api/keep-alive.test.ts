@@ -22,7 +22,7 @@ test('closes an idle connection before the keep-alive timeout of the server', as
 
 test('does not reuse a connection whose request was not fully sent', async () => {
   const { port, connections } = await serveRaw((socket) => {
-    // Refused by its first lines; the rest is not read.
+    // The server refuses the request after its first lines and does not read the rest.
     socket.once('data', () => {
       socket.pause();
       socket.write('HTTP/1.1 403 Forbidden\r\ncontent-length: 2\r\n\r\n{}');
@@ -38,7 +38,7 @@ test('does not reuse a connection whose request was not fully sent', async () =>
   }
 });
 
-/** As many requests as may go at once, unanswered, and one more that waits for its turn. */
+/** Starts the maximum number of concurrent requests, which get no answer, and one more that is queued. */
 async function oneTooMany() {
   const held: ServerResponse[] = [];
   const asked: (string | undefined)[] = [];
@@ -64,7 +64,7 @@ test.each(['close', 'keep-alive'])('a request that is aborted in the queue is ne
   for (const response of held) response.setHeader('connection', connection).end('{}');
   await Promise.all(busy);
   await sleep(50);
-  // Its turn is not lost: the next ones go.
+  // The aborted request frees its slot, so later requests are sent.
   await Promise.all(busy.map(() => management.request('GET', path`vhosts`)));
   expect(asked).not.toContain('/api/users');
 });

@@ -3,13 +3,13 @@ import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '.
 import { Unavailable } from '../../src/errors.js';
 import { fakeApi, type Seen } from '../commands/fakes.js';
 
-it('reads the value, and undefined where there is none', async () => {
+it('reads the value, or undefined if the parameter is missing', async () => {
   const api = fakeApi({ 'GET global-parameters/there': { name: 'there', value: { a: 1 } } });
   expect(await getGlobalParameter(api, 'there')).toEqual({ a: 1 });
   expect(await getGlobalParameter(api, 'gone')).toBeUndefined();
 });
 
-it('writes the name with the value, as the server wants it', async () => {
+it('sends the name with the value, as the server requires', async () => {
   const seen: Seen[] = [];
   await putGlobalParameter(fakeApi({ 'PUT global-parameters/a%20b': undefined }, seen), 'a b', [1]);
   expect(seen).toEqual([{ request: 'PUT global-parameters/a%20b', body: { name: 'a b', value: [1] } }]);

@@ -130,7 +130,7 @@ test('a TLS server that greets in another protocol gets one connection', async (
   expect(connections).toBe(1);
 });
 
-/** A port at which connecting hangs: its process accepts nothing, and its backlog is full. */
+/** A port where connecting hangs: its process accepts nothing, and its backlog is full. */
 async function hangingPort(): Promise<number> {
   const script = `const server = net.createServer().listen({ port: 0, host: '127.0.0.1', backlog: 1 }, () => {
     fs.writeSync(1, String(server.address().port));

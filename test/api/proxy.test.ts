@@ -52,7 +52,7 @@ describe('through a proxy', () => {
 
   test('reports a proxy that is down, has no route, is not HTTP, hangs up or is silent', async () => {
     const { url, stop } = await proxy();
-    const rude = await serveRaw((socket) => socket.once('data', () => socket.destroy()));
+    const hangsUp = await serveRaw((socket) => socket.once('data', () => socket.destroy()));
     const other = await serveRaw((socket) => socket.end('SSH-2.0-x\r\n\r\n'));
     const silent = await serveRaw((socket) => socket.resume());
     const at = (port: number) => `http://127.0.0.1:${port}`;
@@ -60,7 +60,7 @@ describe('through a proxy', () => {
       [at(1), /^no connection to the proxy 127\.0\.0\.1:1: /],
       [url, /did not connect to mq1\.internal:1: HTTP 503$/],
       [at(other.port), /did not connect to mq1\.internal:1: it does not speak HTTP$/],
-      [at(rude.port), /^no connection to the proxy 127\.0\.0\.1:\d+: /],
+      [at(hangsUp.port), /^no connection to the proxy 127\.0\.0\.1:\d+: /],
       [at(silent.port), /^no connection to mq1\.internal:1 within 0\.2 s$/],
     ] as const) {
       const settings = { url: 'https://mq1.internal:1', proxy: through, connectDeadline: 200 };
@@ -82,7 +82,7 @@ test('refuses an invalid proxy URL without showing its password', () => {
 });
 
 test.each(['hid/den', '12/hidden', '1#hidden', 'a?hidden', 'hid/d@en'])(
-  'a password that cuts the URL short is not shown: %s',
+  'hides a password that truncates the URL: %s',
   (typed) => {
     const parse = () => parseProxy(`http://user:${typed}@proxy:1`);
     expect(parse).toThrow('"http://…@proxy:1" is not the URL of an HTTP proxy');

@@ -8,7 +8,7 @@ const ok = 'HTTP/1.1 200 OK\r\n';
 const chunked = `${ok}Transfer-Encoding: chunked\r\n\r\n`;
 const sized = `${ok}Content-Length: 2\r\n\r\n{}`;
 
-/** Asks a server that sends this text and keeps the connection open. */
+/** Sends a request to a server that replies with this text and keeps the connection open. */
 async function ask(text: string, deadline = 20_000): Promise<unknown> {
   const { port } = await serveRaw((socket) => socket.once('data', () => socket.write(text)));
   return api({ url: `http://127.0.0.1:${port}`, deadline }).request('GET', path`overview`);
@@ -52,14 +52,14 @@ test.each([
   });
 });
 
-test('refuses a trailer without end', async () => {
+test('refuses an endless trailer', async () => {
   expect(await failure(ask(`${chunked}0\r\n${'X: y\r\n'.repeat(10_000)}`))).toMatchObject({ why: 'cut' });
 });
 
 test.each([
   ['a status line', `HTTP/1.1 200 ${'OK '.repeat(20_000)}`],
   ['early hints', 'HTTP/1.1 103 Early Hints\r\n\r\n'.repeat(2_000)],
-])('the deadline stops %s without end', async (_name, text) => {
+])('the deadline stops an endless response: %s', async (_name, text) => {
   expect(await failure(ask(text, 200))).toBeInstanceOf(TimedOut);
 });
 

@@ -18,7 +18,7 @@ import { itemsByRequest } from '../items-by-request.js';
 
 type Seen = [method: string, path: string, options?: RequestOptions | undefined];
 
-/** An API that answers everything with one value, and what it was asked. */
+/** A fake API that gives one answer to every request and records the requests. */
 function answering(answer: unknown): { api: ManagementApi; seen: Seen[] } {
   const seen: Seen[] = [];
   const request: ManagementApi['request'] = async (...asked) => {
@@ -122,7 +122,7 @@ describe('resources', () => {
     expect(seen).toEqual([['GET', 'definitions/%2F', { deadline: 5 }]]);
   });
 
-  test('tags of every version', () => {
+  test('reads the tags of every version', () => {
     expect(users.tagsOf({ tags: 'administrator, custom' })).toEqual(['administrator', 'custom']);
     expect(users.tagsOf({ tags: ['administrator'] })).toEqual(['administrator']);
     expect(users.tagsOf({ tags: '' })).toEqual([]);
@@ -189,7 +189,7 @@ describe('health', () => {
   });
 });
 
-/** Without what is undefined. */
+/** The request without its undefined fields. */
 function sent(seen: Seen): unknown {
   return JSON.parse(JSON.stringify([seen[0], seen[1], { query: seen[2]?.query ?? {}, body: seen[2]?.body }]));
 }

@@ -17,7 +17,7 @@ afterEach(async () => {
   for (const close of toClose.splice(0).reverse()) await close();
 });
 
-/** An HTTP server for one test: its port, and what it saw. */
+/** Starts an HTTP server for one test. Returns its port and the requests that it receives. */
 export async function serve(listener: RequestListener): Promise<Serving> {
   return serving(createServer(listener));
 }
@@ -28,7 +28,7 @@ export async function serveSecurely(options: ServerOptions, listener: RequestLis
   return serving(server);
 }
 
-/** A server that speaks whatever the test makes it speak. */
+/** Starts a TCP server. The test writes the raw responses. */
 export async function serveRaw(onConnection: (socket: Socket) => void): Promise<Serving> {
   return serving(
     createRawServer((socket) => {
@@ -41,7 +41,7 @@ export async function serveRaw(onConnection: (socket: Socket) => void): Promise<
 export interface Serving {
   readonly port: number;
   readonly sockets: ReadonlySet<Socket>;
-  /** How many connections there were, the closed ones too. */
+  /** The number of connections so far, including closed ones. */
   connections(): number;
   stop(): Promise<void>;
 }

@@ -11,7 +11,7 @@ const piece = Buffer.alloc(100_000, '{"name":"a \\"queue\\"}"}\n,');
 const begin = '{"queues":[{}\n,';
 const end = '{}]}';
 
-/** Writes one object of about so many bytes as the reader takes them, never more than the socket's buffer ahead of it. */
+/** Writes one object of about this size at the reader's pace, at most one socket buffer ahead. */
 async function write(response: NodeJS.WritableStream, length: number, written: (bytes: number) => void = () => {}) {
   response.write(begin);
   for (let sent = 0; sent < length; sent += piece.length) {
@@ -46,7 +46,7 @@ describe('stream', () => {
       most = Math.max(most, process.memoryUsage().rss - start);
     });
     expect(length).toBe(300 * megabyte + begin.length + end.length);
-    // The server is in this process too, and collects its garbage when it likes; what must not be there is the whole body.
+    // The limit allows for the garbage of the in-process server, but not for the whole body.
     expect(most).toBeLessThan(200 * megabyte);
   });
 
@@ -62,7 +62,7 @@ describe('stream', () => {
       await new Promise((resolve) => setTimeout(resolve, 300));
       break;
     }
-    // What the kernel's buffers hold, and no more.
+    // The server can only fill the kernel's buffers.
     expect(written).toBeLessThan(30 * megabyte);
   });
 
@@ -74,14 +74,14 @@ describe('stream', () => {
     await expect.poll(() => busy === undefined || busy.destroyed).toBe(true);
   });
 
-  test('looks at the status before the first chunk', async () => {
+  test('checks the status before the first chunk', async () => {
     const reason = { error: 'not_authorised', reason: 'Not administrator user' };
     const { port } = await serve((_request, response) => json(response, reason, 401));
     const management = api({ url: `http://127.0.0.1:${port}` });
     expect(await failure(lengthOf(management.stream('GET', path`definitions`)))).toBeInstanceOf(NotPermitted);
   });
 
-  test.each(['content-length', 'chunked', 'gzip'])('cut short: %s', async (framing) => {
+  test.each(['content-length', 'chunked', 'gzip'])('reports a truncated body: %s', async (framing) => {
     const half: Record<string, (response: ServerResponse) => void> = {
       'content-length': (response) => response.writeHead(200, { 'content-length': 10 * megabyte }),
       chunked: (response) => response.writeHead(200),
@@ -101,7 +101,7 @@ describe('stream', () => {
     expect(length).toBeGreaterThan(0);
   });
 
-  /** What comes out of a stream whose server sends these pieces and ends the body in good order. */
+  /** Reads a stream whose server sends these chunks and ends the body properly. */
   async function streamed(pieces: readonly string[], headers = {}) {
     const { port } = await serve(async (_request, response) => {
       response.writeHead(200, headers);
@@ -125,7 +125,7 @@ describe('stream', () => {
     ['a list', ['[{}]'], 'with [{}]'],
     ['nothing', [], 'with nothing'],
     ['blanks', [' ', '\n'], 'with nothing'],
-  ])('%s is not handed out', async (_what, pieces, says) => {
+  ])('%s is not passed to the reader', async (_what, pieces, says) => {
     const { chunks, reading } = await streamed(pieces, { 'content-type': 'application/json' });
     const error = await failure(reading);
     expect(error).toMatchObject({ why: 'not-json', reached: true });
@@ -151,7 +151,7 @@ describe('stream', () => {
     }
   });
 
-  test('blanks around the object, and any text in it', async () => {
+  test('accepts whitespace around the object, and any text in it', async () => {
     const pieces = ['\r\n', '\t{"a":"ü}\\\\", "b":"{\\', '"[{"}', ' ', '\n'];
     const { chunks, reading } = await streamed(pieces);
     await reading;

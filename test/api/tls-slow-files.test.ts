@@ -5,7 +5,7 @@ import { Authority } from './certificates.js';
 import { api, failure, serveRaw } from './servers.js';
 import { Tunnel } from './tunnel.js';
 
-// A disk that takes its time: an NFS home, or a busy machine.
+// Simulates a slow disk: an NFS home, or a busy machine.
 vi.mock('node:fs/promises', async (original) => {
   const real = await original<{ readFile: typeof readFile }>();
   const slowly = async (...args: Parameters<typeof readFile>) => {
@@ -22,7 +22,7 @@ describe('while PEM files are read', () => {
   const ask = (settings: { readonly url: string; readonly [setting: string]: unknown }) =>
     failure(api({ ca: authority.ca, connectDeadline: 5_000, ...settings }).request('GET', path`overview`));
 
-  test.each(['resets', 'ends'])('no connection is open yet that the server %s', async (how) => {
+  test.each(['resets', 'ends'])('opens no connection yet that the server %s', async (how) => {
     const { port, connections } = await serveRaw((socket) => {
       if (how === 'resets') setTimeout(() => socket.resetAndDestroy(), 5);
       else socket.end();
@@ -34,7 +34,7 @@ describe('while PEM files are read', () => {
   });
 
   test.each([new Error('the SSH connection broke'), undefined])(
-    'no tunnel is open that ends with %s',
+    'opens no tunnel yet that ends with %s',
     async (error) => {
       const { port } = await serveRaw((socket) => socket.resume());
       const tunnel = new Tunnel(port);

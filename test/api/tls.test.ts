@@ -19,7 +19,7 @@ describe('TLS', () => {
   const ask = async (settings: { url: string; [setting: string]: unknown }) =>
     api(settings).request('GET', path`overview`);
 
-  test('a certificate for the name or the address, by our authority', async () => {
+  test('accepts a certificate from the configured CA for the name or the address', async () => {
     const { port, connections } = await serveSecurely(good, (_request, response) => json(response, { node: 'a' }));
     for (const host of ['localhost', '127.0.0.1']) {
       expect(await ask({ url: `https://${host}:${port}`, ca: authority.ca })).toEqual({ node: 'a' });
@@ -29,14 +29,14 @@ describe('TLS', () => {
     expect(connections()).toBe(3);
   });
 
-  test.each(savedForms)('a bundle of authorities joined from files in %s', async (_, save) => {
+  test.each(savedForms)('accepts a CA bundle joined from files in %s', async (_, save) => {
     const { port } = await serveSecurely(good, (_request, response) => json(response, { node: 'a' }));
     const ca = `${authority.ca}.bundle`;
     writeFileSync(ca, Buffer.concat([stranger.ca, authority.ca].map((file) => save(readFileSync(file, 'utf8')))));
     expect(await ask({ url: `https://localhost:${port}`, ca })).toEqual({ node: 'a' });
   });
 
-  test('an authority that is not known, or another one', async () => {
+  test('refuses an unknown or a different CA', async () => {
     const { port } = await serveSecurely(good, (_request, response) => json(response, {}));
     const unknown = await failure(ask({ url: `https://localhost:${port}` }));
     expect(unknown).toMatchObject({ why: 'tls', reached: false });
@@ -114,7 +114,7 @@ describe('TLS', () => {
     expect(error.hint).toContain('if it asks for a client certificate: cert = "cert.pem"');
   });
 
-  test('files that cannot be used', async () => {
+  test('reports unusable files', async () => {
     const { port } = await serveSecurely(good, (_request, response) => json(response, {}));
     const url = `https://localhost:${port}`;
     const garbage = authority.file('garbage.pem');
@@ -144,9 +144,12 @@ describe('TLS', () => {
     expect(error.hint).toContain(`https://localhost:${port}`);
   });
 
-  test('the far side hangs up, or says nothing, in the handshake', async () => {
-    const rude = await serveRaw((socket) => socket.once('data', () => socket.destroy()));
-    expect(await failure(ask({ url: `https://localhost:${rude.port}` }))).toMatchObject({ why: 'tls', reached: false });
+  test('the server hangs up or stays silent during the handshake', async () => {
+    const hangsUp = await serveRaw((socket) => socket.once('data', () => socket.destroy()));
+    expect(await failure(ask({ url: `https://localhost:${hangsUp.port}` }))).toMatchObject({
+      why: 'tls',
+      reached: false,
+    });
     const silent = await serveRaw((socket) => socket.resume());
     const error = await failure(ask({ url: `https://localhost:${silent.port}`, connectDeadline: 100 }));
     expect(error).toMatchObject({ why: 'timeout', reached: false });

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { path } from '../../src/api/management-api.js';
 import { api, bodyOf, failure, json, noSecretIn, password, serve } from './servers.js';
 
-/** A server that takes one token, which can change; 401 as RabbitMQ says it for any other. */
+/** A server that accepts one token, which the test can change. Any other token gets RabbitMQ's 401. */
 async function brokerWith(taken: { token: string }) {
   const seen: string[] = [];
   const { port } = await serve(async (request, response) => {
@@ -33,7 +33,7 @@ describe('a bearer token', () => {
     expect(asked).toEqual([undefined]);
   });
 
-  test('that has expired is replaced once, also for a write and a stream', async () => {
+  test('is replaced once if it has expired, also for a write and a stream', async () => {
     const taken = { token: 'one' };
     const { url, seen } = await brokerWith(taken);
     const { management, asked } = withTokens(url, ['one', 'two', 'three']);
@@ -52,7 +52,7 @@ describe('a bearer token', () => {
     ]);
   });
 
-  test('several requests that are refused together ask for one new token', async () => {
+  test('is renewed once if several requests are refused together', async () => {
     const taken = { token: 'one' };
     const { url } = await brokerWith(taken);
     const { management, asked } = withTokens(url, ['one', 'two', 'three']);
@@ -62,7 +62,7 @@ describe('a bearer token', () => {
     expect(asked).toEqual([undefined, 'one']);
   });
 
-  test('that could not be fetched is fetched again for the next request', async () => {
+  test('is fetched again for the next request if fetching failed', async () => {
     const taken = { token: 'one' };
     const { url } = await brokerWith(taken);
     const tokens = [new Error('first away'), 'one', new Error('away again'), 'two'];
@@ -80,7 +80,7 @@ describe('a bearer token', () => {
     expect(await ask()).toEqual({ name: 'me' });
   });
 
-  test('that is refused for good is an error without the token in it', async () => {
+  test('is not shown in the error if it is still refused', async () => {
     const { url } = await brokerWith({ token: 'other' });
     const lines: string[] = [];
     const { management } = withTokens(url, [password], (line) => lines.push(line));
@@ -92,7 +92,7 @@ describe('a bearer token', () => {
     noSecretIn(lines.join('\n'));
   });
 
-  test('without the permission names the scope and is not replaced', async () => {
+  test('is not replaced if it lacks a permission, and the error names the scope', async () => {
     const { port } = await serve((_request, response) =>
       json(response, { error: 'not_authorised', reason: 'Not administrator user' }, 401),
     );

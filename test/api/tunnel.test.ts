@@ -12,7 +12,7 @@ const certificate = authority.issue('mq1', 'DNS:mq1');
 afterAll(() => authority.remove());
 
 describe('the tunnel', () => {
-  test('carries plain HTTP, one connection for requests in a row', async () => {
+  test('carries plain HTTP, with one connection for sequential requests', async () => {
     const { port } = await serve(async (request, response) => {
       json(response, { host: request.headers.host, length: (await bodyOf(request)).length });
     });
@@ -52,13 +52,13 @@ describe('the tunnel', () => {
     expect(await silent).toMatchObject({ why: 'timeout', reached: true });
   });
 
-  test('its own errors come out as they are', async () => {
+  test('passes on its own errors unchanged', async () => {
     const refusal = new NotPermitted('ops may not log in to mq1');
     const management = api({ url: 'http://mq1:15672', connect: () => Promise.reject(refusal) });
     expect(await failure(management.request('GET', path`overview`))).toBe(refusal);
   });
 
-  test('errors that are not ours are explained', async () => {
+  test('explains errors of other origins', async () => {
     const broken = Object.assign(new Error('x'), { code: 'ECONNREFUSED' });
     const management = api({ url: 'http://mq1:15672', connect: () => Promise.reject(broken) });
     expect(await failure(management.request('GET', path`overview`))).toMatchObject({ why: 'refused', reached: false });

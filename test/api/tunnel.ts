@@ -1,7 +1,7 @@
 import { connect } from 'node:net';
 import { Duplex } from 'node:stream';
 
-/** A tunnel that counts: its streams are Duplexes without any method of a socket, like the channels of an SSH connection. */
+/** A fake tunnel that counts its streams. Like SSH channels, they are Duplexes without socket methods. */
 export class Tunnel {
   readonly opened: string[] = [];
   readonly streams: Duplex[] = [];
