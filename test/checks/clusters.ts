@@ -91,21 +91,21 @@ export function nodeOf(name: string, members: readonly string[], facts: Facts = 
 
 /** A cluster of these nodes. The first node that answers reports the members. */
 export function clusterOf(nodes: readonly Node[], members: readonly string[]): Cluster {
-  const tell = async () => {
+  const firstAnswering = async () => {
     for (const node of nodes) {
       const answered = await node.api.request('GET', 'nodes' as never).catch(() => undefined);
       if (answered !== undefined) return nodes.filter(({ name }) => members.includes(name));
     }
     throw (await nodes[0]?.api.request('GET', 'nodes' as never).catch((error: unknown) => error)) as Error;
   };
-  return { name: 'prod', nodes, api: nodes[0]?.api, members: tell } as unknown as Cluster;
+  return { name: 'prod', nodes, api: nodes[0]?.api, members: firstAnswering } as unknown as Cluster;
 }
 
 export const usualLimits = Object.fromEntries(
   thresholdNames.map((name) => [name, resolveThreshold(name, undefined)]),
 ) as Thresholds;
 
-/** The report about a cluster of three. */
+/** The health report of a three-node cluster. */
 export async function healthOf(
   facts: readonly Facts[] = [],
   options: Partial<HealthOptions> = {},

@@ -3,7 +3,7 @@ import { checkMachine } from '../../src/checks/machine.js';
 import type { InspectedFacts, Machine } from '../../src/checks/machine-inspection.js';
 import type { BrokerProbe } from '../../src/ssh/broker-service.js';
 
-const well: InspectedFacts = {
+const healthy: InspectedFacts = {
   ...{ cookieOwner: 'rabbitmq 400', cookieHash: 'c0', version: '4.0.5-5' },
   ...{ epmd: new Map([['rabbit', 25_672]]), diskFree: 80e9, diskPercent: 40 },
 };
@@ -14,7 +14,7 @@ function findingLines({
   probe,
   ...more
 }: { facts?: Partial<InspectedFacts>; probe?: Partial<BrokerProbe> } & Partial<Omit<Machine, 'facts' | 'probe'>> = {}) {
-  const machine = { items: [], facts: { ...well, ...facts }, probe: { ...active, ...probe }, ...more };
+  const machine = { items: [], facts: { ...healthy, ...facts }, probe: { ...active, ...probe }, ...more };
   return checkMachine('rabbit@mq3', machine)
     .items.filter(({ level }) => level !== 'ok')
     .map(({ level, name, message }) => `${level} ${name}: ${message}`);

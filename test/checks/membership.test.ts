@@ -32,8 +32,8 @@ test('reports a down node once, from the view of its peers, without failing', as
 
 test('reports a partition from both sides', async () => {
   const here = [row(mq1), row(mq2), downRow(mq3)];
-  const there = [downRow(mq1), downRow(mq2), row(mq3)];
-  expect(findingLines(await healthOf([{ view: here }, { view: here }, { view: there }])).toSorted()).toEqual([
+  const isolatedView = [downRow(mq1), downRow(mq2), row(mq3)];
+  expect(findingLines(await healthOf([{ view: here }, { view: here }, { view: isolatedView }])).toSorted()).toEqual([
     'critical partitions rabbit@mq1: does not see rabbit@mq3: the cluster is partitioned',
     'critical partitions rabbit@mq2: does not see rabbit@mq3: the cluster is partitioned',
     'critical partitions rabbit@mq3: does not see rabbit@mq1: the cluster is partitioned',
@@ -166,7 +166,7 @@ const lock = (more: object = {}) => ({
   },
 });
 
-test('a node that a run has stopped is left to the run; another one that is down is not', async () => {
+test('leaves a node that a run has stopped to that run, but reports another down node', async () => {
   const facts = { view: [row(mq1), downRow(mq2), downRow(mq3)], answers: lock() };
   const report = await healthOf([facts, { silent: refused }, { silent: refused }]);
   expect(report.run).toMatchObject({ command: 'rolling-restart', standing: 'at-work', node: mq2, state: 'stop' });
@@ -179,7 +179,7 @@ test('a node that a run has stopped is left to the run; another one that is down
   expect(report).toMatchObject({ level: 'critical' });
 });
 
-test('nodes that stop-cluster has stopped are left to it, also when it works on the next one', async () => {
+test('leaves the nodes that stop-cluster has stopped to that run, also while it stops the next one', async () => {
   const facts = { view: [row(mq1), downRow(mq2), downRow(mq3)], answers: lock({ kind: 'stop-cluster' }) };
   const report = await healthOf([facts, { silent: refused }, { silent: refused }]);
   const advice = report.findings.filter(({ check }) => check === 'running').map((finding) => finding.advice);

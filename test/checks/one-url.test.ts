@@ -23,7 +23,7 @@ function throughBalancer(probed: readonly string[], view: readonly object[]) {
   );
 }
 
-it('keeps the view of a partitioned node that no probe has met', async () => {
+it('keeps the view of a partitioned node that no probe has reached', async () => {
   const view = names.map((name) => ({ name, running: name === 'rabbit@c' }));
   const nodes = await throughBalancer(['rabbit@a', 'rabbit@b'], view);
   expect(compareViews(nodes, names)).toContainEqual({ kind: 'apart', node: 'rabbit@c', from: 'rabbit@a' });

@@ -11,10 +11,10 @@ const queue = (name: string, more: object) => ({
   node: 'n',
   ...more,
 });
-const of = (...queues: readonly object[]) => healthOf([{ answers: { 'GET queues': queues } }]);
+const healthWith = (...queues: readonly object[]) => healthOf([{ answers: { 'GET queues': queues } }]);
 
 test('reports queues that are down or have no leader', async () => {
-  const report = await of(
+  const report = await healthWith(
     queue('fine', { messages: 1000 }),
     queue('down', { state: 'down' }),
     queue('lost', { type: 'quorum', vhost: '/shop', state: 'minority', leader: 'rabbit@mq1' }),
@@ -37,7 +37,7 @@ test('adds the leader check of 4.1 without duplicates', async () => {
 });
 
 test('lists the longest queue first and takes the level from it', async () => {
-  const report = await of(
+  const report = await healthWith(
     queue('a', { messages: 1001 }),
     queue('b', { messages: 12_034 }),
     queue('c', { messages: 3 }),
@@ -49,7 +49,7 @@ test('lists the longest queue first and takes the level from it', async () => {
 });
 
 test('reports unacknowledged messages', async () => {
-  expect(findingLines(await of(queue('a', { messages: 2000, messages_unacknowledged: 1500 })))).toEqual([
+  expect(findingLines(await healthWith(queue('a', { messages: 2000, messages_unacknowledged: 1500 })))).toEqual([
     'warning queue-length: queues have more than 1,000 messages: a (2,000)',
     'warning unacknowledged: queues have more than 1,000 unacknowledged messages: a (1,500)',
   ]);
@@ -57,7 +57,7 @@ test('reports unacknowledged messages', async () => {
 
 test('reports unsynchronised mirrors', async () => {
   const two = ['rabbit@mq2', 'rabbit@mq3'];
-  const report = await of(
+  const report = await healthWith(
     queue('fine', { slave_nodes: two, synchronised_slave_nodes: two }),
     queue('half', { slave_nodes: two, synchronised_slave_nodes: ['rabbit@mq2'] }),
     queue('none', { slave_nodes: ['rabbit@mq2'] }),
