@@ -11,7 +11,7 @@ async function parse(words: string | readonly string[]) {
   return { name, ...(await parseInput(await table.load(name), name, argv)) };
 }
 
-describe('habits of rabbitmqctl that oclif lacks', () => {
+describe('rabbitmqctl syntax that oclif lacks', () => {
   it.each([
     ['options before the command', '-n a -p /x list_queues', { flags: { node: 'a', vhost: '/x' } }],
     ['an option inside the name', 'plugins -n a list', { name: 'plugins list', flags: { node: 'a' } }],
@@ -33,7 +33,7 @@ describe('habits of rabbitmqctl that oclif lacks', () => {
     expect(await parse(line)).toMatchObject(input);
   });
 
-  it('the command of a plugin goes to the node tool unread', async () => {
+  it('passes a plugin command to the node tool unparsed', async () => {
     const ran = await run(['-n', 'rabbit@lap', '--dry-run=maybe', '--api-only', 'greet', 'x', '--loud']);
     expect(ran.stderr).toContain('--api-only');
     expect(ran.stderr).not.toMatch(/not found|invalid options|maybe/);

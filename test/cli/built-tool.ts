@@ -44,7 +44,9 @@ function removeOldBuilds(): void {
   }
 }
 
-/** mkdir is atomic: the process that creates the directory builds. A lock older than two minutes was left by a crash. */
+/**
+ * mkdir is atomic: the process that creates the directory builds. A lock older than two minutes was left by a crash.
+ */
 async function withLock(lock: string, work: () => Promise<void>): Promise<void> {
   for (;;) {
     try {

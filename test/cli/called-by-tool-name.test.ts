@@ -18,7 +18,7 @@ beforeAll(async () => {
 
 const folder = () => mkdtempSync(join(tmpdir(), 'rabbitctl-links-'));
 const links = (...argv: readonly string[]) => runTool(tool, ['install-links', ...argv]);
-/** Called by a link, as a shell calls it. */
+/** Runs rabbitctl through a link, as a shell does. */
 const called = (file: string, ...argv: readonly string[]) => ended(start(file, argv));
 
 describe('called by the name of a tool', () => {
@@ -74,12 +74,12 @@ describe('called by the name of a tool', () => {
     const wrong = inventory
       .filter(({ name }) => name !== 'help')
       .flatMap(({ name, tools: known }) => {
-        const ours = tools.filter((each) => commandsOfTool(each, table).names.includes(name));
+        const owners = tools.filter((each) => commandsOfTool(each, table).names.includes(name));
         // Two tools have `grow`, so it has two rows.
         const all = inventory.filter((each) => each.name === name).flatMap((each) => each.tools);
-        return ours.toSorted().join() === [...new Set([...known, ...all])].toSorted().join()
+        return owners.toSorted().join() === [...new Set([...known, ...all])].toSorted().join()
           ? []
-          : [`${name}: ${ours}`];
+          : [`${name}: ${owners}`];
       });
     expect(wrong).toEqual([]);
   });

@@ -14,16 +14,16 @@ const patient = { RABBITCTL_PATIENT: '1' };
 
 /** The completions that bash, zsh or fish get at the end of a line. */
 const bash = async (line: string, env = {}): Promise<readonly string[]> =>
-  told(await run(['__complete', 'bash', line, breaks], { env: { ...patient, ...env } }));
+  completionsOf(await run(['__complete', 'bash', line, breaks], { env: { ...patient, ...env } }));
 const fish = async (line: string, env = {}): Promise<readonly string[]> => {
   const words = line.split(' ').slice(1);
-  return told(
+  return completionsOf(
     await run(['__complete', 'fish', `=${words.at(-1)}`, ...words.slice(0, -1)], { env: { ...patient, ...env } }),
   );
 };
 const words = async (...line: Parameters<typeof fish>) => (await fish(...line)).map((answer) => answer.split('\t')[0]);
 
-function told({ code, stdout, stderr }: Ran): readonly string[] {
+function completionsOf({ code, stdout, stderr }: Ran): readonly string[] {
   expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
   return stdout.split('\n').slice(0, -1);
 }
@@ -210,11 +210,11 @@ describe('bash', () => {
     ['a@b:c', 'a@', ['@b:c']],
     ['a@b:c', '"a@', ['a@b:c']],
     ['größe ü', 'gr', ['größe\\ ü']],
-  ])('%j, begun as %s', async (name, typed, expected) => {
+  ])('%j, typed as %s', async (name, typed, expected) => {
     expect(await bash(`rabbitctl purge_queue ${typed}`, await env(name))).toEqual(expected);
   });
 
-  it('an option with = is a word by itself to readline', async () => {
+  it('readline treats an option with = as a separate word', async () => {
     expect(await bash('rabbitctl list_queues --formatter=js')).toEqual(['json', 'json_stream']);
   });
 
@@ -226,7 +226,7 @@ describe('bash', () => {
 it('escapes colons in names for zsh', async () => {
   const node = await broker({ 'GET users': [{ name: 'a:b\\c' }] });
   const env = { RABBITCTL_URL: node.url, XDG_CACHE_HOME: mkdtempSync(join(tmpdir(), 'rabbitctl-names-')) };
-  expect(told(await run(['__complete', 'zsh', '=', 'delete_user'], { env }))).toEqual(['a\\:b\\\\c']);
+  expect(completionsOf(await run(['__complete', 'zsh', '=', 'delete_user'], { env }))).toEqual(['a\\:b\\\\c']);
 });
 
 it('reports an error as one line on stderr, which the scripts discard', async () => {

@@ -22,7 +22,7 @@ describe.each(commands)('$name', ({ definition }) => {
   });
 });
 
-it('every command has an example that is about it', () => {
+it('every command has an example that uses it', () => {
   const without = commands.filter(
     ({ name, definition }) => !definition.examples.some((example) => example.includes(name)),
   );

@@ -21,8 +21,12 @@ it.each([
   // Some versions require a higher tag.
   ['cluster_status', queues, 'administrator', 'ops', 'administrator\n'],
 ])('%s: names the tag that the whole command needs', async (name, definition, tag, username, hint) => {
-  const told = await withRequiredTag(refused(tag, username), name, definition);
-  expect(told).toMatchObject({ message: 'not so', exitCode: 77, hint: expect.stringContaining(`the tag ${hint}`) });
+  const explained = await withRequiredTag(refused(tag, username), name, definition);
+  expect(explained).toMatchObject({
+    message: 'not so',
+    exitCode: 77,
+    hint: expect.stringContaining(`the tag ${hint}`),
+  });
 });
 
 it('leaves a refused login unchanged', async () => {

@@ -39,7 +39,7 @@ test('help exit-codes has the codes and the documented exceptions', async () => 
   for (const [command] of exitCodeExceptions) expect(rows).toContain(command);
 });
 
-test.each(tools)('finds every command of %s after the long and the short name', async (tool) => {
+test.each(tools)('finds every command of %s by the long and the short name', async (tool) => {
   const own = commandsOfTool(tool, table);
   for (const command of own.names) {
     for (const word of [tool, tool.replace('rabbitmq-', '')]) {
@@ -94,7 +94,7 @@ describe('the hint for a node that does not answer', () => {
     return (withTargetHint(new Unavailable('no answer'), settings, flags.node) as Unavailable).hint;
   };
 
-  test('names the way to a remote cluster', () => {
+  test('explains how to reach a remote cluster', () => {
     expect(hintFor({})).toContain('Use -n rabbit@HOST or --url URL.');
     expect(hintFor({ node: 'mq1' })).toBe('mq1 is taken as mq1@lap. Did you mean -n rabbit@mq1?');
   });

@@ -18,25 +18,28 @@ it('does not report a login as lost if it never worked, such as a remote guest',
   expect(tool.calls()).toHaveLength(1);
 });
 
-it.each([false, true])('deletes its own user unasked, and says how to log in (terminal: %s)', async (terminal) => {
-  let isThere = true;
-  const node = await broker({
-    'GET whoami': (response) =>
-      isThere ? json(response, { name: 'me', tags: ['administrator'] }) : refuse(response, 401),
-    'GET users/me': { name: 'me', tags: ['administrator'] },
-    'DELETE users/me': (response) => {
-      isThere = false;
-      refuse(response, 204);
-    },
-  });
-  const words = ['--url', node.url, '--username', 'me', 'delete_user', 'me'];
-  const { code, stderr } = await run(words, { terminal, env: { RABBITCTL_PASSWORD: 'old' } });
-  expect([code, isThere]).toEqual([0, false]);
-  expect(stderr).toMatch(/^The broker no longer accepts rabbitctl's login as user "me"\.\n/);
-  expect(stderr.replace(/\s+/g, ' ')).toMatch(
-    /credentials: the user name is set by flag --username, the password by environment RABBITCTL_PASSWORD/,
-  );
-});
+it.each([false, true])(
+  'deletes its own user without a prompt, and says how to log in (terminal: %s)',
+  async (terminal) => {
+    let isThere = true;
+    const node = await broker({
+      'GET whoami': (response) =>
+        isThere ? json(response, { name: 'me', tags: ['administrator'] }) : refuse(response, 401),
+      'GET users/me': { name: 'me', tags: ['administrator'] },
+      'DELETE users/me': (response) => {
+        isThere = false;
+        refuse(response, 204);
+      },
+    });
+    const words = ['--url', node.url, '--username', 'me', 'delete_user', 'me'];
+    const { code, stderr } = await run(words, { terminal, env: { RABBITCTL_PASSWORD: 'old' } });
+    expect([code, isThere]).toEqual([0, false]);
+    expect(stderr).toMatch(/^The broker no longer accepts rabbitctl's login as user "me"\.\n/);
+    expect(stderr.replace(/\s+/g, ' ')).toMatch(
+      /credentials: the user name is set by flag --username, the password by environment RABBITCTL_PASSWORD/,
+    );
+  },
+);
 
 it('does not report a lost administrator tag that the user never had', async () => {
   const node = await broker({

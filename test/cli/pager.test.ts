@@ -52,7 +52,7 @@ test.each([
   expect(stdout).not.toContain('paged:');
 });
 
-test('tells an interactive shell from other parents', () => {
+test('distinguishes an interactive shell from other parent processes', () => {
   const shells = ['-bash', '/bin/zsh -il', 'fish', 'bash --init-file /x'];
   const others = ['bash -ic x', 'sh job', 'bash -s', 'sudo -i', 'ssh', 'tini', ''];
   expect([...shells, ...others].filter((line) => isInteractiveShell(line.split(' ')))).toEqual(shells);

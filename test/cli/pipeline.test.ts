@@ -121,7 +121,7 @@ describe('exit codes', () => {
     expect(ran.stderr.slice(0, stderr.length)).toBe(stderr);
   });
 
-  it('an unknown formatter: the nearest one is named', async () => {
+  it('an unknown formatter gets a suggestion', async () => {
     const ran = await ask('list_users', '--formatter', 'jsn');
     expect(ran).toMatchObject({ code: 64, stdout: '' });
     expect(ran.stderr).toMatch(/^Error: .*jsn.*\n {2}Did you mean '?json'?\?/);
@@ -134,13 +134,13 @@ describe('exit codes', () => {
     expect(node.seen).toEqual([]);
   });
 
-  it('an answer that comes too late is 75', async () => {
+  it('a late answer exits with 75', async () => {
     const slow = await broker({ 'GET users': () => {} });
     const ran = await run(['--url', slow.url, '--api-only', '--timeout', '1', 'list_users']);
     expect(ran.code).toBe(75);
   });
 
-  it('a login that is refused is 77', async () => {
+  it('a refused login exits with 77', async () => {
     const closed = await broker({ 'GET users': 401 });
     const ran = await run(['--url', closed.url, '--username', 'ops', '--api-only', 'list_users'], {
       env: { RABBITCTL_PASSWORD: 's3cret' },
@@ -149,7 +149,7 @@ describe('exit codes', () => {
     expect(ran.stderr).not.toContain('s3cret');
   });
 
-  it('a refused connection is 69', async () => {
+  it('a refused connection exits with 69', async () => {
     await node.stop();
     expect((await ask('list_users')).code).toBe(69);
   });

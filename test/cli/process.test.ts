@@ -122,14 +122,14 @@ describe('the command line', () => {
   });
 });
 
-describe('a terminal that goes away', () => {
+describe('a terminal that closes', () => {
   const place = mkdtempSync(join(tmpdir(), 'rabbitctl-hang-up-'));
-  const night = join(place, 'night.ndjson');
-  writeFileSync(night, Array.from({ length: 100 }, (_, at) => `${JSON.stringify(record(at * 2))}\n`).join(''));
+  const recordingFile = join(place, 'night.ndjson');
+  writeFileSync(recordingFile, Array.from({ length: 100 }, (_, at) => `${JSON.stringify(record(at * 2))}\n`).join(''));
 
   /** Returns the output of watch on a real terminal that closes abruptly. `before` is a prefix for the command. */
   async function watchedUntilGone(page: string, before: string): Promise<void> {
-    const program = programArgv(['watch', '--replay', night, '--speed', '20', '--report', page], tool);
+    const program = programArgv(['watch', '--replay', recordingFile, '--speed', '20', '--report', page], tool);
     const line = `stty rows 30 cols 100; exec ${before} ${program.map((word) => `'${word}'`).join(' ')}`;
     const child = start('script', ['-qec', line, '/dev/null'], { TERM: 'xterm', SHELL: '/bin/sh' });
     await new Promise<void>((resolve) => {

@@ -48,7 +48,7 @@ describe('a question', () => {
     expect(ran.stderr).toContain('Go on? [y/N] ');
   });
 
-  it('Ctrl-C typed at it ends with 130', async () => {
+  it('ends with 130 on Ctrl-C', async () => {
     expect(await ask([], '\u0003', { terminal: true })).toMatchObject({ code: 130, stdout: '' });
   });
 });
@@ -104,7 +104,7 @@ describe('a password', () => {
     expect(sent()).toEqual([{ password: 's3cret', tags: '' }]);
   });
 
-  it('Ctrl-C while it is awaited from a pipe ends with 130', async () => {
+  it('ends with 130 on Ctrl-C while waiting for a pipe', async () => {
     const world = new World({ open: true });
     const running = add(world);
     await sleep(100);
@@ -129,7 +129,7 @@ describe('a password', () => {
     expect(sent()).toEqual([{ password: 'theirs', tags: '' }]);
   });
 
-  it('for the API is asked for on a terminal, and refused without one', async () => {
+  it('for the API needs a terminal for its prompt', async () => {
     const world = new World({ terminal: true });
     const running = world.run(['--url', node.url, '--username', 'ops', '-q', 'list_users']);
     await whenAsked(world, 'Password for ops: ', 's3cret\r');

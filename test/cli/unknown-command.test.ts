@@ -42,7 +42,7 @@ it.each(['greet', 'list_greetings', 'auth_status', 'sharding_status', 'greeter']
 );
 
 it.each(['list_qeues', 'lst_quues', 'rest', 'top', 'join', 'enable', 'stop-app', 'listqueues', 'Greet', 'plugins'])(
-  '%s is taken for a slip, or none of a tool',
+  '%s is treated as a typo, or as no command of a node tool',
   (name) => {
     expect(mayBePluginCommand(name, [], table)).toBe(false);
   },
@@ -59,7 +59,7 @@ it.each([
   expect(editDistance(other, one)).toBe(count);
 });
 
-describe('the error for an unknown command that no node was asked for', () => {
+describe('the error for an unknown command that was sent to no node', () => {
   const says = async (...words: string[]) => (await run(words)).stderr;
 
   it('mentions a similar command and plugins if no node is named', async () => {

@@ -130,7 +130,7 @@ describe('--nodes', () => {
     const { code, stderr } = await run(['--config', config, 'rotate_logs', ...words]);
     expect(code).toBe(expected);
     expect(stderr).toContain(message);
-    expect(one.calls().filter(({ words: said }) => said.includes('rotate_logs'))).toEqual([]);
+    expect(one.calls().filter(({ words: argv }) => argv.includes('rotate_logs'))).toEqual([]);
   });
 
   it('starts one rolling operation for all named nodes', async () => {

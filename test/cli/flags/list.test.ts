@@ -31,7 +31,7 @@ describe('--sort', () => {
     ['state', 'ébac'],
   ])('%s', async (sort, order) => expect(await names({ sort })).toBe(order));
 
-  it('says which column was likely meant', async () => {
+  it('suggests the closest column', async () => {
     const hint = 'Did you mean messages? Output columns: name, messages, state.';
     await expect(applyListOptions(list, { sort: '-mesages' })).rejects.toMatchObject({ exitCode: 64, hint });
   });

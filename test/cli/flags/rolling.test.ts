@@ -23,9 +23,9 @@ it.each([
   ['["/opt/check"', 'not a valid JSON array'],
   ['["/opt/check", 1]', 'expected a non-empty array of strings'],
   ['[]', 'expected a non-empty array of strings'],
-])('refuses %s', async (word, said) => {
+])('refuses %s', async (word, expected) => {
   await expect(hook(word)).rejects.toThrow(UsageError);
-  await expect(hook(word)).rejects.toThrow(said);
+  await expect(hook(word)).rejects.toThrow(expected);
 });
 
 it('names are separated by commas', async () => {
@@ -44,8 +44,8 @@ it.each([
   [() => parsed('0', 'canary'), '--canary must be at least 1, not 0'],
   [() => parsed('-1', 'soak'), '--soak must be at least 0, not -1'],
   [() => parsed('0', 'parallel-stage'), '--parallel-stage must be at least 1, not 0'],
-])('enforces the minimum of a number', async (parse, said) => {
-  await expect(parse).rejects.toThrow(said);
+])('enforces the minimum of a number', async (parse, expected) => {
+  await expect(parse).rejects.toThrow(expected);
 });
 
 it('refuses an unknown action and lists the valid ones', async () => {
